@@ -15,9 +15,9 @@ import {
   X509CertificateGenerator,
 } from "./x509.ts";
 import type { FaceUser, Random } from "@revoada/fabric";
+import { dayMs, earliestClockMs, type Validity, validityOf } from "./signing-record.ts";
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
-const dayMs = 86_400_000;
 /** The tolerated clock skew of clients. */
 const backdateMs = 5 * 60_000;
 const authorityDays = 3650;
@@ -28,14 +28,20 @@ export interface AuthorityKeys {
   readonly certificate: string;
 }
 
+/** The ten years do not begin in 1970 on a machine whose clock is not set yet. */
+function authorityPeriod(nowMs: number): Validity {
+  return { fromMs: nowMs - backdateMs, untilMs: Math.max(nowMs, earliestClockMs) + authorityDays * dayMs };
+}
+
 /** Creates a certificate authority that is valid for ten years. */
 export async function createAuthority(clusterName: string, nowMs: number, random: Random): Promise<AuthorityKeys> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
+  const { fromMs, untilMs } = authorityPeriod(nowMs);
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serial(random),
     name: [{ CN: [`revoada-${clusterName}`] }],
-    notBefore: new Date(nowMs - backdateMs),
-    notAfter: new Date(nowMs + authorityDays * dayMs),
+    notBefore: new Date(fromMs),
+    notAfter: new Date(untilMs),
     keys,
     signingAlgorithm: algorithm,
     extensions: [
@@ -72,6 +78,34 @@ export class Authority {
   static async open({ privateKey, certificate }: AuthorityKeys, random: Random): Promise<Authority> {
     const key = await crypto.subtle.importKey("pkcs8", Buffer.from(privateKey, "base64"), algorithm, false, ["sign"]);
     return new Authority(certificate, key, random);
+  }
+
+  /** This authority's certificate with a longer validity. Name and key stay, so all that it signed remains valid. */
+  renew(nowMs: number): Promise<string> {
+    const [old, next] = [validityOf(this.certificate), authorityPeriod(nowMs)];
+    const period = { fromMs: Math.min(old.fromMs, next.fromMs), untilMs: Math.max(old.untilMs, next.untilMs) };
+    return this.#signAuthority(this.#issuer, period, []);
+  }
+
+  /** Certifies another authority, for clients that know only this one. */
+  async crossSign(certificate: string): Promise<string> {
+    const identifier = await AuthorityKeyIdentifierExtension.create(await this.#issuer.publicKey.export());
+    return this.#signAuthority(new X509Certificate(certificate), validityOf(certificate), [identifier]);
+  }
+
+  async #signAuthority(subject: X509Certificate, period: Validity, extensions: readonly Extension[]): Promise<string> {
+    const certificate = await X509CertificateGenerator.create({
+      serialNumber: serial(this.#random),
+      subject: subject.subjectName,
+      issuer: this.#issuer.subjectName,
+      notBefore: new Date(period.fromMs),
+      notAfter: new Date(period.untilMs),
+      publicKey: subject.publicKey,
+      signingKey: this.#key,
+      signingAlgorithm: algorithm,
+      extensions: [...subject.extensions, ...extensions],
+    });
+    return certificate.toString("pem");
   }
 
   /** A server's certificate for the public key of a PKCS #10 request (PEM), valid for `names`: DNS names and addresses. */

@@ -1,4 +1,3 @@
-import { X509Certificate } from "node:crypto";
 import {
   type Clock,
   type ClusterAccess,
@@ -16,12 +15,17 @@ import {
   type ServerCertificate,
   type Transport,
 } from "@revoada/fabric";
+import { Credentials } from "./credentials.ts";
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
-import { KeysUnavailableError } from "./errors.ts";
+import { KeysUnavailableError, rotationAdvice } from "./errors.ts";
+import { expiryProblem } from "./expiry.ts";
 import { decodeJson, encodeJson } from "./json-entry.ts";
 import type { CallerLimits, IssuedToken, KeyService, PodTokenRequest } from "./key-service.ts";
 import { keyHolders, Keyring } from "./keyring.ts";
-import { type PublicKeys, readPublicKeys } from "./signing-keys.ts";
+import { Ledger } from "./ledger.ts";
+import { SigningKeyStore } from "./signing-keys.ts";
+import { authoritiesOf, joinPem, needsRenewal, signingRecordKey, type Validity, validityOf } from "./signing-record.ts";
+import { Trust } from "./trust.ts";
 
 const accessProtocol = { name: "/revoada/access/1", channel: "bulk" } as const;
 const methods = [
@@ -36,6 +40,7 @@ const methods = [
 const callTimeoutMs = 5_000;
 /** The pause between checks of the keyring. They retry failures and pick up keys that another master added. */
 const reconcileMs = 2_000;
+const pruneMs = 3_600_000;
 
 type Method = (typeof methods)[number];
 type Result<Name extends Method> = Awaited<ReturnType<KeyService[Name]>>;
@@ -59,13 +64,19 @@ export interface ClusterKeysOptions extends CallerLimits {
 /** Certificates, tokens and encryption on any node: runs the {@link KeyService} locally on a master, and calls a master elsewhere. */
 export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable {
   readonly keyring: Keyring;
+  readonly credentials: Credentials;
   readonly #options: ClusterKeysOptions;
   readonly #catalog: PrivateCatalog;
+  readonly #signing: SigningKeyStore;
+  readonly #ledger: Ledger;
+  readonly #trust: Trust;
+  /** The latest certificate of each running server, by the signal that stops the server. */
+  readonly #served = new Map<AbortSignal, Map<string, Validity>>();
   readonly #withdraw: () => void;
   readonly #unsubscribe: () => void;
   readonly #stop = new AbortController();
   #service: Promise<KeyService> | undefined;
-  #publicKeys: PublicKeys | undefined;
+  #prunedMs: number;
   #reconciling: Promise<void> | undefined;
   #cancelTimer: (() => void) | undefined;
 
@@ -81,6 +92,12 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
       catalog: this.#catalog,
       formation: () => nodes.formation(),
     });
+    const shared = { ...options, catalog: this.#catalog, keyring: this.keyring, signal: this.#stop.signal };
+    this.#signing = new SigningKeyStore(shared);
+    this.#ledger = new Ledger(this.#catalog);
+    this.#trust = new Trust({ ...shared, createKeys: () => this.#call("publicKeys", undefined) });
+    this.credentials = new Credentials({ ...shared, trust: this.#trust, ledger: this.#ledger, signing: this.#signing });
+    this.#prunedMs = options.clock.monotonicMs();
     this.#withdraw = transport.handle(accessProtocol, {
       onRequest: async (payload, { peer }) => {
         const { method, request } = decodeJson(payload) as { readonly method: Method; readonly request: unknown };
@@ -101,19 +118,53 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   }
 
   async certificateAuthority(): Promise<string> {
-    return (await this.#loadPublicKeys()).certificate;
+    return joinPem(authoritiesOf((await this.#trust.keys()).record));
   }
 
   async tokenKeys(): ReturnType<ClusterAccess["tokenKeys"]> {
-    const { tokenKeys } = await this.#loadPublicKeys();
+    const { tokenKeys } = (await this.#trust.keys()).record;
     return { keys: tokenKeys.keys.map((key) => ({ ...key })) };
   }
 
-  async serverCertificate(names: readonly string[]): Promise<ServerCertificate> {
+  async serverCertificate(
+    names: readonly string[],
+    { signal }: { readonly signal?: AbortSignal } = {},
+  ): Promise<ServerCertificate> {
     const { createRequest } = await import("./request.ts");
     const { privateKey, request } = await createRequest();
-    const certificate = await this.#call("signServer", { request, names });
-    return { certificate, privateKey, expiresMs: Date.parse(new X509Certificate(certificate).validTo) };
+    const certificate = await this.#call("signServer", { request, names, callerMs: this.#options.clock.wallMs() });
+    const validity = validityOf(certificate);
+    if (signal?.aborted === false) {
+      if (!this.#served.has(signal)) signal.addEventListener("abort", () => this.#served.delete(signal));
+      this.#served.set(
+        signal,
+        (this.#served.get(signal) ?? new Map<string, Validity>()).set(names.join(", "), validity),
+      );
+    }
+    return { certificate, privateKey, expiresMs: validity.untilMs };
+  }
+
+  /** The certificates that are not valid, or soon will not be. */
+  certificateProblems(): readonly string[] {
+    const nowMs = this.#options.clock.wallMs();
+    const authority = this.#trust.known?.authorities[0];
+    const served = [...this.#served.values()].flatMap((byNames) => [...byNames]);
+    return [
+      authority && expiryProblem("the certificate authority", validityOf(authority), nowMs),
+      ...served.map(([names, validity]) => expiryProblem(`the certificate for ${names}`, validity, nowMs)),
+    ].filter((problem) => problem !== undefined);
+  }
+
+  verifyClient(certificate: Uint8Array): Promise<boolean> {
+    return this.#trust.verifyClient(certificate);
+  }
+
+  onChange(listener: () => void): () => void {
+    return this.#trust.onChange(listener);
+  }
+
+  async removalWarning(node: NodeId): Promise<string | undefined> {
+    return (await this.keyring.wasHeldBy(node)) ? rotationAdvice : undefined;
   }
 
   signClient(request: string, user: FaceUser, { ttlMs }: { readonly ttlMs: number }): Promise<string> {
@@ -125,19 +176,19 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   }
 
   /** Issues a service account token that is bound to a pod of this node. */
-  issuePodToken(request: PodTokenRequest): Promise<IssuedToken> {
+  async issuePodToken(request: PodTokenRequest): Promise<IssuedToken> {
+    // From now on, `onChange` tells this node when the token needs replacing.
+    await this.#trust.keys();
     return this.#call("issuePodToken", request);
   }
 
-  async verifyToken(token: string): Promise<Readonly<Record<string, unknown>> | undefined> {
-    const { tokenKeys } = await this.#loadPublicKeys();
-    const { createLocalJWKSet, jwtVerify } = await import("jose");
-    try {
-      const currentDate = new Date(this.#options.clock.wallMs());
-      return (await jwtVerify(token, createLocalJWKSet(tokenKeys), { algorithms: ["ES256"], currentDate })).payload;
-    } catch {
-      return undefined;
-    }
+  /** False for a token of this node whose key was replaced, or that was revoked. */
+  isCurrentToken(token: string): Promise<boolean> {
+    return this.#trust.isCurrentToken(token);
+  }
+
+  verifyToken(token: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+    return this.#trust.verifyToken(token);
   }
 
   encrypt(key: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
@@ -153,19 +204,31 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
     return new Uint8Array(Buffer.from(await this.#call(method, entry), "base64"));
   }
 
-  async #loadPublicKeys(): Promise<PublicKeys> {
-    this.#publicKeys ??= (await readPublicKeys(this.#catalog)) ?? (await this.#call("publicKeys", undefined));
-    return this.#publicKeys;
-  }
-
   #reconcile(): void {
     const { clock, logger } = this.#options;
     this.#cancelTimer?.();
     this.#cancelTimer = clock.schedule(reconcileMs, () => this.#reconcile());
     this.#reconciling ??= this.keyring
       .reconcile()
-      .catch((error: unknown) => logger.debug("failed to update the keyring", { error }))
+      .then(() => this.#maintain())
+      .catch((error: unknown) => logger.debug("failed to update the keys", { error }))
       .finally(() => (this.#reconciling = undefined));
+  }
+
+  /** Every master renews the authority, ends overlaps and prunes the ledger when they are due. The first one wins. */
+  async #maintain(): Promise<void> {
+    const { clock } = this.#options;
+    if (!this.keyring.isEntitled || this.#stop.signal.aborted) return;
+    const isUsed =
+      this.#trust.known ?? (await this.#catalog.get(Buffer.from(signingRecordKey), { consistency: "stale" }));
+    if (isUsed === undefined) return;
+    const { record, authorities } = await this.#trust.keys();
+    const nowMs = clock.wallMs();
+    const hasEnded = record.previous?.some(({ untilMs }) => untilMs <= nowMs) === true;
+    if (hasEnded || needsRenewal(validityOf(authorities[0] ?? record.certificate), nowMs)) await this.#signing.open();
+    if (clock.monotonicMs() - this.#prunedMs < pruneMs) return;
+    this.#prunedMs = clock.monotonicMs();
+    await this.credentials.prune();
   }
 
   async #run(method: Method, request: unknown, caller: NodeId): Promise<unknown> {
@@ -176,8 +239,9 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
         ...this.#options,
         objects,
         signal,
-        catalog: this.#catalog,
         keyring: this.keyring,
+        signing: this.#signing,
+        ledger: this.#ledger,
       });
     });
     return (await this.#service)[method](request as never, caller);

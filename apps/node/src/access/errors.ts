@@ -29,3 +29,8 @@ export function describeKey(key: Uint8Array): string {
   const ref = findResourceRef(key);
   return ref === undefined ? Buffer.from(key.subarray(1)).toString().replace("\0", ":") : formatResourceRef(ref);
 }
+
+/** What to do once a node that held the keys has left the cluster. */
+export const rotationAdvice: string =
+  "a former master knows the cluster's keys: unless its disk is wiped, run revoada credential rotate and then " +
+  "revoada credential retire on a master, and change the passwords in Secrets";

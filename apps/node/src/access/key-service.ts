@@ -1,13 +1,25 @@
-import { type ClusterNodes, type FaceUser, findResourceRef, type NodeId, NodeRestrictedError } from "@revoada/fabric";
-import { isMirrorPod, objectOf, type Pod, PodUses, type PodUsesOptions } from "@revoada/workload";
+import { X509Certificate } from "node:crypto";
+import {
+  type Clock,
+  type ClusterNodes,
+  type FaceUser,
+  findResourceRef,
+  type NodeId,
+  NodeRestrictedError,
+  type Random,
+} from "@revoada/fabric";
+import { isMirrorPod, objectOf, type Pod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";
-import { mayBecomeMaster } from "./keyring.ts";
-import { openSigningKeys, type PublicKeys, type SigningKeyOptions, type SigningKeys } from "./signing-keys.ts";
+import { type Keyring, mayBecomeMaster } from "./keyring.ts";
+import { type Credential, describeCertificate, describeToken, type Ledger } from "./ledger.ts";
+import type { SigningKeyStore } from "./signing-keys.ts";
+import { joinPem, type PublicKeys } from "./signing-record.ts";
 
 const serverCertificateTtlMs = 365 * 86_400_000;
 const maxServerNames = 256;
+const apiAudience = "https://kubernetes.default.svc";
 
 export interface IssuedToken {
   readonly token: string;
@@ -37,7 +49,12 @@ export interface CallerLimits {
   readonly uses?: PodUses;
 }
 
-export interface KeyServiceOptions extends SigningKeyOptions, PodUsesOptions, CallerLimits {
+export interface KeyServiceOptions extends PodUsesOptions, CallerLimits {
+  readonly keyring: Keyring;
+  readonly signing: SigningKeyStore;
+  readonly ledger: Ledger;
+  readonly clock: Clock;
+  readonly random: Random;
   readonly nodes: Pick<ClusterNodes, "formation" | "list">;
 }
 
@@ -49,7 +66,6 @@ export interface KeyServiceOptions extends SigningKeyOptions, PodUsesOptions, Ca
 export class KeyService {
   readonly #options: KeyServiceOptions;
   readonly #uses: PodUses;
-  #signing: Promise<SigningKeys> | undefined;
 
   constructor(options: KeyServiceOptions) {
     this.#options = options;
@@ -57,7 +73,8 @@ export class KeyService {
   }
 
   async publicKeys(): Promise<PublicKeys> {
-    return (await this.#signingKeys()).publicKeys;
+    const { certificate, tokenKeys } = (await this.#options.signing.open()).record;
+    return { certificate, tokenKeys };
   }
 
   async encrypt(entry: EncodedEntry, caller: NodeId): Promise<string> {
@@ -79,15 +96,23 @@ export class KeyService {
     throw new SecretUnreadableError(key, `it needs key ${keyIdOfValue(value)}; add it with revoada encryption import`);
   }
 
+  /** `callerMs` is the caller's time. The certificate is valid by both clocks, since either may not be set yet. */
   async signServer(
-    { request, names }: { readonly request: string; readonly names: readonly string[] },
+    {
+      request,
+      names,
+      callerMs,
+    }: { readonly request: string; readonly names: readonly string[]; readonly callerMs?: number },
     caller: NodeId,
   ): Promise<string> {
     // With a server certificate, a node could pose as the API server and collect tokens.
     this.#requireTrusted(caller, "serve an API with the cluster's certificate");
     if (names.length > maxServerNames) throw new AccessDeniedError(`a certificate has at most ${maxServerNames} names`);
-    const authority = await (await this.#signingKeys()).authority();
-    return authority.signServer(request, names, { nowMs: this.#options.clock.wallMs(), ttlMs: serverCertificateTtlMs });
+    const keys = await this.#options.signing.open();
+    const ownMs = this.#options.clock.wallMs();
+    const otherMs = callerMs ?? ownMs;
+    const period = { nowMs: Math.min(ownMs, otherMs), ttlMs: serverCertificateTtlMs + Math.abs(ownMs - otherMs) };
+    return joinPem([await (await keys.authority()).signServer(request, names, period), ...(keys.record.links ?? [])]);
   }
 
   async signClient(
@@ -95,8 +120,13 @@ export class KeyService {
     caller: NodeId,
   ): Promise<string> {
     this.#requireTrusted(caller, "sign client certificates");
-    const authority = await (await this.#signingKeys()).authority();
-    return authority.signClient(request, user, { nowMs: this.#options.clock.wallMs(), ttlMs });
+    const { signing, ledger, clock } = this.#options;
+    const keys = await signing.open();
+    const certificate = await (await keys.authority()).signClient(request, user, { nowMs: clock.wallMs(), ttlMs });
+    await ledger.add(describeCertificate(new X509Certificate(certificate), keys.authorityId));
+    // During an overlap, a server may not know the new authority yet.
+    const { links = [], previous = [] } = keys.record;
+    return joinPem([certificate, ...links.slice(0, previous.filter(({ kind }) => kind === "authority").length)]);
   }
 
   async issueToken(
@@ -104,7 +134,10 @@ export class KeyService {
     caller: NodeId,
   ): Promise<IssuedToken> {
     this.#requireTrusted(caller, "issue tokens");
-    return this.#signToken(claims, ttlMs);
+    const { token, credential } = await this.#signToken(claims, ttlMs);
+    // Tokens of service accounts are many, and end with the objects that they are bound to.
+    if (!("kubernetes.io" in claims)) await this.#options.ledger.add(credential);
+    return { token, expiresMs: credential.expiresMs };
   }
 
   async issuePodToken(
@@ -122,13 +155,19 @@ export class KeyService {
     const account = await objects.get({ kind: "ServiceAccount", namespace, name: accountName });
     if (account === undefined) throw new AccessDeniedError(`serviceaccount "${accountName}" not found`);
     const serviceaccount = { name: accountName, uid: objectOf(account).metadata.uid };
+    const nodeName = this.#nameOf(caller);
+    const storedNode = await objects.get({ kind: "Node", name: nodeName });
+    const node = { name: nodeName, uid: storedNode && objectOf(storedNode).metadata.uid };
+    const aud = audience || apiAudience;
+    const lifetime = tokenLifetime({ ttlMs, isForPod: aud === apiAudience, nowMs: this.#options.clock.wallMs() });
     const claims = {
       iss: "https://kubernetes.default.svc.cluster.local",
       sub: `system:serviceaccount:${namespace}:${accountName}`,
-      aud: [audience || "https://kubernetes.default.svc"],
-      "kubernetes.io": { namespace, serviceaccount, pod: { name, uid } },
+      aud: [aud],
+      "kubernetes.io": { namespace, serviceaccount, pod: { name, uid }, node, ...lifetime.claims },
     };
-    return this.#signToken(claims, ttlMs);
+    const { token, credential } = await this.#signToken(claims, lifetime.ttlMs);
+    return { token, expiresMs: credential.expiresMs };
   }
 
   #isTrusted(node: NodeId): boolean {
@@ -154,27 +193,18 @@ export class KeyService {
     return this.#uses.isUsedOn(this.#nameOf(node), secret, { countsMirrors: !this.#isRestricted(node) });
   }
 
-  async #signToken(claims: object, ttlMs: number): Promise<IssuedToken> {
-    const { clock, random } = this.#options;
-    const { tokenKey, tokenKeyId } = await this.#signingKeys();
+  async #signToken(
+    claims: object,
+    ttlMs: number,
+  ): Promise<{ readonly token: string; readonly credential: Credential }> {
+    const { signing, clock, random } = this.#options;
+    const { tokenKey, tokenKeyId } = await signing.open();
     const { SignJWT } = await import("jose/jwt/sign");
-    const nowSeconds = Math.floor(clock.wallMs() / 1000);
-    const expiresSeconds = nowSeconds + Math.ceil(ttlMs / 1000);
-    const token = await new SignJWT({ ...claims })
-      .setProtectedHeader({ alg: "ES256", kid: tokenKeyId })
-      .setIssuedAt(nowSeconds)
-      .setExpirationTime(expiresSeconds)
-      .setJti(Buffer.from(random.bytes(16)).toString("hex"))
-      .sign(tokenKey);
-    return { token, expiresMs: expiresSeconds * 1000 };
-  }
-
-  #signingKeys(): Promise<SigningKeys> {
-    this.#signing ??= openSigningKeys(this.#options).catch((error: unknown) => {
-      this.#signing = undefined;
-      throw error;
-    });
-    return this.#signing;
+    const iat = Math.floor(clock.wallMs() / 1000);
+    const jti = Buffer.from(random.bytes(16)).toString("hex");
+    const payload = { ...claims, iat, exp: iat + Math.ceil(ttlMs / 1000), jti };
+    const token = await new SignJWT(payload).setProtectedHeader({ alg: "ES256", kid: tokenKeyId }).sign(tokenKey);
+    return { token, credential: describeToken(payload, tokenKeyId) };
   }
 }
 

@@ -21,6 +21,8 @@ interface KeyringRecord {
   readonly keyIds: readonly string[];
   /** The key file, sealed for each holder's node key, in base64. */
   readonly holders: Readonly<Record<string, string>>;
+  /** The members that hold or once held the keys. Earlier releases do not keep it. */
+  readonly everHeldBy?: readonly string[];
 }
 
 interface KeyringState {
@@ -72,6 +74,11 @@ export function mayBecomeMaster({ nodes }: Formation, node: NodeId): boolean {
   return record !== undefined && record.limitedTo === undefined;
 }
 
+/** Without a history, any member that may become a master may have been one. */
+function hasHeldKeys(record: KeyringRecord, formation: Formation, node: NodeId): boolean {
+  return node in record.holders || (record.everHeldBy?.includes(node) ?? mayBecomeMaster(formation, node));
+}
+
 /** The cluster's encryption keys, replicated in one catalog entry that only {@link keyHolders} can open. */
 export class Keyring {
   readonly #options: KeyringOptions;
@@ -98,6 +105,17 @@ export class Keyring {
   async describe(): Promise<{ readonly keyIds: readonly string[]; readonly holders: readonly string[] }> {
     const { record } = await this.#read("linearizable");
     return { keyIds: record?.keyIds ?? [], holders: Object.keys(record?.holders ?? {}) };
+  }
+
+  /** True if a member holds the keys or may have held them. */
+  async wasHeldBy(node: NodeId): Promise<boolean> {
+    const formation = this.#options.formation();
+    try {
+      const { record } = await this.#read("linearizable");
+      return record !== undefined && hasHeldKeys(record, formation, node);
+    } catch {
+      return mayBecomeMaster(formation, node);
+    }
   }
 
   /** Reseals the keys for the current holders, and deletes the local copy once this node is no longer one of them. */
@@ -161,7 +179,17 @@ export class Keyring {
       const holders = keyHolders(formation()).map(
         (id) => [id, Buffer.from(sealFor(id, formatKeys(keys), random)).toString("base64")] as const,
       );
-      const record: KeyringRecord = { version: 1, keyIds: keys.map(keyId), holders: Object.fromEntries(holders) };
+      const { record: before } = state;
+      const everHeldBy = [...formation().nodes.keys()].filter(
+        (id) =>
+          holders.some(([holder]) => holder === id) || (before !== undefined && hasHeldKeys(before, formation(), id)),
+      );
+      const record: KeyringRecord = {
+        version: 1,
+        keyIds: keys.map(keyId),
+        holders: Object.fromEntries(holders),
+        everHeldBy,
+      };
       if (!(await compareAndPut(catalog, recordKey, state.revision, encodeJson(record)))) continue;
       await this.#read("linearizable");
       return keys;

@@ -1,22 +1,20 @@
-import { createPrivateKey, generateKeyPairSync, type KeyObject } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
 import type { Clock, Logger, PrivateCatalog, Random } from "@revoada/fabric";
 import type { JWK } from "jose";
 import type { Authority } from "./authority.ts";
 import { decryptValue, encryptValue } from "./cipher.ts";
 import { compareAndPut, decodeJson, encodeJson } from "./json-entry.ts";
 import type { Keyring } from "./keyring.ts";
-
-/** The CA certificate and the keys that verify tokens. */
-export interface PublicKeys {
-  readonly certificate: string;
-  readonly tokenKeys: { readonly keys: JWK[] };
-}
-
-interface SigningRecord extends PublicKeys {
-  readonly version: 1;
-  /** {@link PrivateKeys}, encrypted with the keyring, in base64. */
-  readonly encrypted: string;
-}
+import {
+  authorityId,
+  type KeyKind,
+  needsRenewal,
+  type PreviousKey,
+  type SigningRecord,
+  signingRecordKey,
+  validityOf,
+  withoutKeys,
+} from "./signing-record.ts";
 
 interface PrivateKeys {
   readonly authority: string;
@@ -24,10 +22,16 @@ interface PrivateKeys {
   readonly tokenKeyId: string;
 }
 
+interface Unsealed {
+  readonly record: SigningRecord;
+  readonly secrets: PrivateKeys;
+}
+
 /** The keys that sign certificates and tokens. */
 export interface SigningKeys {
-  readonly publicKeys: PublicKeys;
+  readonly record: SigningRecord;
   authority(): Promise<Authority>;
+  readonly authorityId: string;
   readonly tokenKey: KeyObject;
   readonly tokenKeyId: string;
 }
@@ -41,52 +45,144 @@ export interface SigningKeyOptions {
   readonly logger: Logger;
 }
 
-const recordKey = new TextEncoder().encode("signing-keys");
+const recordKey = new TextEncoder().encode(signingRecordKey);
+/** Servers send all links in each handshake. Java's clients accept chains of ten certificates. */
+const maxLinks = 4;
 
-/** Undefined until a master has created the keys. */
-export async function readPublicKeys(catalog: PrivateCatalog): Promise<PublicKeys | undefined> {
-  const entry = await catalog.get(recordKey);
-  return entry && (decodeJson(entry.value) as SigningRecord);
-}
+/** The private side of the signing record, on a node that holds the keyring. Every change is a compare-and-put. */
+export class SigningKeyStore {
+  readonly #options: SigningKeyOptions;
+  #opened: (Unsealed & { readonly revision: number; readonly keys: SigningKeys }) | undefined;
+  #creating: Promise<void> | undefined;
 
-/** Decrypts the signing keys. Creates them on first use, and again after a lost keyring was replaced. */
-export async function openSigningKeys(options: SigningKeyOptions): Promise<SigningKeys> {
-  const { catalog, keyring, random, logger } = options;
-  for (;;) {
-    const entry = await catalog.get(recordKey);
-    const keys = await keyring.keys("linearizable");
-    const record = entry && (decodeJson(entry.value) as SigningRecord);
-    const plain = record && decryptValue(keys, Buffer.from(record.encrypted, "base64"), recordKey);
-    if (record !== undefined && plain !== undefined) {
-      const { authority: privateKey, token, tokenKeyId } = decodeJson(plain) as PrivateKeys;
-      const { certificate, tokenKeys } = record;
-      return {
-        publicKeys: { certificate, tokenKeys },
-        authority: async () => (await import("./authority.ts")).Authority.open({ privateKey, certificate }, random),
-        tokenKey: createPrivateKey(token),
-        tokenKeyId,
-      };
-    }
-    const created = encodeJson(await createRecord(keys[0], options));
-    if (await compareAndPut(catalog, recordKey, entry?.modRevision ?? 0, created))
-      logger.info("created the cluster's certificate authority", { replaced: entry !== undefined });
+  constructor(options: SigningKeyOptions) {
+    this.#options = options;
   }
-}
 
-async function createRecord(
-  key: Uint8Array,
-  { clusterName, clock, random }: SigningKeyOptions,
-): Promise<SigningRecord> {
-  const { createAuthority } = await import("./authority.ts");
-  const { privateKey, certificate } = await createAuthority(clusterName, clock.wallMs(), random);
-  const pair = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const kid = Buffer.from(random.bytes(8)).toString("hex");
-  const token = pair.privateKey.export({ type: "pkcs8", format: "pem" }).toString();
-  const plain: PrivateKeys = { authority: privateKey, token, tokenKeyId: kid };
-  return {
-    version: 1,
-    certificate,
-    tokenKeys: { keys: [{ ...pair.publicKey.export({ format: "jwk" }), kid, alg: "ES256", use: "sig" }] },
-    encrypted: Buffer.from(encryptValue(key, encodeJson(plain), recordKey, random)).toString("base64"),
-  };
+  /** The current keys. Renews the authority and ends overlaps if the wall clock says so. */
+  async open(): Promise<SigningKeys> {
+    const { clock, logger } = this.#options;
+    return this.#update(async ({ record }, keys) => {
+      const nowMs = clock.wallMs();
+      const hasEnded = ({ untilMs }: PreviousKey): boolean => untilMs <= nowMs;
+      if (record.previous?.some(hasEnded) === true) {
+        logger.info("retiring previous keys, whose overlap has ended");
+        return withoutKeys(record, hasEnded);
+      }
+      if (!needsRenewal(validityOf(record.certificate), nowMs)) return undefined;
+      logger.info("renewing the cluster's certificate authority");
+      return { ...record, certificate: await (await keys.authority()).renew(nowMs) };
+    });
+  }
+
+  /** Replaces keys. The new ones are encrypted with the keyring's primary key. The old ones are accepted for `overlapMs`. */
+  async rotate(kinds: readonly KeyKind[], overlapMs: number): Promise<void> {
+    const { clock, keyring } = this.#options;
+    const before = await this.open();
+    await this.#update(async (current, keys) => {
+      const untilMs = clock.wallMs() + overlapMs;
+      let next = current;
+      if (kinds.includes("authority") && keys.authorityId === before.authorityId)
+        next = await this.#withNewAuthority(next, keys, untilMs);
+      if (kinds.includes("token-key") && keys.tokenKeyId === before.tokenKeyId)
+        next = this.#withNewTokenKey(next, untilMs);
+      if (next === current) return undefined;
+      const [primary] = await keyring.keys("linearizable");
+      const record = { ...next.record, encrypted: this.#seal(primary, next.secrets) };
+      return overlapMs > 0 ? record : withoutKeys(record, ({ kind }) => kinds.includes(kind));
+    });
+  }
+
+  /** Ends all overlaps. */
+  async retire(): Promise<void> {
+    await this.#update(async ({ record }) => (record.previous?.length ? withoutKeys(record, () => true) : undefined));
+  }
+
+  /** Applies `change` until it has nothing left to do. */
+  async #update(
+    change: (current: Unsealed, keys: SigningKeys) => Promise<SigningRecord | undefined>,
+  ): Promise<SigningKeys> {
+    for (;;) {
+      const opened = await this.#read();
+      const next = await change(opened, opened.keys);
+      if (next === undefined) return opened.keys;
+      await compareAndPut(this.#options.catalog, recordKey, opened.revision, encodeJson(next));
+    }
+  }
+
+  /** Decrypts the keys. Creates them on first use, and again after a lost keyring was replaced. */
+  async #read(): Promise<Unsealed & { readonly revision: number; readonly keys: SigningKeys }> {
+    const { catalog, keyring, random } = this.#options;
+    for (;;) {
+      const entry = await catalog.get(recordKey);
+      const revision = entry?.modRevision ?? 0;
+      if (this.#opened?.revision === revision) return this.#opened;
+      const encryptionKeys = await keyring.keys("linearizable");
+      const record = entry && (decodeJson(entry.value) as SigningRecord);
+      const plain = record && decryptValue(encryptionKeys, Buffer.from(record.encrypted, "base64"), recordKey);
+      if (record !== undefined && plain !== undefined) {
+        const secrets = decodeJson(plain) as PrivateKeys;
+        const authority = { privateKey: secrets.authority, certificate: record.certificate };
+        const keys: SigningKeys = {
+          record,
+          authority: async () => (await import("./authority.ts")).Authority.open(authority, random),
+          authorityId: authorityId(new X509Certificate(record.certificate)),
+          tokenKey: createPrivateKey(secrets.token),
+          tokenKeyId: secrets.tokenKeyId,
+        };
+        return (this.#opened = { record, secrets, revision, keys });
+      }
+      await (this.#creating ??= this.#create(encryptionKeys[0], revision).finally(() => (this.#creating = undefined)));
+    }
+  }
+
+  async #create(encryptionKey: Uint8Array, revision: number): Promise<void> {
+    const { catalog, clusterName, clock, random, logger } = this.#options;
+    const { createAuthority } = await import("./authority.ts");
+    const { privateKey, certificate } = await createAuthority(clusterName, clock.wallMs(), random);
+    const { publicKey, ...token } = this.#newTokenKey();
+    const encrypted = this.#seal(encryptionKey, { authority: privateKey, ...token });
+    const record: SigningRecord = { version: 1, certificate, tokenKeys: { keys: [publicKey] }, encrypted };
+    if (await compareAndPut(catalog, recordKey, revision, encodeJson(record)))
+      logger.info("created the cluster's certificate authority", { replaced: revision !== 0 });
+  }
+
+  async #withNewAuthority({ record, secrets }: Unsealed, old: SigningKeys, untilMs: number): Promise<Unsealed> {
+    const { clusterName, clock, random } = this.#options;
+    const { createAuthority } = await import("./authority.ts");
+    // Under the old name, verifiers would take the link for a self-signed certificate.
+    const name = `${clusterName}-${Buffer.from(random.bytes(4)).toString("hex")}`;
+    const { privateKey, certificate } = await createAuthority(name, clock.wallMs(), random);
+    const link = await (await old.authority()).crossSign(certificate);
+    const replaced: PreviousKey = { kind: "authority", id: old.authorityId, untilMs, certificate: record.certificate };
+    const { previous = [], links = [] } = record;
+    return {
+      record: { ...record, certificate, previous: [replaced, ...previous], links: [link, ...links].slice(0, maxLinks) },
+      secrets: { ...secrets, authority: privateKey },
+    };
+  }
+
+  #withNewTokenKey({ record, secrets }: Unsealed, untilMs: number): Unsealed {
+    const { publicKey, ...token } = this.#newTokenKey();
+    const { previous = [], tokenKeys } = record;
+    const replaced: PreviousKey = { kind: "token-key", id: secrets.tokenKeyId, untilMs };
+    return {
+      record: { ...record, tokenKeys: { keys: [publicKey, ...tokenKeys.keys] }, previous: [replaced, ...previous] },
+      secrets: { ...secrets, ...token },
+    };
+  }
+
+  #newTokenKey(): { readonly publicKey: JWK; readonly token: string; readonly tokenKeyId: string } {
+    const pair = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    const kid = Buffer.from(this.#options.random.bytes(8)).toString("hex");
+    return {
+      publicKey: { ...pair.publicKey.export({ format: "jwk" }), kid, alg: "ES256", use: "sig" },
+      token: pair.privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
+      tokenKeyId: kid,
+    };
+  }
+
+  #seal(key: Uint8Array, secrets: PrivateKeys): string {
+    return Buffer.from(encryptValue(key, encodeJson(secrets), recordKey, this.#options.random)).toString("base64");
+  }
 }

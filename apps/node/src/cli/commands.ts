@@ -20,6 +20,7 @@ import {
   leaseTimeToLiveCommand,
 } from "./commands/leases.ts";
 import { contentCommands } from "./commands/content.ts";
+import { credentialCommands } from "./commands/credentials.ts";
 import { imageCommands } from "./commands/image.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
 import { leaveCommand, nodeRemoveCommand, nodeRestrictCommand } from "./commands/node.ts";
@@ -112,6 +113,7 @@ export const commands: readonly CommandSpec[] = [
   operatorRotateCommand,
   operatorRevokeCommand,
   kubeconfigCommand,
+  ...credentialCommands,
   systemctlCommand,
   tokenCreateCommand,
   tokenListCommand,

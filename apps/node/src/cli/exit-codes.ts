@@ -19,6 +19,7 @@ export const exitCodes = {
 } as const;
 
 const byCode: Readonly<Record<string, number>> = {
+  ACCESS_UNKNOWN_CREDENTIAL: exitCodes.notFound,
   ATTEST_KEY_INVALID: exitCodes.usage,
   ATTEST_KEY_PERMISSIONS: exitCodes.usage,
   CONFIG_INVALID: exitCodes.usage,

@@ -26,7 +26,7 @@ export class NodeContent implements AsyncDisposable {
     );
   }
 
-  /** The URL of the registry on loopback, which needs no token for pulls. Listens on a free port if none is configured. */
+  /** The URL of the registry on loopback, which needs no token for pulls. Listens on a port of its own if none is configured. */
   async registryUrl(): Promise<string> {
     return (await this.#load()).registries.loopbackUrl();
   }

@@ -1,21 +1,22 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { createServer as createSecureServer, type Server as SecureServer } from "node:https";
+import { Server as SecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
-import { acceptRequestBeforeDrain } from "@revoada/fabric/node";
+import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
 import { advertisedAddresses } from "../daemon/addresses.ts";
 import type { ContentServiceOptions } from "./options.ts";
 
 /** The claim that makes a cluster token a registry token. Tokens of other faces cannot carry it. */
 const accessClaim = "revoada.dev/registry";
 const [firstRetryMs, maxRetryMs] = [250, 30_000];
-const renewCertificateMs = 86_400_000;
 /** An upload may take any time, but not go silent for longer than this. It also covers waiting for the copies of a layer. */
 const idleTimeoutMs = 900_000;
 const maxConnections = 512;
+/** Where the container runtime pulls if no `--registry` is on loopback. CRI-O's configuration names it, so it should not change between starts. */
+const runtimeAddress = "127.0.0.1:7399";
 
 const hostOf = (address: string): string => address.replace(/:\d+$/, "").replaceAll(/[[\]]/g, "");
 const isLoopback = (address: string): boolean => /^(?:127(?:\.\d+){3}|localhost|::1)$/.test(hostOf(address));
@@ -40,8 +41,8 @@ export class Registries {
   }
 
   loopbackUrl(): Promise<string> {
-    const anyPort = (): Promise<string> => this.#listen("127.0.0.1:0");
-    this.#loopback = this.#loopback?.catch(anyPort) ?? anyPort();
+    const own = (): Promise<string> => this.#listen(runtimeAddress).catch(() => this.#listen("127.0.0.1:0"));
+    this.#loopback = this.#loopback?.catch(own) ?? own();
     return this.#loopback;
   }
 
@@ -73,15 +74,22 @@ export class Registries {
       const claim = (await access.verifyToken(token))?.[accessClaim];
       return claim === "pull" || claim === "push" ? claim : undefined;
     };
-    const server: Server = isLoopback(address) ? createServer() : await this.#secureServer(address);
+    const server: Server = isLoopback(address) ? createServer() : new SecureServer();
     server.on("request", this.#content.registry({ verifyToken, anonymousPull: isLoopback(address) }));
     server.requestTimeout = 0;
     server.timeout = idleTimeoutMs;
     server.maxConnections = maxConnections;
-    signal.throwIfAborted();
-    await once(server.listen({ host: hostOf(address), port: Number(address.split(":").at(-1)), signal }), "listening", {
-      signal,
-    });
+    const failed = new AbortController();
+    try {
+      if (server instanceof SecureServer)
+        await this.#certify(server, address, AbortSignal.any([signal, failed.signal]));
+      signal.throwIfAborted();
+      const port = Number(address.split(":").at(-1));
+      await once(server.listen({ host: hostOf(address), port, signal }), "listening", { signal });
+    } catch (error) {
+      failed.abort();
+      throw error;
+    }
     server.on("error", (error) => logger.warn("the registry failed to accept a connection", { error: String(error) }));
     signal.addEventListener("abort", () => server.closeAllConnections());
     const { port } = server.address() as AddressInfo;
@@ -91,24 +99,14 @@ export class Registries {
     return url;
   }
 
-  async #secureServer(address: string): Promise<SecureServer> {
-    const { access, config, logger } = this.#options;
+  /** Gives the server a certificate, and renews it until `signal` aborts. */
+  async #certify(server: SecureServer, address: string, signal: AbortSignal): Promise<void> {
+    const { config } = this.#options;
     const addresses = [...advertisedAddresses(undefined, [address]), ...advertisedAddresses(config.advertise, [])];
     const names = [...new Set([hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)])];
-    const issue = async (): Promise<{ cert: string; key: string }> => {
-      const { certificate, privateKey } = await access.serverCertificate(names);
-      return { cert: certificate, key: privateKey };
-    };
-    const server = createSecureServer(await issue());
     acceptRequestBeforeDrain(server);
-    const renew = (): void => {
-      issue()
-        .then((context) => server.setSecureContext(context))
-        .catch((error: unknown) => logger.warn("failed to renew the registry's certificate", { error: String(error) }));
-    };
-    return server.once("listening", () => {
-      const timer = setInterval(renew, renewCertificateMs);
-      server.once("close", () => clearInterval(timer));
-    });
+    await keepCertificate({ ...this.#options, names, signal }, ({ cert, key }) =>
+      server.setSecureContext({ cert, key }),
+    );
   }
 }

@@ -1,31 +1,25 @@
-import { FieldReader, InvalidValueError, type PlainValue } from "@revoada/fabric";
+import { FieldReader, type PlainValue } from "@revoada/fabric";
 import { createKubeconfig, kubernetesEndpointKey } from "../access/kubeconfig.ts";
 import { NoKubernetesError } from "../errors.ts";
+import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
 import type { NodeServices } from "./services.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
-const maxTtlMs = 10 * 365 * 86_400_000;
 const kubernetesPackage = "@revoada/face-k8s";
 
 type Answer = (method: string, work: (parameters: PlainValue) => unknown) => void;
 
 /** Registers the control methods that issue credentials. */
 export function registerAccessControl(answer: Answer, services: NodeServices, clusterName: () => string): void {
+  registerCredentialControl(answer, services);
   answer("encryption.status", () => services.encryption.status());
   answer("encryption.rotate", () => services.encryption.addKeys());
   answer("encryption.import", (text) => services.encryption.addKeys(typeof text === "string" ? text : ""));
   answer("kubeconfig", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "kubeconfig");
-    const user = fields.take("user") ?? defaults.user;
-    const groups = fields.take("groups") ?? defaults.groups;
-    const ttlMs = fields.take("ttlMs") ?? defaults.ttlMs;
+    const { user, groups, ttlMs } = readUserOrder(fields, defaults);
     fields.finish();
-    if (typeof user !== "string" || user === "") throw new InvalidValueError(fields.at("user"), user, "a name");
-    if (!Array.isArray(groups) || groups.some((group) => typeof group !== "string"))
-      throw new InvalidValueError(fields.at("groups"), groups, "a list of names");
-    if (typeof ttlMs !== "number" || ttlMs < 60_000 || ttlMs > maxTtlMs)
-      throw new InvalidValueError(fields.at("ttlMs"), ttlMs, "a minute to ten years, in milliseconds");
     const servers = await awaitServers(services);
     const order = { servers, clusterName: `revoada-${clusterName().slice(0, 12)}`, user, groups, ttlMs };
     return { kubeconfig: await createKubeconfig(services.access, order) };

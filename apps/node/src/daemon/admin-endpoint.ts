@@ -26,10 +26,14 @@ export class AdminEndpoint {
 }
 
 /** The answer of `/healthz`. */
-export function healthFacts(cluster: Cluster): HealthFacts {
+export function healthFacts(cluster: Cluster, certificates: readonly string[] = []): HealthFacts {
   if (!cluster.isRunning()) return { ok: false, facts: { condition: "stopping" } };
-  const { ok, condition, mode, broken } = describeHealth(cluster);
-  return { ok, facts: { condition, mode, ...(broken === undefined ? {} : { broken }) } };
+  const { ok, condition, mode, broken } = describeHealth(cluster, certificates);
+  const problems = {
+    ...(broken === undefined ? {} : { broken }),
+    ...(certificates.length === 0 ? {} : { certificates }),
+  };
+  return { ok, facts: { condition, mode, ...problems } };
 }
 
 /** Adds the state of the cluster to a page of `/metrics`. */

@@ -72,7 +72,7 @@ export function registerControl(control: Control, host: ControlHost): void {
     control.register(method, async (parameters, { signal }) => toPlain((await work(parameters, signal)) ?? null));
   };
   answer("status", () => host.status());
-  answer("health", () => describeHealth(cluster));
+  answer("health", () => describeHealth(cluster, host.services.certificateProblems()));
   answer("formation", () => describeFormation(cluster.formation()));
   answer("identity", () => identityOf(host));
   answer("stateHash", () => cluster.stateHash());
@@ -157,13 +157,20 @@ function limitOf(role: unknown, path: string): { readonly limitedTo?: LimitedRol
 export interface HealthReport extends ClusterHealth {
   readonly ok: boolean;
   readonly broken?: BrokenInvariant;
+  /** Certificates of this node that are not valid, or soon will not be. */
+  readonly certificates?: readonly string[];
 }
 
-export function describeHealth(cluster: Cluster): HealthReport {
+export function describeHealth(cluster: Cluster, certificates: readonly string[]): HealthReport {
   const health = cluster.health();
   const broken = cluster.check();
-  const ok = health.running && broken === undefined && health.condition !== "no-quorum";
-  return { ok, ...health, ...(broken === undefined ? {} : { broken }) };
+  const ok = health.running && broken === undefined && health.condition !== "no-quorum" && certificates.length === 0;
+  return {
+    ok,
+    ...health,
+    ...(broken === undefined ? {} : { broken }),
+    ...(certificates.length === 0 ? {} : { certificates }),
+  };
 }
 
 /** The result of `chain.archive`, which archives one segment. */

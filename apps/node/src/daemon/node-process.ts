@@ -150,7 +150,7 @@ export class NodeProcess implements RunningNode {
     this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
-    admin.health = () => healthFacts(cluster);
+    admin.health = () => healthFacts(cluster, this.#parts.services.certificateProblems());
     const keeper = this.#keepName();
     if (node.origin.founding) await writeFirstToken(founding);
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);

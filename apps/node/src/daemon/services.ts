@@ -19,6 +19,7 @@ import { askWitness } from "@revoada/fabric/runtime";
 import { defaultFormats } from "@revoada/format";
 import { PodUses, WitnessedNodes } from "@revoada/workload";
 import type { ClusterKeys } from "../access/cluster-access.ts";
+import { followsKeysFact } from "../access/credentials.ts";
 import { Encryption } from "../access/encryption.ts";
 import { nodePolicy, type PolicySources } from "../access/node-policy.ts";
 import { podTokenIssuer } from "../access/pod-tokens.ts";
@@ -102,7 +103,7 @@ export class NodeServices implements AsyncDisposable {
     const self = { id, name, formerIds: node.formerIds, addresses };
     const pods = new PodRunner({
       node: self,
-      issueToken: podTokenIssuer(access, clock),
+      tokens: { issueToken: podTokenIssuer(access, clock), onTokenChange: (listener) => access.onChange(listener) },
       registryUrl: () => this.content.registryUrl(),
       config,
       nodes,
@@ -158,6 +159,7 @@ export class NodeServices implements AsyncDisposable {
       ...{ codec, nodes, uses, clock, random, logger },
     });
     this.#release.use(access);
+    cluster.running().membership.set(followsKeysFact, "1");
     return access;
   }
 
@@ -172,6 +174,11 @@ export class NodeServices implements AsyncDisposable {
 
   reports(): readonly FaceReport[] {
     return this.#parts?.faces.reports() ?? [];
+  }
+
+  /** The certificates of this node that are not valid, or soon will not be. */
+  certificateProblems(): readonly string[] {
+    return this.#parts?.access.certificateProblems() ?? [];
   }
 
   get faces(): FaceHost {

@@ -30,7 +30,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "[Unit]",
     "Description=Revoada node",
     "Wants=network-online.target",
-    "After=network-online.target",
+    "After=network-online.target time-sync.target",
     ...(isRoot ? ["After=containerd.service crio.service"] : []),
     "",
     "[Service]",

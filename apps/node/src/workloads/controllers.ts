@@ -45,6 +45,7 @@ export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRe
         sessions: () => cluster.declaration.strategy.sessions,
         leases: cluster.catalog().leases,
         certificateAuthority: () => access.certificateAuthority(),
+        onAuthorityChange: (listener) => access.onChange?.(listener) ?? (() => undefined),
       }).start(context);
       const stop = new AbortController();
       const faceControllers = runFaceControllers(extensions, {

@@ -54,6 +54,7 @@ import {
   removeContainers,
   removePodNetwork,
 } from "./container-runtime.ts";
+import { admitRegistry } from "./crio-registry.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
@@ -95,7 +96,7 @@ export interface PodRunnerOptions {
   readonly processes?: NodeConfig["processes"];
   readonly config: NodeConfig;
   readonly nodes: ClusterNodes;
-  readonly issueToken?: NodeAgentOptions["issueToken"];
+  readonly tokens?: Pick<NodeAgentOptions, "issueToken" | "onTokenChange">;
   /** The URL of this node's registry, which mirrors images. */
   readonly registryUrl?: () => Promise<string>;
   readonly formation: () => Formation;
@@ -298,6 +299,7 @@ export class PodRunner implements AsyncDisposable {
 
   async #openContainers(): Promise<Omit<RuntimeReport, "name"> | undefined> {
     const { node, config, directory, transport, registryUrl, logger } = this.#options;
+    const mirror = registryUrl && (async (): Promise<string> => new URL(await registryUrl()).host);
     if (config.containers === "off")
       await removeContainers(directory, leaveGraceMs).catch((error: unknown) =>
         logger.warn("failed to remove the containers of this node", { error }),
@@ -318,9 +320,14 @@ export class PodRunner implements AsyncDisposable {
       dns: () => network().dns(),
       networkReady: (pod) => network().assertReady(pod),
       onHostPorts: () => this.#network?.refresh(),
-      ...(registryUrl === undefined ? {} : { mirror: async () => new URL(await registryUrl()).host }),
+      ...(mirror === undefined ? {} : { mirror }),
       logger,
     });
+    if (found.info.name === "cri-o")
+      mirror?.().then(
+        (location) => admitRegistry(location, logger),
+        (error: unknown) => logger.warn("failed to serve the registry for CRI-O", { error: String(error) }),
+      );
     return { state: "running", detail: `${found.info.name} ${found.info.version}` };
   }
 
@@ -345,7 +352,7 @@ export class PodRunner implements AsyncDisposable {
   }
 
   #startAgent(): void {
-    const { node, config, catalog, objects, directory, transport, formation, issueToken, clock, random, logger } =
+    const { node, config, catalog, objects, directory, transport, formation, tokens, clock, random, logger } =
       this.#options;
     const volumes = join(directory, "pods", "volumes");
     const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
@@ -375,7 +382,7 @@ export class PodRunner implements AsyncDisposable {
         ...(info === undefined ? {} : { containerRuntimeVersion: `${info.name}://${info.version}` }),
       },
       objects,
-      issueToken,
+      ...tokens,
       clock,
       logger,
     });

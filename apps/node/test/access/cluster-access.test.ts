@@ -4,72 +4,15 @@ import { localCatalog } from "@revoada/catalog";
 import { X509Certificate } from "node:crypto";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { once } from "node:events";
-import { identityFromSeed } from "@revoada/attest-blake3";
-import {
-  objectCatalog,
-  privateKey,
-  resourceKey,
-  silentLogger,
-  type Formation,
-  type NodeId,
-  type NodeRecord,
-} from "@revoada/fabric";
-import { memoryCatalog, memoryNetwork, seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
+import { objectCatalog, privateKey, resourceKey } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { ClusterKeys } from "../../src/access/cluster-access.ts";
 import { createRequest } from "../../src/access/request.ts";
 import { defaultFormats } from "@revoada/format";
 import { encryptedCatalog, encryptValues } from "../../src/access/encrypted-catalog.ts";
 import { compareAndPut } from "../../src/access/json-entry.ts";
 import { podTokenIssuer } from "../../src/access/pod-tokens.ts";
 import { storedObjectCodec } from "../../src/faces/object-codec.ts";
-import { workspace } from "../processes/revoada.ts";
-
-/** Nodes of one cluster that share a catalog; the first `masters` of them are masters. */
-async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0, 1)) {
-  const clock = virtualClock({ wallMs });
-  const network = memoryNetwork({ clock });
-  const catalog = memoryCatalog();
-  const seeds = Array.from({ length: count }, (_, index) => new Uint8Array(32).fill(index + 1));
-  const ids = seeds.map((seed) => identityFromSeed(seed).id);
-  const record = (index: number) => ({ state: "active", role: index < masters ? "master" : "worker" }) as NodeRecord;
-  const nodes = new Map<NodeId, NodeRecord>(ids.map((id, index) => [id, record(index)]));
-  const formation = { generation: 1, nodes, tombstones: new Set() } as unknown as Formation;
-  const folder = workspace();
-  const members = ids.map((id, index) => ({ id, name: `n${index}`, addresses: [], isAlive: true, facts: new Map() }));
-  const access = await Promise.all(
-    ids.map(async (node, index) => {
-      const transport = network.transport(node);
-      await transport.start();
-      return new ClusterKeys({
-        node,
-        seed: seeds[index]!,
-        clusterName: "test",
-        catalog,
-        codec: storedObjectCodec(defaultFormats()),
-        keyFile: join(folder, `${index}.key`),
-        nodes: { formation: () => formation, list: () => members, onChange: () => () => {} },
-        transport,
-        clock,
-        random: seededRandom(index + 1),
-        logger: silentLogger,
-      });
-    }),
-  );
-  return { access, ids, nodes, record, clock, catalog, folder };
-}
-
-/** Drives virtual time while the crypto library works in real time. */
-async function settled<T>(clock: VirtualClock, promise: Promise<T>): Promise<T> {
-  const state = { isSettled: false };
-  const mark = () => (state.isSettled = true);
-  promise.then(mark, mark);
-  while (!state.isSettled) {
-    await new Promise((resolve) => setTimeout(resolve, 2));
-    clock.advance(1);
-  }
-  return promise;
-}
+import { cluster, settled } from "./cluster.ts";
 
 test("a token that one master issues is verified by every node until it expires", async () => {
   const { access, clock } = await cluster(3, 2);

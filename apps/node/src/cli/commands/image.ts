@@ -87,7 +87,7 @@ const prune: CommandSpec = {
 const token: CommandSpec = {
   path: ["image", "token"],
   summary: "print a password for the registry of every node",
-  details: ["Run it on a master, and log in with any user name. A token cannot be revoked before it expires."],
+  details: ["Run it on a master, and log in with any user name. revoada credential revoke ends a token early."],
   arguments: [],
   flags: [
     { name: "pull-only", summary: "do not allow pushing and deleting" },

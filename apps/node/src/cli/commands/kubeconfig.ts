@@ -9,6 +9,7 @@ export const kubeconfigCommand: CommandSpec = {
   details: [
     "Needs a node that serves the Kubernetes API: revoada up --face kubernetes. The file has a context for each of them; the first one is in",
     "use. The file gives the rights of its user and groups: those of an administrator by default.",
+    "revoada credential list shows its token, and revoada credential revoke ends it.",
   ],
   arguments: [],
   flags: [

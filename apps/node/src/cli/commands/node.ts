@@ -4,6 +4,7 @@ import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
 import { clientFlags, durationFlag, show, withNode } from "./common.ts";
+import { removalWarning } from "./credentials.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
 
 /** `revoada leave`. */
@@ -20,8 +21,10 @@ export const leaveCommand: CommandSpec = {
   run: (invocation) =>
     withNode(invocation, async (node) => {
       const timeoutMs = durationFlag(invocation, "timeout");
+      const warning = await removalWarning(invocation, node);
       await node.leave(timeoutMs === undefined ? {} : { timeoutMs });
       show(invocation, { left: true }, () => "the node has left its cluster and stops\n");
+      invocation.io.stderr.write(warning);
       return exitCodes.ok;
     }),
 };
@@ -48,6 +51,7 @@ export const nodeRemoveCommand: CommandSpec = {
     const signer = await signerOf(invocation);
     return withNode(invocation, async (node) => {
       const id = (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
+      const warning = await removalWarning(invocation, node, id);
       const order = (): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }> =>
         node.removeNode(given, timeoutMs === undefined ? {} : { timeoutMs });
       const isPart = ({ transitions }: Pick<FormationCommand, "transitions">): boolean =>
@@ -56,6 +60,7 @@ export const nodeRemoveCommand: CommandSpec = {
         ? order()
         : orderSigned(node, signer, order, isPart));
       show(invocation, { removed }, () => `node ${removed} was removed permanently\n`);
+      invocation.io.stderr.write(warning);
       if (mayStillRun === true)
         invocation.io.stderr.write(
           "warning: it does not answer and may still run programs: switch it off, or run revoada reset on it\n",

@@ -1,4 +1,5 @@
 import { shortId } from "@revoada/fabric";
+import { rotationAdvice } from "../../access/errors.ts";
 import type { RecoveryReport } from "../../offline/recovery.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError } from "../../errors.ts";
@@ -56,6 +57,8 @@ function sentences(report: RecoveryReport): readonly string[] {
     ...risk,
     `${shortId(node)} is the only voter now; recorded in block ${report.height}`,
     "start it, make a new token on it, and let the others join after revoada reset, which keeps their volumes and names; all old tokens are void",
+    ...(lost.length === 0 ? [] : [rotationAdvice]),
+    "revocations may be among the lost writes: check revoada credential list",
   ];
 }
 

@@ -212,6 +212,7 @@ function renderHealth(report: HealthReport, paint: Paint): string {
           ? "all hold"
           : { text: `${report.broken.name}: ${report.broken.message}`, style: "red" },
       ],
+      ...(report.certificates ?? []).map((text) => ["certificate", { text, style: "red" }] as const),
       ...slowDiskFacts(report.node, report.slowDisks),
       ["face", `${report.face.name} (${report.face.protocol}), ${report.face.running ? "running" : "stopped"}`],
       ["members", count(report.members)],

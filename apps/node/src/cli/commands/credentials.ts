@@ -1,0 +1,238 @@
+import { resolve } from "node:path";
+import type { CredentialLine, KeyReport, RevocationReport } from "../../access/credentials.ts";
+import { dayMs, keyKinds } from "../../access/signing-record.ts";
+import type { NodeClient } from "../../client.ts";
+import { toPlain } from "../../daemon/status.ts";
+import { CliFileTooLargeError, CliUsageError } from "../../errors.ts";
+import { readBounded } from "../../files.ts";
+import type { CommandSpec, Invocation } from "../command.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { type Cell, oneLine, renderFacts, renderTable } from "../output.ts";
+import { clientFlags, durationFlag, type Paint, show, withNode } from "./common.ts";
+
+const defaultOverlapMs = 7 * dayMs;
+const maxFileBytes = 262_144;
+const shownIdLength = 12;
+/** A rotation re-encrypts all Secrets. */
+const timeouts: Readonly<Record<string, number>> = { rotate: 600_000 };
+
+const timeOf = (wallMs: number): string => new Date(wallMs).toISOString().replace(/\.\d+Z$/, "Z");
+
+/** Calls the control method `credential.<verb>` and prints its result. `notes` go to stderr. */
+function call<Result>(
+  invocation: Invocation,
+  verb: string,
+  parameters: object,
+  render: (result: Result, paint: Paint) => string,
+  notes: (result: Result) => readonly string[] = () => [],
+): Promise<number> {
+  return withNode(invocation, async (node) => {
+    const options = { signal: invocation.io.signal, timeoutMs: timeouts[verb] ?? 30_000 };
+    const result = (await node.control.call(`credential.${verb}`, toPlain(parameters), options)) as unknown as Result;
+    show(invocation, result, (paint) => render(result, paint));
+    for (const note of notes(result)) invocation.io.stderr.write(`${note}\n`);
+    return exitCodes.ok;
+  });
+}
+
+/** The lines that say what to rotate after a node is removed, by default this one. Ask before the removal, which this never prevents. */
+export async function removalWarning({ io }: Invocation, node: NodeClient, id?: string): Promise<string> {
+  const asked = node.control.call("credential.removalWarning", id ?? null, { signal: io.signal });
+  const warning = await asked.catch(() => undefined);
+  return typeof warning === "string" ? `warning: ${warning}\n` : "";
+}
+
+function renderKeys({ authority, tokenKey, previous, outdatedNodes }: KeyReport, paint: Paint): string {
+  const outdated: Cell = { text: `${outdatedNodes.join(", ")}; upgrade them before a rotation`, style: "yellow" };
+  return renderFacts(
+    [
+      ["authority", `${authority.id}, valid until ${timeOf(authority.expiresMs)}`],
+      ["token-key", tokenKey.id],
+      ...previous.map(
+        ({ kind, id, untilMs }) => [`previous ${kind}`, `${id}, accepted until ${timeOf(untilMs)}`] as const,
+      ),
+      ...(outdatedNodes.length === 0 ? [] : [["earlier release", outdated] as const]),
+    ],
+    paint,
+  );
+}
+
+function rowOf({ id, type, user, groups, audiences, issuedMs, expiresMs, state }: CredentialLine): readonly Cell[] {
+  return [
+    id.slice(0, shownIdLength),
+    type,
+    user || "-",
+    groups.join(",") || "-",
+    audiences.join(",") || "-",
+    timeOf(issuedMs),
+    timeOf(expiresMs),
+    { text: state, style: state === "valid" ? "green" : "yellow" },
+  ];
+}
+
+async function readText({ io }: Invocation, file: string): Promise<string> {
+  if (file !== "-")
+    return Buffer.from(await readBounded(resolve(io.workingDirectory, file), maxFileBytes, file)).toString();
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of io.stdin) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (bytes.length > maxFileBytes) throw new CliFileTooLargeError("stdin", bytes.length, maxFileBytes);
+  }
+  return bytes.toString();
+}
+
+async function revoke(invocation: Invocation): Promise<number> {
+  const [ids, users, files] = [invocation.arguments, invocation.values("user"), invocation.values("file")];
+  if (Math.min(ids.length, 1) + users.length + files.length !== 1)
+    throw new CliUsageError("CLI_INVALID_VALUE", "give either ids, or one --user, or one --file");
+  const [[user], [file]] = [users, files];
+  const named = user === undefined ? { by: "ids", ids } : { by: "user", user };
+  const order = file === undefined ? named : { by: "text", text: await readText(invocation, file) };
+  const render = ({ revoked }: RevocationReport): string =>
+    [
+      ...revoked.map(
+        ({ type, id, user: owner }) => `revoked ${type} ${id.slice(0, shownIdLength)}${owner && ` of ${owner}`}`,
+      ),
+      ...(user === undefined ? [] : [`revoked any unlisted credentials of ${user}`]),
+    ]
+      .map((line) => `${oneLine(line)}\n`)
+      .join("");
+  return call(invocation, "revoke", order, render, ({ revoked, outdatedNodes }) => [
+    ...(revoked.length === 0 ? [`note: no listed credential belongs to ${user}; check the name`] : []),
+    ...(outdatedNodes.length === 0
+      ? []
+      : [
+          `warning: nodes of an earlier release ignore revocations until they are upgraded: ${outdatedNodes.join(", ")}`,
+        ]),
+  ]);
+}
+
+function rotate(invocation: Invocation): Promise<number> {
+  const [key] = invocation.arguments;
+  const given = durationFlag(invocation, "overlap");
+  if (invocation.has("now") && given !== undefined)
+    throw new CliUsageError("CLI_INVALID_VALUE", "--now means no overlap; leave out --overlap");
+  const overlapMs = invocation.has("now") ? 0 : (given ?? defaultOverlapMs);
+  const outdated = { authority: "client certificates", "token-key": "kubeconfigs and tokens" }[key ?? ""];
+  const replace = `replace users' ${outdated ?? "kubeconfigs, tokens and client certificates"}`;
+  return call(invocation, "rotate", { key, overlapMs }, renderKeys, () => [
+    overlapMs === 0
+      ? `next: ${replace}; the old ones are refused`
+      : `next: ${replace}; revoada credential retire ends the overlap`,
+    "note: the encryption key was rotated too; back up encryption.key again",
+  ]);
+}
+
+/** `revoada credential …`: users' tokens and client certificates, and the keys that sign them. */
+export const credentialCommands: readonly CommandSpec[] = [
+  {
+    path: ["credential", "create"],
+    summary: "print a new token for a user",
+    details: ["Needs no face. Join tokens for nodes come from revoada token create."],
+    arguments: [],
+    flags: [
+      { name: "user", value: "NAME", summary: "the user name in the token (required)" },
+      { name: "group", value: "NAME", summary: "a group of the user; repeatable", repeatable: true },
+      { name: "audience", value: "NAME", summary: "the API that the token is for; repeatable", repeatable: true },
+      { name: "ttl", value: "DURATION", summary: "how long the token is valid (default: 30d)" },
+      ...clientFlags,
+    ],
+    examples: [
+      { command: "revoada credential create --user anna --audience config-http", meaning: "for one face only" },
+    ],
+    run(invocation) {
+      const user = invocation.value("user");
+      if (user === undefined) throw new CliUsageError("CLI_MISSING_FLAG", "credential create needs --user");
+      const [groups, audiences] = [invocation.values("group"), invocation.values("audience")];
+      const order = { user, groups, audiences, ttlMs: durationFlag(invocation, "ttl") };
+      return call<{ readonly token: string }>(invocation, "create", order, ({ token }) => `${token}\n`);
+    },
+  },
+  {
+    path: ["credential", "list"],
+    summary: "list users' tokens and client certificates, without their secrets",
+    details: ["Tokens of service accounts, and credentials from releases without this command, are not listed."],
+    arguments: [],
+    flags: clientFlags,
+    examples: [{ command: "revoada credential list", meaning: "ids, users and expiry" }],
+    run: (invocation) =>
+      call<{ readonly credentials: readonly CredentialLine[] }>(invocation, "list", {}, ({ credentials }, paint) => {
+        const headings = ["ID", "TYPE", "USER", "GROUPS", "AUDIENCE", "ISSUED", "EXPIRES", "STATE"];
+        return credentials.length === 0 ? "no credentials\n" : renderTable(headings, credentials.map(rowOf), paint);
+      }),
+  },
+  {
+    path: ["credential", "revoke"],
+    summary: "revoke tokens or client certificates, and end their watches and streams",
+    details: ["--user and --file also reach credentials that are not listed. A revocation cannot be undone."],
+    arguments: [{ name: "ID", required: false, repeatable: true }],
+    flags: [
+      { name: "user", value: "NAME", summary: "all credentials that this user has now", repeatable: true },
+      {
+        name: "file",
+        short: "f",
+        value: "FILE",
+        summary: "the one in this token file, kubeconfig or certificate; - for stdin",
+        completes: "file",
+        repeatable: true,
+      },
+      ...clientFlags,
+    ],
+    examples: [
+      { command: "revoada credential revoke 3f9a61c2", meaning: "by id or unique id prefix" },
+      { command: "revoada credential revoke --user admin", meaning: "then make a new kubeconfig" },
+      { command: "revoada credential revoke --file leaked.kubeconfig", meaning: "by a copy of it" },
+    ],
+    run: revoke,
+  },
+  {
+    path: ["credential", "rotate"],
+    summary: "replace the certificate authority and the token key, or one of them",
+    details: [
+      "Run it on a master. Servers and pods get new certificates and tokens by themselves. Users' credentials work until the overlap ends.",
+      "To shut out a former master, remove it first.",
+    ],
+    arguments: [{ name: "KEY", required: false, choices: keyKinds }],
+    flags: [
+      { name: "overlap", value: "DURATION", summary: "how long old credentials are accepted (default: 7d)" },
+      { name: "now", summary: "refuse old credentials at once" },
+      ...clientFlags,
+    ],
+    examples: [
+      { command: "revoada credential rotate", meaning: "both keys, with a week to replace kubeconfigs" },
+      { command: "revoada credential rotate token-key --now", meaning: "end every token" },
+    ],
+    run: async (invocation) => rotate(invocation),
+  },
+  {
+    path: ["credential", "retire"],
+    summary: "end the overlap of a rotation: refuse all that the previous keys signed",
+    details: ["Run it on a master. revoada credential list shows the credentials that still depend on them."],
+    arguments: [],
+    flags: clientFlags,
+    examples: [{ command: "revoada credential retire", meaning: "once users have new kubeconfigs" }],
+    run: (invocation) => call(invocation, "retire", {}, renderKeys),
+  },
+  {
+    path: ["credential", "status"],
+    summary: "show the certificate authority, the token key and their overlaps",
+    arguments: [],
+    flags: clientFlags,
+    examples: [{ command: "revoada credential status", meaning: "also names nodes that prevent a rotation" }],
+    run: (invocation) => call(invocation, "status", {}, renderKeys),
+  },
+  {
+    path: ["credential", "authority"],
+    summary: "print the certificates by which clients verify the cluster's servers",
+    arguments: [],
+    flags: clientFlags,
+    examples: [{ command: "revoada credential authority > ca.crt", meaning: "during an overlap, old and new" }],
+    run: (invocation) =>
+      call<{ readonly certificate: string }>(
+        invocation,
+        "authority",
+        {},
+        ({ certificate }) => `${certificate.trimEnd()}\n`,
+      ),
+  },
+];
