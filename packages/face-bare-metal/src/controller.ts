@@ -5,39 +5,11 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, ObjectChange, ObjectWrite } from "@revoada/fabric";
-import {
-  admissionSelectors,
-  admitFacePod,
-  afterDeletion,
-  cachedLister,
-  controllerOf,
-  type FaceControllerContext,
-  Informer,
-  isPodFinished,
-  type KubernetesObject,
-  objectOf,
-  type Pod,
-  refOf,
-  timestamp,
-  uuidOf,
-  valueOf,
-  WorkQueue,
-} from "@revoada/workload";
+import { admissionSelectors, admitFacePod, afterDeletion, cachedLister, controllerOf, type FaceControllerContext, Informer, InvalidObjects, isDecodable, isPodFinished, type KubernetesObject, objectOf, type Pod, refOf, timestamp, usableObject, uuidOf, valueOf, WorkQueue } from "@revoada/workload";
 import type { Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { EventDispatcher } from "./events/dispatcher.ts";
-import {
-  apiGroup,
-  apiVersion,
-  podNamespace,
-  type Process,
-  type ProcessGroup,
-  processRef,
-  type Program,
-  programRef,
-  storedGroup,
-  storedProcess,
-} from "./objects.ts";
+import { apiGroup, apiVersion, isUsable, podNamespace, type Process, type ProcessGroup, processRef, type Program, programRef, storedGroup, storedProcess } from "./objects.ts";
 import { newPod, statusFromPod, withRequest } from "./process/pod.ts";
 import { initialReport } from "./process/state.ts";
 
@@ -46,7 +18,9 @@ const admissionRetryMs = 2_000;
 
 /** Starts the controller. It stops when the context's signal aborts. */
 export async function start(context: FaceControllerContext): Promise<void> {
-  const informer = new Informer(context, [{ group: apiGroup }, ...admissionSelectors(podNamespace)]);
+  const invalid = new InvalidObjects(context, "supervisor-controller");
+  const selectors = [{ group: apiGroup }, ...admissionSelectors(podNamespace)];
+  const informer = new Informer(context, selectors, undefined, (object) => isUsable(object, invalid));
   const controller = new Controller(context, informer);
   const events = new EventDispatcher(context, informer);
   informer.onChange((changes) => {
@@ -91,6 +65,7 @@ class Controller {
   /** A process whose options changed is replaced. An invalid Program leaves its processes as they are. */
   #planProgram(name: string): ObjectWrite[] {
     const stored = this.#informer.get({ group: apiGroup, kind: "Program", name });
+    if (stored !== undefined && !isDecodable(stored)) return [];
     const group = stored && storedGroup(stored);
     const writes =
       stored === undefined ? [] : recordError(objectOf<Program>(stored), typeof group === "string" ? group : undefined);
@@ -129,7 +104,7 @@ class Controller {
   #planProcess(name: string): ObjectWrite[] {
     const nowMs = this.#context.clock.wallMs();
     const process = this.#process(name);
-    const pods = this.#podsOf(name).map((object) => objectOf<Pod>(object));
+    const pods = this.#podsOf(name).map((object) => usableObject<Pod>(object));
     const current = pods.find((pod) => controllerOf(pod)?.uid === process?.metadata.uid && !isPodFinished(pod));
     const writes = pods.flatMap((pod) => {
       const next = pod === current && process !== undefined ? withRequest(pod, process) : afterDeletion(pod, nowMs);
@@ -152,7 +127,7 @@ class Controller {
   /** Writes if the objects are as cached. Returns a delay to ask for another attempt. */
   async #write(writes: readonly ObjectWrite[]): Promise<number | undefined> {
     if (writes.length === 0) return undefined;
-    const expect = writes.map(({ ref }) => ({ ref, revision: this.#informer.get(ref)?.revision ?? (0 as const) }));
+    const expect = writes.map(({ ref }) => ({ ref, revision: this.#informer.revisionOf(ref) }));
     const { succeeded, revision } = await this.#context.objects.write(
       { expect, writes },
       { signal: this.#context.signal },
@@ -170,13 +145,8 @@ class Controller {
 /** The name of a pod's Process, if it has one. */
 function owningProcess(object: CatalogObject): readonly string[] {
   if (object.ref.kind !== "Pod") return [];
-  try {
-    const owner = controllerOf(objectOf<Pod>(object));
-    return owner?.apiVersion === apiVersion ? [owner.name] : [];
-  } catch {
-    // A malformed pod is not one of ours.
-    return [];
-  }
+  const owner = controllerOf(usableObject<Pod>(object));
+  return owner?.apiVersion === apiVersion ? [owner.name] : [];
 }
 
 /** The name of a valid Process's Program. */

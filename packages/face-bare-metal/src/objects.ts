@@ -1,11 +1,11 @@
 /** The catalog objects of this face. A Program has one Process for each of its processes, and a Process has one Pod. */
 import { hash } from "node:crypto";
 import type { CatalogObject, ResourceRef } from "@revoada/fabric";
-import type { KubernetesObject, Pod } from "@revoada/workload";
+import { type InvalidObjects, isDecodable, type KubernetesObject, objectOf, type Pod, shapeFault, shapes, storedFault } from "@revoada/workload";
 import { OptionError, type Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { processName } from "./config/values.ts";
-import type { ProcessReport, ProcessSpec, ProcessStatus, Transition } from "./process/state.ts";
+import { type ProcessReport, type ProcessSpec, type ProcessStatus, stateCodes, type Transition } from "./process/state.ts";
 
 export const apiGroup = "supervisor.revoada.dev";
 export const apiVersion: string = `${apiGroup}/v1`;
@@ -93,11 +93,13 @@ export function parseGroup(spec: unknown): ProcessGroup {
 }
 
 function isOptions(value: unknown): value is Options {
-  return typeof value === "object" && value !== null && Object.values(value).every((text) => typeof text === "string");
+  return typeof value === "object" && value !== null && Object.values(value).every((one) => typeof one === "string");
 }
 
 /** The group of a stored Program, or the reason why it is invalid. */
-export function storedGroup({ ref, value }: CatalogObject): ProcessGroup | string {
+export function storedGroup(object: CatalogObject): ProcessGroup | string {
+  if (!isDecodable(object)) return "the object cannot be decoded";
+  const { ref, value } = object;
   try {
     const group = parseGroup(value["spec"]);
     const { name } = programRef(group.name);
@@ -108,23 +110,56 @@ export function storedGroup({ ref, value }: CatalogObject): ProcessGroup | strin
   }
 }
 
-/** Only the controller creates Processes. Objects that lack its fields are ignored. */
+const { listOf, mapOf, number, oneOf, record, text } = shapes;
+const state = oneOf(...Object.keys(stateCodes));
+const reportShape = record({
+  state,
+  serial: number,
+  pid: number,
+  startMs: number,
+  stopMs: number,
+  exitStatus: number,
+  spawnError: text,
+  transitions: listOf(record({ sequence: number, timeMs: number, from: state, to: state, details: text, message: text })),
+});
+const processShape = record({
+  spec: record({ group: text, groupPriority: number, name: text, options: mapOf(text), request: record({ serial: number }) }),
+  status: record({ report: reportShape }, { placement: record({ node: text, pod: text }), waiting: text }),
+});
+
+/** Why a Process cannot be used. May throw instead. A Program reports its faults in its status. */
+function ownFault({ ref, value }: CatalogObject): string | undefined {
+  if (ref.group !== apiGroup || ref.kind !== "Process") return undefined;
+  const fault = shapeFault(processShape, value);
+  if (fault === undefined) processConfig((value as unknown as Process).spec.options);
+  return fault;
+}
+
+/** False for an object that caches leave out. An invalid Program stays, because its processes would stop if it were gone. */
+export function isUsable(object: CatalogObject, invalid?: InvalidObjects): boolean {
+  const isValid = invalid?.accepts(object, ownFault) ?? storedFault(object, ownFault) === undefined;
+  return isValid || object.ref.kind === "Program";
+}
+
+/** The Process in an object that {@link isUsable}. */
 export function storedProcess(object: CatalogObject | undefined): Process | undefined {
-  const process = object?.ref.kind === "Process" ? (object.value as Partial<Process>) : undefined;
-  return typeof process?.spec?.group === "string" && process.spec.options && process.status?.report
-    ? (process as Process)
-    : undefined;
+  return object?.ref.kind === "Process" ? objectOf<Process>(object) : undefined;
 }
 
 export function assignmentOf(pod: Pod): Assignment {
-  const text = pod.metadata.annotations?.[assignmentAnnotation];
-  if (text === undefined) throw new Error(`the pod lacks the annotation ${assignmentAnnotation}`);
-  return JSON.parse(text) as Assignment;
+  const json = pod.metadata.annotations?.[assignmentAnnotation];
+  if (json === undefined) throw new Error(`the pod lacks the annotation ${assignmentAnnotation}`);
+  return JSON.parse(json) as Assignment;
 }
 
 export function reportOf(pod: Pod): ProcessReport | undefined {
-  const text = pod.metadata.annotations?.[reportAnnotation];
-  return text === undefined ? undefined : (JSON.parse(text) as ProcessReport);
+  try {
+    const report: unknown = JSON.parse(pod.metadata.annotations?.[reportAnnotation] ?? "null");
+    return shapeFault(reportShape, report) === undefined ? (report as ProcessReport) : undefined;
+  } catch {
+    // The worker writes it again.
+    return undefined;
+  }
 }
 
 /** The transitions that a change of a Process added. */

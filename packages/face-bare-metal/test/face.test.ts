@@ -6,10 +6,11 @@ import { objectsOfFile } from "@revoada/face-bare-metal/files";
 import { podWorker } from "@revoada/face-bare-metal/worker";
 import { FabricError, type FaceEndpoint } from "@revoada/fabric";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
-import { memoryFaceContext } from "@revoada/fabric/memory";
+import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
 import { refOf, valueOf } from "@revoada/workload";
+import { damageInTurn } from "@revoada/workload/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { assignmentAnnotation, reportAnnotation } from "../src/objects.ts";
 import { initialReport } from "../src/process/state.ts";
@@ -22,8 +23,10 @@ function fixture() {
   const directory = temporaryDirectory();
   const passwordFile = join(directory, "password");
   writeFileSync(passwordFile, "secret\n");
+  const catalog = memoryCatalog();
   const context = memoryFaceContext({
     directory,
+    catalog,
     clock: systemClock(),
     random: systemRandom(),
     formats: defaultFormats(),
@@ -31,12 +34,12 @@ function fixture() {
   });
   const create = (endpoint?: FaceEndpoint, more = {}) =>
     servedFace({ listen: urlOf(endpoint).host, username: "admin", passwordFile, ...more });
-  return { directory, context, create };
+  return { directory, catalog, context, create };
 }
 
 /** The face and its controller without a scheduler, so pods stay pending. */
 async function serve() {
-  const { directory, context, create } = fixture();
+  const { directory, catalog, context, create } = fixture();
   const config = join(directory, "supervisord.conf");
   writeFileSync(config, "");
   await startController(context);
@@ -62,7 +65,7 @@ async function serve() {
   const list = async (kind: string) => (await context.objects.list({ kind })).items.map(({ value }) => value as any);
   const put = (object: any) =>
     context.objects.write({ writes: [{ type: "put", ref: refOf(object), value: valueOf(object) }] });
-  return { post, call, reread, list, put, objects: context.objects };
+  return { post, call, reread, list, put, catalog, objects: context.objects };
 }
 
 for (const { name, run } of servedFaceContract(async () => ({
@@ -200,4 +203,19 @@ test("a worker starts nothing from an assignment that its Process does not have"
   worker.update(pod);
   await expect.poll(() => worker.annotations?.()[reportAnnotation]).toContain("does not belong to a process");
   expect(start).not.toHaveBeenCalled();
+});
+
+test("a damaged Program, Process or pod is skipped, and other programs are added and listed", async () => {
+  const { call, list, put, catalog, objects } = await serve();
+  const add = async (name: string): Promise<void> => {
+    await put(objectsOfFile("a.conf", `[program:${name}]\ncommand=true`)[0]);
+    await expect.poll(() => call("getAllProcessInfo"), { interval: 1, message: name }).toContain(name);
+  };
+  await add("victim");
+  await expect.poll(async () => (await objects.list({ kind: "Pod" })).items).toHaveLength(1);
+  const options = { catalog, objects, random: seededRandom(1), mutantsPerObject: 25 };
+  let count = 0;
+  for await (const _ of damageInTurn((await objects.list({})).items, options)) await add(`other${(count += 1)}`);
+  const reported = async () => (await list("Event")).map(({ involvedObject }) => involvedObject.kind);
+  await expect.poll(reported).toEqual(expect.arrayContaining(["Process", "Program"]));
 });

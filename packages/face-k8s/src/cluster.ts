@@ -54,7 +54,7 @@ export class Cluster {
 
   private constructor(context: ServedFaceContext, versions: VersionFormat) {
     this.#context = context;
-    this.store = new Store(context.objects, webhookConverter(this.dial, context.signal), context.clock, versions);
+    this.store = new Store(context, webhookConverter(this.dial, context.signal), versions);
     this.streams = new PodStreams(this.store, context.agents, context.nodes);
     this.endpoints = new Endpoints(this.store, this.kind("", "Pod"), this.streams);
     const rbac = "rbac.authorization.k8s.io";

@@ -3,9 +3,11 @@
  *
  * @packageDocumentation
  */
-import { type FaceControllerContext, isPodFinished, WorkQueue } from "@revoada/workload";
+import { isFabricError } from "@revoada/fabric";
+import { type FaceControllerContext, InvalidObjects, isPodFinished, WorkQueue } from "@revoada/workload";
+import { messageOf } from "./errors.ts";
 import { isSystem } from "./job/spec.ts";
-import { objectName, scoped } from "./names.ts";
+import { apiGroup, objectName, scoped } from "./names.ts";
 import { watchDeployment } from "./scheduler/deployments.ts";
 import { drainNodes } from "./scheduler/drain.ts";
 import { collectGarbage } from "./scheduler/garbage.ts";
@@ -43,6 +45,7 @@ const jobSteps: readonly Step[] = [
 class Controller {
   readonly #context: StoreContext;
   readonly #store: Store;
+  readonly #invalid: InvalidObjects;
   readonly #nodes: WorkQueue;
   readonly #manifests: WorkQueue;
   readonly #jobs: WorkQueue;
@@ -57,14 +60,32 @@ class Controller {
       context,
       tableNames.filter((table) => schemas[table].kind !== "Secret"),
     );
+    this.#invalid = new InvalidObjects(context, "nomad-scheduler");
     this.#nodes = new WorkQueue(context, (key) => this.#run(nodeSteps, key));
     this.#manifests = new WorkQueue(context, (key) => this.#run(manifestSteps, key));
-    this.#jobs = new WorkQueue(context, (key) => this.#run(jobSteps, key));
+    this.#jobs = new WorkQueue(context, (key) => this.#reconcileJob(key));
   }
 
   start(): void {
+    // The cluster's controllers report the objects of other groups.
+    this.#store.onSkip((object, fault) => object.ref.group === apiGroup && this.#invalid.report(object, fault));
     this.#store.onChange((change) => this.#onChange(change));
     this.#nodes.add("all");
+  }
+
+  /** A job that cannot be read is left as it is. Taking it for deleted would stop its allocations. */
+  async #reconcileJob(key: string): Promise<number> {
+    await this.#store.synced();
+    const stored = this.#store.stored({ group: apiGroup, kind: schemas.jobs.kind, name: objectName(key) });
+    if (stored !== undefined && this.#store.state.get("jobs", key) === undefined) return Infinity;
+    try {
+      return await this.#run(jobSteps, key);
+    } catch (error) {
+      const isOwnFault = !isFabricError(error) || isFabricError(error, "CATALOG_TOO_LARGE", "FABRIC_INVALID_VALUE");
+      if (stored !== undefined && isOwnFault && !this.#context.signal.aborted)
+        this.#invalid.report(stored, `the job cannot be processed: ${messageOf(error)}`);
+      throw error;
+    }
   }
 
   async #run(steps: readonly Step[], key: string): Promise<number> {

@@ -66,13 +66,23 @@ class AllocationWorker implements FaceWorker {
       });
       this.update(agent.pod());
       await succeedPrevious(this.#runner.context, AbortSignal.any([this.#stopped.signal, agent.signal]));
-    }).then(() => this.#runner?.run());
+    })
+      .then(() => this.#runner?.run())
+      .catch((error: unknown) => this.#fail(error));
+  }
+
+  /** An unhandled rejection would end the daemon. */
+  #fail(error: unknown): void {
+    if (this.#agent.signal.aborted) return;
+    const message = `the allocation cannot be processed: ${messageOf(error)}`;
+    this.#agent.event("Warning", "InvalidObject", message);
+    this.#runner?.fail(message);
   }
 
   update({ metadata: { annotations = {} } }: Pod): void {
     const runner = this.#runner;
     if (annotations[stopAnnotation] !== undefined) this.#stopped.abort();
-    if (this.#stopped.signal.aborted) void runner?.stop(annotations[stopAnnotation] === "now");
+    if (this.#stopped.signal.aborted) runner?.stop(annotations[stopAnnotation] === "now").catch((error: unknown) => this.#fail(error));
     if (runner === undefined || annotations[versionAnnotation] === this.#version) return;
     this.#version = annotations[versionAnnotation];
     void retry("failed to update an allocation", this.#agent, async () =>

@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { request } from "node:http";
 import { join } from "node:path";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
@@ -116,3 +118,20 @@ test.skipIf(process.platform !== "linux")(
     expect(await nomad.get(`client/fs/cat/${ID}?path=t/seen`)).toBe("nomad/jobs/web;shared;");
   },
 );
+
+test("a job is not decoded for a caller who may not submit it", async () => {
+  const nomad = await bootstrapped();
+  const [reader, malformed] = [await tokenFor(nomad, 'namespace "*" { policy = "read" }'), job({ TaskGroups: 1 })];
+  await expect(nomad.run(malformed)).rejects.toThrow("400: Job.TaskGroups");
+  // Refused before the body has ended.
+  for (const token of ["", reader, crypto.randomUUID()]) {
+    const unfinished = request(`${nomad.url}/v1/jobs`, { method: "PUT", headers: { "x-nomad-token": token } });
+    unfinished.write("{");
+    const [response] = await once(unfinished, "response");
+    unfinished.destroy();
+    expect(response.statusCode).toBe(403);
+  }
+  await nomad.put("acl/policy/p", { Name: "p", Rules: 'namespace "other" { policy = "write" }' });
+  nomad.token = reader;
+  await expect(nomad.run(malformed)).rejects.toThrow("403");
+});

@@ -6,7 +6,7 @@ import type {
   ObjectWrite,
   ResourceRef,
 } from "@revoada/fabric";
-import { changedRef, type Informer, uuidOf } from "@revoada/workload";
+import { changedRef, type Informer, uuidOf, withoutNulls } from "@revoada/workload";
 import type { ManagerState } from "./core/machine.ts";
 import type { Notice } from "./core/manager.ts";
 import type { QueuedJob } from "./core/requests.ts";
@@ -69,9 +69,8 @@ export function recordOf({ name, source, state }: Unit): UnitRecord {
 
 export function unitOf(object: CatalogObject | undefined): Unit | undefined {
   const record = statusOf<UnitStatus>(object)?.record;
-  if (typeof record?.name !== "string" || !Array.isArray(record.source?.files) || !Array.isArray(record.state?.refs))
-    return undefined;
-  return new Unit(record.name, record.source, structuredClone(record.state));
+  if (record === undefined || record === null) return undefined;
+  return new Unit(record.name, withoutNulls(record.source), structuredClone(withoutNulls(record.state)));
 }
 
 export function touchesFiles(changes: readonly ObjectChange[]): boolean {

@@ -50,6 +50,8 @@ export { keepWatching, retry, sleep, type TaskContext } from "./helpers/retry.ts
 export { uuidOf } from "./helpers/uuid.ts";
 export type * from "./faces/controller.ts";
 export * from "./faces/informer.ts";
+export { InvalidObjects, isDecodable, storedFault, usableObject } from "./faces/invalid-objects.ts";
+export { type Findings, type Shape, shapeFault, shapes, withoutNulls } from "./core/engine/shape.ts";
 export * from "./faces/work-queue.ts";
 export * from "./faces/worker.ts";
 export { keepInMemory } from "./faces/memory-directory.ts";

@@ -3,24 +3,7 @@ import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
 import { removeTree } from "@revoada/fabric/runtime";
-import {
-  isReclaimable,
-  keepWatching,
-  localVolume,
-  localVolumeName,
-  nodeOfClaim,
-  nodeOfVolume,
-  objectOf,
-  pathOfVolume,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-  storageClassRef,
-  type StorageClass,
-  type TaskContext,
-  timestamp,
-  uuidOf,
-  valueOf,
-} from "@revoada/workload";
+import { isReclaimable, keepWatching, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, objectOf, pathOfVolume, type PersistentVolume, type PersistentVolumeClaim, type StorageClass, storageClassRef, storedFault, type TaskContext, timestamp, usableObject, uuidOf, valueOf } from "@revoada/workload";
 import { writeDurably } from "../files.ts";
 
 export interface LocalVolumeOptions extends TaskContext {
@@ -91,7 +74,8 @@ async function isRestored({ node, objects }: LocalVolumeOptions, { revision }: C
 
 async function reclaim(options: LocalVolumeOptions, stored: CatalogObject): Promise<void> {
   const { node, objects, directory, logger } = options;
-  const volume = objectOf<PersistentVolume>(stored);
+  if (storedFault(stored) !== undefined) return;
+  const volume = usableObject<PersistentVolume>(stored);
   if (!isReclaimable(volume) || nodeOfVolume(volume) !== node) return;
   const path = resolve(pathOfVolume(volume) ?? "/");
   // The path comes from the catalog: delete only what this node can have provisioned.

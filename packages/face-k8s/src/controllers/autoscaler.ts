@@ -1,21 +1,5 @@
 import type { CatalogObject, ObjectWrite } from "@revoada/fabric";
-import {
-  autoscale,
-  type AutoscalerMemory,
-  changedRef,
-  type Condition,
-  type FaceControllerContext,
-  groupOf,
-  type HorizontalPodAutoscaler,
-  Informer,
-  objectOf,
-  type Pod,
-  type PodLoad,
-  timestamp,
-  valueOf,
-  withCondition,
-  WorkQueue,
-} from "@revoada/workload";
+import { autoscale, type AutoscalerMemory, changedRef, type Condition, type FaceControllerContext, groupOf, type HorizontalPodAutoscaler, Informer, isDecodable, objectOf, type Pod, type PodLoad, storedFault, timestamp, valueOf, withCondition, WorkQueue } from "@revoada/workload";
 import { parseLabelSelector } from "../api/label-selector.ts";
 import { at, equal, numberAt, textAt, typed, untyped } from "../api/object.ts";
 import { builtinKinds } from "../kinds/builtin.ts";
@@ -38,7 +22,7 @@ type Status = NonNullable<HorizontalPodAutoscaler["status"]>;
 export function runAutoscalers(context: FaceControllerContext): void {
   const controller = new Autoscalers(context);
   const queue = new WorkQueue(context, (key) => controller.reconcile(key));
-  new Informer(context, [selector]).onChange((changes) => {
+  new Informer(context, [selector], undefined, isDecodable).onChange((changes) => {
     for (const change of changes) {
       const { namespace, name } = changedRef(change);
       const isStatusOnly = change.type === "put" && equal(change.object.value["spec"], change.previous?.value["spec"]);
@@ -128,7 +112,7 @@ class Autoscalers {
 
   async #podsOf(namespace: string, podSelector: string): Promise<readonly Pod[]> {
     const labels = parseLabelSelector(podSelector);
-    this.#pods ??= new Informer(this.#context, [{ group: "", kind: "Pod" }], labelsOf);
+    this.#pods ??= new Informer(this.#context, [{ group: "", kind: "Pod" }], undefined, (pod) => storedFault(pod) === undefined);
     await this.#pods.synced();
     return this.#pods
       .list({ kind: "Pod", namespace })

@@ -1,19 +1,5 @@
 import type { CatalogObject, ResourceRef, ResourceSelector, Revision } from "@revoada/fabric";
-import {
-  changedRef,
-  type FaceControllerContext,
-  isCountedOnly,
-  keepWatching,
-  type KubernetesObject,
-  objectOf,
-  quotaResource,
-  quotaStatus,
-  type ResourceQuota,
-  sleep,
-  valueOf,
-  withLaterCharges,
-  WorkQueue,
-} from "@revoada/workload";
+import { changedRef, type FaceControllerContext, isCountedOnly, keepWatching, type KubernetesObject, objectOf, quotaResource, quotaStatus, type ResourceQuota, sleep, storedFault, usableObject, valueOf, withLaterCharges, WorkQueue } from "@revoada/workload";
 import { equal, textAt } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
 import { builtinKinds } from "../kinds/builtin.ts";
@@ -48,8 +34,9 @@ async function recount(context: FaceControllerContext, namespace: string): Promi
   const { objects, signal } = context;
   const { items, revision } = await objects.list({ ...quotaSelector, namespace }, { signal });
   const counted = new Map<string, readonly KubernetesObject[] | number>();
-  for (const item of items) {
-    const quota = objectOf<ResourceQuota>(item);
+  const isValid = (one: CatalogObject): boolean => storedFault(one) === undefined;
+  for (const item of items.filter(isValid)) {
+    const quota = usableObject<ResourceQuota>(item);
     for (const resource of Object.keys(quota.spec?.hard ?? {}).map(quotaResource)) {
       const selector = counted.has(resource) ? undefined : await selectorOf(context, resource);
       if (selector === undefined) continue;
@@ -57,7 +44,7 @@ async function recount(context: FaceControllerContext, namespace: string): Promi
       const page = await objects.list({ ...selector, namespace }, { revision, signal, ...(isCount && { limit: 1 }) });
       counted.set(
         resource,
-        isCount ? page.items.length + (page.remaining ?? 0) : page.items.map((one) => objectOf(one)),
+        isCount ? page.items.length + (page.remaining ?? 0) : page.items.filter(isValid).map((one) => usableObject(one)),
       );
     }
     const status = quotaStatus(quota, counted);

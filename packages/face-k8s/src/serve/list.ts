@@ -1,5 +1,5 @@
 import type { CatalogObject, Revision } from "@revoada/fabric";
-import { isFabricError } from "@revoada/fabric";
+import { formatResourceRef, isFabricError } from "@revoada/fabric";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
@@ -91,16 +91,24 @@ export class Lister {
     }
     /** Undefined if the list cannot be cached. */
     let cached: EncodedItem[] | undefined = isWhole && labels ? [] : undefined;
+    const { listable } = this.#store;
+    const present = (item: CatalogObject): KubeObject =>
+      listable.checked(kind, item, { isMetadataOnly: presentation.format.as !== undefined });
     const select = (item: CatalogObject): Json | Buffer | undefined => {
       if (labels === undefined) {
-        const object = this.#store.present(kind, item);
+        const object = present(item);
         return selection.matches(object) ? presentation.item(object) : undefined;
       }
-      const present = (): KubeObject => presentation.item(this.#store.present(kind, item)) as KubeObject;
-      const encoded = this.#cache.get(kind, item, present);
+      const encoded = this.#cache.get(kind, item, () => presentation.item(present(item)) as KubeObject);
       if (this.#cache.isFull) cached = undefined;
       cached?.push(encoded);
       return labels.matches(encoded.labels) ? encoded.json : undefined;
+    };
+    const skip = ({ ref }: CatalogObject, fault: string): void => {
+      cached = undefined;
+      // A list of one name may be all that the user is allowed to read.
+      if (selection.name === "" || selection.name === ref.name)
+        exchange.warn(`${formatResourceRef(ref)} is left out: ${fault}`);
     };
     const isCounted = selection.isPlain && limit !== Infinity;
     const read = { ...start, ...(isCounted && { wanted: limit }), signal: exchange.signal };
@@ -110,7 +118,7 @@ export class Lister {
       const { revision, items, next } = page;
       if (page.remaining !== undefined) remaining = items.length + page.remaining;
       for (const item of items) {
-        const row = select(item);
+        const row = listable.attempt(item, { onSkip: (fault) => skip(item, fault) }, () => select(item));
         if (row === undefined) continue;
         if (rows.add(row)) await rows.flush();
         if (++count < limit || (item === items.at(-1) && next === undefined)) continue;

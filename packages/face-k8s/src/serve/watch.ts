@@ -144,8 +144,8 @@ export class Watcher {
     for await (const page of this.#store.pages(kind, selection, { signal })) {
       ({ revision } = page);
       for (const item of page.items) {
-        const object = this.#store.present(kind, item);
-        if (selection.matches(object)) await stream.object("ADDED", object);
+        const object = this.#store.listable.present(kind, item);
+        if (object !== undefined && selection.matches(object)) await stream.object("ADDED", object);
       }
     }
     if (options.allowBookmarks)
@@ -197,8 +197,9 @@ export class Watcher {
     const { previous } = change;
     if (selection.isPlain && added !== undefined && selection.matches(added.object))
       return previous === undefined ? added : modified;
-    events.deleted ??= previous && { type: "DELETED", object: this.#store.present(kind, previous, revisionOf(change)) };
-    const { deleted } = events;
+    const before =
+      events.deleted?.object ?? (previous && this.#store.listable.present(kind, previous, { revision: revisionOf(change) }));
+    const deleted = (events.deleted ??= before && { type: "DELETED", object: before });
     const wasSelected = deleted !== undefined && selection.matches(deleted.object);
     if (added !== undefined && selection.matches(added.object)) return wasSelected ? modified : added;
     return wasSelected ? deleted : undefined;
@@ -211,7 +212,7 @@ export class Watcher {
     const revision = revisionOf(change);
     // The catalog omits previous values in very large transactions. Without one, the event would be wrong or lost.
     if (change.previous === undefined && next?.createRevision !== revision) throw new FeedBehindError(revision);
-    const object = next && this.#store.present(kind, next);
+    const object = next && this.#store.listable.present(kind, next);
     const events: ChangeEvents = {
       kind,
       added: object && { type: "ADDED", object },

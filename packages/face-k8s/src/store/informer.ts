@@ -1,6 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import { formatResourceRef, type Logger, type ResourceRef, type Revision } from "@revoada/fabric";
-import { keepWatching, type TaskContext } from "@revoada/workload";
+import { changedRef, keepWatching, type TaskContext } from "@revoada/workload";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "./store.ts";
@@ -93,8 +93,9 @@ export class Informer {
     this.#ready.resolve();
     for await (const { changes, revision } of this.#store.follow(this.kind, listed, signal)) {
       for (const change of changes) {
-        if (change.type === "delete") this.#remove(change.ref);
-        else this.#put(change.object.ref, this.#store.present(this.kind, change.object));
+        const object = change.type === "put" ? this.#store.listable.present(this.kind, change.object) : undefined;
+        if (object === undefined) this.#remove(changedRef(change));
+        else this.#put(changedRef(change), object);
       }
       this.#advance(revision);
     }
@@ -132,8 +133,7 @@ export class Informer {
   }
 
   #notify(notice: Notice): void {
-    for (const update of this.#indexes) update(notice);
-    for (const listener of this.#listeners) {
+    for (const listener of [...this.#indexes, ...this.#listeners]) {
       try {
         listener(notice);
       } catch (error) {

@@ -11,7 +11,7 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
-import { derivedUid } from "@revoada/workload";
+import { derivedUid, isDecodable, type TaskContext } from "@revoada/workload";
 import { isMap, type Json, type KubeObject } from "../api/object.ts";
 import { tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
@@ -21,6 +21,7 @@ import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
 import { completeCustomValue, pruneStored } from "../schema/index.ts";
+import { Listable } from "./listable.ts";
 
 /** An object and its revision. */
 export interface Found {
@@ -69,13 +70,16 @@ const conversionBatch = 50;
 export class Store {
   readonly clock: Clock;
   readonly versions: VersionFormat;
+  readonly listable: Listable;
   readonly #objects: ObjectCatalog;
   readonly #converter: Converter;
   readonly #feeds = new Map<string, KindFeed>();
   /** Results of conversion webhooks, by API version. */
   readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
-  constructor(objects: ObjectCatalog, converter: Converter, clock: Clock, versions: VersionFormat) {
+  constructor(context: TaskContext & { readonly objects: ObjectCatalog }, converter: Converter, versions: VersionFormat) {
+    const { objects, clock } = context;
+    this.listable = new Listable((...given) => this.present(...given), context);
     this.versions = versions;
     this.clock = clock;
     this.#objects = objects;
@@ -122,7 +126,7 @@ export class Store {
     if (kind.custom?.conversionWebhook === undefined) return;
     const apiVersion = apiVersionOf(kind);
     const pending = items.filter(
-      (item) => item.value["apiVersion"] !== apiVersion && !this.#converted.get(item)?.has(kind.version),
+      (item) => isDecodable(item) && item.value["apiVersion"] !== apiVersion && !this.#converted.get(item)?.has(kind.version),
     );
     while (pending.length > 0) {
       const batch = pending.splice(0, conversionBatch);
@@ -276,7 +280,10 @@ export class Store {
     const objects = [];
     let revision = 0 as Revision;
     for await (const page of this.pages(kind, { namespace }, { signal })) {
-      for (const item of page.items) objects.push({ ref: item.ref, object: this.present(kind, item) });
+      for (const item of page.items) {
+        const object = this.listable.present(kind, item);
+        if (object !== undefined) objects.push({ ref: item.ref, object });
+      }
       ({ revision } = page);
     }
     return { revision, objects };

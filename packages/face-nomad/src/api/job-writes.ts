@@ -1,5 +1,5 @@
 import { HclError } from "@revoada/format/hcl";
-import { base64, type Fields, flag, integer, mapValues, object, optional, struct, text, textMap } from "../decode.ts";
+import { base64, type Fields, flag, integer, mapValues, object, optional, struct, text, textMap, textOr } from "../decode.ts";
 import { errorList, fail, messageOf, quote } from "../errors.ts";
 import { queryMeta } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
@@ -70,12 +70,14 @@ export function registered({ result: { job, evalId }, index }: Committed<Registr
   };
 }
 
-function submittedJob(request: Request): JobSpec {
+/** Decodes no more of the job than its namespace until the caller is known to have the capability there. */
+function submittedJob(request: Request, capability: string): JobSpec {
   const body = request.body({ Job: optional(object), Namespace: text });
-  return canonicalize(
-    body.Job ?? fail(400, "Job must be specified"),
-    request.param("namespace") || body.Namespace || undefined,
-  );
+  const job = body.Job ?? fail(400, "Job must be specified");
+  const namespace =
+    request.param("namespace") || body.Namespace || struct({ Namespace: textOr("default") })(job, "Job").Namespace;
+  request.rights.requireIn(namespace, capability);
+  return canonicalize(job, namespace);
 }
 
 function authorizeSubmission({ rights }: Request, spec: JobSpec): void {
@@ -109,7 +111,7 @@ function setEvalPriority(tx: Transaction, evalId: string, Priority: number): voi
 }
 
 async function registerJob(request: Request): Promise<object> {
-  const spec = submittedJob(request);
+  const spec = submittedJob(request, "submit-job");
   const options = request.body({
     EnforceIndex: flag,
     JobModifyIndex: integer,
@@ -181,7 +183,7 @@ function labelled(updates: GroupUpdates): Fields<number> {
 }
 
 function plan(request: Request): object {
-  const spec = submittedJob(request);
+  const spec = submittedJob(request, "submit-job");
   if (spec.ID === "") fail(400, "Job must have a valid ID");
   if (spec.ID !== request.id) fail(400, "Job ID does not match");
   authorizeSubmission(request, spec);
@@ -222,8 +224,7 @@ function plan(request: Request): object {
 }
 
 function validate(request: Request): object {
-  const spec = submittedJob(request);
-  request.rights.requireIn(spec.Namespace, "read-job");
+  const spec = submittedJob(request, "read-job");
   const problems = jobProblems(spec);
   return {
     DriverConfigValidated: true,

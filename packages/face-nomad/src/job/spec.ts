@@ -1,4 +1,5 @@
 // Questions about a job specification that several layers ask.
+import { InvalidValueError } from "@revoada/fabric";
 import { type Fields, own } from "../decode.ts";
 import type { JobSpec, Network, Port, Service, TaskGroup } from "./types.ts";
 
@@ -41,12 +42,31 @@ export function runtimeOf(group: TaskGroup): "cri" | "process" {
   return group.Tasks.some((task) => task.Driver === "docker") ? "cri" : "process";
 }
 
-/** Replaces `${name}` and `${env["name"]}`. Unknown names stay, so that a shell can expand them. */
+/** Linux passes at most this much in one argument or variable. */
+const maxGrowth = 128 * 1024;
+const maxTotalGrowth = 4 * 1024 * 1024;
+
+/** Replaces `${name}` and `${env["name"]}`. Unknown names stay, so that a shell can expand them. Throws if the values add too much. */
 export function interpolate(text: string, values: Fields<string>): string {
-  return text.replaceAll(
-    /\$\{(?:env\["([^"]+)"\]|([\w.-]+))\}/g,
-    (whole, quoted: string | undefined, plain: string) => own(values, quoted ?? plain) ?? whole,
-  );
+  let growth = 0;
+  return text.replaceAll(/\$\{(?:env\["([^"]+)"\]|([\w.-]+))\}/g, (whole, quoted: string | undefined, plain: string) => {
+    const value = own(values, quoted ?? plain) ?? whole;
+    growth += value.length - whole.length;
+    if (growth > maxGrowth) throw new InvalidValueError("interpolation", whole, `at most ${maxGrowth} more characters in a value`);
+    return value;
+  });
+}
+
+/** Like {@link interpolate}, with one more limit for all texts together. */
+export function interpolator(values: Fields<string>): (text: string) => string {
+  let growth = 0;
+  return (text) => {
+    const result = interpolate(text, values);
+    growth += result.length - text.length;
+    if (growth > maxTotalGrowth)
+      throw new InvalidValueError("interpolation", text, `at most ${maxTotalGrowth} more characters in all values`);
+    return result;
+  };
 }
 
 /** Matches `text` against a pattern in which `*` stands for any characters. */

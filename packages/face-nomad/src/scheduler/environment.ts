@@ -3,7 +3,7 @@ import { hostAndPort, region } from "../names.ts";
 import { propertiesOf } from "./nodes.ts";
 import { cpuMHzOf, innerPort } from "./pods.ts";
 import type { Allocation, ClientNode, Job } from "../state/records.ts";
-import { interpolate } from "../job/spec.ts";
+import { interpolator } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
 
 /** An allocation with the records that it refers to. */
@@ -34,8 +34,9 @@ function portEntries({ group, allocation }: Assignment): readonly Entry[] {
 
 function metaEntries({ job, group, node }: Assignment, task: Task | undefined): readonly Entry[] {
   const unset = Object.fromEntries((job.ParameterizedJob?.MetaOptional ?? []).map((key) => [key, ""]));
+  const interpolate = interpolator(propertiesOf(node));
   return Object.entries({ ...unset, ...job.Meta, ...group.Meta, ...task?.Meta }).flatMap(([key, value]) =>
-    [key.toUpperCase(), key].map((name): Entry => [`META_${name}`, interpolate(value, propertiesOf(node))]),
+    [key.toUpperCase(), key].map((name): Entry => [`META_${name}`, interpolate(value)]),
   );
 }
 
@@ -61,7 +62,7 @@ export function taskEnvironment(assignment: Assignment, task?: Task, extra: Fiel
     entries.map(([name, value]) => [`NOMAD_${name.replaceAll(/[^\w.]/g, "_")}`, String(value)]),
   );
   const values = { ...propertiesOf(node), ...builtIn, ...extra };
-  return { ...builtIn, ...mapValues(task?.Env ?? {}, (value) => interpolate(value, values)), ...extra };
+  return { ...builtIn, ...mapValues(task?.Env ?? {}, interpolator(values)), ...extra };
 }
 
 /** What `${…}` can refer to at run time: the environment and the node's properties. */

@@ -3,7 +3,7 @@ import { hasAdmissionGate, type Pod, unreachableTaint } from "@revoada/workload"
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
 import { disconnectOf } from "../job/disconnect.ts";
-import { findGroup, interpolate } from "../job/spec.ts";
+import { findGroup, interpolator } from "../job/spec.ts";
 import type { MigrateStrategy, Service, Task, TaskGroup } from "../job/types.ts";
 import {
   type Allocation,
@@ -158,9 +158,15 @@ function registrationsOf(
   const node = tx.get("nodes", allocation.NodeID);
   if (job === undefined || group === undefined || node === undefined || allocation.ClientStatus !== "running")
     return [];
+  const expanders = new Map<Task | undefined, (text: string) => string>();
+  const expanderOf = (task?: Task): ((text: string) => string) => {
+    const expand = expanders.get(task) ?? interpolator(taskVariables({ job, group, allocation, node }, task));
+    expanders.set(task, expand);
+    return expand;
+  };
   const registration = (service: Service, task?: Task): ServiceRegistration => {
-    const values = taskVariables({ job, group, allocation, node }, task);
-    const name = interpolate(service.Name, values);
+    const expand = expanderOf(task);
+    const name = expand(service.Name);
     const port = allocation.ports.find(({ Label }) => Label === service.PortLabel);
     const podAddress = ["alloc", "driver"].includes(service.AddressMode)
       ? podOf(tx, allocation)?.status?.podIP
@@ -177,8 +183,8 @@ function registrationsOf(
       AllocID: allocation.ID,
       NodeID: node.ID,
       Datacenter: node.Datacenter,
-      Tags: tags.map((tag) => interpolate(tag, values)),
-      Address: interpolate(service.Address, values) || podAddress || node.address,
+      Tags: tags.map(expand),
+      Address: expand(service.Address) || podAddress || node.address,
       Port: (port && (podAddress === undefined ? port.Value : innerPort(group, port))) ?? Number(service.PortLabel),
     };
   };

@@ -1,20 +1,13 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
-import {
-  type Container,
-  pendingPod,
-  type Pod,
-  type PodSpec,
-  singletonAnnotation,
-  unreachableTaint,
-  workerAnnotation,
-} from "@revoada/workload";
+import { type Container, pendingPod, type Pod, type PodSpec, shapeFault, singletonAnnotation, unreachableTaint, workerAnnotation } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";
-import { interpolate, numericUser, runtimeOf } from "../job/spec.ts";
+import { interpolate, interpolator, numericUser, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
 import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
 import type { AllocatedPort, Allocation, ClientNode, ClientStatus, TaskState } from "../state/records.ts";
+import { taskStates } from "../state/row-shapes.ts";
 import type { State } from "../state/state.ts";
 import { recordUid, schemas, secretName } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
@@ -34,8 +27,13 @@ export interface Report {
 }
 
 export function reportOf(pod: Pod | undefined): Report | undefined {
-  const text = pod?.metadata.annotations?.[reportAnnotation];
-  return text === undefined ? undefined : (JSON.parse(text) as Report);
+  try {
+    const report = JSON.parse(pod?.metadata.annotations?.[reportAnnotation] ?? "null") as Report | null;
+    return report !== null && shapeFault(taskStates, report.tasks) === undefined ? report : undefined;
+  } catch {
+    // The worker writes it again.
+    return undefined;
+  }
 }
 
 export function clientStatusOf(tasks: Fields<TaskState>): ClientStatus {
@@ -138,7 +136,7 @@ function containerOf(task: Task, { allocation, valuesOf }: PodFacts): Container 
 
 /** The containers of a group share one host name, resolver and hosts file. */
 function nameResolution(group: TaskGroup, values: Fields<string>): Partial<PodSpec> {
-  const expand = (text: string): string => interpolate(text, values);
+  const expand = interpolator(values);
   const configs = group.Tasks.map(driverConfig);
   const { DNS, Hostname } = group.Networks[0] ?? {};
   const hostname = Hostname || configs.find((config) => config.hostname !== "")?.hostname;

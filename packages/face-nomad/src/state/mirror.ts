@@ -2,6 +2,7 @@ import type { CatalogObject, ObjectChange, ResourceRef } from "@revoada/fabric";
 import { changedRef, Informer, type InformerContext, refText } from "@revoada/workload";
 import { pick } from "../decode.ts";
 import { messageOf } from "../errors.ts";
+import { decodeRow } from "./row-shapes.ts";
 import { MemoryState, observedState, rowScope, type State } from "./state.ts";
 import { type Rows, schemas, type TableName, tableOf, type TableSchema } from "./tables.ts";
 
@@ -30,6 +31,8 @@ export class Mirror {
   readonly #listeners = new Set<(change: RowChange) => void>();
   /** Deletions up to the first list are unknown, so this is the lowest index that a list can report. */
   #listedAt: number | undefined;
+  #onSkip = ({ ref }: CatalogObject, error: string): void =>
+    this.#context.logger.warn("ignoring an object that cannot be decoded", { object: refText(ref), error });
 
   constructor(context: InformerContext, tables: readonly TableName[]) {
     this.#context = context;
@@ -65,6 +68,16 @@ export class Mirror {
   /** Resolves after the first list, and once the write at `revision` is visible. */
   synced(revision = 0): Promise<void> {
     return this.#informer.synced(revision);
+  }
+
+  /** The stored object, also one that was skipped. */
+  stored(ref: ResourceRef): CatalogObject | undefined {
+    return this.#informer.get(ref);
+  }
+
+  /** Replaces the log line about a skipped object. */
+  onSkip(listener: (object: CatalogObject, fault: string) => void): void {
+    this.#onSkip = listener;
   }
 
   onChange(listener: (change: RowChange) => void): void {
@@ -110,7 +123,7 @@ export class Mirror {
   #prepare(object: CatalogObject, tables: readonly TableName[]): void {
     const table = tableOf(object.ref, tables);
     try {
-      if (table !== undefined) this.#prepared.set(object, schemas[table].decode(object));
+      if (table !== undefined) this.#prepared.set(object, decodeRow(table, object));
     } catch {
       // Reported when the object is applied.
     }
@@ -121,9 +134,12 @@ export class Mirror {
     const ref = refText(changedRef(change));
     try {
       const row =
-        change.type === "put" ? (this.#prepared.get(change.object) ?? schema.decode(change.object)) : undefined;
+        change.type === "put" ? (this.#prepared.get(change.object) ?? decodeRow(table, change.object)) : undefined;
       const key = row === undefined ? this.#keys.get(ref) : schema.key(row);
       if (key === undefined) return [];
+      // Otherwise a record could replace another one, or leave its former key behind.
+      const home = row !== undefined && schema.nameOf?.(key);
+      if (typeof home === "string" && home !== changedRef(change).name) throw new Error(`the record belongs in ${home}`);
       const changed = { table, row: row ?? this.#state.get(table, key) } as RowChange;
       const scopes = this.#state.set(table, key, row);
       for (const scope of scopes) {
@@ -138,10 +154,9 @@ export class Mirror {
       for (const listener of this.#listeners) listener(changed);
       return scopes;
     } catch (error) {
-      this.#context.logger.warn("ignoring an object that cannot be decoded", { object: ref, error: messageOf(error) });
-      return change.type === "put"
-        ? this.#apply(table, { type: "delete", ...pick(change.object, "ref", "revision") }, revision)
-        : [];
+      if (change.type === "delete") return [];
+      this.#onSkip(change.object, messageOf(error));
+      return this.#apply(table, { type: "delete", ...pick(change.object, "ref", "revision") }, revision);
     }
   }
 }

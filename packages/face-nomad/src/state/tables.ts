@@ -1,17 +1,7 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
-import {
-  controllerOf,
-  demandOf,
-  type Deployment as KubeDeployment,
-  type KubernetesObject,
-  type Node,
-  objectOf,
-  type Pod,
-  refOf,
-  type ResourceQuota,
-  type Secret,
-} from "@revoada/workload";
+import { controllerOf, type Deployment as KubeDeployment, faultOf, isDecodable, type KubernetesObject, type Node, objectOf, type Pod, refOf, type ResourceQuota, type Secret, usableObject } from "@revoada/workload";
+import { isFields } from "../decode.ts";
 
 import type { JobManifest } from "../job/manifest.ts";
 import { apiGroup, apiVersion, digest, formatUuid, isUuid, objectName, scoped } from "../names.ts";
@@ -85,6 +75,8 @@ export interface TableSchema<Row> {
   /** Tells the table's objects from others of the same kind. */
   readonly namePrefix?: string;
   key(row: Row): string;
+  /** The name of the object that holds the row with this key. */
+  nameOf?(key: string): string;
   indexes(row: Row): IndexValues;
   encode(row: Row): KubernetesObject;
   decode(object: CatalogObject): Row;
@@ -106,6 +98,7 @@ function record<Row>(
     group: apiGroup,
     kind,
     key,
+    nameOf: objectName,
     indexes,
     encode: (row) => ({
       apiVersion,
@@ -168,7 +161,14 @@ function shared<Row extends KubernetesObject>(
   kind: string,
   indexes: (row: Row) => IndexValues = noIndexes,
 ): TableSchema<Row> {
-  return { group, kind, key: objectKey, indexes, encode: (row) => row, decode: (object) => objectOf<Row>(object) };
+  return { group, kind, key: objectKey, indexes, encode: (row) => row, decode: (object) => validObject<Row>(object) };
+}
+
+/** Throws for an object that the cluster's controllers skip too. A malformed pod would otherwise fail every placement on its node. */
+function validObject<Row extends KubernetesObject>(object: CatalogObject): Row {
+  const fault = faultOf(object.ref, object.value);
+  if (fault !== undefined) throw new Error(fault);
+  return usableObject<Row>(object);
 }
 
 export function jobKey({ Namespace: namespace, ID }: Pick<Job, "Namespace" | "ID">): string {
@@ -193,7 +193,7 @@ const byVersion = ({ versionId }: { readonly versionId: string }): string => ver
 const ofJob = (row: OfJob): IndexValues => ({ job: ownerKey(row) });
 
 export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } = {
-  manifests: { ...shared<JobManifest>(apiGroup, "Job"), decode: (object) => plain(objectOf<JobManifest>(object)) },
+  manifests: { ...shared<JobManifest>(apiGroup, "Job"), decode: (object) => plain(validObject<JobManifest>(object)) },
   jobs: record<Job>("NomadJob", jobKey, (job) => ({
     job: jobKey(job),
     name: scoped(job.Namespace, objectName(job.ID)),
@@ -231,17 +231,16 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
     () => tokenNamespace,
     (row) => ({ secret: digest(row.SecretID) }),
   ),
-  bootstrap: record<Indexed>("NomadBootstrap", () => onlyRow),
-  scheduler: record<SchedulerConfig>("NomadScheduler", () => onlyRow),
-  pods: {
-    ...shared<Pod>("", "Pod", (pod) => ({ node: pod.spec.nodeName, deployment: deploymentKey(pod) })),
-    decode(object) {
-      const pod = objectOf<Pod>(object);
-      // Throws for a malformed pod, which would otherwise fail every placement on its node.
-      demandOf(pod);
-      return pod;
-    },
+  bootstrap: {
+    ...record<Indexed>("NomadBootstrap", () => onlyRow),
+    // Were a damaged one skipped, anybody could bootstrap again.
+    decode: (object) =>
+      isDecodable(object) && isFields(object.value["record"])
+        ? atIndex(plain(object.value["record"]) as unknown as Indexed, object.revision)
+        : { CreateIndex: object.createRevision, ModifyIndex: object.revision },
   },
+  scheduler: record<SchedulerConfig>("NomadScheduler", () => onlyRow),
+  pods: shared<Pod>("", "Pod", (pod) => ({ node: pod.spec.nodeName, deployment: deploymentKey(pod) })),
   kubeNodes: shared<Node>("", "Node"),
   kubeDeployments: shared<KubeDeployment>("apps", "Deployment"),
   kubeNamespaces: shared("", "Namespace"),

@@ -6,6 +6,7 @@ import { findGroup } from "../job/spec.ts";
 import { objectName } from "../names.ts";
 import type { Assignment } from "../scheduler/environment.ts";
 import { hasEnded, isSuperseded } from "../state/records.ts";
+import { decodeRow } from "../state/row-shapes.ts";
 import { type Rows, schemas } from "../state/tables.ts";
 import { AllocationDirectory } from "./directory.ts";
 import type { AllocationContext } from "./sandbox.ts";
@@ -19,7 +20,7 @@ async function read<Name extends "allocations" | "versions" | "nodes">(
 ): Promise<Rows[Name] | undefined> {
   const { group, kind } = schemas[table];
   const object = await agent.objects.get({ group, kind, name: objectName(key) }, { signal: agent.signal });
-  return object && schemas[table].decode(object);
+  return object && decodeRow(table, object);
 }
 
 /** Reads the allocation of the worker's pod. The pod itself is not trusted to say what it may run and read. */

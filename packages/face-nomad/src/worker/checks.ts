@@ -71,7 +71,7 @@ export class Checks {
     this.#context = context;
     this.#runners = runners;
     for (const service of servicesOf(context.assignment.group))
-      for (const check of service.Checks) void this.#watch(service, check);
+      for (const check of service.Checks) this.#watch(service, check).catch((error: unknown) => this.#giveUp(check, error));
   }
 
   get arePassing(): boolean {
@@ -98,6 +98,17 @@ export class Checks {
       host: podAddress ?? node.address,
       port: (port && (podAddress === undefined ? port.Value : innerPort(group, port))) ?? Number(label),
     };
+  }
+
+  /** A check that cannot be run has failed. */
+  #giveUp({ Name, TaskName }: Check, error: unknown): void {
+    const { agent, assignment } = this.#context;
+    const [ID, Output] = [digest(Name).slice(0, 32), `nomad: ${messageOf(error)}`];
+    const about = { ID, Check: Name, Service: "", Group: assignment.allocation.Name, Task: TaskName };
+    const Timestamp = Math.floor(agent.clock.wallMs() / 1000);
+    this.#results.set(ID, { ...about, Status: "failure", Output, Mode: "healthiness", Timestamp });
+    agent.event("Warning", "InvalidObject", `check ${quote(Name)} cannot be run: ${messageOf(error)}`);
+    agent.report();
   }
 
   async #watch(service: Service, check: Check): Promise<void> {

@@ -5,7 +5,7 @@ import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { type DriverConfig, driverConfig } from "../job/driver-config.ts";
-import { interpolate, numericUser } from "../job/spec.ts";
+import { interpolate, interpolator, numericUser } from "../job/spec.ts";
 import type { Task } from "../job/types.ts";
 import { objectName } from "../names.ts";
 import { type Assignment, taskEnvironment, taskVariables } from "../scheduler/environment.ts";
@@ -95,8 +95,8 @@ export class Sandbox {
   programSpec(): ProgramSpec {
     const { task } = this;
     const config = driverConfig(task);
-    const values = this.variables();
-    const expandAll = (words: readonly string[]): readonly string[] => words.map((word) => interpolate(word, values));
+    const expand = interpolator(this.variables());
+    const expandAll = (words: readonly string[]): readonly string[] => words.map(expand);
     const cpuMillis = Math.ceil((cpuMHzOf(task) * 1000) / coreMHz);
     const workingDirectory = this.expand(config.work_dir);
     const common = {

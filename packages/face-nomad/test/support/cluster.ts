@@ -19,13 +19,15 @@ export class Cluster {
   readonly directory = mkdtempSync(join(tmpdir(), "nomad-"));
   readonly catalog = memoryCatalog();
   readonly context;
+  /** Errors in the log. The test fails if any is left at its end. */
+  readonly problems: unknown[] = [];
   url = "";
   token = "";
   #agent: NodeAgent | undefined;
 
   constructor(clock: Clock = systemClock()) {
     const stop = new AbortController();
-    const problems: unknown[] = [];
+    const { problems } = this;
     setMaxListeners(0, stop.signal);
     this.context = memoryFaceContext({
       directory: this.directory,

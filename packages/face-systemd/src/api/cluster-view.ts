@@ -1,6 +1,6 @@
 import { EventEmitter, once } from "node:events";
 import type { ObjectChange, ObjectWrite, ServedFaceContext } from "@revoada/fabric";
-import { changedRef, Informer, retry, valueOf } from "@revoada/workload";
+import { changedRef, Informer, retry, storedFault, valueOf } from "@revoada/workload";
 import { relayTo } from "../controller/pods.ts";
 import { busError, CallError } from "../core/errors.ts";
 import type { ManagerState } from "../core/machine.ts";
@@ -22,6 +22,7 @@ import {
   unitOf,
   type UnitStatus,
 } from "../store.ts";
+import { ownFault } from "../stored-shapes.ts";
 import { FileSet } from "../unit-file/file-set.ts";
 import type { FileChange } from "../unit-file/install.ts";
 import type { FileMirror } from "./file-mirror.ts";
@@ -57,7 +58,7 @@ export class ClusterView extends EventEmitter<{ update: [Update] }> {
     this.setMaxListeners(0);
     this.context = context;
     this.mirror = mirror;
-    this.#informer = new Informer(context, [{ group }]);
+    this.#informer = new Informer(context, [{ group }], undefined, (object) => storedFault(object, ownFault) === undefined);
     this.#informer.onChange((changes) => this.#apply(changes));
   }
 

@@ -1,28 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError, isFabricError, type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
-import {
-  admissionRefusalOf,
-  admissionSelectors,
-  admitFacePod,
-  afterDeletion,
-  cachedLister,
-  changedRef,
-  conditionOf,
-  type ConfigMap,
-  controllerOf,
-  type FaceControllerContext,
-  Informer,
-  isPodFinished,
-  type Node,
-  objectOf,
-  type Pod,
-  refOf,
-  refusedPod,
-  type ResourceQuota,
-  timeOf,
-  valueOf,
-  WorkQueue,
-} from "@revoada/workload";
+import { admissionRefusalOf, admissionSelectors, admitFacePod, afterDeletion, cachedLister, changedRef, conditionOf, type ConfigMap, controllerOf, type FaceControllerContext, Informer, InvalidObjects, isPodFinished, type Node, objectOf, type Pod, refOf, refusedPod, type ResourceQuota, timeOf, usableObject, valueOf, WorkQueue } from "@revoada/workload";
 import { CallError } from "../core/errors.ts";
 import { initialState, Manager } from "../core/manager.ts";
 import { withAllFiles } from "../core/placement.ts";
@@ -45,6 +23,7 @@ import {
   unitOf,
   type UnitStatus,
 } from "../store.ts";
+import { ownFault } from "../stored-shapes.ts";
 import { endOf, idOf, namespace, newPod, outageOf, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
 
 /** How long a start that somebody waits for may find no machine. */
@@ -83,12 +62,14 @@ export class Driver {
 
   constructor(context: FaceControllerContext) {
     this.#context = context;
-    this.#informer = new Informer(context, [
+    const invalid = new InvalidObjects(context, "unit-manager");
+    const selectors = [
       { group },
       ...admissionSelectors(namespace),
       { group: "", kind: "ConfigMap", namespace },
       { group: "", kind: "Node" },
-    ]);
+    ];
+    this.#informer = new Informer(context, selectors, undefined, (object) => invalid.accepts(object, ownFault));
     this.#queue = new WorkQueue(context, (key) => (key === "step" ? this.#step() : this.#prunePods()));
     this.#shims = new ShimClients(context, () => this.#queue.add("step"));
   }
@@ -126,7 +107,7 @@ export class Driver {
       newId: () => Buffer.from(random.bytes(16)).toString("hex"),
     });
     const stored = new Map(units.map((one) => [one.ref.name, JSON.stringify(statusOf(one))]));
-    return { manager, revision: object?.revision ?? 0, serial, stored };
+    return { manager, revision: this.#informer.revisionOf(managerRef), serial, stored };
   }
 
   /** The pods of units by their id, oldest first. */
@@ -134,7 +115,7 @@ export class Driver {
     const pods = this.#informer
       .list({ kind: "Pod" })
       .toSorted((a, b) => a.createRevision - b.createRevision)
-      .map((one) => objectOf<Pod>(one));
+      .map((one) => usableObject<Pod>(one));
     return new Map(
       pods.filter((pod) => idOf(pod) !== "" && controllerOf(pod)?.kind === "Unit").map((pod) => [idOf(pod), pod]),
     );
@@ -143,7 +124,7 @@ export class Driver {
   #isNodeRestarting(): boolean {
     return this.#informer
       .list({ kind: "Node" })
-      .some((one) => conditionOf(objectOf<Node>(one).status?.conditions, "Ready")?.reason === "NodeRestarting");
+      .some((one) => conditionOf(usableObject<Node>(one).status?.conditions, "Ready")?.reason === "NodeRestarting");
   }
 
   async #step(): Promise<number> {

@@ -1,10 +1,13 @@
 import type { CatalogObject, ObjectCatalog } from "@revoada/fabric";
 import { EventWriter } from "../agent/event-writer.ts";
 import { faultOf } from "../core/engine/check-object.ts";
+import { isActiveKind } from "../core/engine/passive.ts";
+import { withoutNulls } from "../core/engine/shape.ts";
 import { derivedUid } from "../driver/derived-uid.ts";
 import type { EventRecord } from "../events/event-record.ts";
 import { objectOf, refText } from "../helpers/objects.ts";
 import type { TaskContext } from "../helpers/retry.ts";
+import type { KubernetesObject } from "../types/meta.ts";
 
 /** `kubectl describe` finds events by uid. */
 function shownUid(source: CatalogObject): string {
@@ -20,6 +23,15 @@ function shownUid(source: CatalogObject): string {
 export function invalidObjectEvent(source: CatalogObject, message: string, component: string): EventRecord {
   const about = objectOf({ ref: source.ref, value: { metadata: { uid: shownUid(source) } } });
   return { about, type: "Warning", reason: "InvalidObject", message, component };
+}
+
+/** False if reading `value` throws. */
+export function isDecodable(object: CatalogObject): boolean {
+  try {
+    return object.value !== undefined;
+  } catch {
+    return false;
+  }
 }
 
 /** Why a stored object cannot be used: it cannot be decoded, the controllers skip it, or `check` names a fault or throws. */
@@ -60,7 +72,8 @@ export class InvalidObjects {
   /** Reports an object that has a {@link storedFault}, and returns false for it. */
   accepts(object: CatalogObject, check?: (object: CatalogObject) => string | undefined): boolean {
     const fault = storedFault(object, check);
-    if (fault !== undefined) this.report(object, fault);
+    // The controllers report their own kinds.
+    if (fault !== undefined && !isActiveKind(object.ref)) this.report(object, fault);
     return fault === undefined;
   }
 
@@ -73,4 +86,10 @@ export class InvalidObjects {
     this.#context.logger.warn("ignoring an invalid object", { object: refText(object.ref), fault });
     this.#events.record(invalidObjectEvent(object, fault, this.#component));
   }
+}
+
+/** Like `objectOf`, for an object without a {@link storedFault}. Drops the null fields of Kubernetes' own kinds, as an API server would have. */
+export function usableObject<Type extends KubernetesObject>(source: CatalogObject): Type {
+  const object = objectOf<Type>(source);
+  return isActiveKind(source.ref) ? withoutNulls(object) : { ...object, metadata: withoutNulls(object.metadata) };
 }

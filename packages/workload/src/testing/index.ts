@@ -6,4 +6,4 @@
 export type { RunRecord, StartRun } from "../supervisor/protocol.ts";
 export { RunKeeper, type SupervisedRun } from "../supervisor/run-keeper.ts";
 export type { SessionTime } from "@revoada/fabric/runtime";
-export { type Mutant, mutantsOf } from "./mutants.ts";
+export { damageInTurn, type DamageOptions, type Mutant, mutantsOf } from "./mutants.ts";

@@ -1,4 +1,11 @@
-import type { ObjectValue } from "@revoada/fabric";
+import {
+  type Catalog,
+  type CatalogObject,
+  type ObjectCatalog,
+  type ObjectValue,
+  type Random,
+  resourceKey,
+} from "@revoada/fabric";
 
 /** An object with one field removed or replaced. */
 export interface Mutant {
@@ -33,4 +40,29 @@ export function mutantsOf(object: ObjectValue): Mutant[] {
       value: () => replaced(object, path, replacement) as ObjectValue,
     })),
   );
+}
+
+/** Where {@link damageInTurn} writes, and how it chooses. */
+export interface DamageOptions {
+  readonly catalog: Pick<Catalog, "txn">;
+  readonly objects: Pick<ObjectCatalog, "write">;
+  readonly random: Random;
+  readonly mutantsPerObject: number;
+}
+
+/** Overwrites each object with some of its mutants and then with bytes that are no object, and restores it. Yields a description after each damage. */
+export async function* damageInTurn(victims: readonly CatalogObject[], options: DamageOptions): AsyncGenerator<string> {
+  const { catalog, objects, random, mutantsPerObject } = options;
+  for (const { ref, value } of victims) {
+    const mutants = mutantsOf(value);
+    for (let count = 0; count < mutantsPerObject; count += 1) {
+      const mutant = mutants[Math.floor(random.float() * mutants.length)] as Mutant;
+      await objects.write({ writes: [{ type: "put", ref, value: mutant.value() }] });
+      yield `${ref.kind} with ${mutant.change}`;
+    }
+    // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
+    await catalog.txn({ compare: [], then: [{ type: "put", key: resourceKey(ref), value: Uint8Array.of(0xff) }], else: [] });
+    yield `undecodable ${ref.kind}`;
+    await objects.write({ writes: [{ type: "put", ref, value }] });
+  }
 }

@@ -5,6 +5,7 @@ import { objectOf } from "../../helpers/objects.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { qosClassOf } from "../controllers/new-pod.ts";
+import { withoutNulls } from "../engine/shape.ts";
 import { dynamicAdmissionKinds, hasPodAdmission, namespaceOf, type ObjectLister } from "./admit-pod.ts";
 import { faceOfPod } from "./face-objects.ts";
 import { admissionGate } from "./gate.ts";
@@ -35,7 +36,7 @@ export function cachedLister(
   created: readonly Pod[] = [],
 ): ObjectLister {
   return (kind, group = "", namespace) => [
-    ...cache.list({ group, kind, ...(namespace === undefined ? {} : { namespace }) }).map((one) => objectOf(one)),
+    ...cache.list({ group, kind, ...(namespace === undefined ? {} : { namespace }) }).map((one) => withoutNulls(objectOf(one))),
     ...created.filter((pod) => pod.kind === kind && pod.metadata.namespace === namespace),
   ];
 }

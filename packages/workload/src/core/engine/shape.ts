@@ -22,7 +22,8 @@ function fault(path: string, value: unknown, expected: string): string {
   return `${path} is ${found}, expected ${expected}`;
 }
 
-function scalar(expected: string, accepts: (value: unknown) => boolean): Shape {
+/** A single value that `accepts` decides on. */
+export function scalar(expected: string, accepts: (value: unknown) => boolean): Shape {
   return (value, path, { faults }) => {
     if (!accepts(value)) faults.push(fault(path, value, expected));
   };
@@ -38,6 +39,7 @@ export const count: Shape = scalar(
   "a non-negative integer",
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 );
+export const number: Shape = scalar("a number", (value) => typeof value === "number");
 export const integer: Shape = scalar("an integer", Number.isSafeInteger);
 /** Controllers count up to such a number one by one. */
 export const int32Count: Shape = (value, path, findings) => {
@@ -92,6 +94,25 @@ export function record(required: Fields, optional: Fields = {}, others?: string)
     }
   };
 }
+
+/** Describes the first field of a value that does not have its shape. Undefined if there is none. */
+export function shapeFault(shape: Shape, value: unknown): string | undefined {
+  const findings: Findings = { faults: [], unknown: [] };
+  shape(value, "", findings);
+  return findings.faults[0];
+}
+
+/** The parts from which a face describes its stored objects. */
+export const shapes: {
+  readonly atMost: typeof atMost;
+  readonly listOf: typeof listOf;
+  readonly mapOf: typeof mapOf;
+  readonly number: Shape;
+  readonly oneOf: typeof oneOf;
+  readonly record: typeof record;
+  readonly scalar: typeof scalar;
+  readonly text: Shape;
+} = { atMost, listOf, mapOf, number, oneOf, record, scalar, text };
 
 /** Removes null fields, which YAML produces for empty keys and an API server would drop. Returns the same value if there are none. */
 export function withoutNulls<Value>(value: Value): Value {

@@ -1,0 +1,96 @@
+// What the scheduler and the lists rely on in a stored row. Fields that an earlier release did not write are optional.
+import type { CatalogObject } from "@revoada/fabric";
+import { type Shape, shapeFault, shapes } from "@revoada/workload";
+import { isFields } from "../decode.ts";
+import { canonicalize } from "../job/canonicalize.ts";
+import { type Rows, schemas, type TableName } from "./tables.ts";
+
+const { listOf, mapOf, number, record, text } = shapes;
+const [texts, textMap, map] = [listOf(text), mapOf(text), record({})];
+const ofJob = { Namespace: text, JobID: text };
+
+/** The lists, maps and strings of `canonical` must be in `value` too. */
+function like(canonical: unknown): Shape {
+  if (Array.isArray(canonical))
+    return (value, path, findings) => {
+      if (!Array.isArray(value)) return listOf(map)(value, path, findings);
+      for (const [index, item] of canonical.entries()) like(item)(value[index], `${path}[${index}]`, findings);
+    };
+  if (typeof canonical === "string") return text;
+  if (!isFields(canonical)) return () => undefined;
+  // An earlier release stored this block without its defaults.
+  const { Disconnect: _, ...fields } = canonical;
+  return record(Object.fromEntries(Object.entries(fields).map(([key, item]) => [key, like(item)])));
+}
+
+const job: Shape = (value, path, findings) => {
+  record({ versionId: text, lineageId: text, Status: text, Version: number })(value, path, findings);
+  like(canonicalize(value))(value, path, findings);
+};
+
+export const taskStates: Shape = mapOf(record({ State: text, Events: listOf(record({ Type: text })) }));
+
+const allocation = record(
+  {
+    ...ofJob,
+    ID: text,
+    Name: text,
+    NodeID: text,
+    TaskGroup: text,
+    ClientStatus: text,
+    DesiredStatus: text,
+    DesiredTransition: map,
+    NextAllocation: text,
+    Metrics: map,
+    versionId: text,
+    podName: text,
+    slot: number,
+    ports: listOf(record({ Label: text, HostIP: text, Value: number })),
+  },
+  { TaskStates: taskStates, DeploymentStatus: map, RescheduleTracker: record({ Events: listOf(map) }), deregistered: texts },
+);
+
+const node = record(
+  {
+    ID: text,
+    Name: text,
+    Datacenter: text,
+    NodePool: text,
+    Status: text,
+    Attributes: textMap,
+    Meta: textMap,
+    HostVolumes: mapOf(map),
+    Events: listOf(map),
+    address: text,
+    capacity: map,
+    taints: texts,
+  },
+  { DrainStrategy: map, LastDrain: map },
+);
+
+const rowShapes: { readonly [Name in TableName]?: Shape } = {
+  jobs: job,
+  versions: job,
+  submissions: record({ versionId: text }),
+  summaries: record({ ...ofJob, Summary: mapOf(map), Children: map }),
+  activities: record(ofJob, { scalingEvents: mapOf(listOf(map)), launchedMs: number }),
+  allocations: allocation,
+  evaluations: record({ ...ofJob, ID: text, Status: text }, { FailedTGAllocs: mapOf(map), QueuedAllocations: map }),
+  deployments: record({ ...ofJob, ID: text, Status: text, TaskGroups: mapOf(record({ PlacedCanaries: texts })) }),
+  services: record({ ...ofJob, ID: text, ServiceName: text, AllocID: text, Tags: texts }),
+  nodes: node,
+  namespaces: record({ Name: text }, { Capabilities: record({ EnabledTaskDrivers: texts, DisabledTaskDrivers: texts }) }),
+  pools: record({ Name: text }),
+  variables: record({ Namespace: text, Path: text, Items: textMap }),
+  policies: record({ Name: text, Rules: text }, { JobACL: map }),
+  roles: record({ ID: text, Name: text, Policies: listOf(record({ Name: text })) }),
+  tokens: record({ AccessorID: text, SecretID: text, Policies: texts, Roles: listOf(record({ ID: text })) }),
+};
+
+/** Throws for a row that others could fail on. */
+export function decodeRow<Name extends TableName>(table: Name, object: CatalogObject): Rows[Name] {
+  const [row, shape] = [schemas[table].decode(object), rowShapes[table]];
+  const fault = shape && shapeFault(shape, row);
+  if (fault !== undefined) throw new Error(fault);
+  return row;
+}
