@@ -5,11 +5,43 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, ObjectChange, ObjectWrite } from "@revoada/fabric";
-import { admissionSelectors, admitFacePod, afterDeletion, cachedLister, controllerOf, type FaceControllerContext, Informer, InvalidObjects, isDecodable, isPodFinished, type KubernetesObject, objectOf, type Pod, refOf, timestamp, usableObject, uuidOf, valueOf, WorkQueue } from "@revoada/workload";
+import {
+  admissionSelectors,
+  admitFacePod,
+  afterDeletion,
+  cachedLister,
+  controllerOf,
+  type FaceControllerContext,
+  Informer,
+  InvalidObjects,
+  isDecodable,
+  isPodFinished,
+  type KubernetesObject,
+  objectOf,
+  type Pod,
+  refOf,
+  timestamp,
+  usableObject,
+  uuidOf,
+  valueOf,
+  WorkQueue,
+} from "@revoada/workload";
 import type { Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { EventDispatcher } from "./events/dispatcher.ts";
-import { apiGroup, apiVersion, isUsable, podNamespace, type Process, type ProcessGroup, processRef, type Program, programRef, storedGroup, storedProcess } from "./objects.ts";
+import {
+  apiGroup,
+  apiVersion,
+  isUsable,
+  podNamespace,
+  type Process,
+  type ProcessGroup,
+  processRef,
+  type Program,
+  programRef,
+  storedGroup,
+  storedProcess,
+} from "./objects.ts";
 import { newPod, statusFromPod, withRequest } from "./process/pod.ts";
 import { initialReport } from "./process/state.ts";
 

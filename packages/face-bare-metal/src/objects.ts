@@ -1,11 +1,26 @@
 /** The catalog objects of this face. A Program has one Process for each of its processes, and a Process has one Pod. */
 import { hash } from "node:crypto";
 import type { CatalogObject, ResourceRef } from "@revoada/fabric";
-import { type InvalidObjects, isDecodable, type KubernetesObject, objectOf, type Pod, shapeFault, shapes, storedFault } from "@revoada/workload";
+import {
+  type InvalidObjects,
+  isDecodable,
+  type KubernetesObject,
+  objectOf,
+  type Pod,
+  shapeFault,
+  shapes,
+  storedFault,
+} from "@revoada/workload";
 import { OptionError, type Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { processName } from "./config/values.ts";
-import { type ProcessReport, type ProcessSpec, type ProcessStatus, stateCodes, type Transition } from "./process/state.ts";
+import {
+  type ProcessReport,
+  type ProcessSpec,
+  type ProcessStatus,
+  stateCodes,
+  type Transition,
+} from "./process/state.ts";
 
 export const apiGroup = "supervisor.revoada.dev";
 export const apiVersion: string = `${apiGroup}/v1`;
@@ -120,10 +135,18 @@ const reportShape = record({
   stopMs: number,
   exitStatus: number,
   spawnError: text,
-  transitions: listOf(record({ sequence: number, timeMs: number, from: state, to: state, details: text, message: text })),
+  transitions: listOf(
+    record({ sequence: number, timeMs: number, from: state, to: state, details: text, message: text }),
+  ),
 });
 const processShape = record({
-  spec: record({ group: text, groupPriority: number, name: text, options: mapOf(text), request: record({ serial: number }) }),
+  spec: record({
+    group: text,
+    groupPriority: number,
+    name: text,
+    options: mapOf(text),
+    request: record({ serial: number }),
+  }),
   status: record({ report: reportShape }, { placement: record({ node: text, pod: text }), waiting: text }),
 });
 

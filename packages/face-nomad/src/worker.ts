@@ -82,7 +82,8 @@ class AllocationWorker implements FaceWorker {
   update({ metadata: { annotations = {} } }: Pod): void {
     const runner = this.#runner;
     if (annotations[stopAnnotation] !== undefined) this.#stopped.abort();
-    if (this.#stopped.signal.aborted) runner?.stop(annotations[stopAnnotation] === "now").catch((error: unknown) => this.#fail(error));
+    if (this.#stopped.signal.aborted)
+      runner?.stop(annotations[stopAnnotation] === "now").catch((error: unknown) => this.#fail(error));
     if (runner === undefined || annotations[versionAnnotation] === this.#version) return;
     this.#version = annotations[versionAnnotation];
     void retry("failed to update an allocation", this.#agent, async () =>

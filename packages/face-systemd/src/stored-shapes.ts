@@ -43,7 +43,10 @@ const manager = record({
 });
 
 const kinds: Readonly<Record<string, Shape>> = {
-  Unit: record({}, { status: record({}, { node: text, pod: text, record: record({ name: unitName, source, state }) }) }),
+  Unit: record(
+    {},
+    { status: record({}, { node: text, pod: text, record: record({ name: unitName, source, state }) }) },
+  ),
   UnitFile: record({ spec: record({ path: text }, { text: atMost(maxFileBytes, text), link: text }) }),
   UnitManager: record({ status: manager }),
 };

@@ -46,7 +46,12 @@ test("a manager that takes over skips a damaged object, and starts and stops oth
   const victims = (await objects.list({})).items.filter(({ ref }) => /^(victim|manager)/.test(ref.name));
   expect(victims.map(({ ref }) => ref.kind).sort()).toEqual(["Pod", "Unit", "UnitFile", "UnitManager"]);
 
-  for await (const damage of damageInTurn(victims, { catalog, objects, random: seededRandom(1), mutantsPerObject: 20 })) {
+  for await (const damage of damageInTurn(victims, {
+    catalog,
+    objects,
+    random: seededRandom(1),
+    mutantsPerObject: 20,
+  })) {
     using manager = await startManager();
     void run(manager.view, "start", "other.target").catch(() => undefined);
     const isActive = (): unknown => problems[0] ?? manager.view.table.get("other.target")?.active;

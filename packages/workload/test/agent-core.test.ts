@@ -170,6 +170,18 @@ describe("volumes of files", () => {
     ]);
   });
 
+  test("references that repeat a large value are refused, in files and in variables", () => {
+    const large = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, data: { a: "a".repeat(1_000_000) } };
+    const own = { configMaps: new Map([["a", large]]), secrets: new Map() };
+    const volumes = Array.from({ length: 100 }, (_, index) => ({ name: `v${index}`, configMap: { name: "a" } }));
+    const withVolumes = { ...facts, pod: podWith({ volumes }) };
+    expect(volumeFiles(volumes[0]!, withVolumes, own)).toEqual({ problem: expect.stringContaining("67108864 bytes") });
+    const envFrom = volumes.map(({ name, configMap }) => ({ prefix: name, configMapRef: configMap }));
+    expect(environmentOf({ name: "a", envFrom }, facts, own, { passesPorts: false })).toEqual({
+      problem: "the environment is larger than 4194304 characters",
+    });
+  });
+
   test("a path that leads out of the volume is refused", () => {
     const volume = { name: "out", configMap: { name: "app", items: [{ key: "colour", path: "../colour" }] } };
     expect(volumeFiles(volume, facts, sources)).toEqual({ problem: 'the path "../colour" is not inside the volume' });

@@ -3,7 +3,26 @@ import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
 import { removeTree } from "@revoada/fabric/runtime";
-import { isReclaimable, keepWatching, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, objectOf, pathOfVolume, type PersistentVolume, type PersistentVolumeClaim, type StorageClass, storageClassRef, storedFault, type TaskContext, timestamp, usableObject, uuidOf, valueOf } from "@revoada/workload";
+import {
+  isReclaimable,
+  keepWatching,
+  localVolume,
+  localVolumeName,
+  nodeOfClaim,
+  nodeOfVolume,
+  objectOf,
+  pathOfVolume,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type StorageClass,
+  storageClassRef,
+  storedFault,
+  type TaskContext,
+  timestamp,
+  usableObject,
+  uuidOf,
+  valueOf,
+} from "@revoada/workload";
 import { writeDurably } from "../files.ts";
 
 export interface LocalVolumeOptions extends TaskContext {

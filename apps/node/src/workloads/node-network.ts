@@ -1,12 +1,5 @@
 import { existsSync } from "node:fs";
-import {
-  type CatalogObject,
-  type ClusterNode,
-  type ClusterNodes,
-  type ObjectCatalog,
-  PodRuntimeError,
-  type RunPod,
-} from "@revoada/fabric";
+import { type ClusterNode, type ClusterNodes, type ObjectCatalog, PodRuntimeError, type RunPod } from "@revoada/fabric";
 import {
   type HostPort,
   KernelNetwork,
@@ -21,7 +14,16 @@ import {
   withdrawNode,
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
-import { changedRef, Informer, type Pod, runtimeOfPod, sleep, type TaskContext, WorkQueue } from "@revoada/workload";
+import {
+  changedRef,
+  Informer,
+  isDecodable,
+  type Pod,
+  runtimeOfPod,
+  sleep,
+  type TaskContext,
+  WorkQueue,
+} from "@revoada/workload";
 import type { NodeConfig } from "../config/config.ts";
 import type { RuntimeReport } from "./pod-runner.ts";
 
@@ -56,11 +58,6 @@ export interface NodeNetworkOptions extends TaskContext {
 /** The host's network is changed only for a container runtime, or if the settings name a routing mode. */
 function wantsKernel({ config: { podNetwork = "auto" }, cniDirectory }: NodeNetworkOptions): boolean {
   return podNetwork === "auto" ? cniDirectory !== undefined : podNetwork !== "off";
-}
-
-/** The index reads the labels of all EndpointSlices at once. Reading `value` decodes it beforehand. */
-function decodeSlice(object: CatalogObject): unknown {
-  return object.ref.kind === "EndpointSlice" ? object.value : undefined;
 }
 
 /** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
@@ -98,7 +95,7 @@ export class NodeNetwork implements AsyncDisposable {
       await sleep(pauseMs, options);
       return delayMs;
     });
-    this.#informer = new Informer(options, selectors, decodeSlice);
+    this.#informer = new Informer(options, selectors, undefined, isDecodable);
     this.#informer.onChange((changes) => {
       for (const change of changes)
         if (changedRef(change).kind !== "Node")

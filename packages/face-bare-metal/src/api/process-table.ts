@@ -2,7 +2,17 @@ import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, ObjectTransaction, ResourceRef, ServedFaceContext } from "@revoada/fabric";
 import { changedRef, Informer, refOf, refText } from "@revoada/workload";
-import { apiGroup, fullName, isUsable, type Process, type ProcessGroup, processRef, programRef, storedGroup, storedProcess } from "../objects.ts";
+import {
+  apiGroup,
+  fullName,
+  isUsable,
+  type Process,
+  type ProcessGroup,
+  processRef,
+  programRef,
+  storedGroup,
+  storedProcess,
+} from "../objects.ts";
 import { Fault } from "./fault.ts";
 
 /** The time that a request gets to reach a worker and be reported, beyond what the process itself may take. */

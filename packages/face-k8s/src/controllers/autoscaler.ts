@@ -1,5 +1,23 @@
 import type { CatalogObject, ObjectWrite } from "@revoada/fabric";
-import { autoscale, type AutoscalerMemory, changedRef, type Condition, type FaceControllerContext, groupOf, type HorizontalPodAutoscaler, Informer, isDecodable, objectOf, type Pod, type PodLoad, storedFault, timestamp, valueOf, withCondition, WorkQueue } from "@revoada/workload";
+import {
+  autoscale,
+  type AutoscalerMemory,
+  changedRef,
+  type Condition,
+  type FaceControllerContext,
+  groupOf,
+  type HorizontalPodAutoscaler,
+  Informer,
+  isDecodable,
+  objectOf,
+  type Pod,
+  type PodLoad,
+  storedFault,
+  timestamp,
+  valueOf,
+  withCondition,
+  WorkQueue,
+} from "@revoada/workload";
 import { parseLabelSelector } from "../api/label-selector.ts";
 import { at, equal, numberAt, textAt, typed, untyped } from "../api/object.ts";
 import { builtinKinds } from "../kinds/builtin.ts";
@@ -112,7 +130,12 @@ class Autoscalers {
 
   async #podsOf(namespace: string, podSelector: string): Promise<readonly Pod[]> {
     const labels = parseLabelSelector(podSelector);
-    this.#pods ??= new Informer(this.#context, [{ group: "", kind: "Pod" }], undefined, (pod) => storedFault(pod) === undefined);
+    this.#pods ??= new Informer(
+      this.#context,
+      [{ group: "", kind: "Pod" }],
+      undefined,
+      (pod) => storedFault(pod) === undefined,
+    );
     await this.#pods.synced();
     return this.#pods
       .list({ kind: "Pod", namespace })

@@ -1,5 +1,21 @@
 import type { CatalogObject, ResourceRef, ResourceSelector, Revision } from "@revoada/fabric";
-import { changedRef, type FaceControllerContext, isCountedOnly, keepWatching, type KubernetesObject, objectOf, quotaResource, quotaStatus, type ResourceQuota, sleep, storedFault, usableObject, valueOf, withLaterCharges, WorkQueue } from "@revoada/workload";
+import {
+  changedRef,
+  type FaceControllerContext,
+  isCountedOnly,
+  keepWatching,
+  type KubernetesObject,
+  objectOf,
+  quotaResource,
+  quotaStatus,
+  type ResourceQuota,
+  sleep,
+  storedFault,
+  usableObject,
+  valueOf,
+  withLaterCharges,
+  WorkQueue,
+} from "@revoada/workload";
 import { equal, textAt } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
 import { builtinKinds } from "../kinds/builtin.ts";
@@ -44,7 +60,9 @@ async function recount(context: FaceControllerContext, namespace: string): Promi
       const page = await objects.list({ ...selector, namespace }, { revision, signal, ...(isCount && { limit: 1 }) });
       counted.set(
         resource,
-        isCount ? page.items.length + (page.remaining ?? 0) : page.items.filter(isValid).map((one) => usableObject(one)),
+        isCount
+          ? page.items.length + (page.remaining ?? 0)
+          : page.items.filter(isValid).map((one) => usableObject(one)),
       );
     }
     const status = quotaStatus(quota, counted);

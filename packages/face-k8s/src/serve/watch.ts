@@ -198,7 +198,8 @@ export class Watcher {
     if (selection.isPlain && added !== undefined && selection.matches(added.object))
       return previous === undefined ? added : modified;
     const before =
-      events.deleted?.object ?? (previous && this.#store.listable.present(kind, previous, { revision: revisionOf(change) }));
+      events.deleted?.object ??
+      (previous && this.#store.listable.present(kind, previous, { revision: revisionOf(change) }));
     const deleted = (events.deleted ??= before && { type: "DELETED", object: before });
     const wasSelected = deleted !== undefined && selection.matches(deleted.object);
     if (added !== undefined && selection.matches(added.object)) return wasSelected ? modified : added;

@@ -77,7 +77,11 @@ export class Store {
   /** Results of conversion webhooks, by API version. */
   readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
-  constructor(context: TaskContext & { readonly objects: ObjectCatalog }, converter: Converter, versions: VersionFormat) {
+  constructor(
+    context: TaskContext & { readonly objects: ObjectCatalog },
+    converter: Converter,
+    versions: VersionFormat,
+  ) {
     const { objects, clock } = context;
     this.listable = new Listable((...given) => this.present(...given), context);
     this.versions = versions;
@@ -126,7 +130,8 @@ export class Store {
     if (kind.custom?.conversionWebhook === undefined) return;
     const apiVersion = apiVersionOf(kind);
     const pending = items.filter(
-      (item) => isDecodable(item) && item.value["apiVersion"] !== apiVersion && !this.#converted.get(item)?.has(kind.version),
+      (item) =>
+        isDecodable(item) && item.value["apiVersion"] !== apiVersion && !this.#converted.get(item)?.has(kind.version),
     );
     while (pending.length > 0) {
       const batch = pending.splice(0, conversionBatch);

@@ -14,7 +14,12 @@ const admission = "admissionregistration.k8s.io/v1";
 const rules = [{ apiGroups: ["example.test"], apiVersions: ["v1"], operations: ["CREATE"], resources: ["none"] }];
 const template = { metadata: { labels: { a: "b" } }, spec: { containers: [{ name: "a", image: "a" }] } };
 const version = { name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } };
-const webhook = { name: "a.example.test", clientConfig: { url: "https://127.0.0.1:1" }, failurePolicy: "Ignore", rules };
+const webhook = {
+  name: "a.example.test",
+  clientConfig: { url: "https://127.0.0.1:1" },
+  failurePolicy: "Ignore",
+  rules,
+};
 
 const victims: readonly (readonly [apiVersion: string, kind: string, content: object])[] = [
   ["v1", "Pod", { spec: template.spec, status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } }],
@@ -23,16 +28,36 @@ const victims: readonly (readonly [apiVersion: string, kind: string, content: ob
   ["v1", "Service", { spec: { type: "NodePort", clusterIP: "10.96.0.77", ports: [{ port: 80, nodePort: 30_077 }] } }],
   ["v1", "Namespace", { spec: { finalizers: ["kubernetes"] } }],
   ["v1", "LimitRange", { spec: { limits: [{ type: "Container", default: { cpu: "1" } }] } }],
-  ["v1", "ResourceQuota", { spec: { hard: { secrets: "9" } }, status: { hard: { secrets: "9" }, used: { secrets: "1" } } }],
+  [
+    "v1",
+    "ResourceQuota",
+    { spec: { hard: { secrets: "9" } }, status: { hard: { secrets: "9" }, used: { secrets: "1" } } },
+  ],
   ["apps/v1", "Deployment", { spec: { replicas: 1, selector: { matchLabels: { a: "b" } }, template } }],
   ["autoscaling/v2", "HorizontalPodAutoscaler", { spec: { maxReplicas: 2, scaleTargetRef: { kind: "A", name: "a" } } }],
   ["scheduling.k8s.io/v1", "PriorityClass", { value: 1, globalDefault: true }],
-  [`${rbac}/v1`, "ClusterRole", { rules: [{ verbs: ["get"] }], aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: "b" } }] } }],
-  [`${rbac}/v1`, "ClusterRoleBinding", { roleRef: { kind: "ClusterRole", name: "victim" }, subjects: [{ kind: "User", name: "ann" }] }],
+  [
+    `${rbac}/v1`,
+    "ClusterRole",
+    { rules: [{ verbs: ["get"] }], aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: "b" } }] } },
+  ],
+  [
+    `${rbac}/v1`,
+    "ClusterRoleBinding",
+    { roleRef: { kind: "ClusterRole", name: "victim" }, subjects: [{ kind: "User", name: "ann" }] },
+  ],
   [admission, "ValidatingWebhookConfiguration", { webhooks: [webhook] }],
-  [admission, "ValidatingAdmissionPolicy", { spec: { matchConstraints: { resourceRules: rules }, validations: [{ expression: "true" }] } }],
+  [
+    admission,
+    "ValidatingAdmissionPolicy",
+    { spec: { matchConstraints: { resourceRules: rules }, validations: [{ expression: "true" }] } },
+  ],
   [admission, "ValidatingAdmissionPolicyBinding", { spec: { policyName: "victim", validationActions: ["Warn"] } }],
-  ["apiregistration.k8s.io/v1", "APIService", { spec: { group: "a.test", version: "v1", groupPriorityMinimum: 1, versionPriority: 1 } }],
+  [
+    "apiregistration.k8s.io/v1",
+    "APIService",
+    { spec: { group: "a.test", version: "v1", groupPriorityMinimum: 1, versionPriority: 1 } },
+  ],
   [
     "apiextensions.k8s.io/v1",
     "CustomResourceDefinition",
@@ -49,7 +74,10 @@ test("with a damaged object of any kind, its list can be decoded, and other obje
   await using face = await startTestFace({ logger: { ...silentLogger, error: (...line) => errors.push(line) } });
   const [admin, ann] = [await adminClient(face), await clientOf(face, { name: "ann", groups: [] })];
   const { objects } = face.context;
-  const binding = { roleRef: { apiGroup: rbac, kind: "ClusterRole", name: "edit" }, subjects: [{ kind: "User", name: "ann" }] };
+  const binding = {
+    roleRef: { apiGroup: rbac, kind: "ClusterRole", name: "edit" },
+    subjects: [{ kind: "User", name: "ann" }],
+  };
   await created(admin, `/apis/${rbac}/v1/clusterrolebindings`, { metadata: { name: "ann" }, ...binding });
   const stored = [];
   for (const [apiVersion, kind, content] of victims) {
@@ -70,7 +98,10 @@ test("with a damaged object of any kind, its list can be decoded, and other obje
     const list = await admin(path);
     const others = [await admin(path, table), await ann("/apis"), await create("services", { ports: [{ port: 80 }] })];
     const pod = await create("pods", template.spec);
-    expect([list, ...others].map(({ status }) => status), damage).toEqual([200, 200, 200, 201]);
+    expect(
+      [list, ...others].map(({ status }) => status),
+      damage,
+    ).toEqual([200, 200, 200, 201]);
     // A valid quota or range may refuse it.
     expect(pod.status, damage).toBeOneOf(/Quota|Range/.test(damage) ? [201, 403, 422] : [201]);
     for (const item of list.json["items"] as Json[]) shapeBody(type, item);

@@ -1,5 +1,17 @@
 import { HclError } from "@revoada/format/hcl";
-import { base64, type Fields, flag, integer, mapValues, object, optional, struct, text, textMap, textOr } from "../decode.ts";
+import {
+  base64,
+  type Fields,
+  flag,
+  integer,
+  mapValues,
+  object,
+  optional,
+  struct,
+  text,
+  textMap,
+  textOr,
+} from "../decode.ts";
 import { errorList, fail, messageOf, quote } from "../errors.ts";
 import { queryMeta } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";

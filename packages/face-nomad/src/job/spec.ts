@@ -49,12 +49,16 @@ const maxTotalGrowth = 4 * 1024 * 1024;
 /** Replaces `${name}` and `${env["name"]}`. Unknown names stay, so that a shell can expand them. Throws if the values add too much. */
 export function interpolate(text: string, values: Fields<string>): string {
   let growth = 0;
-  return text.replaceAll(/\$\{(?:env\["([^"]+)"\]|([\w.-]+))\}/g, (whole, quoted: string | undefined, plain: string) => {
-    const value = own(values, quoted ?? plain) ?? whole;
-    growth += value.length - whole.length;
-    if (growth > maxGrowth) throw new InvalidValueError("interpolation", whole, `at most ${maxGrowth} more characters in a value`);
-    return value;
-  });
+  return text.replaceAll(
+    /\$\{(?:env\["([^"]+)"\]|([\w.-]+))\}/g,
+    (whole, quoted: string | undefined, plain: string) => {
+      const value = own(values, quoted ?? plain) ?? whole;
+      growth += value.length - whole.length;
+      if (growth > maxGrowth)
+        throw new InvalidValueError("interpolation", whole, `at most ${maxGrowth} more characters in a value`);
+      return value;
+    },
+  );
 }
 
 /** Like {@link interpolate}, with one more limit for all texts together. */

@@ -1,5 +1,14 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
-import { type Container, pendingPod, type Pod, type PodSpec, shapeFault, singletonAnnotation, unreachableTaint, workerAnnotation } from "@revoada/workload";
+import {
+  type Container,
+  pendingPod,
+  type Pod,
+  type PodSpec,
+  shapeFault,
+  singletonAnnotation,
+  unreachableTaint,
+  workerAnnotation,
+} from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";

@@ -139,7 +139,8 @@ export class Mirror {
       if (key === undefined) return [];
       // Otherwise a record could replace another one, or leave its former key behind.
       const home = row !== undefined && schema.nameOf?.(key);
-      if (typeof home === "string" && home !== changedRef(change).name) throw new Error(`the record belongs in ${home}`);
+      if (typeof home === "string" && home !== changedRef(change).name)
+        throw new Error(`the record belongs in ${home}`);
       const changed = { table, row: row ?? this.#state.get(table, key) } as RowChange;
       const scopes = this.#state.set(table, key, row);
       for (const scope of scopes) {

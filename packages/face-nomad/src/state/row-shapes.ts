@@ -47,7 +47,12 @@ const allocation = record(
     slot: number,
     ports: listOf(record({ Label: text, HostIP: text, Value: number })),
   },
-  { TaskStates: taskStates, DeploymentStatus: map, RescheduleTracker: record({ Events: listOf(map) }), deregistered: texts },
+  {
+    TaskStates: taskStates,
+    DeploymentStatus: map,
+    RescheduleTracker: record({ Events: listOf(map) }),
+    deregistered: texts,
+  },
 );
 
 const node = record(
@@ -79,7 +84,10 @@ const rowShapes: { readonly [Name in TableName]?: Shape } = {
   deployments: record({ ...ofJob, ID: text, Status: text, TaskGroups: mapOf(record({ PlacedCanaries: texts })) }),
   services: record({ ...ofJob, ID: text, ServiceName: text, AllocID: text, Tags: texts }),
   nodes: node,
-  namespaces: record({ Name: text }, { Capabilities: record({ EnabledTaskDrivers: texts, DisabledTaskDrivers: texts }) }),
+  namespaces: record(
+    { Name: text },
+    { Capabilities: record({ EnabledTaskDrivers: texts, DisabledTaskDrivers: texts }) },
+  ),
   pools: record({ Name: text }),
   variables: record({ Namespace: text, Path: text, Items: textMap }),
   policies: record({ Name: text, Rules: text }, { JobACL: map }),

@@ -1,6 +1,19 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
-import { controllerOf, type Deployment as KubeDeployment, faultOf, isDecodable, type KubernetesObject, type Node, objectOf, type Pod, refOf, type ResourceQuota, type Secret, usableObject } from "@revoada/workload";
+import {
+  controllerOf,
+  type Deployment as KubeDeployment,
+  faultOf,
+  isDecodable,
+  type KubernetesObject,
+  type Node,
+  objectOf,
+  type Pod,
+  refOf,
+  type ResourceQuota,
+  type Secret,
+  usableObject,
+} from "@revoada/workload";
 import { isFields } from "../decode.ts";
 
 import type { JobManifest } from "../job/manifest.ts";

@@ -71,7 +71,8 @@ export class Checks {
     this.#context = context;
     this.#runners = runners;
     for (const service of servicesOf(context.assignment.group))
-      for (const check of service.Checks) this.#watch(service, check).catch((error: unknown) => this.#giveUp(check, error));
+      for (const check of service.Checks)
+        this.#watch(service, check).catch((error: unknown) => this.#giveUp(check, error));
   }
 
   get arePassing(): boolean {

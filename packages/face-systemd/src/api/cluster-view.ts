@@ -58,7 +58,12 @@ export class ClusterView extends EventEmitter<{ update: [Update] }> {
     this.setMaxListeners(0);
     this.context = context;
     this.mirror = mirror;
-    this.#informer = new Informer(context, [{ group }], undefined, (object) => storedFault(object, ownFault) === undefined);
+    this.#informer = new Informer(
+      context,
+      [{ group }],
+      undefined,
+      (object) => storedFault(object, ownFault) === undefined,
+    );
     this.#informer.onChange((changes) => this.#apply(changes));
   }
 

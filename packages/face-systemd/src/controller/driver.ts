@@ -1,6 +1,30 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError, isFabricError, type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
-import { admissionRefusalOf, admissionSelectors, admitFacePod, afterDeletion, cachedLister, changedRef, conditionOf, type ConfigMap, controllerOf, type FaceControllerContext, Informer, InvalidObjects, isPodFinished, type Node, objectOf, type Pod, refOf, refusedPod, type ResourceQuota, timeOf, usableObject, valueOf, WorkQueue } from "@revoada/workload";
+import {
+  admissionRefusalOf,
+  admissionSelectors,
+  admitFacePod,
+  afterDeletion,
+  cachedLister,
+  changedRef,
+  conditionOf,
+  type ConfigMap,
+  controllerOf,
+  type FaceControllerContext,
+  Informer,
+  InvalidObjects,
+  isPodFinished,
+  type Node,
+  objectOf,
+  type Pod,
+  refOf,
+  refusedPod,
+  type ResourceQuota,
+  timeOf,
+  usableObject,
+  valueOf,
+  WorkQueue,
+} from "@revoada/workload";
 import { CallError } from "../core/errors.ts";
 import { initialState, Manager } from "../core/manager.ts";
 import { withAllFiles } from "../core/placement.ts";

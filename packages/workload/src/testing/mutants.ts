@@ -61,7 +61,11 @@ export async function* damageInTurn(victims: readonly CatalogObject[], options: 
       yield `${ref.kind} with ${mutant.change}`;
     }
     // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
-    await catalog.txn({ compare: [], then: [{ type: "put", key: resourceKey(ref), value: Uint8Array.of(0xff) }], else: [] });
+    await catalog.txn({
+      compare: [],
+      then: [{ type: "put", key: resourceKey(ref), value: Uint8Array.of(0xff) }],
+      else: [],
+    });
     yield `undecodable ${ref.kind}`;
     await objects.write({ writes: [{ type: "put", ref, value }] });
   }

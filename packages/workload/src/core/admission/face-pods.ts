@@ -36,7 +36,9 @@ export function cachedLister(
   created: readonly Pod[] = [],
 ): ObjectLister {
   return (kind, group = "", namespace) => [
-    ...cache.list({ group, kind, ...(namespace === undefined ? {} : { namespace }) }).map((one) => withoutNulls(objectOf(one))),
+    ...cache
+      .list({ group, kind, ...(namespace === undefined ? {} : { namespace }) })
+      .map((one) => withoutNulls(objectOf(one))),
     ...created.filter((pod) => pod.kind === kind && pod.metadata.namespace === namespace),
   ];
 }
