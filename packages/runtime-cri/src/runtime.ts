@@ -6,6 +6,7 @@ import {
   type AgentStream,
   type HeldPod,
   type Logger,
+  type MemoryMountOptions,
   type PodNetwork,
   type PodRuntime,
   PodRuntimeError,
@@ -21,7 +22,7 @@ import {
   type RunUsage,
   silentLogger,
 } from "@revoada/fabric";
-import type { WitnessedNode } from "@revoada/fabric/runtime";
+import { mountMemory, unmountMemory, type WitnessedNode } from "@revoada/fabric/runtime";
 import type { Container } from "./container.ts";
 import { containerState, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { ownerLabel, podAnnotation, type PodDns, type PortMapping, portMappings } from "./core/sandbox-config.ts";
@@ -30,6 +31,7 @@ import { portStream } from "./cri/streams.ts";
 import { type ImageRetention, Images } from "./images.ts";
 import { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
 import { cgroupOf, ownerOf, removeCgroups } from "./owner.ts";
+import { RuntimeProcesses } from "./runtime-processes.ts";
 import { Sandbox, type SandboxContext } from "./sandbox.ts";
 import { unstageMounts } from "./staged-mounts.ts";
 import { readIfPresent, signalProcess } from "./watchdog/cgroup.ts";
@@ -101,6 +103,7 @@ class Runtime implements CriRuntime {
   readonly manifest: PodRuntimeManifest;
   readonly info: RuntimeInfo;
   storage: RuntimeStorage | undefined;
+  readonly #processes = new RuntimeProcesses();
   readonly #options: CriRuntimeOptions;
   readonly #context: SandboxContext;
   readonly #sandboxes = new Map<string, Sandbox>();
@@ -259,6 +262,14 @@ class Runtime implements CriRuntime {
     });
   }
 
+  mountMemory(directory: string, options: MemoryMountOptions): Promise<void> {
+    return mountMemory(directory, {
+      ...options,
+      owner: this.#context.owner,
+      viewers: async () => this.#processes.pids(),
+    });
+  }
+
   async extendSession(untilNs: bigint, options?: { readonly graceMs: number }): Promise<void> {
     this.#context.watchdog.extend(untilNs, options?.graceMs);
   }
@@ -285,6 +296,7 @@ class Runtime implements CriRuntime {
     await this[Symbol.asyncDispose]();
     this.#updateWitness();
     removeCgroups(this.#context.owner);
+    await unmountMemory({ owner: this.#context.owner });
     await rm(this.#context.directory, { recursive: true, force: true });
   }
 

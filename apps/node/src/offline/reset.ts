@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
-import { removeTree } from "@revoada/fabric/runtime";
+import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
 import { DataDirectory, resetMark } from "../data-directory/data-directory.ts";
 import { DataUnavailableError, ResetRefusedError } from "../errors.ts";
 import { writeDurably } from "../files.ts";
@@ -147,10 +147,7 @@ async function stopPrograms(directory: string, { graceMs, force }: ResetOptions)
 async function refuseMounts(directory: string, removed: readonly ResetEntry[]): Promise<void> {
   const table = await readFile("/proc/self/mountinfo", "utf8").catch(() => "");
   const root = await realpath(directory);
-  for (const line of table.split("\n")) {
-    const point = (line.split(" ")[4] ?? "").replaceAll(/\\([0-7]{3})/g, (_, octal: string) =>
-      String.fromCodePoint(Number.parseInt(octal, 8)),
-    );
+  for (const { path: point } of parseMountTable(table).filter((mount) => !isOwnMount(mount))) {
     if (removed.some(({ path }) => point.startsWith(`${join(root, path)}/`)))
       throw new ResetRefusedError(directory, `a file system is mounted at ${point}; unmount it first`);
   }
