@@ -6,7 +6,8 @@
 import { InvalidValueError } from "@revoada/fabric";
 import type { KubernetesObject } from "@revoada/workload";
 import { fileObject, group, maxFileBytes } from "./names.ts";
-import { readDefinition } from "./unit-file/definition.ts";
+import { privilegesOf, readDefinition } from "./unit-file/definition.ts";
+import { rootWarnings } from "./unit-file/sandbox.ts";
 import { isTemplate, isUnitName, withInstance } from "./unit-file/unit-name.ts";
 
 const pathPattern =
@@ -33,12 +34,15 @@ export function objectsOfFile(path: string, text: string): KubernetesObject[] {
   return [fileObject(`lib/${locate(path).relative}`, { text })];
 }
 
-/** Lines that will be ignored, settings that are not enforced, and why the unit will not load without a drop-in. */
+/** Lines that will be ignored, settings that are not enforced or need root, and why the unit will not load without a drop-in. */
 export function warningsOfFile(path: string, text: string): string[] {
   const { relative, unit } = locate(path);
-  const { warnings, error, notEnforced, loadState } = readDefinition(unit, [{ path, text }]);
+  const { warnings, error, loadState, settings, ...definition } = readDefinition(unit, [{ path, text }]);
+  const notEnforced = definition.notEnforced.filter((entry) => !entry.startsWith(privilegesOf));
   const all = new Set(warnings);
   if (notEnforced.length > 0) all.add(`${path}: not enforced: ${notEnforced.join(", ")}`);
+  if (unit.endsWith(".service") && settings.Manager === "cluster")
+    for (const warning of rootWarnings(settings)) all.add(`${path}: ${warning}`);
   if (relative.includes("/")) return [...all];
   if (error !== undefined) all.add(error).add(`${path}: the unit cannot be started (${loadState})`);
   if (loadState === "masked") all.add(`${path}: the file is empty, which masks the unit`);

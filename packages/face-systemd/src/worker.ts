@@ -8,9 +8,10 @@ import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { type FaceWorker, type FaceWorkerContext, type PodStatus, WorkQueue } from "@revoada/workload";
-import { limitsOf, processOf } from "./controller/pods.ts";
+import { isIsolationNote, limitsOf, processOf } from "./controller/pods.ts";
 import type { ManagerState } from "./core/machine.ts";
 import { initialState, Manager } from "./core/manager.ts";
+import { notesOf } from "./core/placement.ts";
 import { applyPodEnds, type PodEnd } from "./core/pod-events.ts";
 import { UnitTable } from "./core/unit-table.ts";
 import { isDown, Unit } from "./core/unit.ts";
@@ -63,7 +64,8 @@ class BootWorker implements FaceWorker {
     const states = this.#ownUnits().map(
       ({ name, active, state }) => `${name}: ${active} (${active === "failed" ? state.result : state.sub})`,
     );
-    return { ...derived, phase: "Running", message: states.join(", ") };
+    const notes = this.#ownUnits().flatMap((unit) => notesOf(unit).map((note) => `${unit.name}: ${note}`));
+    return { ...derived, phase: "Running", message: [states.join(", "), ...notes].join("; ") };
   }
 
   #ownUnits(): Unit[] {
@@ -154,13 +156,14 @@ class BootWorker implements FaceWorker {
     const environment = { ...shimEnvironment(), SHIM_POD: id, SHIM_UNIT: unit.name, REVOADA_NODE: context.nodeName };
     try {
       if (context.runs().get(name)?.state === "running") await context.runtime.stop(context.uid, name, { graceMs: 0 });
-      await context.start({
+      const { notes } = await context.start({
         name,
         command: shimCommand,
         environment,
         limits: limitsOf(unit),
-        process: processOf(manager.table, unit),
+        process: { ...processOf(manager.table, unit), isolation: unit.isolation },
       });
+      if (notes.some(isIsolationNote)) unit.state.notes = notes.filter(isIsolationNote);
       this.#shims[name] = id;
     } catch (error) {
       if (!isFabricError(error) || error.retryable) throw error;

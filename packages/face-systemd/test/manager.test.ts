@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { observePods } from "../src/controller/driver.ts";
 import { newPod } from "../src/controller/pods.ts";
+import { notesOf } from "../src/core/placement.ts";
 import type { Manager } from "../src/core/manager.ts";
 import { applyPodEnds, applyShimEvent } from "../src/core/pod-events.ts";
 import { applyRequest, type Request } from "../src/core/requests.ts";
@@ -12,6 +13,8 @@ const full = (name: string) => (name.includes(".") ? name : `${name}.service`);
 const oneshot = (program: string, ...lines: string[]) =>
   service("Type=oneshot", "ExecStart=", `ExecStart=${program}`, ...lines);
 const needs = (relation: string, name: string) => service("[Unit]", `${relation}=${full(name)}`, `After=${full(name)}`);
+
+const answers: Record<string, string> = { hello: "ready", listen: "listening" };
 
 /**
  * Plays the shims. `true` and `false` exit at once, `stubborn` ignores SIGTERM, and other programs run until signalled.
@@ -109,7 +112,7 @@ class Cluster {
       this.#processes.set(pid, { pod: link.id, program });
       this.emit(unit, { type: "spawned", acknowledged, pid, text: command.role });
       if (program === "true" || program === "false") this.#exit(unit, pid, program === "true" ? 0 : 256);
-    } else this.emit(unit, { type: command.op === "hello" ? "ready" : "state", acknowledged });
+    } else this.emit(unit, { type: answers[command.op] ?? "state", acknowledged });
     if (command.op !== "kill") return;
     const [signal = 0] = command.signals;
     this.log.push(`${name} signal ${signal}`);
@@ -370,4 +373,48 @@ describe("placement", () => {
     }
     expect(cluster.job("stop", "a").states("a", "a:2")).toEqual(["dead", "dead"]);
   });
+});
+
+describe("a service that its activator starts again at once", () => {
+  const activators = [
+    ["a.socket", "[Socket]\nListenStream=80", "traffic", "failed service-start-limit-hit"],
+    ["a.path", "[Path]\nPathExists=/a", "changed", "failed unit-start-limit-hit"],
+  ] as const;
+
+  /** Triggers the service six times, each after `pauseMs`. */
+  function trigger([name, text, type]: (typeof activators)[number], program: string, pauseMs: number, value: number) {
+    const cluster = new Cluster({ [name]: text, a: oneshot(program) }).job("start", name);
+    for (let turn = 0; turn < 6; turn += 1)
+      cluster.advance(pauseMs).emit(cluster.unit(name), { type, value }).advance(0);
+    return cluster;
+  }
+
+  test.for(activators)(
+    "fails %s at its start limit, whatever it exits with and however slow the cluster is",
+    (activator) => {
+      for (const program of ["true", "false"]) {
+        for (const pauseMs of [0, 5000]) {
+          const cluster = trigger(activator, program, pauseMs, 1);
+          expect([cluster.log.length, ...cluster.states(activator[0])]).toEqual([5, activator[3]]);
+        }
+      }
+    },
+  );
+
+  test.for(activators)("is not confused with events of %s that come slowly", (activator) => {
+    expect(trigger(activator, "false", 5000, 0).log).toHaveLength(6);
+  });
+});
+
+test("a unit from before its sandbox keeps its pod and says so, until it is restarted by hand", () => {
+  const cluster = new Cluster({ a: service("Restart=always", "PrivateTmp=yes") }).job("start", "a");
+  const link = cluster.unit("a").state.pod as ShimLink;
+  Object.assign(link, { fingerprint: link.fingerprint.split("\n")[0] });
+  cluster.exit("a", 256).advance(100);
+  expect([cluster.unit("a").state.pod?.id, notesOf(cluster.unit("a"))]).toEqual([
+    link.id,
+    ["not enforced until the unit is restarted: its sandbox"],
+  ]);
+  cluster.job("restart", "a");
+  expect([cluster.unit("a").state.pod?.id === link.id, notesOf(cluster.unit("a"))]).toEqual([false, []]);
 });

@@ -122,10 +122,10 @@ describe("applying a file", () => {
 
   test("warns of unknown keys and of settings that are not enforced", () => {
     expect(
-      warningsOfFile("web.service", service("Colour=red", "X-Mine=1", "PrivateTmp=yes", "ProtectHome=no")),
+      warningsOfFile("web.service", service("Colour=red", "X-Mine=1", "PrivateDevices=yes", "ProtectHome=no")),
     ).toEqual([
       "web.service:3: Unknown key 'Colour' in section [Service], ignoring.",
-      "web.service: not enforced: PrivateTmp=",
+      "web.service: not enforced: PrivateDevices=",
     ]);
   });
 });

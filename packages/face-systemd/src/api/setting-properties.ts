@@ -1,5 +1,6 @@
 import type { Properties } from "../bus/objects.ts";
 import type { Variant } from "../bus/wire.ts";
+import { capabilityMask, capabilitySets } from "../unit-file/capabilities.ts";
 import { isKnownKey } from "../unit-file/known-keys.ts";
 import {
   choices,
@@ -21,7 +22,7 @@ import {
 /** The D-Bus type of each group of settings. */
 const groups: readonly (readonly [string, readonly string[]])[] = [
   ["b", Object.keys(flags)],
-  ["t", [...Object.keys({ ...spans, ...timeouts }), ...quotas]],
+  ["t", [...Object.keys({ ...spans, ...timeouts, ...capabilitySets }), ...quotas]],
   ["u", Object.keys({ ...integers, ...modes })],
   ["i", [...Object.keys(signals), "Nice", "OOMScoreAdjust"]],
   ["s", Object.keys({ ...choices, ...texts })],
@@ -32,11 +33,10 @@ const groups: readonly (readonly [string, readonly string[]])[] = [
 /** Settings that are not enforced read as switched off, whatever the file says. */
 const switchedOff: readonly (readonly [Variant, string])[] = [
   [["b", false], "Delegate DynamicUser LockPersonality MemoryDenyWriteExecute RestrictRealtime RestrictSUIDSGID"],
-  [["b", false], "PrivateDevices PrivateIPC PrivateMounts PrivateNetwork PrivateTmp PrivateUsers ProtectClock"],
+  [["b", false], "PrivateDevices PrivateIPC PrivateMounts PrivateNetwork PrivateUsers ProtectClock"],
   [["b", false], "ProtectControlGroups ProtectHostname ProtectKernelLogs ProtectKernelModules ProtectKernelTunables"],
   [["b", false], "CPUAccounting IOAccounting IPAccounting Broadcast FreeBind PassCredentials Transparent"],
   [["b", false], "OnClockChange OnTimezoneChange WakeSystem"],
-  [["s", "no"], "ProtectHome ProtectSystem"],
   [["s", ""], "RootDirectory Slice SocketGroup SocketUser"],
   [["t", 0], "MemoryLow MemoryMin"],
   [["t", Infinity], "CPUShares IOWeight MemorySwapMax"],
@@ -45,6 +45,7 @@ const switchedOff: readonly (readonly [Variant, string])[] = [
 
 function property(key: string, type: string, value: unknown): [string, Variant] {
   if (key.endsWith("Sec")) return [key.replace(/Sec$/, "USec"), [type, Number(value) * 1000]];
+  if (Object.hasOwn(capabilitySets, key)) return [key, [type, capabilityMask(value as string[])]];
   if (key === "CPUQuota") return ["CPUQuotaPerSecUSec", [type, Number(value) * 10_000]];
   if (key === "WorkingDirectory") return [key, [type, String(value).replace(/^-/, "!")]];
   if (key.startsWith("Standard")) return [key, [type, String(value).replace(/:.*/s, "")]];

@@ -1,5 +1,6 @@
 import type { Variant } from "../bus/wire.ts";
 import { busError } from "../core/errors.ts";
+import { capabilitiesOfMask, capabilitySets } from "../unit-file/capabilities.ts";
 import { isKnownKey } from "../unit-file/known-keys.ts";
 import { inverseRelations, modes } from "../unit-file/settings.ts";
 import { sectionOf, splitName } from "../unit-file/unit-name.ts";
@@ -69,6 +70,7 @@ function linesOf(name: string, variant: Variant, all: ReadonlyMap<string, Varian
   if (name.startsWith("Limit")) return [[name, `${amount(all.get(`${name}Soft`)?.[1] ?? value)}:${amount(value)}`]];
   if (name === "CPUQuotaPerSecUSec") return [["CPUQuota", value === Infinity ? "" : `${Number(value) / 10_000}%`]];
   if (name.endsWith("Sec")) return [[name.replace("USec", "Sec"), amount(value, "us")]];
+  if (Object.hasOwn(capabilitySets, name)) return [[name, capabilitiesOfMask(value as number | bigint)]];
   if (Object.hasOwn(modes, name)) return [[name, Number(value).toString(8)]];
   if (typeof value === "boolean") return [[name, value ? "yes" : "no"]];
   return [[name, typeof value === "string" ? literal(value) : amount(value)]];

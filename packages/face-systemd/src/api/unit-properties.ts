@@ -1,6 +1,7 @@
 import type { Properties } from "../bus/objects.ts";
 import type { Variant } from "../bus/wire.ts";
 import { connectionsOf } from "../core/activators.ts";
+import { notesOf } from "../core/placement.ts";
 import { calendarDueMs, intervalDueMs } from "../core/timer.ts";
 import { canReload } from "../core/transaction.ts";
 import type { UnitTable } from "../core/unit-table.ts";
@@ -133,7 +134,8 @@ export function unitProperties({ view, table, unit }: Subject): Properties {
     ),
     RevoadaNode: ["s", node],
     RevoadaPod: ["s", pod],
-    RevoadaNotEnforced: ["as", definition.notEnforced],
+    RevoadaNotEnforced: ["as", unit.notEnforced],
+    RevoadaWarning: ["s", notesOf(unit).join("; ")],
   };
 }
 
@@ -186,7 +188,10 @@ function serviceState({ unit }: Subject): Properties {
   return {
     MainPID: ["u", unit.mainPid],
     ControlPID: ["u", control?.pid ?? 0],
-    StatusText: ["s", unit.state.pod?.outage ?? statusText],
+    StatusText: [
+      "s",
+      unit.state.pod?.outage ?? [statusText, ...notesOf(unit)].filter((text) => text !== "").join("; "),
+    ],
     StatusErrno: ["i", statusErrno],
     ReloadResult: ["s", reloadResult],
     CleanResult: ["s", "success"],

@@ -1,5 +1,6 @@
 // The wire format of the D-Bus specification, section "Message Protocol".
 // Structs and dictionary entries are arrays, a variant is `[signature, value]`, and the largest uint64 is `Infinity`.
+// Others from 2^63 on are read as bigints: they are inverted masks, whose low bits matter.
 
 export type Variant = readonly [signature: string, value: unknown];
 
@@ -146,11 +147,11 @@ class Reader {
     return splitSignature(type.slice(1, -1)).map((field) => this.read(field, depth + 1));
   }
 
-  #readNumber(type: string): number | boolean {
+  #readNumber(type: string): number | bigint | boolean {
     const [offset, isLittle] = [this.#take(alignmentOf(type), alignmentOf(type)), this.#bytes[0] === littleEndianMark];
     if (type === "x" || type === "t") {
       const value = this.#view[type === "x" ? "getBigInt64" : "getBigUint64"](offset, isLittle);
-      return value === maxUint64 ? Infinity : Number(value);
+      return value === maxUint64 ? Infinity : value >= 2n ** 63n ? value : Number(value);
     }
     const value = this.#view[`get${numbers[type as keyof typeof numbers]}`](offset, isLittle);
     return type === "b" ? value !== 0 : value;

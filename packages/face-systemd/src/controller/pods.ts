@@ -2,6 +2,7 @@ import type { AgentAccess, ClusterNodes, RunLimits, RunProcess } from "@revoada/
 import {
   conditionOf,
   type ConfigMap,
+  isolationAnnotation,
   isPodFinished,
   isRefusedPod,
   type NodeSelectorRequirement,
@@ -156,6 +157,7 @@ export function newPod(
       annotations: {
         [singletonAnnotation]: String(unit.settings.Singleton),
         [processAnnotation]: JSON.stringify(processOf(table, unit)),
+        ...(Object.keys(unit.isolation).length === 0 ? {} : { [isolationAnnotation]: JSON.stringify(unit.isolation) }),
       },
       ownerReferences: [{ apiVersion, kind: "Unit", name: owner.name, uid: uidOf(owner), controller: true }],
     },
@@ -192,6 +194,13 @@ export function endOf(pod: Pod | undefined, link: ShimLink): PodEnd | undefined 
   return link.phase === "pending" && !wasStopped
     ? { cause: "refused", message: explainStartFailure(message) }
     : { cause: "lost", message };
+}
+
+export const isIsolationNote = (note: string): boolean => /^not (enforced|granted)/.test(note);
+
+/** What the pod's node says that it does not enforce. */
+export function isolationNotesOf(pod: Pod | undefined): readonly string[] {
+  return (pod?.status?.message ?? "").split("; ").filter(isIsolationNote);
 }
 
 /** What a pod on a lost node waits for. */

@@ -10,10 +10,18 @@ export function connectionsOf(table: UnitTable, socket: Unit): Unit[] {
 }
 
 /** Starts the unit behind a socket or path. Returns the result with which the activator fails, if it does. */
-function trigger(context: MachineContext, activator: Unit, variables: readonly string[]): string | undefined {
+function trigger(
+  context: MachineContext,
+  activator: Unit,
+  { value: wasReadyAtOnce }: ShimEvent,
+  variables: readonly string[],
+): string | undefined {
   const [triggered] = context.table.related(activator, "Triggers");
   if (!activator.admit("Trigger", context.nowMs)) return "trigger-limit-hit";
-  if (triggered === undefined || context.tryEnqueue(triggered, "start") === undefined) return "resources";
+  const job = triggered && context.tryEnqueue(triggered, "start");
+  if (triggered === undefined || job === undefined) return "resources";
+  if (wasReadyAtOnce === 1)
+    job.dueSinceMs = Math.max(triggered.state.times.StateChange ?? 0, activator.state.times.ActiveEnter ?? 0);
   triggered.state.activation = variables;
   context.enter(activator, "running");
   return undefined;
@@ -55,11 +63,11 @@ export function socketMachine(context: MachineContext, socket: Unit): UnitMachin
       if (event.type === "failed" && socket.state.job?.runningSinceMs !== undefined) return abort("resources");
       if (socket.state.sub !== "listening") return;
       if (event.type === "connection") return accept(context, socket, event);
-      const failure = event.type === "traffic" ? trigger(context, socket, []) : undefined;
+      const failure = event.type === "traffic" ? trigger(context, socket, event, []) : undefined;
       if (failure !== undefined) abort(failure);
     },
-    onTriggeredChange({ state, active }) {
-      if (state.result === "start-limit-hit") abort("service-start-limit-hit");
+    onTriggeredChange({ state, active, hasHitStartLimit }) {
+      if (hasHitStartLimit && state.job === undefined) abort("service-start-limit-hit");
       else if (state.sub === "running") context.enter(socket, "running");
       else if (isDown(active) && state.job === undefined && socket.state.sub === "running") listen();
     },
@@ -78,14 +86,15 @@ export function pathMachine(context: MachineContext, path: Unit): UnitMachine {
       path.send({ op: "unwatch" });
       context.enter(path, "dead");
     },
-    onEvent({ type, text }) {
+    onEvent(event) {
+      const { type, text } = event;
       if (type === "failed") return fail(context, path, "resources");
       if (type !== "changed" || path.state.sub !== "waiting") return;
-      const failure = trigger(context, path, [`TRIGGER_UNIT=${path.name}`, `TRIGGER_PATH=${text}`]);
+      const failure = trigger(context, path, event, [`TRIGGER_UNIT=${path.name}`, `TRIGGER_PATH=${text}`]);
       if (failure !== undefined) fail(context, path, failure);
     },
-    onTriggeredChange({ state, active }) {
-      if (state.result === "start-limit-hit") fail(context, path, "unit-start-limit-hit");
+    onTriggeredChange({ state, active, hasHitStartLimit }) {
+      if (hasHitStartLimit && state.job === undefined) fail(context, path, "unit-start-limit-hit");
       else if (isDown(active) && state.job === undefined && path.state.sub === "running") wait();
     },
   };

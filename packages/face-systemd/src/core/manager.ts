@@ -4,7 +4,7 @@ import { pathMachine, socketMachine } from "./activators.ts";
 import { CallError } from "./errors.ts";
 import { jobDeadlineMs, type JobOwner, JobQueue, type JobResult } from "./job-queue.ts";
 import { fail, type MachineContext, type ManagerState, type UnitMachine } from "./machine.ts";
-import { companionsOf, podFingerprint, runsOnMachine, withAllFiles } from "./placement.ts";
+import { companionsOf, fitsPod, podFingerprint, runsOnMachine, withAllFiles } from "./placement.ts";
 import { resultVariables } from "./service-rules.ts";
 import { Service } from "./service.ts";
 import { timerMachine } from "./timer.ts";
@@ -221,6 +221,11 @@ export class Manager implements MachineContext, JobOwner {
     }
     Object.assign(state, { result: "success", statusText: "", invocationId: this.#newId() });
     delete state.deadlineMs;
+    if (unit.notEnforced.length > 0 && state.isAutoRestarting !== true)
+      this.logger.warn("a unit starts with settings that are not enforced", {
+        unit: unit.name,
+        settings: unit.notEnforced,
+      });
     this.machine(unit).start();
   }
 
@@ -239,13 +244,14 @@ export class Manager implements MachineContext, JobOwner {
   #ensurePod(unit: Unit): boolean {
     const { pod } = unit.state;
     const fingerprint = podFingerprint(this.table, unit);
-    if (pod !== undefined && pod.phase !== "evicted" && pod.fingerprint === fingerprint) return pod.phase === "ready";
+    if (pod !== undefined && pod.phase !== "evicted" && fitsPod(unit, fingerprint)) return pod.phase === "ready";
     const starting = this.table
       .all()
       .filter(({ state }) => state.pod?.phase === "pending" && state.pod.isUnplaced !== true);
     if (starting.length >= maxStartingPods) return false;
     delete unit.state.pod;
     delete unit.state.job?.isChecked;
+    delete unit.state.notes;
     const id = this.#newId();
     const placed = companionsOf(withAllFiles(this.table), unit).find(({ state }) => state.pod !== undefined);
     const group = placed?.state.pod?.group ?? id;

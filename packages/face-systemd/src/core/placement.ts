@@ -57,9 +57,40 @@ export function ownerOf(table: UnitTable, unit: Unit): Pick<Settings, "User" | "
     .settings;
 }
 
+/** Separates the isolation from the rest of a fingerprint. */
+const isolationMark = "\n";
+
 /** Changes when the unit needs a new pod. */
 export function podFingerprint(table: UnitTable, unit: Unit): string {
   const { User, Group } = ownerOf(table, unit);
   const { MemoryMax, CPUQuota, CPUWeight, TasksMax, Nodes, Zones, Singleton, Manager } = unit.settings;
-  return [User, Group, MemoryMax, CPUQuota, CPUWeight, TasksMax, Nodes, Zones, Singleton, Manager].join("/");
+  const base = [User, Group, MemoryMax, CPUQuota, CPUWeight, TasksMax, Nodes, Zones, Singleton, Manager].join("/");
+  const { isolation, state } = unit;
+  if (Object.keys(isolation).length === 0) return base;
+  // A sandbox holds on to the files that it has opened, which may have been rotated or replaced since.
+  const opensFiles = isolation.paths?.some(({ isOpening }) => isOpening === true) === true;
+  return [base, JSON.stringify(isolation), opensFiles ? (state.invocationId ?? "") : ""].join(isolationMark);
+}
+
+/** True if the unit can start in the pod that it has. An automatic restart does not risk a move for a new sandbox. */
+export function fitsPod({ state }: Unit, fingerprint: string): boolean {
+  const relevant = (text: string): string | undefined =>
+    state.isAutoRestarting === true ? text.split(isolationMark)[0] : text;
+  return state.pod !== undefined && relevant(state.pod.fingerprint) === relevant(fingerprint);
+}
+
+/** Everything that a unit asks for in vain, as sentences for its status. */
+export function notesOf({ type, state, isolation, notEnforced }: Unit): readonly string[] {
+  const { switchesUser: _switches, ...sandbox } = isolation;
+  const ofPod = state.pod?.fingerprint.split(isolationMark)[1] ?? "{}";
+  const isOutdated =
+    type === "service" &&
+    state.pod !== undefined &&
+    Object.keys(sandbox).length > 0 &&
+    ofPod !== JSON.stringify(isolation);
+  return [
+    ...(notEnforced.length === 0 ? [] : [`not enforced: ${notEnforced.join(", ")}`]),
+    ...(state.notes ?? []),
+    ...(isOutdated ? ["not enforced until the unit is restarted: its sandbox"] : []),
+  ];
 }

@@ -44,7 +44,7 @@ export function applyShimEvent(manager: Manager, unit: Unit, event: ShimEvent): 
       state.deadlineMs = Math.max(state.deadlineMs, manager.nowMs + pod.pendingTimeoutMs);
     delete pod.pendingTimeoutMs;
   }
-  if (event.type === "failed") {
+  if (event.type === "failed" || event.type === "reason") {
     state.statusText = event.text;
     manager.logger.warn("a command of a unit failed", { unit: unit.name, reason: event.text });
   }
@@ -60,8 +60,9 @@ export function applyShimEvent(manager: Manager, unit: Unit, event: ShimEvent): 
   if (!unit.isBusy) manager.jobs.onStateChange(unit);
 }
 
-/** The exit statuses with which systemd reports a bad `User=` or `Group=`, by the message of the process runtime. */
-const identityFailures = [
+/** The exit statuses with which systemd reports a bad sandbox, `User=` or `Group=`, by the message of the process runtime. */
+const setupFailures = [
+  [/^failed to make \//, 226],
   [/\buser\b|\bthe id\b/, 217],
   [/\bgroup\b/, 216],
 ] as const;
@@ -72,8 +73,9 @@ function refuse(manager: Manager, unit: Unit, message: string): void {
   if (state.job?.type !== "start") return;
   state.job.runningSinceMs = nowMs;
   Object.assign(state, { result: "success", isAutoRestarting: false });
-
-  const status = unit.type === "service" ? identityFailures.find(([pattern]) => pattern.test(message))?.[1] : undefined;
+  // Otherwise a socket or path would ask for pods without end.
+  if (state.job.dueSinceMs !== undefined) unit.admit("Start", nowMs);
+  const status = unit.type === "service" ? setupFailures.find(([pattern]) => pattern.test(message))?.[1] : undefined;
   if (status !== undefined)
     state.main = { key: "ExecStart", index: 0, pid: 0, startMs: nowMs, exitMs: nowMs, code: 1, status };
   fail(manager, unit, status === undefined ? "resources" : "exit-code");

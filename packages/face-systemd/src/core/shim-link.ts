@@ -39,7 +39,8 @@ export type ShimCommand =
  * | `spawned` | a process with the role in `text` was forked |
  * | `executed`, `exited`, `adopted` | `pid` runs its program, ended with the wait status `value`, or is the new main process |
  * | `notify`, `watchdog` | a message of sd_notify(3); the watchdog expired |
- * | `listening`, `traffic`, `connection`, `changed` | events of socket and path units |
+ * | `listening`, `traffic`, `connection`, `changed` | events of socket and path units; `value` is 1 if `traffic` or `changed` held at once |
+ * | `reason` | why a command is about to exit before its program has run |
  * | `failed` | a command failed for the reason in `text` |
  * | `evicted` | the pod is being deleted |
  * | `state` | only `acknowledged` or `hasProcesses` changed |

@@ -1,6 +1,8 @@
-import { type Definition, readDefinition } from "../unit-file/definition.ts";
+import type { RunIsolation } from "@revoada/fabric";
+import { type Definition, privilegesOf, readDefinition } from "../unit-file/definition.ts";
 import { standardTargets, type UnitSource } from "../unit-file/file-set.ts";
 import { hostProxy } from "../unit-file/host-unit.ts";
+import { isolationOf, nodeSpecifiers } from "../unit-file/sandbox.ts";
 import type { CommandKey, Settings } from "../unit-file/settings.ts";
 import type { MachineFacts } from "../unit-file/specifiers.ts";
 import { splitName } from "../unit-file/unit-name.ts";
@@ -20,6 +22,8 @@ export interface Job {
   /** The unit lost its machine, and waits for another however long that takes. */
   isRecovery?: boolean;
   isChecked?: boolean;
+  /** Set if a socket or path was ready at once: since when systemd would have had the service running again. */
+  dueSinceMs?: number;
 }
 
 /** One run of a command. `code` is 0 while it runs, then 1 (exited), 2 (killed) or 3 (dumped core). */
@@ -64,6 +68,8 @@ export interface UnitState {
   triggerLimit?: RateLimit;
   conditionResults?: readonly boolean[];
   statusText?: string;
+  /** What the node of its latest pod has not enforced. */
+  notes?: readonly string[];
 
   // Services
   main?: Run;
@@ -112,6 +118,7 @@ export class Unit {
   readonly state: UnitState;
   #source: UnitSource;
   #definition: Definition | undefined;
+  #isolation: RunIsolation | undefined;
 
   constructor(name: string, source: UnitSource, state?: UnitState) {
     this.name = name;
@@ -140,6 +147,27 @@ export class Unit {
 
   get settings(): Readonly<Settings> {
     return this.definition.settings;
+  }
+
+  /** What its pod asks of the node. It does not depend on the machine. */
+  get isolation(): RunIsolation {
+    if (this.#isolation !== undefined) return this.#isolation;
+    const isolation = this.type === "service" ? isolationOf(this.settings) : {};
+    if (isolation.paths === undefined) return (this.#isolation = isolation);
+    const { settings } = readDefinition(this.#source.replica?.of ?? this.name, this.#source.files, nodeSpecifiers);
+    return (this.#isolation = isolationOf(settings));
+  }
+
+  /** The settings that have no effect anywhere, or had none on its latest machine. */
+  get notEnforced(): readonly string[] {
+    const actsAsRoot = this.state.facts?.["!"] === "root";
+    return this.definition.notEnforced.filter((entry) => !(actsAsRoot && entry.startsWith(privilegesOf)));
+  }
+
+  /** True from a refused start until the next one that is admitted. */
+  get hasHitStartLimit(): boolean {
+    const { StartLimitIntervalSec, StartLimitBurst } = this.settings;
+    return StartLimitIntervalSec * StartLimitBurst > 0 && (this.state.startLimit?.count ?? 0) > StartLimitBurst;
   }
 
   get active(): ActiveState {
@@ -191,6 +219,7 @@ export class Unit {
   redefine(source: UnitSource = this.#source): void {
     this.#source = source;
     this.#definition = undefined;
+    this.#isolation = undefined;
   }
 
   /** Records a result. The first failure of an invocation wins. */
@@ -206,6 +235,8 @@ export class Unit {
   admit(kind: "Start" | "Trigger", nowMs: number): boolean {
     const [intervalMs, burst] = [this.settings[`${kind}LimitIntervalSec`], this.settings[`${kind}LimitBurst`]];
     const limit = (this.state[kind === "Start" ? "startLimit" : "triggerLimit"] ??= { sinceMs: nowMs, count: 0 });
+    // The time that the cluster takes to restart a service in a loop must not hide the loop.
+    if (kind === "Start" && limit.count > 0) limit.sinceMs += nowMs - (this.state.job?.dueSinceMs ?? nowMs);
     if (nowMs - limit.sinceMs > intervalMs) Object.assign(limit, { sinceMs: nowMs, count: 0 });
     limit.count += 1;
     return intervalMs === 0 || burst === 0 || limit.count <= burst;

@@ -49,17 +49,28 @@ export class ShimChannel {
     await this.#stream.send({ channel: "stdin", bytes: Buffer.from(`${[sequence, op, ...words].join(" ")}\n`) });
   }
 
-  /** Asks about the machine, with the rights of the unit's user. Resolves with undefined for a file that cannot be read. */
+  /** Asks about the machine, with the shim's rights. Resolves with undefined for a file that cannot be read. */
   async query(
     op: "resume" | "identity" | "processes" | "read" | "stat" | "glob",
     path = "",
   ): Promise<string | undefined> {
+    const { value, text } = await this.#ask(op, path);
+    return value === 0 ? text : undefined;
+  }
+
+  /** Reads a file. `errno` is 0 if that worked. */
+  async read(path: string): Promise<{ readonly text: string; readonly errno: number }> {
+    const { value: errno, text } = await this.#ask("read", path);
+    return { text, errno };
+  }
+
+  async #ask(op: string, path: string): Promise<ShimEvent> {
     if (this.isClosed) throw await this.closed;
     const answered = new Promise<ShimEvent | undefined>((resolve) => this.#waiting.push(resolve));
     await this.send({ op, path });
     const answer = await answered;
     if (answer === undefined) throw await this.closed;
-    return answer.value === 0 ? answer.text : undefined;
+    return answer;
   }
 
   async close(): Promise<void> {

@@ -47,15 +47,26 @@ function directoriesToCreate(machine: Machine, settings: Settings): string[] {
   );
 }
 
+/** The number on Linux, whichever system runs the manager. */
+const permissionDenied = 13;
+
 /** Read for each command, on the unit's machine. The content is never stored in the cluster. */
-async function readEnvironmentFiles({ channel }: Machine, patterns: readonly string[]): Promise<string[]> {
+async function readEnvironmentFiles({ channel, facts }: Machine, patterns: readonly string[]): Promise<string[]> {
   const assignments: string[][] = [];
-  for (const pattern of patterns) {
-    for (const path of ((await channel.query("glob", pattern.replace(/^-/, ""))) ?? "").split("\0").sort()) {
-      const text = await channel.query("read", path);
-      if (text === undefined && !pattern.startsWith("-"))
-        throw new SettingError(`cannot read the environment file ${pattern}`);
-      assignments.push(parseEnvironmentFile(text ?? ""));
+  for (const given of patterns) {
+    const pattern = given.replace(/^-/, "");
+    const found = ((await channel.query("glob", pattern)) ?? "").split("\0").filter((path) => path !== "");
+    // A directory that is closed to the user has no matches either, which reading it reveals.
+    const paths = found.length > 0 ? found.sort() : [pattern.replace(/\/[^/]*[*?[{].*/s, "/")];
+    for (const path of paths) {
+      const { text, errno } = await channel.read(path);
+      // systemd would have read this file as root, so even an optional one must not be skipped.
+      if (errno === permissionDenied)
+        throw new SettingError(
+          `cannot read the environment file ${pattern}: permission denied for user ${facts["u"]}, and this node does not let units act as root`,
+        );
+      if (errno !== 0 && pattern === given) throw new SettingError(`cannot read the environment file ${pattern}`);
+      assignments.push(parseEnvironmentFile(text));
     }
   }
   return assignments.flat();
@@ -153,6 +164,8 @@ async function spawn(
     oomScore: settings.OOMScoreAdjust,
     ignorePipe: settings.IgnoreSIGPIPE,
     noNewPrivileges: settings.NoNewPrivileges,
+    // `!!` is for kernels without ambient capabilities.
+    privileges: command.prefixes.includes("!!") ? "" : command.prefixes.replaceAll(/[^+!]/g, ""),
   };
 }
 

@@ -1,3 +1,4 @@
+import { capabilityName, capabilityNames } from "@revoada/workload";
 import { entriesGlob, matchesGlob } from "../unit-file/glob.ts";
 import type { Condition } from "../unit-file/settings.ts";
 import { parseBoolean, parseSize } from "../unit-file/values.ts";
@@ -5,12 +6,6 @@ import { SettingError } from "../unit-file/words.ts";
 import { type FileStatus, type Machine, readOsRelease, readText, stat } from "./machine.ts";
 
 type Test = (machine: Machine, argument: string) => boolean | Promise<boolean>;
-
-/** In the order of their numbers in capabilities(7). */
-const capabilities = `CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE
-  NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT
-  SYS_ADMIN SYS_BOOT SYS_NICE SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL SETFCAP
-  MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM BLOCK_SUSPEND AUDIT_READ PERFMON BPF CHECKPOINT_RESTORE`.split(/\s+/);
 
 /** Evaluates an expression such as `>= 5.10`. `$=` matches a pattern. */
 function compare(
@@ -87,7 +82,7 @@ const tests: Readonly<Record<string, Test>> = {
     return compare(String(bytes), text, ">=", (size) => String(parseSize(size)));
   },
   Capability: async (machine, name) => {
-    const bit = capabilities.indexOf(name.toUpperCase().replace("CAP_", ""));
+    const bit = capabilityNames.indexOf(capabilityName(name));
     return Math.floor(Number.parseInt(await procField(machine, "self/status", "CapBnd"), 16) / 2 ** bit) % 2 === 1;
   },
   CPUFeature: hasCpuFeature,

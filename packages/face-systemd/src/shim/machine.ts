@@ -1,4 +1,5 @@
 import { constants } from "node:fs";
+import { scratchDirectoryOf, userDirectories } from "@revoada/workload";
 import { parseEnvironmentFile, toVariables } from "../unit-file/environment.ts";
 import type { MachineFacts } from "../unit-file/specifiers.ts";
 import type { ShimChannel } from "./channel.ts";
@@ -45,21 +46,9 @@ export async function readOsRelease(channel: ShimChannel): Promise<Map<string, s
 }
 
 /** The directories that a user's own systemd would use. */
-async function userDirectories(
-  channel: ShimChannel,
-  uid: string,
-  home: string,
-  scratch: string,
-): Promise<MachineFacts> {
+async function directoriesOf(channel: ShimChannel, uid: string, home: string): Promise<MachineFacts> {
   const [runtime, own] = await Promise.all([stat(channel, `/run/user/${uid}`), stat(channel, home)]);
-  const base = own.isDirectory && home !== "/" ? home : scratch;
-  return {
-    t: runtime.isDirectory ? `/run/user/${uid}` : `${scratch}/run`,
-    S: `${base}/.local/state`,
-    C: `${base}/.cache`,
-    L: `${base}/.local/state/log`,
-    E: `${base}/.config`,
-  };
+  return userDirectories({ uid, home: own.isDirectory ? home : undefined, hasRuntimeDirectory: runtime.isDirectory });
 }
 
 export async function inspectMachine(channel: ShimChannel): Promise<Machine> {
@@ -82,12 +71,13 @@ export async function inspectMachine(channel: ShimChannel): Promise<Machine> {
     cpu = "",
     ...environment
   ] = identity.split("\0");
-  const scratch = `/var/tmp/revoada-units-${uid}`;
+  const scratch = scratchDirectoryOf(uid);
   const osKeys = { o: "ID", w: "VERSION_ID", W: "VARIANT_ID", B: "BUILD_ID", M: "IMAGE_ID", A: "IMAGE_VERSION" };
   const shortHost = host.replace(/\..*/, "");
   const facts = {
     ...Object.fromEntries(Object.entries(osKeys).map(([letter, key]) => [letter, os.get(key) ?? ""])),
-    ...(uid === "0" ? {} : await userDirectories(channel, uid, home, scratch)),
+    ...(uid === "0" ? {} : await directoriesOf(channel, uid, home)),
+    ...(environment.some((variable) => variable.startsWith("SWITCH_IDS=")) ? { "!": "root" } : {}),
     $: pid,
     U: uid,
     G: gid,

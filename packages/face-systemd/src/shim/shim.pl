@@ -1,5 +1,6 @@
 # The first process of a unit's pod. It makes the system calls that Node.js lacks, as the unit's user:
 # it reaps orphans, receives sd_notify(3) datagrams, and holds and passes listening sockets.
+# Where the node allows it, it starts as root and switches to that user for each command, as systemd does.
 # All decisions are the manager's: see src/shim/client.ts. It needs only the modules of perl-base.
 #
 # A command is a line "SEQUENCE OP KEY=VALUE...", with percent-encoded values; keys may repeat.
@@ -12,14 +13,17 @@ use Socket qw(:DEFAULT IPPROTO_IPV6 IPV6_V6ONLY IPPROTO_TCP TCP_NODELAY);
 my $pod = $ENV{SHIM_POD};
 my $machine = (POSIX::uname())[4];
 my %call;
-@call{qw(prctl sendmsg recvmsg prlimit signalfd)} =
-    $machine eq 'x86_64'                            ? (157, 46,  47,  302, 289)
-  : $machine =~ /^(aarch64|riscv64|loongarch64)$/   ? (167, 211, 212, 261, 74)
+@call{qw(prctl sendmsg recvmsg prlimit signalfd capset)} =
+    $machine eq 'x86_64'                            ? (157, 46,  47,  302, 289, 126)
+  : $machine =~ /^(aarch64|riscv64|loongarch64)$/   ? (167, 211, 212, 261, 74,  91)
   :                                                   die "units cannot run on $machine\n";
 my ($SET_CHILD_SUBREAPER, $SET_NO_NEW_PRIVS, $CLOEXEC, $CMSG_CLOEXEC) = (36, 38, 0x80000, 0x40000000);
+my ($SET_KEEPCAPS, $CAPBSET_DROP, $CAP_AMBIENT, $CAP_AMBIENT_RAISE) = (8, 24, 47, 2);
+my $switches = $> == 0 && exists $ENV{SWITCH_IDS};
+my ($uid, $gid, @groups) = $switches ? split ' ', $ENV{SWITCH_IDS} : ($>, $) + 0);
 
 my (%readers, %timers, $manager, $client, @events, %pid_of, $failure_pipe, @listeners, %connections);
-my ($notify, $notify_access, $pending_status);
+my ($notify, $notify_access, $pending_status, $sandbox, %failure_of);
 my ($sequence, $acknowledged, $has_processes, $watchdog_ms, $last_connection, $is_ending) = (0) x 6;
 
 # Event loop
@@ -54,6 +58,42 @@ sub emit {
 }
 
 sub answer { syswrite $client, event_line(0, 'answer', 0, defined $_[0] ? 0 : $! + 0 || 1, $_[0]) }
+
+# Users
+
+# Root must not be misled by links where the user can write. The shims of sockets trust only the user.
+sub as_user {
+    return $_[0]->() unless $switches;
+    local $) = "$gid $gid @groups";
+    local $> = $uid;
+    return $> == $uid ? $_[0]->() : die "cannot act as user $uid: $!\n";
+}
+
+sub switch_user {
+    my ($keeps_root) = @_;
+    my %is_kept = map { $_ => 1 } split ' ', $ENV{SWITCH_BOUNDING} // join ' ', 0 .. 63;
+    for my $number (grep { !$is_kept{$_} } 0 .. 63) {
+        syscall($call{prctl}, $CAPBSET_DROP, $number + 0, 0, 0, 0) == 0 || $! == POSIX::EINVAL() or give_up(218, 'drop capabilities');
+    }
+    return if $keeps_root;
+    my ($mask, @ambient) = (0, $uid ? split ' ', $ENV{SWITCH_AMBIENT} : ());
+    syscall $call{prctl}, $SET_KEEPCAPS, 1, 0, 0, 0 if @ambient;
+    $) = "$gid $gid @groups";
+    POSIX::setgid($gid) or give_up(216, 'change the group');
+    POSIX::setuid($uid) or give_up(217, 'change the user');
+    return unless @ambient;
+    $mask |= 1 << $_ for @ambient;
+    my ($header, $sets) = (pack('Ii', 0x20080522, 0), pack 'I6', ($mask & 0xffffffff) x 3, ($mask >> 32) x 3);
+    syscall($call{capset}, $header, $sets) == 0 or give_up(218, 'keep capabilities');
+    syscall($call{prctl}, $CAP_AMBIENT, $CAP_AMBIENT_RAISE, $_ + 0, 0, 0) == 0 or give_up(218, 'pass on capabilities') for @ambient;
+}
+
+# A shim that is root sees the files as its parent does. Only its commands enter the sandbox.
+sub leave_sandbox {
+    my $parent = '/proc/' . getppid;
+    return if readlink('/proc/self/ns/mnt') eq readlink "$parent/ns/mnt";
+    opendir($sandbox, '/') && chroot("$parent/root") && chdir '/' or die "cannot leave the sandbox: $!\n";
+}
 
 # Files and sockets
 
@@ -134,9 +174,9 @@ sub accept_connection {
 sub version_of { join ' ', map { (stat $_)[1, 7, 9, 10], -f _ ? unpack('%32N*', slurp($_) . "\0\0\0") : () } $_[0], matches("\Q$_[0]\E/*") }
 
 sub watch_paths {
-    my ($patterns, $versions) = @_;
+    my ($patterns, $versions, $is_first) = @_;
     my ($path) = (map({ matches($_) } @$patterns), grep { version_of($_) ne $versions->{$_} } keys %$versions);
-    defined $path ? emit('changed', 0, 0, $path) : after('paths', 250, sub { watch_paths($patterns, $versions) });
+    defined $path ? emit('changed', 0, $is_first, $path) : after('paths', 250, sub { watch_paths($patterns, $versions) });
 }
 
 # Processes
@@ -166,7 +206,24 @@ sub signal_all {
     }
 }
 
-sub give_up { syswrite STDERR, "Failed to $_[1]: $!\n"; syswrite $failure_pipe, '!'; POSIX::_exit($_[0]) }
+sub give_up {
+    my ($status, $text) = ($_[0], "Failed to $_[1]: $!");
+    # systemd does these steps as root.
+    my $needs_root = $! == POSIX::EACCES() && $> != 0 && !$switches && $status =~ /^(201|208|209|222)$/;
+    $text .= " for user $>, and this node does not let units act as root" if $needs_root;
+    syswrite STDERR, "$text\n";
+    syswrite $failure_pipe, $needs_root ? $text : '!';
+    POSIX::_exit($status);
+}
+
+# Returns true if the process has given up.
+sub read_failure {
+    my $reader = delete $failure_of{ $_[0] } or return 1;
+    my $has_failed = sysread $reader, my $text, 4096;
+    emit('reason', $_[0], 0, $text) if length $text > 1;
+    discard($reader);
+    return $has_failed;
+}
 
 # A close-on-exec copy of a descriptor, above those that the program inherits.
 sub set_aside {
@@ -191,23 +248,34 @@ sub execute {
     POSIX::setsid();
     $SIG{PIPE} = 'DEFAULT' unless $one->{ignorePipe};
     POSIX::sigprocmask(POSIX::SIG_SETMASK(), POSIX::SigSet->new);
-    my @sockets = map { set_aside($_) } map { fetch_sockets($_) } @{ $all->{sockets} };
-    for (@{ $all->{directories} }) {
-        my ($status, $mode, $path) = split /:/, $_, 3;
-        make_directory($path, $mode) && !-l $path && -o $path && chmod($mode, $path) or give_up($status, "create $path");
-    }
+    my @sockets;
+    as_user(sub {
+        @sockets = map { set_aside($_) } map { fetch_sockets($_) } @{ $all->{sockets} };
+        for (@{ $all->{directories} }) {
+            my ($status, $mode, $path) = split /:/, $_, 3;
+            make_directory($path, $mode) && !-l $path && -o $path && (((stat _)[2] & 07777) == $mode || chmod $mode, $path)
+              or give_up($status, "create $path");
+        }
+    });
     umask $one->{umask};
-    redirect($_, $all->{streams}[$_], $sockets[0]) or give_up((208, 209, 222)[$_], "open descriptor $_") for 0 .. 2;
+    for my $fd (0 .. 2) {
+        my $target = $all->{streams}[$fd];
+        redirect($fd, $target, $sockets[0]) or give_up((208, 209, 222)[$fd], 'open ' . ($target =~ m{^(?!data)\w+:(/.*)} ? $1 : "descriptor $fd"));
+    }
     !$one->{nice} || setpriority(0, 0, $one->{nice}) or give_up(201, 'set the priority');
     if ($one->{oomScore} && open my $file, '>', '/proc/self/oom_score_adj') { syswrite $file, $one->{oomScore} }
-    !$one->{noNewPrivileges} || syscall($call{prctl}, $SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 or give_up(227, 'drop privileges');
-    my ($directory) = grep { -d } @{ $all->{workingDirectories} };
-    chdir($directory // $one->{workingDirectories}) or give_up(200, "change to $one->{workingDirectories}");
     for my $index (0 .. $#sockets) {
         if (open my $copy, '<&', $sockets[$index]) { fcntl $copy, F_SETFL, $one->{nonBlocking} ? O_NONBLOCK : 0 }
         POSIX::dup2($sockets[$index], 3 + $index) if $one->{passSockets};
     }
     set_limit(split /:/) or give_up(205, 'set a resource limit') for @{ $all->{limits} };
+    unless ($switches && $one->{privileges} =~ /\+/) {
+        !$sandbox || chdir($sandbox) && chroot '.' or give_up(226, 'enter the sandbox');
+        switch_user(scalar $one->{privileges} =~ /!/) if $switches;
+        !$one->{noNewPrivileges} || syscall($call{prctl}, $SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 or give_up(227, 'drop privileges');
+    }
+    my ($directory) = grep { -d } @{ $all->{workingDirectories} };
+    chdir($directory // $one->{workingDirectories}) or give_up(200, "change to $one->{workingDirectories}");
     %ENV = (map({ split /=/, $_, 2 } @{ $all->{environment} }), map { $_ => $$ } 'SYSTEMD_EXEC_PID', @{ $all->{pidVariables} });
     exec {$_} @{ $all->{argv} // [] } for @{ $all->{paths} };
     give_up(203, "execute $all->{argv}[0]");
@@ -237,8 +305,8 @@ sub spawn {
     ($pid_of{ $one->{role} }, $has_processes, $notify_access) = ($pid, 1, $one->{notifyAccess});
     delete @timers{qw(watchdog adopt)} if $one->{isStart};
     emit('spawned', $pid, 0, $one->{role});
-    return unless $one->{reportExec};
-    on_readable($reader, sub { emit('executed', $pid) unless sysread $reader, my $byte, 1; discard($reader) });
+    $failure_of{$pid} = $reader;
+    on_readable($reader, sub { emit('executed', $pid) if !read_failure($pid) && $one->{reportExec} });
 }
 
 sub reap {
@@ -246,6 +314,7 @@ sub reap {
     receive_notifications();
     flush_status() if $pending_status;
     while (($pid = waitpid -1, POSIX::WNOHANG()) > 0) {
+        $readers{ fileno $failure_of{$pid} }->() if $failure_of{$pid};
         for my $role (grep { $pid_of{$_} == $pid } keys %pid_of) { push @exits, [delete $pid_of{$role}, $?] }
     }
     $has_processes = $pid == 0 ? 1 : 0;
@@ -284,9 +353,9 @@ sub receive_notifications {
     for (1 .. 256) {
         # The control buffer has room for credentials only, so the kernel closes passed descriptors.
         my ($text, $credentials) = transfer('recvmsg', $notify, MSG_DONTWAIT, "\0" x 4096, "\0" x 32) or return;
-        my ($pid, $uid) = unpack 'iI', $credentials;
+        my ($pid, $sender) = unpack 'iI', $credentials;
         my %allows = (main => $pid == $pid_of{main}, exec => scalar grep { $_ == $pid } values %pid_of);
-        $allows{all} = parent_of($pid) ? $pid == $$ || is_descendant($pid) : $uid == $>;
+        $allows{all} = parent_of($pid) ? $pid == $$ || is_descendant($pid) : $sender == $uid;
         next unless $pid && $allows{$notify_access};
         reset_watchdog() if $text =~ s/^WATCHDOG=1$//m && $timers{watchdog};
         my ($main) = $text =~ /^MAINPID=(\d+)$/m;
@@ -305,9 +374,9 @@ my %commands = (
     read     => sub { answer(slurp($_[0]{path})) },
     glob     => sub { answer(join "\0", matches($_[0]{path})) },
     identity => sub {
-        my @user = getpwuid $>;
+        my @user = getpwuid $uid;
         my @variables = map { "$_=$ENV{$_}" } grep { !/^SHIM_/ } keys %ENV;
-        answer(join "\0", $$, $>, $) + 0, @user[0, 7, 8], scalar getgrgid($) + 0), (POSIX::uname())[1, 2, 4], @variables);
+        answer(join "\0", $$, $uid, $gid, @user[0, 7, 8], scalar getgrgid($gid), (POSIX::uname())[1, 2, 4], @variables);
     },
     stat => sub {
         my $path = $_[0]{path};
@@ -324,14 +393,22 @@ my %commands = (
         return signal_all(@signals) if $whom eq 'all';
         for my $signal (@signals) { kill $signal, map { $pid_of{$_} } grep { $whom eq 'tracked' || $whom eq $_ } keys %pid_of }
     },
-    remove => sub { unlink @{ $_[1]{files} // [] }; require File::Path; File::Path::remove_tree(@{ $_[1]{directories} }, {}) },
+    remove => sub {
+        my $all = $_[1];
+        require File::Path;
+        # In a sandbox, a directory is a mount point and can only be emptied.
+        as_user(sub { unlink @{ $all->{files} // [] }; File::Path::remove_tree(@{ $all->{directories} }, { error => \my $errors }) });
+    },
     listen => sub {
         my ($one, $all) = @_;
         push @listeners, open_listener($one, split /:/, $_, 2) || die "cannot listen on $_: $!\n" for @{ $all->{addresses} };
         emit('listening');
     },
     poll => sub {
-        my $report = sub { delete $readers{ fileno $_ } for @listeners; emit('traffic') };
+        my $ready = '';
+        vec($ready, fileno $_, 1) = 1 for @listeners;
+        my $is_pending = select($ready, undef, undef, 0) > 0;
+        my $report = sub { delete $readers{ fileno $_ } for @listeners; emit('traffic', 0, $is_pending) };
         for my $listener (@listeners) { on_readable($listener, $_[0]{accept} ? sub { accept_connection($listener) } : $report) }
     },
     sockets => sub {
@@ -343,7 +420,7 @@ my %commands = (
     watch    => sub {
         my ($one, $all) = @_;
         make_directory($_, $one->{directoryMode}) or die "cannot create $_: $!\n" for @{ $all->{directories} };
-        watch_paths($all->{patterns} // [], { map { $_ => version_of($_) } @{ $all->{paths} } });
+        watch_paths($all->{patterns} // [], { map { $_ => version_of($_) } @{ $all->{paths} } }, 1);
     },
     unwatch => sub { delete $timers{paths} },
     drain   => sub { delete $timers{end} },
@@ -387,6 +464,11 @@ sub handle_signal {
 $0 = "revoada-shim $ENV{SHIM_UNIT}";
 $SIG{PIPE} = 'IGNORE';
 if (opendir my $inherited, '/proc/self/fd') { POSIX::close($_) for grep { $_ > 2 } readdir $inherited }
+if ($switches) {
+    leave_sandbox();
+    # Lets the user reopen /dev/stdout and /dev/stderr.
+    chown $uid, $gid, grep { -p } \*STDOUT, \*STDERR;
+}
 syscall($call{prctl}, $SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 or die "cannot become a subreaper: $!\n";
 POSIX::sigprocmask(POSIX::SIG_BLOCK(), POSIX::SigSet->new(POSIX::SIGCHLD(), POSIX::SIGTERM()));
 my $mask = pack 'Q', 1 << (POSIX::SIGCHLD() - 1) | 1 << (POSIX::SIGTERM() - 1);

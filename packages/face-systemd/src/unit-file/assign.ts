@@ -1,4 +1,5 @@
 import { parseCalendar } from "./calendar.ts";
+import { assignCapabilities, capabilitySets } from "./capabilities.ts";
 import { parseCommands } from "./command.ts";
 import {
   choices,
@@ -101,7 +102,7 @@ function parseQuota(key: (typeof quotas)[number], value: string): number {
 
 function parseChoice(key: keyof typeof choices, value: string): string {
   if (isOneOf(choices[key], value)) return value;
-  if (key === "RuntimeDirectoryPreserve") return parseBoolean(value) ? "yes" : "no";
+  if (key === "RuntimeDirectoryPreserve" || key.startsWith("Protect")) return parseBoolean(value) ? "yes" : "no";
   if (key === "BindIPv6Only") return parseBoolean(value) ? "ipv6-only" : "both";
   if (key === "KillMode" && value === "") return choices[key][0];
   throw new SettingError(`expected one of ${choices[key].join(", ")}`);
@@ -118,6 +119,7 @@ function assignScalar(settings: Settings, key: string, value: string, resolve: R
   else if (isKeyOf(choices, key)) Object.assign(settings, { [key]: parseChoice(key, value) });
   else if (isKeyOf(texts, key)) settings[key] = value === "" ? texts[key] : parseText(key, resolve(value), resolve);
   else if (isOneOf(quotas, key)) settings[key] = parseQuota(key, value);
+  else if (isKeyOf(capabilitySets, key)) assignCapabilities(settings, key, value);
   else return false;
   return true;
 }
@@ -129,6 +131,7 @@ function parseListItem(key: string, word: string, resolve: Resolve): string {
   const text = resolve(unquote(word));
   if (key === "Environment") return checked(text, isAssignment(text), "NAME=value");
   if (key === "Documentation") return checked(text, /^(https?:\/\/|file:\/|info:|man:)./.test(text), "URLs");
+  if (key.endsWith("Paths")) return text.replace(/(?<=^-?\+?)(?![-+]).*/s, (path) => parseAbsolutePath(path));
   if (!isKeyOf(directories, key)) return text;
   const path = parseAbsolutePath(`/${text}`).slice(1);
   return checked(path, path !== "" && !text.startsWith("/"), "relative paths");

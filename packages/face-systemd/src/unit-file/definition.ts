@@ -45,19 +45,38 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   PropagateReloadTo: ["PropagatesReloadTo"],
   PropagateReloadFrom: ["ReloadPropagatedFrom"],
   Service: ["Unit"],
+  ReadOnlyDirectories: ["ReadOnlyPaths"],
+  ReadWriteDirectories: ["ReadWritePaths"],
+  InaccessibleDirectories: ["InaccessiblePaths"],
 };
 
+/** Begins the entries of `notEnforced` for the prefixes `+` and `!`, which do work where units may act as root. */
+export const privilegesOf = "the privileges of ";
+
 /** Settings that are parsed and shown by `systemctl show`, but have no effect. */
-const shownOnly = /^(Socket\.Exec|Service\.(MemoryHigh|BusName|Standard\w+=tty|Exec\w+=[-@:]*[+!]))/;
+const shownOnly = [
+  /^Socket\.(Exec|Protect|PrivateTmp|Read(Only|Write)|Inaccessible|CapabilityBoundingSet|AmbientCapabilities)/,
+  /^Service\.(MemoryHigh|BusName|Standard\w+=tty|Exec\w+=[-@:]*[+!])/,
+  // The node resolves only the specifiers of the user.
+  /^Service\.(ReadOnly|ReadWrite|Inaccessible)\w+=.*%[aAbBgHlmMoqvwW]/,
+];
+
+/** True for a value that asks for nothing. `RestrictAddressFamilies=none` and an empty `CapabilityBoundingSet=` ask for the most. */
+function isOff({ key, value }: Assignment): boolean {
+  if (value === "none") return key.endsWith("Action") || key === "IOSchedulingClass";
+  return /^(|no|false|off)$/.test(value) && key !== "CapabilityBoundingSet";
+}
 
 function applyAssignment(reading: Reading, assignment: Assignment): void {
   const { section, key, value } = assignment;
   for (const setting of synonyms[key] ?? [key]) {
     const isApplied = assign(reading.settings, setting, value, reading.resolve);
     reading.assigned.add(setting);
-    if (isApplied ? !shownOnly.test(`${section}.${key}=${value}`) : /^(|no|false|none)$/.test(value)) continue;
+    if (isOff(assignment)) reading.notEnforced.delete(`${key}=`);
+    const hasEffect = isApplied && !shownOnly.some((pattern) => pattern.test(`${section}.${key}=${value}`));
+    if (hasEffect || isOff(assignment)) continue;
     reading.notEnforced.add(
-      section === "Service" && isApplied && key.startsWith("Exec") ? `the privileges of ${key}=` : `${key}=`,
+      section === "Service" && isApplied && key.startsWith("Exec") ? `${privilegesOf}${key}=` : `${key}=`,
     );
   }
 }

@@ -1,6 +1,7 @@
 // The settings that take effect, grouped by the type of their value, with their defaults.
 // They keep the names that they have in unit files.
 import type { Calendar } from "./calendar.ts";
+import { capabilitySets } from "./capabilities.ts";
 import type { Command } from "./command.ts";
 
 export const flags = {
@@ -16,6 +17,7 @@ export const flags = {
   SendSIGHUP: false,
   IgnoreSIGPIPE: true,
   NoNewPrivileges: false,
+  PrivateTmp: false,
   NonBlocking: false,
   Persistent: false,
   RemainAfterElapse: true,
@@ -102,6 +104,8 @@ export const choices = {
   TimeoutStartFailureMode: ["terminate", "abort", "kill"],
   TimeoutStopFailureMode: ["terminate", "abort", "kill"],
   RuntimeDirectoryPreserve: ["no", "yes", "restart"],
+  ProtectSystem: ["no", "yes", "full", "strict"],
+  ProtectHome: ["no", "yes", "read-only", "tmpfs"],
   BindIPv6Only: ["default", "both", "ipv6-only"],
   Manager: ["cluster", "host", "user"],
 } as const;
@@ -140,6 +144,9 @@ export const lists = [
   "Environment",
   "UnsetEnvironment",
   "PassEnvironment",
+  "ReadOnlyPaths",
+  "ReadWritePaths",
+  "InaccessiblePaths",
   "Sockets",
   "WantedBy",
   "RequiredBy",
@@ -210,6 +217,7 @@ export type Settings = Record<keyof typeof flags, boolean> &
   Record<NumberKey | (typeof quotas)[number], number> &
   Record<keyof typeof texts, string> &
   Record<(typeof lists)[number] | keyof typeof directories, string[]> &
+  Record<keyof typeof capabilitySets, readonly string[]> &
   Record<CommandKey, Command[]> &
   Record<(typeof statusKeys)[number], number[]> & {
     -readonly [Key in keyof typeof choices]: (typeof choices)[Key][number];
@@ -230,7 +238,16 @@ export function defaultSettings(): Settings {
   const own = ["dependencies", "conditions", "environmentFiles", "calendars", "intervals", "watches"];
   const empty = [...lists, ...Object.keys(directories), ...commandKeys, ...statusKeys, ...own];
   return Object.fromEntries([
-    ...Object.entries({ ...flags, ...spans, ...modes, ...signals, ...texts, inputText: "", limits: {} }),
+    ...Object.entries({
+      ...flags,
+      ...spans,
+      ...modes,
+      ...signals,
+      ...texts,
+      ...capabilitySets,
+      inputText: "",
+      limits: {},
+    }),
     ...Object.entries(timeouts).map(([key, value]) => [key, value || Infinity]),
     ...Object.entries({ ...integers, ...choices }).map(([key, [value]]) => [key, value]),
     ...quotas.map((key) => [key, Infinity]),

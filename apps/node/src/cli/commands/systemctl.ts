@@ -1,8 +1,9 @@
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, join } from "node:path";
+import { promisify } from "node:util";
 import { FabricError } from "@revoada/fabric";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
@@ -37,6 +38,23 @@ function asIfBooted(command: readonly string[]): readonly string[] {
 const fileVerbs =
   /^((re)?enable|disable|(un)?mask|preset(-all)?|link|revert|edit|cat|is-enabled|is-system-running|list-unit-files|add-(wants|requires)|[gs]et-default)$/;
 
+const startVerbs = /^(start|(try-)?(reload-or-)?restart|enable)$/;
+
+/** systemctl has no way to show a warning of its manager, so the units that a command has started are asked for theirs. */
+async function printWarnings({ arguments: words, io }: Invocation, env: NodeJS.ProcessEnv): Promise<void> {
+  const verb = words.findIndex((word) => startVerbs.test(word));
+  const units = words.slice(verb + 1).filter((word) => !word.startsWith("-"));
+  if (verb < 0 || units.length === 0) return;
+  const show = ["--user", "show", "--property=Id,RevoadaWarning", "--", ...units];
+  const { stdout = "" } = await promisify(execFile)("systemctl", show, { env, timeout: 10_000 }).catch(() => ({
+    stdout: "",
+  }));
+  for (const unit of stdout.split("\n\n")) {
+    const warning = /^RevoadaWarning=(.+)$/m.exec(unit)?.[1];
+    if (warning !== undefined) io.stderr.write(`warning: ${/^Id=(.*)$/m.exec(unit)?.[1]}: ${warning}\n`);
+  }
+}
+
 async function runSystemctl(invocation: Invocation): Promise<number> {
   const bus = await findBus(invocation);
   const { environment, workingDirectory: cwd } = invocation.io;
@@ -56,6 +74,7 @@ async function runSystemctl(invocation: Invocation): Promise<number> {
       number | null,
       NodeJS.Signals,
     ];
+    await printWarnings(invocation, env);
     return code ?? 128 + constants.signals[signal];
   } catch (cause) {
     throw new FabricError("SYSTEMD_UNAVAILABLE", `cannot run ${program}: install systemd and util-linux`, { cause });

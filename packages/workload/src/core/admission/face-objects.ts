@@ -3,6 +3,7 @@ import { processAnnotation, workerAnnotation } from "../../contract/pod-marks.ts
 import { containersOf } from "../../helpers/pods.ts";
 import type { ObjectMeta } from "../../types/meta.ts";
 import type { PodSpec } from "../../types/pod.ts";
+import { isolationAnnotation } from "../agent/isolation.ts";
 import { referencedSources } from "../agent/volume-files.ts";
 import { refusalAnnotation } from "./gate.ts";
 
@@ -35,7 +36,9 @@ export function faceOfName(kind: string, name: string): string | undefined {
 export function faceMarksOf({ labels, annotations, ownerReferences }: Marked = {}): ReadonlyMap<string, string> {
   const entries = (type: string, values: Marked["labels"]): (readonly [string, string])[] =>
     Object.entries(values ?? {})
-      .filter(([key]) => key === workerAnnotation || key === refusalAnnotation || facePrefix.test(key))
+      .filter(
+        ([key]) => [workerAnnotation, refusalAnnotation, isolationAnnotation].includes(key) || facePrefix.test(key),
+      )
       .map(([key, value]) => [`the ${type} ${key}`, value]);
   const owners = (ownerReferences ?? [])
     .filter(({ apiVersion }) => facePrefix.test(apiVersion))
