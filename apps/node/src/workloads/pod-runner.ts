@@ -294,7 +294,8 @@ export class PodRunner implements AsyncDisposable {
       random,
       logger: this.#options.logger,
     });
-    return { state: "running" };
+    const unenforced = (await this.#processes.unenforced?.().catch(() => undefined)) ?? [];
+    return { state: "running", ...(unenforced.length === 0 ? {} : { detail: unenforced.join("; ") }) };
   }
 
   async #openContainers(): Promise<Omit<RuntimeReport, "name"> | undefined> {

@@ -1,4 +1,5 @@
 /** Warnings about deprecated or ineffective fields. */
+import { type PodSpec, unenforcedFields } from "@revoada/workload";
 import { readQuantity } from "../schema/index.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 import { ineffectiveFieldWarnings } from "./ineffective-fields.ts";
@@ -107,6 +108,9 @@ function specWarnings(path: string, spec: unknown): readonly string[] {
       ),
     ),
     ...ineffectiveFieldWarnings(path, spec),
+    ...(listAt(spec, "containers").length === 0 ? [] : unenforcedFields(spec as PodSpec)).map(
+      (field) => `${path}.${field.path}: ${field.problem}`,
+    ),
     ...repeated(`${path}.hostAliases`, listAt(spec, "hostAliases"), "ip"),
     ...repeated(`${path}.imagePullSecrets`, listAt(spec, "imagePullSecrets"), "name"),
     ...["initContainers", "containers"].flatMap((list) =>

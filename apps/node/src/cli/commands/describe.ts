@@ -43,7 +43,21 @@ function factsOf(
     ["labels", pairs(metadata["labels"])],
     ["annotations", pairs(metadata["annotations"])],
     ...own,
+    ...(ref.kind === "Pod" ? ((value["status"] as Pod["status"])?.message?.split("; ") ?? []) : []).map(
+      (note) => ["note", note] as const,
+    ),
+    ...(ref.kind === "Unit" ? unitNotes(value["status"] as UnitNotes | undefined) : []),
   ];
+}
+
+interface UnitNotes {
+  readonly notEnforced?: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+function unitNotes({ notEnforced = [], warnings = [] }: UnitNotes = {}): readonly (readonly [string, Cell])[] {
+  const unenforced = notEnforced.length === 0 ? [] : [`not enforced: ${notEnforced.join(", ")}`];
+  return [...unenforced, ...warnings].map((note) => ["note", note]);
 }
 
 function conditionRows(conditions: readonly Condition[], nowMs: number): readonly (readonly Cell[])[] {
