@@ -56,7 +56,15 @@ export class Cluster {
     this.#context = context;
     this.store = new Store(context, webhookConverter(this.dial, context.signal), versions);
     this.streams = new PodStreams(this.store, context.agents, context.nodes);
-    this.endpoints = new Endpoints(this.store, this.kind("", "Pod"), this.streams);
+    this.endpoints = new Endpoints(
+      this.store,
+      {
+        pods: this.kind("", "Pod"),
+        endpoints: this.kind("", "Endpoints"),
+        slices: this.kind("discovery.k8s.io", "EndpointSlice"),
+      },
+      this.streams,
+    );
     const rbac = "rbac.authorization.k8s.io";
     this.clusterRoles = this.informer(rbac, "ClusterRole");
     this.authorizer = new Authorizer(

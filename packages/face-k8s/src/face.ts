@@ -144,7 +144,7 @@ async function buildApi(
     nowMs,
   };
   const discovery = new Discovery(aggregator, options.address);
-  const openApi = new OpenApi(registry, nowMs);
+  const openApi = new OpenApi(registry, nowMs, () => aggregator.remotePaths);
   const paths = {
     discovery,
     checks: healthChecks(store, cluster.namespaces.kind),

@@ -41,10 +41,40 @@ function countKeys(value: unknown): number {
   return count;
 }
 
+/** Go's decoder reports no more. */
+export const maxFindings = 100;
+
 /** The paths of duplicate keys in a JSON text, which `JSON.parse` accepts silently. `value` is the parsed text. */
 export function duplicateFields(text: string, value: unknown): readonly string[] {
   if (countFields(text) === countKeys(value)) return [];
-  const found: string[] = [];
+  const duplicates = fieldsOf(text).filter(({ isDuplicate }) => isDuplicate);
+  return duplicates
+    .take(maxFindings)
+    .map(({ levels }) => placeOf(levels))
+    .toArray();
+}
+
+export function fieldFinding(fault: "duplicate" | "unknown", path: string): string {
+  return `${fault} field ${JSON.stringify(path)}`;
+}
+
+/** Ordering builds the path of every field, which would take too long for a large and deep text. */
+const maxOrderedLength = 65_536;
+
+/** Orders the results of {@link fieldFinding} as their fields are in a JSON text. */
+export function inTextOrder(text: string, findings: readonly string[]): readonly string[] {
+  if (text.length > maxOrderedLength) return findings;
+  const wanted = new Set(findings);
+  const all = fieldsOf(text).map(({ levels, isDuplicate }) =>
+    fieldFinding(isDuplicate ? "duplicate" : "unknown", placeOf(levels)),
+  );
+  return [...new Set([...all.filter((finding) => wanted.has(finding)), ...findings])];
+}
+
+/** The fields of a JSON text. `levels` is valid until the next one. */
+function* fieldsOf(
+  text: string,
+): Generator<{ readonly levels: readonly Level[]; readonly isDuplicate: boolean }, void> {
   const levels: Level[] = [];
   let isKey = false;
   for (const [part] of text.matchAll(token)) {
@@ -61,10 +91,9 @@ export function duplicateFields(text: string, value: unknown): readonly string[]
       isKey = level?.keys !== undefined;
     } else if (isKey && level?.keys !== undefined && part.startsWith('"')) {
       level.key = JSON.parse(part) as string;
-      if (level.keys.has(level.key)) found.push(placeOf(levels));
+      yield { levels, isDuplicate: level.keys.has(level.key) };
       level.keys.add(level.key);
       isKey = false;
     }
   }
-  return found;
 }

@@ -7,8 +7,6 @@ import { connect, type ConnectionOptions } from "node:tls";
 import { isMap, type Json, numberAt, textAt } from "../api/object.ts";
 import { messageOf } from "../api/status.ts";
 
-export { forward } from "./forward.ts";
-
 /** Opens a connection to a Service. */
 export type ServiceDialer = (
   service: { readonly namespace: string; readonly name: string; readonly port: number },

@@ -40,9 +40,8 @@ async function tunnel(exchange: Exchange, upstream: IncomingMessage, backend: Du
   socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join("")}\r\n`, "latin1");
   socket.write(early);
   backend.write(head);
-  const { signal } = exchange;
-  void pipeline(socket, backend, { signal }).catch(() => undefined);
-  await pipeline(backend, socket, { signal }).catch(() => undefined);
+  socket.pipe(backend);
+  await pipeline(backend, socket, { signal: exchange.signal }).catch(() => undefined);
   socket.destroy();
 }
 

@@ -102,9 +102,15 @@ export class Aggregator {
     return groupKinds([...local, ...[...this.#discovered.values()].flat()]);
   }
 
+  /** The paths of the available extension servers, such as `apis/example.org/v1`. */
+  get remotePaths(): readonly string[] {
+    return [...this.#discovered.keys()].map((name) => name.replace(/^([^.]*)\.(.*)$/, "apis/$2/$1"));
+  }
+
   /** Proxies an authorized request if an extension server owns its path; returns undefined otherwise. */
   proxy(exchange: Exchange): Promise<void> | undefined {
-    const [root, group, version] = exchange.segments;
+    const { segments } = exchange;
+    const [root, group, version] = segments[0] === "openapi" && segments[1] === "v3" ? segments.slice(2) : segments;
     const spec = root === "apis" ? this.#remoteSpec(`${version}.${group}`) : undefined;
     if (spec === undefined || spec["group"] !== group) return undefined;
     if (!this.#discovered.has(`${version}.${group}`))

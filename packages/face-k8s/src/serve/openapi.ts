@@ -31,8 +31,11 @@ export class OpenApi {
   readonly #registry: KindRegistry;
   readonly #nowMs: () => number;
   readonly #documents = new Map<string, Document>();
+  readonly #remotePaths: () => readonly string[];
 
-  constructor(registry: KindRegistry, nowMs: () => number) {
+  /** The documents of `remotePaths` are only listed here: their extension servers answer for them. */
+  constructor(registry: KindRegistry, nowMs: () => number, remotePaths: () => readonly string[]) {
+    this.#remotePaths = remotePaths;
     this.#registry = registry;
     this.#nowMs = nowMs;
   }
@@ -47,6 +50,7 @@ export class OpenApi {
       const paths = Object.fromEntries(
         [...byPath].map(([path, kinds]) => [path, { serverRelativeURL: this.#address(path, kinds) }]),
       );
+      for (const path of this.#remotePaths()) paths[path] = { serverRelativeURL: `/openapi/v3/${path}` };
       exchange.sendText(200, JSON.stringify({ paths }), "application/json");
       return true;
     }

@@ -2,7 +2,8 @@ import type { Duplex } from "node:stream";
 import { matchesLabels } from "@revoada/workload";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
-import { forward, secure } from "../http/backend.ts";
+import { secure } from "../http/backend.ts";
+import { forward } from "../http/forward.ts";
 import { type Kind, resourceName } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
 import { agentDuplex } from "../stream/agent-duplex.ts";
@@ -30,15 +31,18 @@ function unavailable(service: string): StatusError {
   return new StatusError(503, "ServiceUnavailable", `no endpoints available for service ${JSON.stringify(service)}`);
 }
 
+/** The kinds that lead from a Service to its pods. */
+type BackendKinds = Readonly<Record<"pods" | "endpoints" | "slices", Kind>>;
+
 /** Finds pods behind services, and connects to them. */
 export class Endpoints {
   readonly #store: Store;
-  readonly #pods: Kind;
+  readonly #kinds: BackendKinds;
   readonly #streams: PodStreams;
 
-  constructor(store: Store, pods: Kind, streams: PodStreams) {
+  constructor(store: Store, kinds: BackendKinds, streams: PodStreams) {
     this.#store = store;
-    this.#pods = pods;
+    this.#kinds = kinds;
     this.#streams = streams;
   }
 
@@ -55,19 +59,52 @@ export class Endpoints {
         ? ports[0]
         : ports.find((one) => textAt(one, "name") === wanted || String(at(one, "port")) === wanted);
     const selector = mapAt(service, "spec", "selector") as Record<string, string>;
-    const { objects } = await this.#store.list(this.#pods, caller.signal, namespace);
-    const pod = objects.find(
-      ({ object }) =>
-        Object.keys(selector).length > 0 &&
-        hides?.(object) !== true &&
-        matchesLabels({ matchLabels: selector }, object.metadata.labels) &&
-        object.metadata.deletionTimestamp === undefined &&
-        hasCondition(object["status"], "Ready"),
-    )?.object;
-    if (pod === undefined || port === undefined) throw unavailable(name);
-    return this.toPod(caller, pod, String(at(port, "targetPort") ?? at(port, "port")));
+    if (port === undefined) throw unavailable(name);
+    const { objects } = await this.#store.list(this.#kinds.pods, caller.signal, namespace);
+    const listed =
+      Object.keys(selector).length > 0 ? undefined : await this.#listed(caller, service, textAt(port, "name"));
+    const isSelected = (pod: KubeObject): boolean =>
+      listed?.has(textAt(pod, "status", "podIP")) ??
+      (matchesLabels({ matchLabels: selector }, pod.metadata.labels) && hasCondition(pod["status"], "Ready"));
+    const pod = objects
+      .map(({ object }) => object)
+      .find((one) => hides?.(one) !== true && one.metadata.deletionTimestamp === undefined && isSelected(one));
+    if (pod === undefined) throw unavailable(name);
+    const target = listed?.get(textAt(pod, "status", "podIP")) ?? at(port, "targetPort") ?? at(port, "port");
+    return this.toPod(caller, pod, String(target));
+  }
+
+  /** The ready addresses that Endpoints or EndpointSlices give a Service without a selector, with their number for the named port. */
+  async #listed({ signal }: Caller, service: KubeObject, portName: string): Promise<ReadonlyMap<string, number>> {
+    const { name = "", namespace = "" } = service.metadata;
+    const found = new Map<string, number>();
+    const add = (group: unknown, addresses: readonly string[]): void => {
+      const port = at(
+        listAt(group, "ports").find((one) => textAt(one, "name") === portName),
+        "port",
+      );
+      if (typeof port === "number") for (const address of addresses) if (address !== "") found.set(address, port);
+    };
+    const endpoints = await this.#store.get(this.#kinds.endpoints, namespace, name, { signal });
+    for (const subset of listAt(endpoints?.object, "subsets"))
+      add(
+        subset,
+        listAt(subset, "addresses").map((address) => textAt(address, "ip")),
+      );
+    for (const { object: slice } of (await this.#store.list(this.#kinds.slices, signal, namespace)).objects) {
+      if (slice.metadata.labels?.["kubernetes.io/service-name"] !== name) continue;
+      const ready = listAt(slice, "endpoints").filter((one) => at(one, "conditions", "ready") !== false);
+      add(
+        slice,
+        ready.flatMap((one) => listAt(one, "addresses").map(String)),
+      );
+    }
+    return found;
   }
 }
+
+/** The parts of `/api/v1/namespaces/NAMESPACE/pods/NAME/proxy`, with the empty one before the first slash. */
+const prefixSegments = 8;
 
 /** Serves the `proxy` subresource of pods and Services. */
 export class Proxy {
@@ -84,16 +121,21 @@ export class Proxy {
     const { name, port, isSecure } = targetOf(info.name);
     const found = await this.#store.get(kind, info.namespace, name, { signal: exchange.signal });
     if (found === undefined || (kind.kind === "Pod" && hides?.(found.object))) throw notFound(resourceName(kind), name);
+    const prefix = exchange.path.split("/", prefixSegments).join("/");
+    const [path, query] = [exchange.path.slice(prefix.length), exchange.url.slice(exchange.path.length)];
+    // Relative links of the root page resolve only below a slash.
+    if (path === "" && info.verb === "get" && !exchange.isUpgrade) {
+      exchange.setHeader("location", `${prefix}/${query}`);
+      return exchange.sendText(301, "");
+    }
     const connection =
       kind.kind === "Pod"
         ? await this.#endpoints.toPod(exchange, found.object, port)
         : await this.#endpoints.toService(exchange, found.object, port, hides);
-    const trailingSlash = info.rest.length > 0 && exchange.path.endsWith("/") ? "/" : "";
-    const path = `/${info.rest.map(encodeURIComponent).join("/")}${trailingSlash}${exchange.url.slice(exchange.path.length)}`;
     // Like kube-apiserver, do not verify the pod's certificate: no name or authority is known for it.
-    await forward(exchange, isSecure ? secure(connection, { rejectUnauthorized: false }) : connection, path, {
-      host: "localhost",
-    });
+    const backend = isSecure ? secure(connection, { rejectUnauthorized: false }) : connection;
+    const headers = { host: "localhost", "x-forwarded-uri": exchange.path };
+    await forward(exchange, backend, `${path || "/"}${query}`, headers, { prefix, hosts: [headers.host] });
   }
 }
 

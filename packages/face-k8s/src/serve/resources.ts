@@ -178,7 +178,8 @@ export class Resources {
     const { value: patch, duplicates } = parseText(bytes, type === "apply" ? "either" : "json");
     const { writer, reader } = this.#dependencies;
     if (type === "apply" && duplicates.length > 0 && options.fieldValidation === "Strict")
-      throw badRequest(`error strict decoding YAML: duplicate field ${JSON.stringify(duplicates[0])}`);
+      throw badRequest(`error strict decoding YAML: ${duplicates.join(", ")}`);
+    if (type === "apply" && options.fieldValidation === "Warn") for (const text of duplicates) exchange.warn(text);
     const written =
       type === "apply"
         ? await this.#apply(call, patch, options)

@@ -75,7 +75,8 @@ export function resourceRoutes(options: {
     if (subresource === "" && kind.type === "core.v1.Binding") return bind(call);
     if (kind.group === "metrics.k8s.io") return metrics.serve(call);
     const own = kind.subresources.find(({ name }) => name === subresource);
-    if (own !== undefined && !own.verbs.includes(info.verb)) throw methodNotAllowed();
+    const isPassedOn = subresource === "proxy" && info.verb === "options";
+    if (own !== undefined && !own.verbs.includes(info.verb) && !isPassedOn) throw methodNotAllowed();
     if (wholeObjectSubresources.has(subresource)) return resources.serve(call);
     const route = routes[subresource];
     if (route === undefined) throw methodNotAllowed();

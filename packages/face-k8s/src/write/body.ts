@@ -1,6 +1,6 @@
 import { decodeText, readYaml } from "@revoada/format";
 import { mediaRanges } from "../api/accept.ts";
-import { duplicateFields } from "../api/duplicate-fields.ts";
+import { duplicateFields, fieldFinding, maxFindings } from "../api/duplicate-fields.ts";
 import { isMap, type Json, jsonValue } from "../api/object.ts";
 import { badRequest, messageOf, unsupportedMediaType } from "../api/status.ts";
 
@@ -10,8 +10,10 @@ const maxDepth = 200;
 /** A parsed body, before schema checks. */
 export interface RawBody {
   readonly value: unknown;
-  /** The paths of duplicate fields. */
+  /** Messages about duplicate fields. The last of each counts. */
   readonly duplicates: readonly string[];
+  /** The text, if it is JSON. */
+  readonly json?: string;
 }
 
 /** Throws a 400 for a value that is nested too deeply. */
@@ -33,13 +35,21 @@ function parseJson(text: string): RawBody {
     throw badRequest(`the object provided is unrecognized (must be of type JSON): ${(error as Error).message}`, error);
   }
   checkDepth(value);
-  return { value, duplicates: duplicateFields(text, value) };
+  return { value, duplicates: duplicateFields(text, value).map((path) => fieldFinding("duplicate", path)), json: text };
 }
 
 function parseYaml(bytes: Buffer): RawBody {
   try {
-    const [document] = readYaml(decodeText(bytes, "body"));
-    return { value: jsonValue(document?.value), duplicates: [] };
+    const text = decodeText(bytes, "body");
+    const duplicates: string[] = [];
+    const onDuplicate = (key: string, offset: number): void => {
+      if (duplicates.length >= maxFindings) return;
+      let line = 1;
+      for (let at = text.indexOf("\n"); at >= 0 && at < offset; at = text.indexOf("\n", at + 1)) line += 1;
+      duplicates.push(`line ${line}: key ${JSON.stringify(key)} already set in map`);
+    };
+    const [document] = readYaml(text, { onDuplicate });
+    return { value: jsonValue(document?.value), duplicates };
   } catch (error) {
     throw badRequest(`error converting YAML to JSON: yaml: ${messageOf(error)}`, error);
   }

@@ -1,3 +1,4 @@
+import { fieldFinding, inTextOrder } from "../api/duplicate-fields.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, type KubeObject, textAt } from "../api/object.ts";
 import type { FieldValidation } from "../api/options.ts";
@@ -38,10 +39,10 @@ export class ObjectReader {
 
   /** Reads an object, and treats unknown fields as `validation` says. */
   async object(exchange: Exchange, kind: Kind, validation: FieldValidation): Promise<KubeObject> {
-    const { value, duplicates } = await this.#raw(exchange);
+    const { value, ...text } = await this.#raw(exchange);
     const given = mapOf(value);
     checkType(kind, given);
-    return this.shaped(exchange, kind, given, { validation, duplicates });
+    return this.shaped(exchange, kind, given, { validation, ...text });
   }
 
   /** Reads a subresource body, such as a Scale, without checking its fields. */
@@ -71,6 +72,7 @@ export class ObjectReader {
     options: {
       readonly validation: FieldValidation;
       readonly duplicates?: readonly string[];
+      readonly json?: string;
       readonly patched?: boolean;
     },
   ): KubeObject {
@@ -79,10 +81,11 @@ export class ObjectReader {
       apiVersion: apiVersionOf(kind),
       kind: kind.kind,
     });
-    const texts = [
-      ...(options.duplicates ?? []).map((path) => `duplicate field ${JSON.stringify(path)}`),
-      ...unknown.map((path) => `unknown field ${JSON.stringify(path)}`),
-    ];
+    const { duplicates = [], json } = options;
+    const found = [...duplicates, ...unknown.map((path) => fieldFinding("unknown", path))];
+    // Built-in kinds are decoded in one pass. Custom resources are pruned afterwards.
+    const texts =
+      json !== undefined && duplicates.length > 0 && kind.custom === undefined ? inTextOrder(json, found) : found;
     if (texts.length === 0 || options.validation === "Ignore") return object;
     if (options.validation === "Strict") {
       const text = `strict decoding error: ${texts.slice(0, maxListed).join(", ")}`;

@@ -56,6 +56,12 @@ test("an APIService is discovered, and gets authorized requests with the user's 
     "Passed",
   );
   expect((await ask("/apis")).json["groups"]).toContainEqual(expect.objectContaining({ name: "remote.example" }));
+  const document = "/openapi/v3/apis/remote.example/v1";
+  expect((await ask("/openapi/v3")).json).toHaveProperty(
+    ["paths", "apis/remote.example/v1", "serverRelativeURL"],
+    document,
+  );
+  expect((await ask(document)).json).toHaveProperty("client", "system:front-proxy");
   const things = "/apis/remote.example/v1/things";
   const { json: seen } = await ask(things, { headers: { "x-remote-user": "other", "x-remote-extra-scope": "all" } });
   expect(seen).toMatchObject({ client: "system:front-proxy", headers: { "x-remote-user": "admin" } });

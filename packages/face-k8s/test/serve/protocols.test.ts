@@ -138,3 +138,23 @@ test("a new PersistentVolume is protected", async () => {
   const { metadata } = await created(ask, "/api/v1/persistentvolumes", { metadata: { name: "disk" }, spec });
   expect(metadata.finalizers).toEqual(["kubernetes.io/pv-protection"]);
 });
+
+test("strict validation names the fields in the order of the body", async () => {
+  const body = '{"metadata":{"name":"a","one":1,"name":"b"},"two":2}';
+  const { json } = await ask(`${scope}/configmaps?fieldValidation=Strict`, { method: "POST", body });
+  expect(json["message"]).toContain(
+    'unknown field "metadata.one", duplicate field "metadata.name", unknown field "two"',
+  );
+});
+
+test("a duplicate YAML key is refused only by strict validation, with its line", async () => {
+  const apply = (validation: string) =>
+    ask(`${scope}/configmaps/twice?fieldManager=test&fieldValidation=${validation}`, {
+      method: "PATCH",
+      headers: { "content-type": "application/apply-patch+yaml" },
+      body: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: twice}\ndata:\n  a: first\n  a: last\n",
+    });
+  expect((await apply("Strict")).json["message"]).toContain('line 6: key "a" already set in map');
+  const { json, headers } = await apply("Warn");
+  expect([json["data"], headers.warning]).toEqual([{ a: "last" }, expect.stringContaining("line 6")]);
+});

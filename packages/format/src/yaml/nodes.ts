@@ -74,6 +74,13 @@ export function listOf(items: readonly Weighed[]): Weighed {
   };
 }
 
+/** Called for a key that a map already has, with its offset. */
+export type DuplicateListener = (key: string, offset: number) => void;
+
+export const refuseDuplicate: DuplicateListener = (key, offset) => {
+  throw new YamlFault(`the key ${describeValue(key)} is given twice`, offset);
+};
+
 /** Collects the fields of a map, including merged ones. */
 export class MapBuilder {
   readonly #map: Record<string, PlainValue> = {};
@@ -82,13 +89,12 @@ export class MapBuilder {
   #weight = 1;
   #height = 0;
 
-  add(key: YamlKey, { value, weight, height }: Weighed): void {
+  add(key: YamlKey, { value, weight, height }: Weighed, onDuplicate: DuplicateListener): void {
     const { text, offset } = key;
     this.#weight += text.length + weight;
     this.#height = Math.max(this.#height, height);
     if (key.merges === true) return this.#merge(value, offset);
-    if (Object.hasOwn(this.#map, text) && !this.#merged.delete(text))
-      throw new YamlFault(`the key ${describeValue(text)} is given twice`, offset);
+    if (Object.hasOwn(this.#map, text) && !this.#merged.delete(text)) onDuplicate(text, offset);
     setField(this.#map, text, value);
   }
 

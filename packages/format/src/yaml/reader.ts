@@ -2,7 +2,16 @@ import type { PlainValue } from "@revoada/fabric";
 import { describeValue } from "@revoada/fabric";
 import { maxDepth } from "../plain.ts";
 import { YamlFault } from "./fault.ts";
-import { keyOfValue, listOf, MapBuilder, scalarOf, type Weighed, type YamlKey } from "./nodes.ts";
+import {
+  type DuplicateListener,
+  keyOfValue,
+  listOf,
+  MapBuilder,
+  refuseDuplicate,
+  scalarOf,
+  type Weighed,
+  type YamlKey,
+} from "./nodes.ts";
 import { keyOfPlain } from "./scalar-value.ts";
 import { YamlScanner } from "./scanner.ts";
 import type { YamlToken, YamlTokenType } from "./tokens.ts";
@@ -28,8 +37,11 @@ const unprintable = /[^\t\n\r\x20-\x7e\x85\xa0-\ufffd]/;
 const noProperties: Properties = {};
 const empty: Weighed = { value: null, weight: 1, height: 0 };
 
-/** Reads the documents of a YAML text one after another, without empty ones. Throws {@link YamlFault}. */
-export function* readYaml(text: string): Generator<YamlDocument, void, undefined> {
+/** Reads the documents of a YAML text one after another, without empty ones. Throws {@link YamlFault}. With `onDuplicate`, the last of duplicate keys counts. */
+export function* readYaml(
+  text: string,
+  options: { readonly onDuplicate?: (key: string, offset: number) => void } = {},
+): Generator<YamlDocument, void, undefined> {
   const fault = unprintable.exec(text);
   if (fault !== null) throw new YamlFault(`the character ${describeValue(fault[0])} is not allowed`, fault.index);
   const scanner = new YamlScanner(text);
@@ -38,7 +50,7 @@ export function* readYaml(text: string): Generator<YamlDocument, void, undefined
     const token = scanner.peek();
     if (token.type === "end") return;
     if (!isSeparated && !first) throw unexpected(token, "'---' or the end");
-    const value = new DocumentReader(scanner).read();
+    const value = new DocumentReader(scanner, options.onDuplicate ?? refuseDuplicate).read();
     if (value !== null) yield { value, offset: token.offset };
   }
 }
@@ -96,8 +108,10 @@ class DocumentReader {
   /** Anchored values. An alias refers to the latest anchor of its name. */
   readonly #anchors = new Map<string, Weighed>();
   #growth = 0;
+  readonly #onDuplicate: DuplicateListener;
 
-  constructor(scanner: YamlScanner) {
+  constructor(scanner: YamlScanner, onDuplicate: DuplicateListener) {
+    this.#onDuplicate = onDuplicate;
     this.#scanner = scanner;
   }
 
@@ -233,9 +247,9 @@ class DocumentReader {
   /** Reads a key, ':' and a value. */
   #pair(map: MapBuilder, place: "value" | "flow", depth: number): void {
     const key = this.#key(depth);
-    if (!this.#isNext("value")) return map.add(key, empty);
+    if (!this.#isNext("value")) return map.add(key, empty, this.#onDuplicate);
     this.#scanner.take();
-    map.add(key, this.#node(place, depth));
+    map.add(key, this.#node(place, depth), this.#onDuplicate);
   }
 
   #key(depth: number): YamlKey {
