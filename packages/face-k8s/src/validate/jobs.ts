@@ -1,9 +1,9 @@
+import { parseCronSchedule } from "@revoada/workload";
 import { duplicate, invalid, required, tooMany, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
 import { type FieldErrors, invalidEach, notNegative, oneOf, unchanged, validSelector } from "./checks.ts";
 import { templateErrors } from "./pod.ts";
-import { scheduleText } from "./schedules.ts";
 import { matchErrors } from "./workloads.ts";
 
 const counts = [
@@ -184,10 +184,10 @@ function timeZoneErrors(zone: unknown): FieldErrors {
 function scheduleErrors(schedule: string): FieldErrors {
   const path = "spec.schedule";
   if (schedule === "") return [required(path)];
-  const text = scheduleText(schedule);
+  const parsed = parseCronSchedule(schedule.replace(/^(TZ|CRON_TZ)=\S+\s+/, ""));
   const zone = "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";
   return [
-    ...(text === undefined ? [] : [invalid(path, schedule, text)]),
+    ...(typeof parsed === "string" ? [invalid(path, schedule, parsed)] : []),
     ...(schedule.includes("TZ") ? [invalid(path, schedule, zone)] : []),
   ];
 }

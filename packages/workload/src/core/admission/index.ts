@@ -1,3 +1,4 @@
+export { type CronSchedule, parseCronSchedule } from "../../helpers/cron-schedule.ts";
 export { qosClassOf } from "../controllers/new-pod.ts";
 export {
   admitPod,
