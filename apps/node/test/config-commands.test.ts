@@ -65,6 +65,26 @@ describe("config show", () => {
 });
 
 describe("config validate", () => {
+  test.for([
+    ["faces: [{package: nomda}]", "not installed"],
+    ["faces: [{package: nomad, lisen: x}]", "lisen"],
+    ["faces: [{package: nomad, acl: maybe}]", "on or off"],
+    ["join: rvd1abc", "TOKEN_INVALID"],
+    ["bootstrap: true\noperatorKeys: [a.pub]", "requires no operator signatures"],
+  ] as const)("refuses %j, as a node would", async ([file, reason]) => {
+    const { code, err } = await run("config validate --config revoada.yaml", { file });
+    expect([code === 0, err]).toEqual([false, expect.stringContaining(reason)]);
+  });
+
+  test("only warns about a token file that this machine lacks", async () => {
+    const done = await run("config validate --join ./token");
+    expect(done).toMatchObject({ code: 0, err: expect.stringContaining("warning: not checked") });
+  });
+
+  test("takes a rack that is a number as it is written", async () => {
+    expect((await run("config show --config revoada.yaml", { file: "rack: 01" })).out).toMatch(/^rack +01$/m);
+  });
+
   test("prints a founder's declaration without creating anything", async () => {
     const { code, out, folder } = await run("config validate --topology quorum_3m");
     expect([code, out]).toEqual([0, "valid; a founder would declare raw/homelab-3node/quorum_3m\n"]);

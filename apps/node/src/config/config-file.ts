@@ -13,6 +13,8 @@ export interface FileValue {
   readonly placeOf: (path: readonly string[]) => string;
 }
 
+/** The settings whose text may look like a number. */
+const names: ReadonlySet<string> = new Set(["name", "zone", "rack"]);
 const maxFileBytes = 1024 * 1024;
 
 /**
@@ -36,7 +38,9 @@ export async function readConfigFile(shownPath: string, path: string): Promise<R
         `no such setting: ${JSON.stringify(name)}${hint(name, known)}`,
       );
     }
-    const plain = plainOf(document, value as Node | null, source);
+    // The name keeps its spelling: `rack: 01` is not rack 1.
+    const isNumericName = names.has(name) && isScalar(value) && typeof value.value === "number";
+    const plain = isNumericName ? value.source : plainOf(document, value as Node | null, source);
     values.set(name as SettingName, {
       value: plain,
       source,

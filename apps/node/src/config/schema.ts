@@ -100,7 +100,14 @@ function texts(description: string): Schema {
   return { description, oneOf: [text, { type: "array", maxItems: 64, items: text }] };
 }
 
-const placeName: Schema = { type: "string", pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$" };
+/** A name may be written as a number. */
+const nameLike = (pattern: string): Schema => ({
+  oneOf: [
+    { type: "string", pattern },
+    { type: "number", minimum: 0 },
+  ],
+});
+const placeName = nameLike("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$");
 
 const shapes: Readonly<Record<SettingName, Schema>> = {
   dataDir: path,
@@ -128,7 +135,7 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
   advertise: address,
   faceListen: address,
   adminListen: address,
-  name: { type: "string", pattern: "^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$" },
+  name: nameLike("^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$"),
   faces: {
     type: "array",
     maxItems: 16,

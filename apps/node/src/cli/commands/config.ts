@@ -1,10 +1,18 @@
 import type { ClusterDeclaration } from "@revoada/cluster";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { explainConfig, loadConfig, type ConfigSources, type ExplainedSetting } from "../../config/config.ts";
+import {
+  explainConfig,
+  loadConfig,
+  type ConfigSources,
+  type ExplainedSetting,
+  type NodeConfig,
+} from "../../config/config.ts";
 import { configSchema } from "../../config/schema.ts";
 import { settings } from "../../config/settings.ts";
-import { declare } from "../../daemon/declare.ts";
+import { declare, foundingOperators } from "../../daemon/declare.ts";
 import { toPlain } from "../../daemon/status.ts";
+import { ConfigInvalidError, FaceDoesNotListenError } from "../../errors.ts";
+import { loadFace } from "../../faces/load.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { outputFlag, renderTable, type Cell } from "../output.ts";
@@ -95,17 +103,49 @@ async function declaredBy(sources: ConfigSources): Promise<ClusterDeclaration> {
   }
 }
 
+/** Creates each face as the node does, without starting it. */
+async function checkFaces(sources: ConfigSources): Promise<void> {
+  const { faces = [] } = await loadConfig(sources);
+  for (const face of faces) {
+    try {
+      await loadFace(face);
+    } catch (error) {
+      if (!isFabricError(error)) throw error;
+      const source = (await explainConfig(sources)).find(({ name }) => name === "faces")?.source;
+      throw new ConfigInvalidError(source ?? "--face", error.message);
+    }
+  }
+}
+
+/** The checks with which `up` begins. Tokens and keys may be on the node's machine only, so a missing file is a warning. */
+async function checkStart({ io }: Invocation, config: NodeConfig, declared: ClusterDeclaration): Promise<void> {
+  if (config.faceListen !== undefined) throw new FaceDoesNotListenError(declared.face.name);
+  const { parseStartRequest } = await import("../../daemon/prepare.ts");
+  try {
+    const { declaration } = await parseStartRequest(config);
+    if (declaration !== undefined) await foundingOperators(config, declaration);
+  } catch (error) {
+    if (!isFabricError(error, "CLI_FILE_UNAVAILABLE")) throw error;
+    io.stderr.write(`warning: not checked: ${error.message}\n`);
+  }
+}
+
 /** `revoada config validate`. */
 export const configValidateCommand: CommandSpec = {
   path: ["config", "validate"],
   summary: "check the settings; exits with 2 if one is invalid",
-  details: ["A topology and a strategy are checked together. Mistakes are reported with file, line and column."],
+  details: [
+    "A topology and a strategy are checked together, and each face checks its own settings. Mistakes are reported with file, line and column.",
+  ],
   arguments: [],
   flags: [...settingFlags, outputFlag],
   examples: [{ command: "revoada config validate --config revoada.yaml", meaning: "before it is rolled out" }],
   run: async (invocation) => {
     const sources = sourcesOf(invocation);
-    const declaration = (await declaredBy(sources)).id();
+    const declared = await declaredBy(sources);
+    await checkFaces(sources);
+    await checkStart(invocation, await loadConfig(sources), declared);
+    const declaration = declared.id();
     show(invocation, { ok: true, declaration }, () => `valid; a founder would declare ${declaration}\n`);
     return exitCodes.ok;
   },
