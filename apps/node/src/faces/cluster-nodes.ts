@@ -82,6 +82,13 @@ export class RunningNodes implements ClusterNodes, Disposable {
     else await this.#cluster.shift({ verb, node, dryRun: false }, options);
   }
 
+  async checkOrder(verb: "cordon" | "restore" | "remove", node: NodeId): Promise<void> {
+    // Only a voter's removal can be refused. It begins with a quarantine, which moves the seat.
+    if (verb === "remove" && this.formation().nodes.get(node)?.replica !== "voter") return;
+    const order = { verb: verb === "remove" ? "quarantine" : verb, node, dryRun: true } as const;
+    await this.#cluster.shift(order, { timeoutMs: orderTimeoutMs });
+  }
+
   #look(): void {
     const { generation } = this.#cluster.formation();
     const { revision } = this.#cluster.running().names;

@@ -67,6 +67,8 @@ export interface ClusterNodes {
     node: NodeId,
     options?: { readonly signal?: AbortSignal },
   ): Promise<void>;
+  /** Rejects if `order` would be refused now, and changes nothing. */
+  checkOrder?(...order: Parameters<ClusterNodes["order"]>): Promise<void>;
 }
 
 /** A certificate and its private key, both as PEM. */

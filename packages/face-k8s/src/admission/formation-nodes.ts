@@ -8,12 +8,12 @@ const isCordoned = (node: KubeObject | undefined): boolean => at(node, "spec", "
 
 /** Applies cordon, uncordon and deletion of a Node to the formation before the object changes. */
 export function formationRule(
-  nodes: Pick<ClusterNodes, "list" | "order">,
+  nodes: Pick<ClusterNodes, "list" | "order" | "checkOrder">,
   access: Pick<ClusterAccess, "removalWarning"> = {},
 ): AdmissionPlugin {
-  const order = async (...given: Parameters<ClusterNodes["order"]>): Promise<void> => {
+  const order = async (isDryRun: boolean, ...given: Parameters<ClusterNodes["order"]>): Promise<void> => {
     try {
-      await nodes.order(...given);
+      await (isDryRun ? nodes.checkOrder?.(...given) : nodes.order(...given));
     } catch (error) {
       if (!isFabricError(error) || error.retryable) throw error;
       const name = nodes.list().find(({ id }) => id === given[1])?.name ?? given[1];
@@ -28,18 +28,18 @@ export function formationRule(
   return {
     async validate({ target, operation, object, previous, isDryRun }) {
       const { kind, signal } = target;
-      if (kind.group !== "" || kind.kind !== "Node" || isDryRun || operation === "CREATE") return;
+      if (kind.group !== "" || kind.kind !== "Node" || operation === "CREATE") return;
       const member = memberOf(previous);
       if (member === undefined) return;
       if (operation === "DELETE") {
         const isSilent = nodes.list().some(({ id, isAlive }) => id === member && !isAlive);
         const warning = await access.removalWarning?.(member);
-        await order("remove", member, { signal });
+        await order(isDryRun, "remove", member, { signal });
         if (warning !== undefined) target.warn(warning);
         if (isSilent)
           target.warn("the node does not answer and may still run pods: switch it off, or run revoada reset on it");
       } else if (isCordoned(object) !== isCordoned(previous))
-        await order(isCordoned(object) ? "cordon" : "restore", member, { signal });
+        await order(isDryRun, isCordoned(object) ? "cordon" : "restore", member, { signal });
     },
   };
 }

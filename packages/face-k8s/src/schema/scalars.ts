@@ -42,12 +42,13 @@ function ofType(name: "string" | "boolean" | "number", goType: string): ReadScal
 }
 
 /** Padded base64. Line breaks are ignored, as in Go. */
-const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+/** A repeated group would overflow the stack on megabytes. */
+const isBase64 = (text: string): boolean => text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text);
 
 function bytes(value: unknown, place: DescribePlace): string {
   if (typeof value !== "string") throw wrongType(value, "[]uint8", place);
   const text = /[\r\n]/.test(value) ? value.replaceAll(/[\r\n]/g, "") : value;
-  if (!base64.test(text)) {
+  if (!isBase64(text)) {
     const wrong = text.search(/[^A-Za-z0-9+/]/);
     throw new BodyInvalidError(`illegal base64 data at input byte ${wrong === -1 ? text.length : wrong}`);
   }

@@ -1,4 +1,6 @@
 /** The table of validators by kind. */
+import type { ObjectValue } from "@revoada/fabric";
+import { faultOf } from "@revoada/workload";
 import { checkLabelName, checkPathSegment, checkSubdomainName, type NameCheck } from "../api/names.ts";
 import { equal, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
@@ -157,13 +159,23 @@ function rulesOf({ custom, storageGroup, kind }: Kind): Rules {
   return (storageGroup === "" ? core[kind] : others[`${storageGroup}/${kind}`]) ?? none;
 }
 
+/** The last check is the controllers' own, so that nothing is accepted that they would ignore. */
+function unusableErrors({ custom, storageGroup: group, kind }: Kind, object: KubeObject): FieldErrors {
+  const ref = { ...(group === "" ? {} : { group }), kind, name: "" };
+  const fault = custom === undefined ? faultOf(ref, object as ObjectValue) : undefined;
+  if (fault === undefined) return [];
+  const [path = ""] = fault.split(" ", 1);
+  return [{ path, fault: "invalid", text: `Invalid value: ${fault.slice(path.length + 1)}` }];
+}
+
 /** Validates a new object. */
 export function objectErrors(kind: Kind, object: KubeObject): FieldErrors {
   const { checkName = checkSubdomainName, errors } = rulesOf(kind);
-  return [
+  const found = [
     ...metadataErrors(object.metadata, { checkName, isCustom: kind.custom !== undefined }),
     ...(errors?.(object) ?? []),
   ];
+  return found.length > 0 || errors === undefined ? found : unusableErrors(kind, object);
 }
 
 /** True if more than metadata and status changed. */
@@ -179,7 +191,8 @@ export function changeErrors(kind: Kind, part: string, next: KubeObject, previou
   if (part !== "") return [...own, ...(subresourceErrors?.[part]?.(next, previous) ?? [])];
   // Labels and finalizers stay editable on objects that no longer pass validation.
   if (!hasOtherContent(next, previous)) return own;
-  return [...own, ...(updateErrors?.(next, previous) ?? []), ...(errors?.(next) ?? [])];
+  const found = [...own, ...(updateErrors?.(next, previous) ?? []), ...(errors?.(next) ?? [])];
+  return found.length > 0 || errors === undefined ? found : unusableErrors(kind, next);
 }
 
 /** The warnings for a valid object. */

@@ -326,6 +326,7 @@ export class Writer {
     const isFinished = isReleased(target.kind, next, previous);
     const read = await this.#store.asRead(target.kind, next);
     const settled = found.needsMigration !== true && this.#schemas.sameButTimes(read, previous) ? previous : read;
+    if (options.isDryRun) await this.#quotas.charge(target, next, previous, async () => this.#store.revision());
     if (options.isDryRun || (settled === previous && !isFinished))
       return (await isCurrent())
         ? { object: this.#withVersion(settled, found.ref, found.revision), isNew: false }

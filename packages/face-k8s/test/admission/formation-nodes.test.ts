@@ -18,6 +18,7 @@ async function ordersFor(
   const rule = formationRule(
     {
       list: () => [{ ...member, isAlive }],
+      checkOrder: async (verb) => void orders.push(`check ${verb}`),
       order: async (verb, node) => void orders.push(`${verb} ${node === id ? "n1" : node}`),
     },
     { removalWarning: async () => (orders.length === 0 ? warning : undefined) },
@@ -56,7 +57,7 @@ test("deleting a node that held the keys says what to rotate", async () => {
 test("other changes, dry runs and non-member nodes leave the formation alone", async () => {
   const closed = node({ unschedulable: true });
   expect(await ordersFor({ previous: closed, object: closed })).toEqual([]);
-  expect(await ordersFor({ previous: node({}), object: closed, isDryRun: true })).toEqual([]);
+  expect(await ordersFor({ previous: node({}), object: closed, isDryRun: true })).toEqual(["check cordon"]);
   expect(await ordersFor({ operation: "DELETE", previous: node({}, "revoada://ff") })).toEqual([]);
   expect(await ordersFor({ operation: "DELETE", previous: node({}, "") })).toEqual([]);
 });

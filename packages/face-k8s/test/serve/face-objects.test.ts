@@ -130,6 +130,19 @@ test("a pod that is stored without the API fails if its namespace refuses it, an
   await apply("b", { phase: "Pending" });
 });
 
+test("a dry run refuses what the controllers would ignore, and an update beyond a quota", async () => {
+  const containers = Array.from({ length: 257 }, (_, index) => ({ name: `c${index}`, image: "app" }));
+  const large = await admin(`${core}/pods?dryRun=All`, post(pod({}, { containers })));
+  expect([large.status, large.json["message"]]).toEqual([422, expect.stringContaining("spec.containers")]);
+  const scope = "/api/v1/namespaces/dry";
+  await created(admin, "/api/v1/namespaces", { metadata: { name: "dry" } });
+  await created(admin, `${scope}/services`, { metadata: { name: "s" }, spec: { ports: [{ port: 80 }] } });
+  const hard = { "services.nodeports": "0" };
+  await created(admin, `${scope}/resourcequotas`, { metadata: { name: "q" }, spec: { hard } });
+  const update = await admin(`${scope}/services/s?dryRun=All`, mergePatch({ spec: { type: "NodePort" } }));
+  expect(update.json["message"]).toContain("exceeded quota: q");
+});
+
 test("policies judge a face's pod as it will run, and leave their reason on it", async () => {
   const matchConstraints = {
     objectSelector: { matchLabels: { judged: "yes" } },
