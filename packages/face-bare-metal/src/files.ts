@@ -4,10 +4,11 @@
  * @packageDocumentation
  */
 import { basename } from "node:path";
+import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import { type Environment, groupsOfConfig } from "./config/config-file.ts";
 import { groupsOfProcfile } from "./config/procfile.ts";
 import { warningsOfGroup } from "./config/warnings.ts";
-import { apiGroup, fullName, type Process, type Program, programOf } from "./objects.ts";
+import { apiGroup, fullName, type Process, type Program, programOf, storedGroup } from "./objects.ts";
 import { currentState } from "./process/state.ts";
 
 export type { Environment } from "./config/config-file.ts";
@@ -23,6 +24,15 @@ export function objectsOfFile(path: string, text: string, env: Environment = {})
 /** Describes the options of a Program that have no effect. */
 export function warningsOf(program: Program): string[] {
   return warningsOfGroup(program.spec);
+}
+
+/** Why the controller will refuse a Program that was written by hand, or else its warnings. */
+export function reviewProgram(
+  ref: ResourceRef,
+  value: ObjectValue,
+): { readonly error?: string; readonly warnings: readonly string[] } {
+  const group = storedGroup({ ref, value } as CatalogObject);
+  return typeof group === "string" ? { error: group, warnings: [] } : { warnings: warningsOfGroup(group) };
 }
 
 /** How `revoada get` lists a kind. */

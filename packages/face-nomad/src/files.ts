@@ -10,6 +10,7 @@ import type { KubernetesObject } from "@revoada/workload";
 import { jobManifest } from "./job/manifest.ts";
 import { type JobspecOptions, parseJobspec } from "./jobspec/parse.ts";
 
+export { type ObjectReader, reviewJob } from "./job/review.ts";
 export { type JobspecOptions, parseJobspec } from "./jobspec/parse.ts";
 
 /** Options of {@link objectsOfFile}. */

@@ -22,3 +22,4 @@ export { decodeText } from "./text.ts";
 export { yamlFormat } from "./yaml.ts";
 export { writeYaml } from "./yaml/writer.ts";
 export { readYaml, type YamlDocument } from "./yaml/reader.ts";
+export { type AmbiguousScalar, ambiguousScalars } from "./yaml/ambiguous.ts";

@@ -44,6 +44,8 @@ export interface Manifest {
   /** True for a face's own file format, whose objects have only a name and a `spec`. */
   readonly isConverted?: boolean;
   readonly warnings?: readonly string[];
+  /** The text of a YAML file. */
+  readonly yaml?: string;
 }
 
 export function formatOfName(path: string): FileFormat | undefined {
@@ -101,8 +103,10 @@ async function decodeAs(invocation: Invocation, file: InputFile, format: FileFor
         programs.flatMap(warningsOf).map((warning) => `${source}: ${warning}`),
       );
     }
-    default:
-      return { source, format, documents: defaultFormats().get(format).decode(bytes, source) };
+    default: {
+      const documents = defaultFormats().get(format).decode(bytes, source);
+      return { source, format, documents, ...(format === "yaml" ? { yaml: decodeText(bytes, source) } : {}) };
+    }
   }
 }
 

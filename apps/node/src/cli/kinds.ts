@@ -1,4 +1,4 @@
-import type { Face, PlainValue, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import type { Face, PlainValue, ResourceDocument, ResourceRef, ResourceSelector } from "@revoada/fabric";
 import type { Kind, KubeObject, Printer } from "@revoada/face-k8s/kinds";
 import type { ListedKind } from "@revoada/face-systemd/files";
 import { defaultFormats } from "@revoada/format";
@@ -13,6 +13,8 @@ export interface KnownKind {
   readonly kind: string;
   /** The group that was named, if any: lists then hold no other. */
   readonly group?: string;
+  /** A group that lists leave out although it has a kind of this name. */
+  readonly hiddenGroup?: string;
   /** Groups in which a resource of this name is looked for, in this order. */
   readonly groups: readonly string[];
   /** True for kinds of Kubernetes whose resources belong to a namespace; undefined for kinds that only this cluster knows. */
@@ -21,6 +23,7 @@ export interface KnownKind {
   readonly printer?: Printer;
 }
 
+const kindPattern = /^[A-Za-z](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
 const definitions: ResourceSelector = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
 
 /** Matches the kind, its plural, its singular and its short names, in any case. */
@@ -84,6 +87,13 @@ function knownFaceKind({ group, kind, isNamespaced, columns }: ListedKind): Know
   return { kind, group, groups: [group], isNamespaced, printer };
 }
 
+/** True if a resource without a group has exactly this kind, such as `Deploy` or `Unit`. It goes before other meanings of the word. */
+async function isOwnKind(face: Lists, kind: string, signal: AbortSignal): Promise<boolean> {
+  if (!kindPattern.test(kind)) return false;
+  const { items } = await face.list({ group: "", kind }, { consistency: "stale", limit: 1, signal });
+  return items.length > 0;
+}
+
 /** A kind that is defined nowhere, but of which resources are stored: `Machine`, `machine`, `machines`. */
 async function storedKind(
   face: Lists,
@@ -92,7 +102,7 @@ async function storedKind(
 ): Promise<KnownKind | undefined> {
   const capital = name.charAt(0).toUpperCase() + name.slice(1);
   for (const kind of new Set([name, capital, capital.replace(/s$/, ""), capital.replace(/ies$/, "y")])) {
-    if (!/^[A-Za-z](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/.test(kind)) continue;
+    if (!kindPattern.test(kind)) continue;
     const selector = { kind, ...(group === undefined ? {} : { group }) };
     const { items } = await face.list(selector, { consistency: "stale", limit: 1, signal });
     const [first] = items;
@@ -102,8 +112,8 @@ async function storedKind(
 }
 
 /**
- * Finds the kind that a word means, whether it is the kind itself, in lower case, a plural or a short name. Rejects with `CLI_UNKNOWN_KIND` where neither Kubernetes
- * nor a custom resource definition has such a kind and no resource of it is stored.
+ * Finds the kind that a word means, whether it is the kind itself, in lower case, a plural or a short name. Rejects with `CLI_UNKNOWN_KIND` for a word in lower case where neither
+ * Kubernetes nor a custom resource definition has such a kind and no resource of it is stored.
  */
 export async function findKind(face: Lists, word: string, signal: AbortSignal): Promise<KnownKind> {
   const { builtinKinds, printerOf } = await import("@revoada/face-k8s/kinds");
@@ -111,28 +121,43 @@ export async function findKind(face: Lists, word: string, signal: AbortSignal): 
   const served =
     builtinKinds.find((kind) => matches(kind, name, group)) ??
     (await definedKinds(face, signal)).find((kind) => matches(kind, name, group));
-  if (served !== undefined) {
+  if (served !== undefined && !(served.kind !== name && group === undefined && (await isOwnKind(face, name, signal)))) {
     const { kind, storageGroup, isNamespaced } = served;
-    const [own, printer] = [
-      group === undefined && kind !== nomadJobs.kind ? {} : { group: storageGroup },
-      printerOf(served),
-    ];
-    return { kind, ...own, groups: [...new Set([storageGroup, group ?? ""])], isNamespaced, printer };
+    const listed = group === undefined ? { hiddenGroup: nomadJobs.group } : { group: storageGroup };
+    const groups = [...new Set([storageGroup, group ?? ""])];
+    return { kind, ...listed, groups, isNamespaced, printer: printerOf(served) };
   }
   const stored = await storedKind(face, { name, ...(group === undefined ? {} : { group }) }, signal);
   const ofFace = (await faceKinds()).find((kind) => matches(kind, name, group ?? stored?.groups[0]));
-  if (ofFace !== undefined) return knownFaceKind(ofFace);
+  if (ofFace !== undefined && !(group === undefined && (await isOwnKind(face, name, signal))))
+    return knownFaceKind(ofFace);
   if (stored !== undefined) return stored;
+  // A user's own kind exists before its first resource, and after its last.
+  if (/^[A-Z]/.test(name) && kindPattern.test(name))
+    return { kind: name, ...(group === undefined ? {} : { group }), groups: [group ?? ""] };
   const known = builtinKinds.flatMap(({ plural, singular }) => [plural, singular]);
   throw new CliUsageError("CLI_UNKNOWN_KIND", `unknown kind ${JSON.stringify(word.slice(0, 100))}${hint(name, known)}`);
 }
 
-/** Returns a test for whether the kind of a resource is namespaced. */
-export async function namespacedKinds(face: Lists, signal: AbortSignal): Promise<(ref: ResourceRef) => boolean> {
-  const { builtinKinds } = await import("@revoada/face-k8s/kinds");
-  const kinds = [...builtinKinds, ...(await definedKinds(face, signal))];
-  const names = new Set(kinds.filter((one) => one.isNamespaced).map((one) => `${one.group}/${one.kind}`));
-  return ({ group = "", kind }) => names.has(`${group}/${kind}`);
+/** The kinds of Kubernetes, and those of definitions that are stored or are among `documents`. */
+export async function servedKinds(
+  face: Lists,
+  documents: readonly ResourceDocument[],
+  signal: AbortSignal,
+): Promise<readonly Kind[]> {
+  const { builtinKinds, customKinds } = await import("@revoada/face-k8s/kinds");
+  const added = documents
+    .filter(({ ref }) => ref.group === definitions.group && ref.kind === definitions.kind)
+    .flatMap(({ value }) => {
+      const definition = value as KubeObject & { readonly spec?: { readonly names?: unknown } };
+      return customKinds({ ...definition, status: { acceptedNames: definition.spec?.names } });
+    });
+  return [...builtinKinds, ...added, ...(await definedKinds(face, signal))];
+}
+
+/** False for a resource that a selector of the kind matches, but that the word does not mean. */
+export function isListed({ hiddenGroup }: Pick<KnownKind, "hiddenGroup">, { group }: ResourceRef): boolean {
+  return hiddenGroup === undefined || group !== hiddenGroup;
 }
 
 /** A resource as the printers of Kubernetes take it. */

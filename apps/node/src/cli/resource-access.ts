@@ -17,7 +17,7 @@ import type { NodeClient } from "../client.ts";
 import { CliUsageError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { defaultNamespace } from "./commands/common.ts";
-import { findKind, type KnownKind } from "./kinds.ts";
+import { findKind, isListed, type KnownKind } from "./kinds.ts";
 
 export const staleFlag: FlagSpec = {
   name: "stale",
@@ -99,12 +99,14 @@ export async function listAll<Item>(
   selector: ResourceSelector,
   options: FaceReadOptions,
   keep: (resource: StoredResource) => Item,
+  known: Pick<KnownKind, "hiddenGroup"> = {},
 ): Promise<Listing<Item>> {
   const found: { readonly ref: ResourceRef; readonly item: Item }[] = [];
   let page = await face.list(selector, { limit: pageSize, ...options });
   const { revision, ageMs } = page;
   for (;;) {
-    for (const resource of page.items) found.push({ ref: resource.ref, item: keep(resource) });
+    for (const resource of page.items)
+      if (isListed(known, resource.ref)) found.push({ ref: resource.ref, item: keep(resource) });
     if (page.next === undefined) break;
     page = await face.list(selector, { limit: pageSize, ...options, next: page.next });
   }

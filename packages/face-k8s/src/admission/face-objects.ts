@@ -2,12 +2,13 @@ import { faceMarksOf, type Pod, processAnnotation, userPodRefusals } from "@revo
 import type { Authorizer } from "../access/authorizer.ts";
 import { faceOf, requireClusterWide } from "../access/face-objects.ts";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { Kind } from "../kinds/kind.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { podType, refuse } from "./pods.ts";
 
 /** The pod, or the pod template of a workload. */
-function podOf({ kind }: WriteTarget, object: KubeObject | undefined): Pod | undefined {
+export function podOf(kind: Kind, object: KubeObject | undefined): Pod | undefined {
+  if (kind.custom !== undefined) return undefined;
   const template = at(at(object, "spec", "jobTemplate") ?? object, "spec", "template") ?? at(object, "template");
   const pod = kind.type === podType ? object : template;
   return isMap(pod) && Array.isArray(at(pod, "spec", "containers")) ? (pod as unknown as Pod) : undefined;
@@ -48,10 +49,10 @@ export function faceObjectRule(authorizer: Authorizer): AdmissionPlugin {
       const wanted = { verb: "create", group: "", resource: kind.plural, subresource, namespace, name };
       if (face !== undefined) requireClusterWide(authorizer, user, { type: "resource", ...wanted }, face);
       if (isPod && previous !== undefined) refuse(target, changedMetadata(object, previous));
-      const pod = podOf(target, object);
+      const pod = podOf(kind, object);
       const refusals = pod === undefined ? [] : userPodRefusals(pod);
       if (refusals.length === 0) return;
-      const stored = storedRefusals(podOf(target, previous));
+      const stored = storedRefusals(podOf(kind, previous));
       refuse(
         target,
         refusals.find((one) => !stored.includes(one)),

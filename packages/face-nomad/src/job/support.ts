@@ -106,13 +106,18 @@ function* groupWarnings(group: TaskGroup): Generator<string> {
 }
 
 /** The `Warnings` field of a response; empty if there are none. */
-export function jobWarnings(job: JobSpec, more: readonly string[] = []): string {
+export function jobWarningList(job: JobSpec): readonly string[] {
   const warnings = job.TaskGroups.flatMap((group) => {
     const found = [...groupWarnings(group)];
     return found.length === 0 ? [] : [`Group ${quote(group.Name)} has warnings: ${errorList(found)}`];
   });
   if (job.Periodic?.Spec) warnings.push("cron is deprecated and may be removed in a future release. Use crons instead");
-  warnings.push(...more);
+  return warnings;
+}
+
+/** The warnings as Nomad's API words them. */
+export function jobWarnings(job: JobSpec, more: readonly string[] = []): string {
+  const warnings = [...jobWarningList(job), ...more];
   if (warnings.length === 0) return "";
   return `${warnings.length} warning${warnings.length === 1 ? "" : "s"}:\n${warnings.map((one) => `\n* ${one}`).join("")}`;
 }

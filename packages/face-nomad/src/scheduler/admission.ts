@@ -10,10 +10,11 @@ import {
 import { quote } from "../errors.ts";
 import { portsOf } from "../job/spec.ts";
 import type { JobSpec } from "../job/types.ts";
+import { apiGroup, objectName } from "../names.ts";
 import { schedulerConfig } from "../state/defaults.ts";
 import type { Allocation, PlacementMetrics, TaskState } from "../state/records.ts";
 import { groupOf, type State } from "../state/state.ts";
-import { jobKey, tableOf } from "../state/tables.ts";
+import { tableOf } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { type Assignment, taskVariables } from "./environment.ts";
 import { newPod } from "./pods.ts";
@@ -56,13 +57,13 @@ export function refusalMetrics(
 export function admissionWarnings(state: State, job: JobSpec): readonly string[] {
   const mayOversubscribe = schedulerConfig(state).MemoryOversubscriptionEnabled;
   const { Namespace, ID: JobID } = job;
-  const own = new Set(state.by("allocations", "job", jobKey(job)).map(({ ID }) => ID));
+  const isOwn = ({ metadata }: Pod): boolean => metadata.labels?.[`${apiGroup}/job`] === objectName(JobID);
   return job.TaskGroups.filter(({ Count }) => Count > 0).flatMap((group) => {
     const ports = portsOf(group).map(({ Label, Value, To }) => ({ Label, Value: Value || samplePort, To, HostIP: "" }));
     const unplaced = { ID: "", JobVersion: 0, NodeName: "", CreateTime: 0, podName: "" };
     const allocation = { ...unplaced, Namespace, JobID, ports, mayOversubscribe };
     const pod = newPod(group, { allocation, rootJob: JobID, hostVolumes: {}, valuesOf: () => ({}) });
-    const verdict = admitFacePod(pod, listerOf(state), ({ metadata }) => own.has(metadata.uid ?? ""));
+    const verdict = admitFacePod(pod, listerOf(state), isOwn);
     return "refusal" in verdict ? `Group ${quote(group.Name)} cannot be placed: ${verdict.refusal}` : [];
   });
 }

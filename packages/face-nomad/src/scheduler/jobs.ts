@@ -171,6 +171,14 @@ export function deregister(tx: Transaction, job: Job, purge: boolean): string {
   return isParent(job) ? "" : evaluate(tx, job, "job-deregister", { JobModifyIndex: commitIndex });
 }
 
+/** The job of a manifest. Throws unless the manifest has that job's name. */
+export function specOfManifest({ metadata: { name, namespace }, spec: given }: JobManifest): JobSpec {
+  const spec = canonicalize(given, namespace ?? fail(400, "metadata.namespace is missing"));
+  if (objectName(spec.ID) !== name)
+    fail(400, `metadata.name must be ${quote(objectName(spec.ID))} for job ${quote(spec.ID)}`);
+  return spec;
+}
+
 /** Follows a manifest that `revoada apply` wrote or `revoada delete` removed. */
 export function applyManifest(tx: Transaction, key: string): void {
   const manifest = tx.pin("manifests", key);
@@ -182,10 +190,8 @@ export function applyManifest(tx: Transaction, key: string): void {
   const manifestDigest = digest(manifest.spec);
   if (manifestDigest === job?.manifestDigest && manifest.status?.phase !== "refused") return deriveJob(tx, jobKey(job));
   try {
-    const spec = canonicalize(manifest.spec, manifest.metadata.namespace ?? fail(400, "metadata.namespace is missing"));
+    const spec = specOfManifest(manifest);
     admit(tx, spec);
-    if (objectName(spec.ID) !== manifest.metadata.name)
-      fail(400, `metadata.name must be ${quote(objectName(spec.ID))} for job ${quote(spec.ID)}`);
     tx.patch("manifests", manifest, { status: {} });
     tx.patch("jobs", register(tx, spec, "job-register", manifest).job, { manifestDigest });
   } catch (error) {

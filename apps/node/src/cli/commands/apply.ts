@@ -9,17 +9,20 @@ import {
   type PlainValue,
   type ResourceDocument,
   type ResourceFormat,
+  type ResourceRef,
 } from "@revoada/fabric";
+import type { Kind } from "@revoada/face-k8s/kinds";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Manifest } from "../file-formats.ts";
-import { namespacedKinds } from "../kinds.ts";
+import { servedKinds } from "../kinds.ts";
 import { manifestFlags, readManifests } from "../manifests.ts";
-import { renderTable, type Style } from "../output.ts";
+import { oneLine, renderTable, type Style } from "../output.ts";
 import { valueOf } from "../resource-access.ts";
+import { apiVersionOf, type Findings, reviewManifests } from "../review.ts";
 import {
   clientFlags,
   defaultNamespace,
@@ -45,31 +48,74 @@ function inNamespace(document: ResourceDocument, namespace: string): ResourceDoc
   return { ref: { ...ref, namespace }, value: { ...fields, metadata } };
 }
 
+async function exists(node: NodeClient, ref: ResourceRef, signal: AbortSignal): Promise<boolean> {
+  try {
+    await node.face.get(ref, { signal });
+    return true;
+  } catch (error) {
+    if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return false;
+    throw error;
+  }
+}
+
+/** Returns a test for a resource that an early release stored without a namespace, and that has no copy in the default one. */
+function strayTest(node: NodeClient, signal: AbortSignal): (ref: ResourceRef) => Promise<boolean> {
+  const hasStrays = new Map<string, boolean>();
+  return async (ref) => {
+    const { group = "", kind } = ref;
+    const key = `${group}/${kind}`;
+    if (!hasStrays.has(key))
+      hasStrays.set(key, (await node.face.list({ group, kind, namespace: "" }, { limit: 1, signal })).items.length > 0);
+    if (hasStrays.get(key) === false || !(await exists(node, ref, signal))) return false;
+    return !(await exists(node, { ...ref, namespace: defaultNamespace }, signal));
+  };
+}
+
 /**
  * The manifests with the namespaces that kubectl would give them. Throws `CLI_INVALID_VALUE` for a resource that names another one than `--namespace`.
  */
 async function withNamespaces(
   invocation: Invocation,
   node: NodeClient,
+  kinds: readonly Kind[],
   manifests: readonly Manifest[],
 ): Promise<readonly Manifest[]> {
   const asked = invocation.value("namespace");
-  const isNamespaced = await namespacedKinds(node.face, invocation.io.signal);
-  return manifests.map(({ source, documents, ...rest }) => ({
-    ...rest,
-    source,
-    documents: documents.map((document) => {
-      const { ref, value } = document;
-      if (asked !== undefined && ref.namespace !== undefined && ref.namespace !== asked)
-        throw new CliUsageError(
-          "CLI_INVALID_VALUE",
-          `${source}: ${formatResourceRef(ref)} belongs to another namespace than --namespace ${asked}`,
-        );
-      const hasApiVersion = typeof value === "object" && value !== null && "apiVersion" in value;
-      if (ref.namespace !== undefined || !hasApiVersion || !isNamespaced(ref)) return document;
-      return inNamespace(document, asked ?? defaultNamespace);
-    }),
-  }));
+  const namespaced = new Set(kinds.filter((one) => one.isNamespaced).map(({ group, kind }) => `${group}/${kind}`));
+  const isStray = strayTest(node, invocation.io.signal);
+  const place = async (source: string, document: ResourceDocument): Promise<ResourceDocument> => {
+    const { ref } = document;
+    const name = `${source}: ${formatResourceRef(ref)}`;
+    if (asked !== undefined && ref.namespace !== undefined && ref.namespace !== asked)
+      throw new CliUsageError("CLI_INVALID_VALUE", `${name} belongs to another namespace than --namespace ${asked}`);
+    const isNamespaced = apiVersionOf(document) !== undefined && namespaced.has(`${ref.group ?? ""}/${ref.kind}`);
+    if (ref.namespace !== undefined || !isNamespaced) return document;
+    if (asked !== undefined || !(await isStray(ref))) return inNamespace(document, asked ?? defaultNamespace);
+    warn(
+      invocation,
+      `${name} stays without a namespace, where kubectl and pods miss it; to move it, delete it and apply it again`,
+    );
+    return document;
+  };
+  const placed: Manifest[] = [];
+  for (const manifest of manifests) {
+    const documents: ResourceDocument[] = [];
+    for (const document of manifest.documents) documents.push(await place(manifest.source, document));
+    placed.push({ ...manifest, documents });
+  }
+  return placed;
+}
+
+function warn({ io }: Invocation, text: string): void {
+  io.stderr.write(`warning: ${oneLine(text)}\n`);
+}
+
+/** Prints the warnings, and throws `FORMAT_INVALID` for the first invalid resource. */
+function report(invocation: Invocation, { errors, warnings }: Findings): void {
+  for (const warning of [...warnings, ...(invocation.has("allow-invalid") ? errors : [])]) warn(invocation, warning);
+  if (errors.length === 0 || invocation.has("allow-invalid")) return;
+  const more = errors.length === 1 ? "" : ` (and ${errors.length - 1} more invalid)`;
+  throw new CliUsageError("FORMAT_INVALID", `${errors[0]}${more}`);
 }
 
 /** Keeps the metadata and status that controllers added, since a face's file format can only express `spec`. */
@@ -126,14 +172,22 @@ async function apply(invocation: Invocation): Promise<number> {
     invocation.io.stderr.write(`warning: ${warning}\n`);
   return withNode(invocation, async (node) => {
     const manifests: Manifest[] = [];
-    for (const manifest of await withNamespaces(invocation, node, read))
-      manifests.push(manifest.isConverted ? await withStoredFields(node, manifest, invocation.io.signal) : manifest);
+    const { signal } = invocation.io;
+    const kinds = await servedKinds(
+      node.face,
+      read.flatMap(({ documents }) => documents),
+      signal,
+    );
+    const placed = await withNamespaces(invocation, node, kinds, read);
+    report(invocation, await reviewManifests(node.face, kinds, placed, signal));
+    for (const manifest of placed)
+      manifests.push(manifest.isConverted ? await withStoredFields(node, manifest, signal) : manifest);
     checkSizes(manifests);
     const source = manifests.length === 1 ? (manifests[0] as Manifest).source : invocation.values("file").join(", ");
     const applied: AppliedResource[] = [];
     try {
       for (const body of bodiesOf(manifests))
-        applied.push(...(await node.face.apply({ ...body, source, ...terms }, { signal: invocation.io.signal })));
+        applied.push(...(await node.face.apply({ ...body, source, ...terms }, { signal })));
     } finally {
       // If a later transaction fails, the user needs to know what the earlier ones wrote.
       if (applied.length > 0) showApplied(invocation, applied);
@@ -174,6 +228,7 @@ export const applyCommand: CommandSpec = {
       value: "LEASE",
       summary: "attach the resources to this lease: they are deleted when it ends",
     },
+    { name: "allow-invalid", summary: "store resources that their face would refuse, with a warning" },
     fenceFlag,
     ...clientFlags,
   ],

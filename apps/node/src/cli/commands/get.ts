@@ -4,7 +4,7 @@ import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { findKind, type KnownKind } from "../kinds.ts";
+import { findKind, isListed, type KnownKind } from "../kinds.ts";
 import { documentPrinter, type ListPrinter, namePrinter, nativePrinter, writePieces } from "../list-printers.ts";
 import {
   allNamespacesFlag,
@@ -72,7 +72,7 @@ async function getList(invocation: Invocation, node: NodeClient, { kind }: Targe
   const options = { format, ...readOptions(invocation) };
   const printer = printerOf(invocation, known);
   const listings = await Promise.all(
-    selectors.map((selector) => listAll(node.face, selector, options, (resource) => printer.rowOf(resource))),
+    selectors.map((selector) => listAll(node.face, selector, options, (resource) => printer.rowOf(resource), known)),
   );
   const items = listings.flatMap((one) => one.items);
   // Watch from the oldest list revision: a change may be repeated, but none is missed.
@@ -92,7 +92,9 @@ async function nothingFound(invocation: Invocation, node: NodeClient, known: Kno
   const selector = { kind, ...(group === undefined ? {} : { group }) };
   const elsewhere = await node.face.list(selector, { limit: 1, consistency: "stale", signal: invocation.io.signal });
   const where = `no resources found in namespace ${invocation.value("namespace") ?? "default"}`;
-  return elsewhere.items.length === 0 ? `${where}\n` : `${where}; others have some, see -A\n`;
+  return !elsewhere.items.some(({ ref }) => isListed(known, ref))
+    ? `${where}\n`
+    : `${where}; others have some, see -A\n`;
 }
 
 async function watch(
@@ -113,6 +115,7 @@ async function watch(
       stderr.write(`the watch was reset (${event.reason}): changes were skipped, the current state follows\n`);
       continue;
     }
+    if (!isListed(known, event.ref)) continue;
     if (!namespaces.includes(undefined) && !namespaces.includes(event.ref.namespace ?? "")) continue;
     if (event.type === "deleted") await writePieces(stdout, [`${formatResourceRef(event.ref)} deleted\n`]);
     else await printOne(invocation, printer, event);

@@ -13,7 +13,7 @@ import { toPlain } from "../../daemon/status.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { findKind } from "../kinds.ts";
+import { findKind, isListed, type KnownKind } from "../kinds.ts";
 import { renderDocument, renderItem, writePieces } from "../list-printers.ts";
 import { oneLine, painter, tableLines, type Cell } from "../output.ts";
 import { listAll, readOptions, renderAge, staleFlag, valueOf } from "../resource-access.ts";
@@ -21,10 +21,12 @@ import { clientFlags, kindArgument, namespaceFlag, numberFlag, outputOf, withNod
 
 const selectorFlag = { ...namespaceFlag, summary: 'only this namespace ("" for none)' };
 
-async function selectorOf(invocation: Invocation, node: NodeClient): Promise<ResourceSelector> {
-  const [word] = invocation.arguments;
+async function kindOf({ arguments: [word], io }: Invocation, node: NodeClient): Promise<Partial<KnownKind>> {
+  return word === undefined ? {} : findKind(node.face, word, io.signal);
+}
+
+function selectorOf(invocation: Invocation, { kind, group }: Partial<KnownKind>): ResourceSelector {
   const namespace = invocation.value("namespace");
-  const { kind, group } = word === undefined ? {} : await findKind(node.face, word, invocation.io.signal);
   return parseResourceSelector({
     ...(kind === undefined ? {} : { kind }),
     ...(group === undefined ? {} : { group }),
@@ -33,16 +35,23 @@ async function selectorOf(invocation: Invocation, node: NodeClient): Promise<Res
 }
 
 async function list(invocation: Invocation, node: NodeClient): Promise<number> {
-  const selector = await selectorOf(invocation, node);
+  const known = await kindOf(invocation, node);
+  const selector = selectorOf(invocation, known);
   const options = { format: "json", ...readOptions(invocation) } as const;
   const { stdout, environment } = invocation.io;
   const format = outputOf(invocation);
   if (format !== undefined) {
-    const { items, ...fields } = await listAll(node.face, selector, options, (one) => renderItem(itemOf(one), format));
+    const { items, ...fields } = await listAll(
+      node.face,
+      selector,
+      options,
+      (one) => renderItem(itemOf(one), format),
+      known,
+    );
     await writePieces(stdout, renderDocument({ ...fields, items: [] }, items, format));
     return exitCodes.ok;
   }
-  const { ageMs, items: rows } = await listAll(node.face, selector, options, rowOf);
+  const { ageMs, items: rows } = await listAll(node.face, selector, options, rowOf, known);
   const paint = painter(stdout, environment);
   const headings = ["KIND", "NAMESPACE", "NAME", "REVISION"];
   await writePieces(stdout, rows.length === 0 ? ["no resources\n"] : tableLines(headings, rows, paint));
@@ -93,13 +102,15 @@ async function watch(invocation: Invocation, node: NodeClient): Promise<number> 
     throw new CliUsageError("CLI_INVALID_VALUE", "--output: watch writes lines, expected json");
   const { io } = invocation;
   const fromRevision = numberFlag(invocation, "from-revision", { least: 0, most: Number.MAX_SAFE_INTEGER });
-  const events = node.face.watch(await selectorOf(invocation, node), {
+  const known = await kindOf(invocation, node);
+  const events = node.face.watch(selectorOf(invocation, known), {
     ...(fromRevision === undefined ? {} : { fromRevision: fromRevision as Revision }),
     format: "json",
     signal: io.signal,
   });
   try {
     for await (const event of events) {
+      if (event.type !== "reset" && !isListed(known, event.ref)) continue;
       const isJson = outputOf(invocation) === "json";
       io.stdout.write(isJson ? `${writeJson(toPlain(eventValue(event)))}\n` : eventLine(event));
       await io.stdout.flushed();

@@ -1,0 +1,60 @@
+/** Judges an object as a creation through the API would, without a server. */
+import { podSecurityViolation, userPodRefusals } from "@revoada/workload";
+import { podOf } from "../admission/face-objects.ts";
+import { copy, type KubeObject, typed } from "../api/object.ts";
+import { invalidObject, StatusError } from "../api/status.ts";
+import { behaviourOf } from "../kinds/behaviours.ts";
+import { apiVersionOf, type Kind } from "../kinds/kind.ts";
+import { objectErrors, warningsOf } from "../validate/rules.ts";
+import { completed } from "./kind-schemas.ts";
+import { tableSchemas } from "./table-schemas.ts";
+
+/** The outcome of a review. */
+export interface Review {
+  /** Why the API would refuse the object. */
+  readonly error?: string;
+  readonly warnings: readonly string[];
+}
+
+/** A Job's selector is made of its uid. */
+const sampleUid = "00000000-0000-4000-8000-000000000000";
+
+function podSecurityWarnings(kind: Kind, object: KubeObject, namespace: KubeObject | undefined): readonly string[] {
+  const spec = podOf(kind, object)?.spec;
+  if (spec === undefined || namespace === undefined) return [];
+  const violation =
+    podSecurityViolation(spec, typed(namespace), "enforce") ?? podSecurityViolation(spec, typed(namespace), "warn");
+  return violation === undefined ? [] : [`would violate ${violation}`];
+}
+
+function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined): Review {
+  const { object, unknown } = tableSchemas.shape(kind, { ...given, apiVersion: apiVersionOf(kind) });
+  // An object with a uid was exported from a cluster, and may be the pod of a face.
+  const isNew = object.metadata.uid === undefined;
+  const next = completed(tableSchemas, kind, copy({ ...object, metadata: { uid: sampleUid, ...object.metadata } }));
+  behaviourOf(kind).prepare?.(next);
+  const found = [...objectErrors(kind, next), ...tableSchemas.errors(kind, next, undefined)];
+  // The catalog holds more data than Kubernetes' limit, and pods can read it.
+  const tooLarge = found.filter(({ fault, path }) => fault === "too-long" && (path === "[]" || path === "data"));
+  const errors = found.filter((error) => !tooLarge.includes(error));
+  if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
+  const pod = podOf(kind, next);
+  const [error] = pod === undefined || !isNew ? [] : userPodRefusals(pod);
+  const warnings = [
+    ...(kind.warning === undefined ? [] : [kind.warning]),
+    ...unknown.map((path) => `unknown field ${JSON.stringify(path)}`),
+    ...tooLarge.map(({ text }) => `the Kubernetes API would refuse the data: ${text}`),
+    ...warningsOf(kind, next),
+    ...podSecurityWarnings(kind, next, namespace),
+  ];
+  return error === undefined ? { warnings } : { error, warnings };
+}
+
+export function review(kind: Kind, given: KubeObject, namespace: KubeObject | undefined): Review {
+  try {
+    return check(kind, given, namespace);
+  } catch (error) {
+    if (error instanceof StatusError) return { error: error.message, warnings: [] };
+    throw error;
+  }
+}
