@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import type { Http2ServerRequest } from "node:http2";
 import { TLSSocket } from "node:tls";
 import type { ClusterAccess } from "@revoada/fabric";
 import { mapAt, textAt, type KubeObject } from "../api/object.ts";
@@ -29,7 +30,7 @@ interface ClientCertificate {
 }
 
 /** What each connection presented. */
-const presented = new WeakMap<TLSSocket, ClientCertificate | "none" | "untrusted">();
+const presented = new WeakMap<object, ClientCertificate | "none" | "untrusted">();
 
 function textsOf(value: unknown): readonly string[] {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
@@ -48,11 +49,14 @@ function readCertificate(socket: TLSSocket): ClientCertificate | "none" | "untru
   return { user, expiresMs: Date.parse(validTo), der };
 }
 
-function certificateOf(socket: unknown): ClientCertificate | "none" | "untrusted" {
-  if (!(socket instanceof TLSSocket)) return "none";
-  let certificate = presented.get(socket);
-  if (certificate === undefined) presented.set(socket, (certificate = readCertificate(socket)));
-  return certificate;
+function certificateOf(request: IncomingMessage): ClientCertificate | "none" | "untrusted" {
+  const { socket } = request;
+  // In HTTP/2, each request has a proxy of its own for the socket.
+  const connection = (request as Partial<Pick<Http2ServerRequest, "stream">>).stream?.session ?? socket;
+  let certificate = presented.get(connection);
+  if (certificate === undefined && socket instanceof TLSSocket)
+    presented.set(connection, (certificate = readCertificate(socket)));
+  return certificate ?? "none";
 }
 
 /** Browsers cannot set headers on a WebSocket, and offer their token as a subprotocol. */
@@ -97,7 +101,7 @@ export class Authenticator {
 
   /** Rejects with a 401 for invalid credentials. A request without any is {@link anonymous}. */
   async authenticate(request: IncomingMessage): Promise<User> {
-    const certificate = certificateOf(request.socket);
+    const certificate = certificateOf(request);
     if (typeof certificate === "object" && (await this.#isValid(certificate))) return certificate.user;
     const token = tokenOf(request);
     if (token === undefined) {
