@@ -44,10 +44,12 @@ async function serve(context: ServedFaceContext, host: string, port: number): Pr
   };
 }
 
-/** `GET /<namespace>/<name>/<key>` with a token of the cluster: the value, as text. */
+/** `GET /<namespace>/<name>/<key>` with a token for this face: the value, as text. */
 async function answer(context: ServedFaceContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const token = /^Bearer (.+)$/.exec(request.headers.authorization ?? "")?.[1] ?? "";
-  if ((await context.access.verifyToken(token)) === undefined) return void response.writeHead(401).end();
+  const claims = await context.access.verifyToken(token);
+  // The tokens of pods and of the registry are valid too, but meant for others.
+  if (![claims?.["aud"]].flat().includes("config-http")) return void response.writeHead(401).end();
   const [, namespace = "", name = "", key = ""] = (request.url ?? "").split("/").map(decodeURIComponent);
   const found = await context.objects.get({ kind: "ConfigMap", namespace, name });
   const value = (found?.value["data"] as Readonly<Record<string, unknown>> | undefined)?.[key];

@@ -9,7 +9,8 @@ const urlOf = (endpoint: FaceEndpoint): string => (endpoint.type === "tcp" ? end
 
 function contextOf(): ServedFaceContext {
   const access = {
-    verifyToken: async (token: string) => (token === "anna's" ? { sub: "anna" } : undefined),
+    verifyToken: async (token: string) =>
+      ({ "anna's": { sub: "anna", aud: ["config-http"] }, "a pod's": { aud: ["kubernetes"] } })[token],
   } as Partial<ClusterAccess> as ClusterAccess;
   const formats = {} as FormatRegistry;
   return memoryFaceContext({ access, formats, clock: systemClock(), random: systemRandom(), directory: "unused" });
@@ -47,6 +48,8 @@ test("a key of a ConfigMap is served as text to those who have a token", async (
   const [endpoint] = face.endpoints as [FaceEndpoint];
   expect(await (await fetch(`${urlOf(endpoint)}/default/site/title`, { headers })).text()).toBe("Höhle");
   expect((await fetch(`${urlOf(endpoint)}/default/site/missing`, { headers })).status).toBe(404);
+  const ofPod = { headers: { authorization: "Bearer a pod's" } };
+  expect((await fetch(`${urlOf(endpoint)}/default/site/title`, ofPod)).status).toBe(401);
 });
 
 test("an address without a port is refused before anything starts", () => {
