@@ -12,13 +12,16 @@ test("a leader that leaves transfers its seat without interrupting writes", asyn
   const [leader, gone] = [nodes[at] as Daemon, states[at]?.id ?? ""];
   const staying = nodes.filter((node) => node !== leader);
   const acknowledged: string[] = [];
+  // The keys are created on first use.
+  await revoada("credential", "status", "--data-dir", leader.directory);
   const left = revoada("leave", "--data-dir", leader.directory);
   for (let count = 0; count < 20; count += 1) {
     const name = `w${String(count).padStart(2, "0")}`;
     await write(staying[count % staying.length] as Daemon, name);
     acknowledged.push(name);
   }
-  expect(await left).toMatchObject({ code: 0, err: "", out: "the node has left its cluster and stops\n" });
+  expect(await left).toMatchObject({ code: 0, out: "the node has left its cluster and stops\n" });
+  expect((await left).err).toMatch(/^warning: .* revoada credential rotate .*\n$/);
   expect((await leader.ended()).code).toBe(0);
   for (const node of staying) {
     const { consensus, members } = await node.until(

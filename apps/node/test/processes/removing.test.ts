@@ -22,8 +22,11 @@ test("a removed master is replaced and cannot rejoin", async () => {
     "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: roleshifts.revoada.dev}";
   await founder.ask(({ face }) => face.apply({ format: "yaml", body: Buffer.from(definition) }));
 
+  // The keys are created on first use.
+  await revoada("credential", "status", "--data-dir", founder.directory);
   const removed = await revoada("node", "remove", gone.slice(0, 12), "--data-dir", founder.directory);
-  expect(removed).toMatchObject({ code: 0, err: "", out: `node ${gone} was removed permanently\n` });
+  expect(removed).toMatchObject({ code: 0, out: `node ${gone} was removed permanently\n` });
+  expect(removed.err).toMatch(/^warning: .* revoada credential rotate .*\n$/);
   const staying = [founder, ...others.filter((node) => node !== victim)];
   for (const node of staying) {
     const { consensus } = await node.until(
