@@ -48,7 +48,7 @@ import {
   type UnitStatus,
 } from "../store.ts";
 import { ownFault } from "../stored-shapes.ts";
-import { endOf, idOf, namespace, newPod, outageOf, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
+import { endOf, isolationNotesOf, idOf, namespace, newPod, outageOf, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
 
 /** How long a start that somebody waits for may find no machine. */
 const placementTimeoutMs = 8000;
@@ -301,6 +301,7 @@ export function observePods(manager: Manager, pods: ReadonlyMap<string, Pod>, is
     const pod = pods.get(state.pod.id);
     const end = endOf(pod, state.pod);
     if (end !== undefined) ends.set(unit, end);
+    if (isolationNotesOf(pod).length > 0) state.notes = isolationNotesOf(pod);
     const outage = outageOf(pod);
     if (outage === undefined) delete state.pod.outage;
     else state.pod.outage = outage;
@@ -337,20 +338,20 @@ function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>
     });
   for (const unit of manager.table.all()) {
     const { name } = objectRef("Unit", unit.name);
-    const { loadState: load, warnings, error, notEnforced } = unit.definition;
+    const { loadState: load, warnings, error } = unit.definition;
     const { pod: link } = unit.state;
     const { node = "", pod = "" } =
       link === undefined
         ? (wanted.get(name) ?? {})
         : { node: pods.get(link.id)?.spec.nodeName, pod: podName(unit.name, link) };
-    const problems = [...new Set([...(error === undefined ? [] : [error]), ...warnings])].slice(0, 20);
+    const problems = [...new Set([...(error === undefined ? [] : [error]), ...(unit.state.notes ?? []), ...warnings])].slice(0, 20);
     wanted.set(name, {
       load,
       ...unit.shown,
       node,
       pod,
       warnings: problems,
-      notEnforced,
+      notEnforced: unit.notEnforced,
       record: recordOf(unit),
     });
   }
