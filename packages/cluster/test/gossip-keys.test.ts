@@ -1,6 +1,6 @@
 import { type Formation, type Member, type NodeId, type NodeRecord, parseNodeId } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { replicasByPreference } from "../src/gossip-keys.ts";
+import { gossipedLeadership, replicasByPreference } from "../src/gossip-keys.ts";
 
 function member(byte: string, status: Member["status"], keys: Record<string, string> = {}): Member {
   const id = parseNodeId(byte.repeat(32));
@@ -28,4 +28,19 @@ test("replicas are tried leader first, then API servers, and a suspected leader 
     members.keys().map((id) => [id, { replica: "voter" } as NodeRecord]),
   );
   expect(replicasByPreference({ nodes } as Formation, { self: self.id, members })).toEqual(wanted.map(({ id }) => id));
+});
+
+test("a node with a role limit is neither taken for the leader nor asked, whatever it publishes", () => {
+  const [self, leader, observer] = [
+    member("ee", "alive"),
+    member("dd", "alive", { leads: "2" }),
+    member("cc", "alive", { leads: "9", duties: "api" }),
+  ];
+  const view = { self: self.id, members: new Map([self, leader, observer].map((one) => [one.id, one])) };
+  const nodes: ReadonlyMap<NodeId, NodeRecord> = new Map([
+    [leader.id, { replica: "voter" } as NodeRecord],
+    [observer.id, { replica: "learner", limitedTo: "observer" } as NodeRecord],
+  ]);
+  expect(gossipedLeadership({ nodes } as Formation, view)).toEqual({ leader: leader.id, term: 2 });
+  expect(replicasByPreference({ nodes } as Formation, view)).toEqual([leader.id]);
 });

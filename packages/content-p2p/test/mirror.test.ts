@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { NodeRestrictedError } from "@revoada/fabric";
+import { expect, test, vi } from "vitest";
 import { digestOf, imageOf, manifestType, serve, testCluster } from "./cluster-kit.ts";
 
 const image = imageOf(1);
@@ -54,6 +55,22 @@ test("a tag follows the origin, and keeps its last image while the origin is dow
   origin.fault = "down";
   expect((await last.call("GET", "/v2/origin.test/library/app/manifests/v1")).bytes).toEqual(origin.image.manifest);
   expect(await last.outcome("GET", layerPath)).toBe("502 UNAVAILABLE");
+});
+
+test("a node with a limited role downloads for no other node", async () => {
+  const { nodes, first, last } = await mirroring("aaaaa");
+  for (const { member } of nodes.slice(1)) Object.assign(member, { isLimited: true });
+  for (const blob of image.blobs) await last.call("GET", `/v2/library/app/blobs/${digestOf(blob)}?ns=origin.test`);
+  expect(nodes.slice(1, -1).flatMap(({ blobs }) => blobs.list())).toEqual([]);
+  expect(first.blobs.list()).toHaveLength(image.blobs.length);
+});
+
+test("a node that may record nothing keeps its last image while the origin is down", async () => {
+  const { first, origin, catalog } = await mirroring("a");
+  vi.spyOn(catalog, "txn").mockRejectedValue(new NodeRestrictedError("write"));
+  await first.call("GET", tagPath);
+  origin.fault = "down";
+  expect((await first.call("GET", tagPath)).bytes).toEqual(image.manifest);
 });
 
 test.for(["corrupts", "cuts off"])("a layer that the origin %s is neither served nor stored", async (fault) => {

@@ -40,7 +40,11 @@ export function restrictedFace(face: Face): Face {
     apply: refusal("change resources"),
     delete: refusal("delete resources"),
     snapshot: refusal("save a snapshot"),
-    restore: refusal("restore a snapshot"),
+    async restore(chunks) {
+      // A refusal in the middle of an upload would look like a lost answer.
+      for await (const _chunk of chunks);
+      throw new NodeRestrictedError("restore a snapshot");
+    },
     async get(ref, options) {
       if (ref.kind === "Secret") throw new NodeRestrictedError(`show ${formatResourceRef(ref)}`);
       try {

@@ -4,6 +4,7 @@ import {
   isFabricError,
   privateCatalog,
   type FaceEndpoint,
+  type ObjectCatalog,
   type PrivateCatalog,
   type ServedFace,
   type ServedFaceContext,
@@ -106,6 +107,7 @@ class HostedFace {
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const started = await this.#face.start({
       ...context,
+      objects: this.#reportingRefusals(context.objects),
       node: { ...node, directory },
       keys: privateCatalog(catalog, `face.${manifest.name}`),
       logger: logger.child({ face: manifest.name }),
@@ -117,6 +119,21 @@ class HostedFace {
     const [first] = started.endpoints;
     if (first !== undefined) onServing(manifest.name, show(first));
     logger.info("serving a face", { face: manifest.name, api: manifest.api, endpoints: started.endpoints.map(show) });
+  }
+
+  /** A face retries its first list for good. On a restricted node it would seem to be starting, with no reason. */
+  #reportingRefusals(objects: ObjectCatalog): ObjectCatalog {
+    return {
+      revision: () => objects.revision(),
+      get: (...call) => objects.get(...call),
+      write: (...call) => objects.write(...call),
+      watch: (...call) => objects.watch(...call),
+      list: (...call) =>
+        objects.list(...call).catch((error: unknown) => {
+          if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) this.#error = error.message;
+          throw error;
+        }),
+    };
   }
 
   report(): FaceReport {

@@ -114,6 +114,25 @@ test("a worker-only node gets the Secrets and tokens of its own pods and nothing
   });
 });
 
+test("a restricted node gets neither a Secret nor a token through a mirror pod", async () => {
+  const { access, catalog, nodes, ids, record, clock } = await cluster(2, 1);
+  nodes.set(ids[1]!, { ...record(1), limitedTo: "worker" });
+  const [master, worker] = access.map((keys) =>
+    objectCatalog(encryptValues(catalog, keys), storedObjectCodec(defaultFormats())),
+  );
+  const ref = (kind: string) => ({ kind, namespace: "default", name: "default" });
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "default", uid: "static-1" },
+    spec: { nodeName: "n1", containers: [{ name: "main", envFrom: [{ secretRef: { name: "default" } }] }] },
+  };
+  const others = ["ServiceAccount", "Secret"].map((kind) => ({ type: "put", ref: ref(kind), value: {} }) as const);
+  await master!.write({ writes: [{ type: "put", ref: ref("Pod"), value: pod }, ...others] });
+  await expect(settled(clock, worker!.get(ref("Secret")))).rejects.toThrow("only the Secrets of its own pods");
+  await expect(settled(clock, podTokenIssuer(access[1]!, clock)(pod, {}))).rejects.toThrow("token for a static pod");
+});
+
 test("the catalog holds no private key in the clear", async () => {
   const { access, catalog } = await cluster(1, 1);
   await access[0]!.certificateAuthority();

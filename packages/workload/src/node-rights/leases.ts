@@ -1,4 +1,5 @@
 import { type LeaseId, type LeaseOptions, type Leases, NodeRestrictedError } from "@revoada/fabric";
+import { sessionRestartTtlMs } from "../contract/session.ts";
 
 /** A node needs two leases at a time. Failed attempts leave more, until they expire. */
 const maxLeases = 128;
@@ -19,6 +20,9 @@ export class NodeLeases {
   async grant(...[request, options]: Parameters<Leases["grant"]>): ReturnType<Leases["grant"]> {
     if (request.duty !== undefined || request.holder !== this.#node)
       throw new NodeRestrictedError("hold a lease other than that of its session");
+    // The node's singletons wait for its session to end, even after its removal.
+    if (request.ttlMs > sessionRestartTtlMs)
+      throw new NodeRestrictedError(`hold a lease for more than ${sessionRestartTtlMs / 1000} s`);
     this.#granting += 1;
     try {
       // Otherwise one node could use up the cluster's leases, which the masters' duties need.

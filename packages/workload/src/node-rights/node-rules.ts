@@ -14,7 +14,8 @@ interface IpAddress extends KubernetesObject {
 }
 
 /** Everything that draws pods to a node or keeps them away is the operator's: labels, taints and the cordon. */
-function operatorsPart({ status: _, spec, metadata, ...others }: Node): object {
+function operatorsPart(node: Node): object {
+  const { status: _, spec, metadata, ...others } = node;
   const { providerID: _id, podCIDR: _range, podCIDRs: _ranges, ...fixed } = spec ?? {};
   const annotations = Object.entries(metadata.annotations ?? {}).filter(([key]) => !ownAnnotations.has(key));
   return { ...others, spec: fixed, metadata: { ...metadata, annotations: Object.fromEntries(annotations) } };

@@ -15,7 +15,7 @@ import {
 import { parsePatience, patienceKey } from "../contract/patience.ts";
 import { claimRange, parseClaim, parseSession, sessionKey, workloadKeys } from "../contract/session.ts";
 import { faultOf } from "../core/engine/check-object.ts";
-import { objectOf, refOf, refText } from "../helpers/objects.ts";
+import { objectOf, refOf, refText, valueOf } from "../helpers/objects.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { NodeLeases } from "./leases.ts";
 import { type ObjectChange, ruleFor } from "./object-rules.ts";
@@ -123,10 +123,9 @@ export class NodeWrites {
     if (write.type === "delete") return { ref, before, after: undefined };
     if (write.lease !== undefined) refuse(write, "only a session has a lease");
     const value = this.#decodeStrictly(write.value, ref) ?? refuse(write, "the value is not that object");
-    // Controllers ignore an invalid object, so the node could keep a pod from being replaced.
+    // Controllers ignore an invalid object, or fail at it. A fault that was there before is not the node's.
     const fault = faultOf(ref, value);
-    if (fault !== undefined && (before === undefined || faultOf(ref, before as unknown as ObjectValue) === undefined))
-      refuse(write, fault);
+    if (fault !== undefined && fault !== (before && faultOf(ref, valueOf(before)))) refuse(write, fault);
     return { ref, before, after: objectOf({ ref, value }) };
   }
 

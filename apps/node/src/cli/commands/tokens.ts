@@ -45,7 +45,7 @@ export const tokenCreateCommand: CommandSpec = {
         ...(label === undefined ? {} : { label }),
         ...(role === undefined ? {} : { role }),
         ...(invocation.has("full-rights") ? { fullRights: true } : {}),
-        onWarning: (warning) => void invocation.io.stderr.write(`warning: ${warning}\n`),
+        onWarning: (warning) => invocation.io.stderr.write(`warning: ${warning}\n`),
       });
       show(invocation, { token }, () => `${token}\n`);
       return exitCodes.ok;

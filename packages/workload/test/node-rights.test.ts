@@ -1,0 +1,349 @@
+import {
+  type Catalog,
+  type CatalogOperation,
+  type Lease,
+  type LeaseId,
+  type Leases,
+  objectCatalog,
+  parseNodeId,
+  privateKey,
+  type ResourceRef,
+  resourceKey,
+  type Revision,
+  silentLogger,
+  updateObject,
+} from "@revoada/fabric";
+import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
+import { systemClock } from "@revoada/fabric/node";
+import {
+  countedEvent,
+  encodeClaim,
+  encodeSession,
+  localVolume,
+  nodeAuthorizer,
+  PodUses,
+  refOf,
+  registeredNode,
+} from "@revoada/workload";
+import { describe, expect, onTestFinished, test } from "vitest";
+
+const id = parseNodeId("ab".repeat(32));
+const restricted = { code: "CLUSTER_NODE_RESTRICTED" };
+const bytes = (text: string) => new TextEncoder().encode(text);
+const own = (key: string) => privateKey("workload", bytes(key));
+
+function object(kind: string, name: string, metadata: object = {}, rest: object = {}): any {
+  const namespace = kind === "Node" || kind === "PersistentVolume" ? {} : { namespace: "shop" };
+  return { apiVersion: "v1", kind, metadata: { name, ...namespace, uid: `uid-${name}`, ...metadata }, ...rest };
+}
+
+function pod(name: string, nodeName: string | undefined, metadata: object = {}, spec: object = {}): any {
+  const envFrom = [{ secretRef: { name } }, { configMapRef: { name } }];
+  return object("Pod", name, metadata, {
+    spec: { nodeName, containers: [{ name: "main", command: ["true"], envFrom }], ...spec },
+  });
+}
+
+const mirror = (metadata: object = {}, spec: object = {}) =>
+  pod("web-w", "w", { uid: "static-1", annotations: { "kubernetes.io/config.mirror": "1" }, ...metadata }, spec);
+const claim = (name: string, node: string) =>
+  object("PersistentVolumeClaim", name, { annotations: { "volume.kubernetes.io/selected-node": node } });
+const volume = (name: string, node: string, path = `/data/shop_${name}_uid-${name}`): any =>
+  localVolume(claim(name, node), undefined, { node, path });
+const released = (name: string, node: string) => ({ ...volume(name, node), status: { phase: "Released" } });
+const event = (host: string, reason = "Started") =>
+  countedEvent(undefined, { about: pod("mine", "w"), type: "Normal", reason, message: "", component: "a", host }, 0);
+
+function stored(): readonly any[] {
+  return [
+    object("Node", "w", {}, { spec: { providerID: `revoada://${id}`, taints: [{ key: "a", effect: "NoSchedule" }] } }),
+    object("Node", "m", {}, { spec: { podCIDR: "10.244.0.0/24" } }),
+    pod("mine", "w"),
+    pod("theirs", "m"),
+    pod("pending", undefined),
+    pod("kept", "w", { finalizers: ["example.dev/keep"], deletionTimestamp: "2026-01-01T00:00:00Z" }),
+    pod("task", "w", { annotations: { "revoada.dev/worker": "nomad" } }),
+    ...["mine", "theirs", "web-w"].flatMap((name) =>
+      ["Secret", "ConfigMap"].map((kind) => object(kind, name, {}, { data: { a: "Yg==" } })),
+    ),
+    ...[claim("here", "w"), claim("there", "m"), released("old", "w"), released("other", "m"), volume("used", "w")],
+    event("m"),
+    object("ServiceAccount", "default"),
+  ];
+}
+
+function fakeLeases(): Leases {
+  const held = new Map<number, Lease>();
+  const find = async (lease: LeaseId) => ({ ...held.get(lease)!, remainingMs: 1, revision: 1 as Revision });
+  const grant: Leases["grant"] = async (request) => {
+    const lease = { ...request, id: held.size + 1 } as Lease;
+    held.set(lease.id, lease);
+    return lease;
+  };
+  return { grant, keepAlive: find, revoke: find, timeToLive: find, list: async () => [...held.values()] } as any;
+}
+
+async function setUp() {
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const { signal } = stop;
+  const [memory, codec] = [memoryCatalog(), jsonObjectCodec()];
+  const whole = {
+    leases: fakeLeases(),
+    revision: () => memory.revision(),
+    get: (key, options) => memory.get(key, options),
+    range: (request, options) => memory.range(request, options),
+    watch: (request) => memory.watch(request),
+    // This catalog has no leases.
+    txn: (transaction) =>
+      memory.txn({ ...transaction, then: transaction.then.map((one: any) => ({ ...one, lease: undefined })) }),
+  } satisfies Partial<Catalog> as Catalog;
+  const master = objectCatalog(whole, codec);
+  const put = (...values: any[]) =>
+    master.write({ writes: values.map((value) => ({ type: "put", ref: refOf(value), value })) });
+  await put(...stored());
+  const uses = new PodUses({ objects: master, clock: systemClock(), logger: silentLogger, signal });
+  const peer = { isRestricted: true, name: "w" as string | undefined };
+  const catalog = nodeAuthorizer({ codec, uses, podRange: "10.244.0.0/16" }).catalogFor(
+    { id, name: () => peer.name, isRestricted: () => peer.isRestricted },
+    whole,
+  );
+  const revisionOf = async (key: Uint8Array) => (await whole.get(key))?.modRevision ?? 0;
+  const send = async (...then: CatalogOperation[]) => {
+    const conditions = then.map(async ({ key }) => ({
+      key,
+      target: "modRevision",
+      is: "=",
+      value: await revisionOf(key),
+    }));
+    return catalog.txn({ compare: (await Promise.all(conditions)) as any, then, else: [] });
+  };
+  const putOf = (value: any): CatalogOperation => ({
+    type: "put",
+    key: resourceKey(refOf(value)),
+    value: bytes(JSON.stringify(value)),
+  });
+  return {
+    ...{ whole, master, put, catalog, peer, signal, send, putOf, node: objectCatalog(catalog, codec) },
+    write: (...values: any[]) => send(...values.map(putOf)),
+    remove: (value: any) => send({ type: "delete", key: resourceKey(refOf(value)) }),
+  };
+}
+
+type Scene = Awaited<ReturnType<typeof setUp>>;
+const find = (kind: string, name: string) => stored().find((one) => one.kind === kind && one.metadata.name === name);
+const edited = (kind: string, name: string, edit: (value: any) => unknown) => {
+  const value = find(kind, name);
+  edit(value);
+  return value;
+};
+const changing = (kind: string, name: string, edit: (value: any) => unknown) => (scene: Scene) =>
+  scene.write(edited(kind, name, edit));
+
+function claiming(range: string, gateway = range.replace(/0\/\d+$/, "1")) {
+  const address = {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "IPAddress",
+    metadata: { name: gateway, ownerReferences: [{ apiVersion: "v1", kind: "Node", name: "w", uid: "uid-w" }] },
+    spec: { parentRef: { group: "", resource: "nodes", name: "w" } },
+  };
+  return [edited("Node", "w", ({ spec }) => Object.assign(spec, { podCIDR: range, podCIDRs: [range] })), address];
+}
+
+async function session({ whole, send }: Scene, key: string, holder: string | undefined, node = id) {
+  const lease = holder === undefined ? {} : { lease: (await whole.leases.grant({ ttlMs: 1000, holder })).id };
+  return send({ type: "put", key: own(key), value: encodeSession({ node }), ...lease });
+}
+
+async function releasing({ whole, send }: Scene, node: string) {
+  const [key, value] = [own("claim/1"), encodeClaim({ node, namespace: "shop", name: "a", group: "g" })];
+  await whole.txn({ compare: [], then: [{ type: "put", key, value }], else: [] });
+  return send({ type: "delete", key });
+}
+
+const registration = { id, name: "w", capacity: { cpu: "1" }, runtimes: ["process"], addresses: [] };
+
+describe("a restricted node may", () => {
+  test.each<[string, (scene: Scene) => Promise<{ succeeded: boolean }>]>([
+    ["register again", ({ write }) => write(registeredNode(find("Node", "w"), registration))],
+    ["claim a free pod range", ({ write }) => write(...claiming("10.244.1.0/24"))],
+    ["report its pod's status", changing("Pod", "mine", (one) => (one.status = { phase: "Running" }))],
+    ["report ports", changing("Pod", "mine", (one) => (one.metadata.annotations = { "revoada.dev/ports": "{}" }))],
+    ["report for a face", changing("Pod", "task", (one) => (one.metadata.annotations["a.revoada.dev/report"] = "{}"))],
+    ["end a grace period", changing("Pod", "kept", (one) => (one.metadata.deletionGracePeriodSeconds = 0))],
+    ["delete its pod", ({ remove }) => remove(find("Pod", "mine"))],
+    ["mirror a static pod", ({ write }) => write(mirror({ labels: { app: "web" } }))],
+    ["record an event", ({ write }) => write(event("w"))],
+    ["publish the volume of its claim", ({ write }) => write(volume("here", "w"))],
+    ["delete its released volume", ({ remove }) => remove(released("old", "w"))],
+    ["hold its session", (scene) => session(scene, "session/w", "w")],
+    ["record its patience", ({ send }) => send({ type: "put", key: own("patience/w"), value: bytes('{"a":"5"}') })],
+    ["release its claim", (scene) => releasing(scene, "w")],
+  ])("%s", async (_, act) => {
+    expect(await act(await setUp())).toMatchObject({ succeeded: true });
+  });
+
+  test("create its Node, but not with labels", async () => {
+    const { master, write } = await setUp();
+    await master.write({ writes: [{ type: "delete", ref: { kind: "Node", name: "w" } }] });
+    const node = registeredNode(undefined, registration);
+    await expect(write({ ...node, metadata: { name: "w", labels: { a: "b" } } })).rejects.toMatchObject(restricted);
+    expect(await write(node)).toMatchObject({ succeeded: true });
+  });
+});
+
+describe("a restricted node may not", () => {
+  const putting = (key: Uint8Array) => (scene: Scene) => scene.send({ type: "put", key, value: bytes("{}") });
+  const mine = resourceKey(refOf(find("Pod", "mine")));
+  const volumes = [{ name: "a", persistentVolumeClaim: { claimName: "there" } }];
+  const owner = { apiVersion: "apps/v1", kind: "ReplicaSet", name: "a", uid: "a", controller: true };
+  test.each<[string, (scene: Scene) => Promise<unknown>]>([
+    ["label itself", changing("Node", "w", (one) => (one.metadata.labels = { vault: "true" }))],
+    ["remove its taint", changing("Node", "w", (one) => delete one.spec.taints)],
+    ["annotate itself", changing("Node", "w", (one) => (one.metadata.annotations = { "revoada.dev/cordoned": "" }))],
+    ["take another id", changing("Node", "w", (one) => (one.spec.providerID = "revoada://other"))],
+    ["delete its Node", ({ remove }) => remove(find("Node", "w"))],
+    ["change another Node", changing("Node", "m", (one) => (one.status = {}))],
+    ["claim another node's range", ({ write }) => write(...claiming("10.244.0.0/24"))],
+    ["claim a range outside the pod range", ({ write }) => write(...claiming("192.168.1.0/24"))],
+    ["claim a larger range", ({ write }) => write(...claiming("10.244.128.0/17"))],
+    ["claim a range without its gateway", ({ write }) => write(claiming("10.244.1.0/24")[0])],
+    ["take another address", ({ write }) => write(claiming("10.244.1.0/24", "10.96.0.1")[1])],
+    ["change its pod's spec", changing("Pod", "mine", (one) => (one.spec.serviceAccountName = "admin"))],
+    ["add an empty field to it", changing("Pod", "mine", (one) => (one.spec.securityContext = {}))],
+    ["move its pod", changing("Pod", "mine", (one) => (one.spec.nodeName = "m"))],
+    ["label its pod", changing("Pod", "mine", (one) => (one.metadata.labels = { app: "db" }))],
+    ["annotate its pod", changing("Pod", "mine", (one) => (one.metadata.annotations = { a: "b" }))],
+    ["extend its patience", changing("Pod", "task", (one) => (one.metadata.annotations["revoada.dev/patience"] = "9"))],
+    ["make its pod invalid", changing("Pod", "mine", (one) => (one.status = { conditions: 7 }))],
+    ["report no quantity", changing("Node", "w", (one) => (one.status = { allocatable: { cpu: [] } }))],
+    ["skip a finalizer", ({ remove }) => remove(find("Pod", "kept"))],
+    ["bind a pod to itself", changing("Pod", "pending", (one) => (one.spec.nodeName = "w"))],
+    ["report on another pod", changing("Pod", "theirs", (one) => (one.status = { phase: "Failed" }))],
+    ["delete another pod", ({ remove }) => remove(find("Pod", "theirs"))],
+    ["create a pod", ({ write }) => write(pod("new-w", "w"))],
+    ["mirror a pod on another node", ({ write }) => write(mirror({}, { nodeName: "m" }))],
+    ["mirror a pod with a claim", ({ write }) => write(mirror({}, { volumes }))],
+    ["mirror a pod with an owner", ({ write }) => write(mirror({ ownerReferences: [owner] }))],
+    ["mirror a pod of a face", ({ write }) => write(mirror({ labels: { "systemd.revoada.dev/unit": "a" } }))],
+    ["record another node's event", ({ write }) => write(event("m", "Other"))],
+    ["publish the volume of another claim", ({ write }) => write(volume("there", "w"))],
+    ["publish any directory", ({ write }) => write(volume("here", "w", "/etc"))],
+    ["delete a bound volume", ({ remove }) => remove(volume("used", "w"))],
+    ["delete another node's volume", ({ remove }) => remove(released("other", "m"))],
+    ["write a Secret of its pod", changing("Secret", "mine", (one) => (one.data = {}))],
+    ["hide a write behind an allowed one", ({ write }) => write(event("w"), find("ConfigMap", "mine"))],
+    ["store another object under its pod's key", putting(mine)],
+    ["take another session", (scene) => session(scene, "session/m", "w")],
+    ["hold a session without a lease", (scene) => session(scene, "session/w", undefined)],
+    ["hold a session under another's lease", (scene) => session(scene, "session/w", "m")],
+    ["name another node in its session", (scene) => session(scene, "session/w", "w", parseNodeId("cd".repeat(32)))],
+    ["release another claim", (scene) => releasing(scene, "m")],
+    ...["claim/1", "epoch", "patience/m"].map((key): [string, any] => [`write ${key}`, putting(own(key))]),
+    ["write the keyring", putting(privateKey("access", bytes("keyring")))],
+    ["delete a range", ({ send }) => send({ type: "delete", key: mine, end: Uint8Array.of(255) })],
+    ["read in a transaction", ({ send }) => send({ type: "get", key: mine })],
+    [
+      "write without a condition",
+      ({ catalog, putOf }) => catalog.txn({ compare: [], then: [putOf(event("w"))], else: [] }),
+    ],
+    [
+      "write in the other branch",
+      ({ catalog, putOf }) => catalog.txn({ compare: [], then: [], else: [putOf(mirror())] }),
+    ],
+    [
+      "compare a value",
+      ({ catalog }) =>
+        catalog.txn({ compare: [{ key: mine, target: "value", is: "=", value: bytes("") }], then: [], else: [] }),
+    ],
+    ["compact", ({ catalog }) => catalog.compact(1 as Revision)],
+    ["save a snapshot", ({ catalog }) => catalog.snapshot()[Symbol.asyncIterator]().next()],
+    ["restore a snapshot", ({ catalog }) => catalog.restore((async function* () {})())],
+    ["take a duty", ({ catalog }) => catalog.leases.grant({ ttlMs: 1000, holder: "w", duty: "workloads" })],
+    ["hold a lease for a day", ({ catalog }) => catalog.leases.grant({ ttlMs: 86_400_000, holder: "w" })],
+    ["hold a lease as another", ({ catalog }) => catalog.leases.grant({ ttlMs: 1000, holder: "m" })],
+    ...(["keepAlive", "revoke"] as const).map((verb): [string, any] => [
+      `${verb} another's lease`,
+      async ({ whole, catalog }: Scene) =>
+        catalog.leases[verb]((await whole.leases.grant({ ttlMs: 1000, holder: "m" })).id),
+    ]),
+    [
+      "use up the leases",
+      ({ catalog }) => Promise.all(Array.from({ length: 200 }, () => catalog.leases.grant({ ttlMs: 1, holder: "w" }))),
+    ],
+    ["read another session", ({ catalog }) => catalog.get(own("session/m"))],
+    ["read another ConfigMap", ({ node }) => node.get(refOf(find("ConfigMap", "theirs")))],
+    ["list other kinds", ({ node }) => node.list({ group: "", kind: "ServiceAccount" })],
+  ])("%s", async (_, act) => {
+    await expect(act(await setUp())).rejects.toMatchObject(restricted);
+  });
+});
+
+test("a write over an outdated revision is a conflict, and succeeds when it is repeated", async () => {
+  const { put, node, master } = await setUp();
+  const ref = refOf(find("Pod", "mine"));
+  const { revision, value } = (await node.get(ref))!;
+  await put(pod("mine", "w", { labels: { app: "new" } }));
+  const outdated = await node.write({ expect: [{ ref, revision }], writes: [{ type: "put", ref, value }] });
+  expect(outdated.succeeded).toBe(false);
+  await updateObject(node, ref, (current) => ({ ...current?.value, status: { phase: "Running" } }));
+  expect((await master.get(ref))?.value).toMatchObject({ metadata: { labels: { app: "new" } }, status: {} });
+});
+
+describe("a restricted node reads", () => {
+  const ref = (kind: string, name: string): ResourceRef => ({ kind, namespace: "shop", name });
+
+  test("the Secrets of its pods, but not those of its mirror pods", async () => {
+    const { node, write } = await setUp();
+    await write(mirror());
+    expect((await node.get(ref("Secret", "mine")))?.value["data"]).toEqual({ a: "Yg==" });
+    for (const name of ["theirs", "web-w"])
+      await expect(node.get(ref("Secret", name))).rejects.toMatchObject({ code: "ACCESS_SECRET_UNREADABLE" });
+  });
+
+  test("in a list of everything, its own pods, and the names of Secrets and ConfigMaps", async () => {
+    const { catalog, node, put } = await setUp();
+    await put(...Array.from({ length: 600 }, (_, index) => pod(`a${index}`, "m")));
+    const { items } = await node.list({});
+    const namesOf = (kind: string) => items.filter((one) => one.ref.kind === kind).map((one) => one.ref.name);
+    expect(["Pod", "Event", "ServiceAccount"].map(namesOf)).toEqual([["kept", "mine", "task"], [], []]);
+    expect((await node.list({ group: "", kind: "Pod" }, { limit: 2 })).next?.name).toBe("mine");
+    const secret = resourceKey(ref("Secret", "theirs"));
+    const { entries } = await catalog.range({ start: secret, end: Uint8Array.of(255, 255) });
+    expect(entries.find(({ key }) => Buffer.compare(key, secret) === 0)?.value).toHaveLength(0);
+  });
+
+  test("a pod's move to another node as its deletion, and nothing of a pod that is applied again", async () => {
+    const { node, put, signal } = await setUp();
+    const watch = node.watch({}, { fromRevision: (node.revision() + 1) as Revision, signal });
+    await put(pod("theirs", "m", { labels: { a: "b" } }), pod("new", "m"), object("ServiceAccount", "other"));
+    await put(pod("mine", undefined, { uid: undefined }));
+    await put(pod("mine", "w"));
+    await put(pod("pending", "w"));
+    const { revision } = await put(pod("mine", "m"));
+    const seen: string[] = [];
+    for await (const batch of watch) {
+      for (const change of batch.type === "changes" ? batch.changes : [])
+        seen.push(`${change.type} ${(change.type === "put" ? change.object : change).ref.name}`);
+      if (batch.revision === revision) break;
+    }
+    expect(seen).toEqual(["put mine", "put pending", "delete mine"]);
+  });
+
+  test("nothing while its name is unknown, rather than no pods", async () => {
+    const { node, peer } = await setUp();
+    peer.name = undefined;
+    await expect(node.list({ group: "", kind: "Pod" })).rejects.toMatchObject({ retryable: true });
+  });
+
+  test("no more through a watch that it opened with full rights", async () => {
+    const { node, peer, put, signal } = await setUp();
+    peer.isRestricted = false;
+    const batches = node.watch({}, { fromRevision: (node.revision() + 1) as Revision, signal })[Symbol.asyncIterator]();
+    await put(pod("one", "m"));
+    expect((await batches.next()).value).toMatchObject({ type: "changes" });
+    peer.isRestricted = true;
+    await put(pod("two", "m"));
+    expect((await batches.next()).value).toMatchObject({ type: "progress" });
+  });
+});
