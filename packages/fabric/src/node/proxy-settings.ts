@@ -34,20 +34,21 @@ function isExempt(entry: string, host: string, port: number): boolean {
  * The variables mean what they mean to Go's `net/http`, since containerd and Nomad read them that way. Loopback never uses a proxy.
  */
 export function proxyFor(url: URL, variables: Variables): URL | undefined {
-  const read = (name: string): string => variables[name] || variables[name.toLowerCase()] || "";
-  const name = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
+  const read = (name: string): string => variables[name.toUpperCase()] || variables[name] || "";
+  const name = url.protocol === "https:" ? "https_proxy" : "http_proxy";
   const setting = read(name).trim();
   const { host, port } = endpointOf(url);
   const exempt = [
     "127.0.0.0/8",
     "::1",
-    ...read("NO_PROXY")
+    ...read("no_proxy")
       .toLowerCase()
       .split(/[\s,]+/),
   ].filter(Boolean);
   if (setting === "" || host === "localhost" || exempt.some((entry) => isExempt(entry, host, port))) return undefined;
   const proxy = URL.parse(setting.includes("://") ? setting : `http://${setting}`);
   // The value may hold a password, so it is not quoted.
-  if (proxy === null || !/^https?:$/.test(proxy.protocol)) throw new Error(`${name} is not an http:// or https:// URL`);
+  if (proxy === null || !/^https?:$/.test(proxy.protocol))
+    throw new Error(`${name.toUpperCase()} is not an http:// or https:// URL`);
   return proxy;
 }
