@@ -3,8 +3,9 @@
  *
  * @packageDocumentation
  */
-import { isFabricError } from "@revoada/fabric";
+import { type CatalogObject, isFabricError } from "@revoada/fabric";
 import { type FaceControllerContext, InvalidObjects, isPodFinished, WorkQueue } from "@revoada/workload";
+import { isFields } from "./decode.ts";
 import { messageOf } from "./errors.ts";
 import { isSystem } from "./job/spec.ts";
 import { apiGroup, objectName, scoped } from "./names.ts";
@@ -62,7 +63,7 @@ class Controller {
     );
     this.#invalid = new InvalidObjects(context, "nomad-scheduler");
     this.#nodes = new WorkQueue(context, (key) => this.#run(nodeSteps, key));
-    this.#manifests = new WorkQueue(context, (key) => this.#run(manifestSteps, key));
+    this.#manifests = new WorkQueue(context, (key) => this.#reconcileManifest(key));
     this.#jobs = new WorkQueue(context, (key) => this.#reconcileJob(key));
   }
 
@@ -73,11 +74,27 @@ class Controller {
     this.#nodes.add("all");
   }
 
-  /** A job that cannot be read is left as it is. Taking it for deleted would stop its allocations. */
+  #storedJob(key: string): CatalogObject | undefined {
+    return this.#store.stored({ group: apiGroup, kind: schemas.jobs.kind, name: objectName(key) });
+  }
+
+  /** A job that cannot be read is left as it is. Taking it for deleted, or registering it anew, would stop its allocations. */
+  #isSkipped(key: string): boolean {
+    return this.#storedJob(key) !== undefined && this.#store.state.get("jobs", key) === undefined;
+  }
+
+  async #reconcileManifest(key: string): Promise<number> {
+    await this.#store.synced();
+    const { spec, metadata } = this.#store.state.get("manifests", key) ?? {};
+    const id = isFields(spec) ? spec["ID"] : undefined;
+    if (typeof id === "string" && this.#isSkipped(scoped(metadata?.namespace ?? "", id))) return Infinity;
+    return this.#run(manifestSteps, key);
+  }
+
   async #reconcileJob(key: string): Promise<number> {
     await this.#store.synced();
-    const stored = this.#store.stored({ group: apiGroup, kind: schemas.jobs.kind, name: objectName(key) });
-    if (stored !== undefined && this.#store.state.get("jobs", key) === undefined) return Infinity;
+    if (this.#isSkipped(key)) return Infinity;
+    const stored = this.#storedJob(key);
     try {
       return await this.#run(jobSteps, key);
     } catch (error) {

@@ -215,6 +215,36 @@ onLinux("access to a task", () => {
     await expect(nomad.get(`client/fs/readat/${ID}?path=alloc/out/private`)).rejects.toThrow("escapes");
   });
 
+  test("a secret is awaited and interpolated, and a template with once keeps its first output", async () => {
+    const EmbeddedTmpl = '{{ with nomadVar "nomad/jobs/web" }}{{ .word }}{{ end }} ';
+    const Templates = [
+      { EmbeddedTmpl, DestPath: "local/once", Once: true },
+      { EmbeddedTmpl, DestPath: "local/always", Splay: 0 },
+    ];
+    const script = "cat local/once local/always; echo $WORD $(env | grep -c ^secret); exec sleep 600";
+    const Secrets = [{ Name: "db", Provider: "nomad", Path: "nomad/jobs/web" }];
+    const { nomad, allocation, reaches, output } = await running(
+      job({}, { Tasks: [task(script, { Templates, Secrets, Env: { WORD: "${secret.db.word}" } })] }),
+    );
+    await allocation((one) => one.TaskStates && types(one).includes("Template"));
+    await nomad.put("var/nomad/jobs/web", { Items: { word: "a" } });
+    const started = await reaches("running");
+    await output(started, "0\n");
+    const followed = output(started, "b a 0\n");
+    await nomad.put("var/nomad/jobs/web", { Items: { word: "b" } });
+    expect(await followed).toBe("a a a 0\na b a 0\n");
+  });
+
+  test("an action is listed and runs its command", async () => {
+    const Actions = [{ Name: "greet", Command: "echo", Args: ["-n", "hi"] }];
+    const { nomad, reaches } = await running(job({}, { Tasks: [task(undefined, { Actions })] }));
+    expect(await nomad.get("job/web/actions")).toEqual([{ ...Actions[0], TaskName: "t", TaskGroupName: "g" }]);
+    const { ID } = await reaches("running");
+    const socket = new WebSocket(`${nomad.url}/v1/job/web/action?task=t&action=greet&allocID=${ID}`);
+    expect(JSON.parse(String((await once(socket, "message"))[0]))).toEqual({ stdout: { data: "aGk=" } });
+    await once(socket, "close");
+  });
+
   test("exec passes input, output and the exit code", async () => {
     const { nomad, reaches } = await running(job());
     const command = encodeURIComponent(JSON.stringify(["sh", "-c", "cat; exit 3"]));

@@ -61,6 +61,20 @@ export function resourceOf(
   return entry.lease === undefined ? resource : { ...resource, lease: entry.lease };
 }
 
+/** For lists and watches, which one damaged entry must not end. Undefined for such an entry. */
+export function listedResourceOf(
+  formats: FormatRegistry,
+  entry: CatalogEntry,
+  options: { readonly format: ResourceFormat | undefined; readonly ref: ResourceRef },
+): StoredResource | undefined {
+  try {
+    return resourceOf(formats, entry, options);
+  } catch (error) {
+    if (isFabricError(error, "FACE_STORED_INVALID", "FORMAT_INVALID")) return undefined;
+    throw error;
+  }
+}
+
 /**
  * The body in `format`, or in the format in which the resource was applied where `format` cannot represent its value: one resource must not make a
  * whole list fail.
@@ -125,8 +139,10 @@ export async function readPage(
     if (first && consistency === "stale") age = { ageMs: range.ageMs };
     for (const entry of range.entries) {
       const ref = findResourceRef(entry.key);
-      if (ref !== undefined && matchesSelector(selector, ref)) {
-        const item = resourceOf(formats, entry, { format, ref });
+      const matches = ref !== undefined && matchesSelector(selector, ref);
+      const item = matches ? listedResourceOf(formats, entry, { format, ref }) : undefined;
+      if (matches && item === undefined) from = successor(entry.key);
+      else if (item !== undefined) {
         bytes += item.body.length;
         const full = items.length === most || (bytes > limits.bytes && items.length > 0);
         if (full && after !== undefined) return { revision, ...age, items, next: encodePageToken({ revision, after }) };

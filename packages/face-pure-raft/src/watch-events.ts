@@ -13,7 +13,7 @@ import {
   type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
-import { resourceOf } from "./pages.ts";
+import { listedResourceOf } from "./pages.ts";
 
 export type ResetEvent = Extract<ResourceWatchEvent, { type: "reset" }>;
 
@@ -81,5 +81,6 @@ function eventOf(
   if (ref === undefined || !matchesSelector(selector, ref)) return undefined;
   if (event.type === "delete") return { type: "deleted", ref, revision: event.modRevision };
   const type = event.entry.version === 1 ? "added" : "modified";
-  return { type, ...resourceOf(formats, event.entry, { format, ref }) };
+  const resource = listedResourceOf(formats, event.entry, { format, ref });
+  return resource && { type, ...resource };
 }

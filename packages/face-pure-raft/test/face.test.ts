@@ -193,6 +193,13 @@ describe("get", () => {
 });
 
 describe("list", () => {
+  test("leaves out a malformed stored value", async () => {
+    const { face, catalog } = await startedFace();
+    catalog.put(resourceKey(a), Uint8Array.of(0xff, 1, 2));
+    await face.apply(machines("b"));
+    expect((await face.list({})).items.map(({ ref }) => ref.name)).toEqual(["b"]);
+  });
+
   const many = Array.from({ length: 300 }, (_, index) => `m${String(index).padStart(3, "0")}`);
 
   test("in pages of any size gives every match once and in order, across all batches", async () => {

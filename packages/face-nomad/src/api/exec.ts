@@ -1,4 +1,4 @@
-// `nomad alloc exec`: JSON messages over a WebSocket.
+// `nomad alloc exec` and `nomad action`: JSON messages over a WebSocket.
 import { on, once } from "node:events";
 import { constants } from "node:os";
 import type { AgentFrame, AgentStream } from "@revoada/fabric";
@@ -7,7 +7,9 @@ import { base64, flag, integer, optional, own, struct, text, texts } from "../de
 import { ApiError, fail, messageOf, quote } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { findGroup } from "../job/spec.ts";
-import { objectName } from "../names.ts";
+import type { Task } from "../job/types.ts";
+import { objectName, scoped } from "../names.ts";
+import type { Allocation } from "../state/records.ts";
 import { openCall, podNameOf } from "./agent-calls.ts";
 import { targetAllocation } from "./allocations.ts";
 
@@ -51,13 +53,20 @@ function messagesOf({ channel, bytes }: AgentFrame): readonly object[] {
   ];
 }
 
-function start(request: Request, command: readonly string[]): Promise<AgentStream> {
-  const allocation = targetAllocation(request, "alloc-exec");
+/** What a session runs. Asked once the caller's token is known. */
+interface Target {
+  readonly allocation: () => Allocation;
+  readonly command: (task: Task) => readonly string[];
+}
+
+function start(request: Request, target: Target): Promise<AgentStream> {
+  const allocation = target.allocation();
   const name = request.param("task") || fail(400, "must provide task name");
   const group = findGroup(request.api.store.state.get("versions", allocation.versionId), allocation.TaskGroup);
   const task = group?.Tasks.find(({ Name }) => Name === name) ?? fail(400, `unknown task name ${quote(name)}`);
   // Processes see the node's file system.
   if (task.Driver !== "docker") request.rights.requireIn(allocation.Namespace, "alloc-node-exec");
+  const command = target.command(task);
   if (command.length === 0) fail(400, "command is not present");
   if (own(allocation.TaskStates ?? {}, name)?.State !== "running") fail(404, `task ${quote(name)} is not running.`);
   return openCall(request, allocation.NodeID, {
@@ -70,7 +79,7 @@ function start(request: Request, command: readonly string[]): Promise<AgentStrea
   });
 }
 
-async function session(request: Request, socket: WebSocket, command: readonly string[]): Promise<void> {
+async function session(request: Request, socket: WebSocket, target: Target): Promise<void> {
   const messages = on(socket, "message", { close: ["close"], highWaterMark: 8 }) as Messages;
   try {
     if (request.flag("ws_handshake")) {
@@ -79,7 +88,7 @@ async function session(request: Request, socket: WebSocket, command: readonly st
       const { value: [first] = [] } = await messages.next().finally(cancel);
       request.secret = struct({ auth_token: text })(JSON.parse(String(first)), "").auth_token || request.secret;
     }
-    const stream = await start(request, command);
+    const stream = await start(request, target);
     forwardInput(messages, stream).catch((error: unknown) => {
       // A command may exit before it has read its input. Only a malformed message ends the session.
       if (error instanceof SyntaxError || error instanceof ApiError)
@@ -105,20 +114,41 @@ function commandOf(request: Request): readonly string[] {
   }
 }
 
+async function upgrade(request: Request, target: Target): Promise<void> {
+  const { message, signal } = request;
+  if (message.headers.upgrade === undefined) fail(400, "Bad Request");
+  new WebSocketServer({ noServer: true, maxPayload: 1024 * 1024 }).handleUpgrade(
+    message,
+    message.socket,
+    Buffer.alloc(0),
+    (socket) => {
+      socket.on("error", () => socket.terminate());
+      void session(request, socket, target);
+    },
+  );
+  if (!signal.aborted) await once(signal, "abort");
+}
+
+function actionTarget(request: Request): Target {
+  return {
+    allocation: () => {
+      request.rights.requireIn(request.namespace, "alloc-exec");
+      const id = request.param("allocID") || fail(400, "must provide a valid alloc id");
+      const allocations = request.api.store.state.by("allocations", "job", scoped(request.namespace, request.id));
+      return allocations.find(({ ID }) => ID === id) ?? fail(404, `Unknown allocation ${quote(id)}`);
+    },
+    command: ({ Name, Actions = [] }) => {
+      const name = request.param("action");
+      const action = Actions.find((one) => one.Name === name) ?? fail(400, `action ${name} not found in task ${Name}`);
+      return [action.Command, ...action.Args];
+    },
+  };
+}
+
 export const execRoutes: Routes = {
-  "GET /v1/client/allocation/*/exec": async (request) => {
-    const { message, signal } = request;
+  "GET /v1/client/allocation/*/exec": (request) => {
     const command = commandOf(request);
-    if (message.headers.upgrade === undefined) fail(400, "Bad Request");
-    new WebSocketServer({ noServer: true, maxPayload: 1024 * 1024 }).handleUpgrade(
-      message,
-      message.socket,
-      Buffer.alloc(0),
-      (socket) => {
-        socket.on("error", () => socket.terminate());
-        void session(request, socket, command);
-      },
-    );
-    if (!signal.aborted) await once(signal, "abort");
+    return upgrade(request, { allocation: () => targetAllocation(request, "alloc-exec"), command: () => command });
   },
+  "GET /v1/job/*/action": (request) => upgrade(request, actionTarget(request)),
 };

@@ -49,6 +49,13 @@ function submission(request: Request, state: State): object {
   return served(state.get("submissions", version?.versionId ?? "") ?? fail(404, "job source not found"));
 }
 
+function actions(request: Request, state: State): readonly object[] {
+  const job = state.get("jobs", readableKey(request)) ?? fail(404, "job not found");
+  return job.TaskGroups.flatMap(({ Name: TaskGroupName, Tasks }) =>
+    Tasks.flatMap(({ Name: TaskName, Actions = [] }) => Actions.map((one) => ({ ...one, TaskName, TaskGroupName }))),
+  );
+}
+
 export const jobReadRoutes: Routes = {
   "GET /v1/jobs": blocking((request, state) =>
     listJobs(request, state, inNamespace(request, state.all("jobs"), "list-jobs")),
@@ -67,6 +74,7 @@ export const jobReadRoutes: Routes = {
   ),
   "GET /v1/job/*/deployments": blocking(deployments),
   "GET /v1/job/*/deployment": blocking((request, state) => deployments(request, state)[0] ?? null),
+  "GET /v1/job/*/actions": blocking(actions),
   "GET /v1/job/*/versions": blocking(versions),
   "GET /v1/job/*/submission": blocking(submission),
   "GET /v1/job/*/services": blocking((request, state) => {

@@ -7,6 +7,7 @@ import {
   list,
   map,
   object,
+  omit,
   optional,
   or,
   struct,
@@ -18,6 +19,7 @@ import {
 import { fail } from "../errors.ts";
 import { digest, formatUuid, region } from "../names.ts";
 import { hour, minute, second } from "../time.ts";
+import { droppedFields } from "./dropped-fields.ts";
 import { checkJobSize, maxNameLength } from "./limits.ts";
 import { interpolate, isBatch, isSystem } from "./spec.ts";
 import type {
@@ -34,6 +36,8 @@ import type {
   Template,
   UpdateStrategy,
 } from "./types.ts";
+
+const maxDroppedFields = 100;
 
 /** Services and checks repeat the names of their job, group and task. */
 function bounded(decode: Decoder<string>): Decoder<string> {
@@ -107,7 +111,13 @@ const networks = list(
   }),
 );
 
-const template = struct<Template>({
+/** Leaves out the fields that are false or empty, so that a stored job from before them equals the same job submitted again. */
+function sparse<Value extends object>(fields: Value): Partial<Value> {
+  const set = Object.entries(fields).filter(([, item]) => (Array.isArray(item) ? item.length > 0 : item !== false));
+  return Object.fromEntries(set) as Partial<Value>;
+}
+
+const templateFields = struct<Template>({
   SourcePath: text,
   DestPath: text,
   EmbeddedTmpl: text,
@@ -124,6 +134,16 @@ const template = struct<Template>({
   VaultGrace: integer,
   Wait: optional(struct({ Min: integer, Max: integer })),
   ErrMissingKey: flag,
+});
+
+const template: Decoder<Template> = (value, path) => ({
+  ...templateFields(value, path),
+  ...sparse(struct({ Once: flag })(value, path)),
+});
+
+const sparseTaskFields = struct({
+  Secrets: list(struct({ Name: bounded(text), Provider: text, Path: bounded(text), Config: object })),
+  Actions: list(struct({ Name: text, Command: text, Args: texts })),
 });
 
 const artifact: Decoder<Artifact> = (value, path) => {
@@ -230,7 +250,8 @@ function groupTask(job: string, group: string, restart: RestartPolicy): Decoder<
       Vault: optional(object),
       CSIPluginConfig: optional(object),
     })(value, path);
-    return task.Lifecycle?.Hook === "" ? { ...task, Lifecycle: null } : task;
+    const Lifecycle = task.Lifecycle?.Hook === "" ? null : task.Lifecycle;
+    return { ...task, Lifecycle, ...sparse(sparseTaskFields(value, path)) };
   };
 }
 
@@ -334,7 +355,7 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
     Reschedule: optional(object),
     Migrate: optional(object),
   })(value, "Job");
-  const job = struct<JobSpec>({
+  const job = struct<Required<JobSpec>>({
     ...identity,
     Region: textOr(region),
     NodePool: textOr("default"),
@@ -364,9 +385,12 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
     Dispatched: flag,
     DispatchIdempotencyToken: text,
     Payload: optional(base64),
+    droppedFields: texts,
   })(value, "Job");
   checkJobSize(job);
-  return job.Datacenters.length === 0 ? { ...job, Datacenters: ["*"] } : job;
+  const dropped = [...new Set([...job.droppedFields, ...droppedFields(value, job)])].slice(0, maxDroppedFields);
+  const Datacenters = job.Datacenters.length === 0 ? ["*"] : job.Datacenters;
+  return { ...omit(job, "droppedFields"), Datacenters, ...sparse({ droppedFields: dropped }) };
 }
 
 /** A job as Nomad's client library canonicalizes it, which differs from the server's form in a few fields. */
@@ -378,7 +402,7 @@ export function withClientDefaults(given: Fields): Fields {
   });
   return {
     ...given,
-    ...job,
+    ...omit(job, "droppedFields"),
     Datacenters: given["Datacenters"],
     NodePool: given["NodePool"] ?? "",
     Update: jobUpdate(job.Type)(given["Update"], "Job.Update"),

@@ -33,6 +33,8 @@ const itemNames: Fields<string> = {
   Checks: "Check",
   Templates: "Template",
   Artifacts: "Artifact",
+  Secrets: "Secret",
+  Actions: "Action",
   Networks: "Network",
   VolumeMounts: "VolumeMount",
   ReservedPorts: "Static Port",
@@ -135,6 +137,7 @@ function fixedPart(task: Task): object {
     "ShutdownDelay",
     "RestartPolicy",
     "LogConfig",
+    "Actions",
   );
 }
 
@@ -174,7 +177,16 @@ function groupDiff(name: string, before?: TaskGroup, after?: TaskGroup, updates?
 
 /** `updates`: for a plan, what happens to how many allocations of each group. */
 export function jobDiff(before: JobSpec | undefined, after: JobSpec, updates: Fields<Fields<number>> = {}): object {
-  const { Name: ID, ...diff } = blockDiff(after.ID, before, after, "ID", "TaskGroups", "Update", "Payload");
+  const { Name: ID, ...diff } = blockDiff(
+    after.ID,
+    before,
+    after,
+    "ID",
+    "TaskGroups",
+    "Update",
+    "Payload",
+    "droppedFields",
+  );
   const groups = paired(before?.TaskGroups, after.TaskGroups).map(([name, a, b]) =>
     groupDiff(name, a, b, own(updates, name)),
   );

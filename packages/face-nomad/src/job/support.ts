@@ -4,6 +4,7 @@ import { errorList, fail, messageOf, quote } from "../errors.ts";
 import { region } from "../names.ts";
 import { checkTemplate } from "../template/render.ts";
 import { driverConfig, driverOptions, ignoredOptions } from "./driver-config.ts";
+import { isOptionalField } from "./dropped-fields.ts";
 import { networksOf, portsOf, runtimeOf, servicesOf } from "./spec.ts";
 import type { JobSpec, Task, TaskGroup } from "./types.ts";
 import { jobErrors } from "./validate.ts";
@@ -26,8 +27,17 @@ function* driverRefusals(task: Task): Generator<string> {
   }
 }
 
-function* taskRefusals(task: Task): Generator<string> {
+function* secretRefusals({ Secrets = [] }: Task, namespace: string): Generator<string> {
+  for (const { Name, Provider, Config } of Secrets) {
+    if (Provider !== "nomad") yield `secret ${quote(Name)}: provider ${quote(Provider)} is not supported: use nomad`;
+    else if (Object.entries(Config).some(([key, value]) => key !== "namespace" || value !== namespace))
+      yield `secret ${quote(Name)}: config can only name the job's own namespace`;
+  }
+}
+
+function* taskRefusals(task: Task, namespace: string): Generator<string> {
   yield* driverRefusals(task);
+  yield* secretRefusals(task, namespace);
   if (task.Vault !== null) yield "Vault is not supported: use variables and nomadVar";
   if (task.CSIPluginConfig !== null) yield "CSI plugins are not supported";
   if (task.Resources.Devices.length > 0) yield "devices are not supported";
@@ -46,7 +56,7 @@ function* taskRefusals(task: Task): Generator<string> {
   }
 }
 
-function* groupRefusals(group: TaskGroup): Generator<string> {
+function* groupRefusals(group: TaskGroup, namespace: string): Generator<string> {
   const hasImages = runtimeOf(group) === "cri";
   if (hasImages && group.Tasks.some(({ Driver }) => Driver.endsWith("exec")))
     yield "mixing docker with exec or raw_exec in one group is not supported";
@@ -64,14 +74,16 @@ function* groupRefusals(group: TaskGroup): Generator<string> {
   }
   for (const { HostNetwork } of portsOf(group))
     if (HostNetwork !== "default") yield `host_network ${quote(HostNetwork)} is not supported`;
-  for (const task of group.Tasks) yield* taskRefusals(task).map((reason) => `task ${quote(task.Name)}: ${reason}`);
+  for (const task of group.Tasks)
+    yield* taskRefusals(task, namespace).map((reason) => `task ${quote(task.Name)}: ${reason}`);
 }
 
 function* refusals(job: JobSpec): Generator<string> {
   if (job.Multiregion !== null) yield "multiregion jobs are not supported";
   if (job.Region !== region) yield `region ${quote(job.Region)} does not exist: the cluster is region ${quote(region)}`;
   for (const group of job.TaskGroups)
-    yield* groupRefusals(group).map((reason) => `group ${quote(group.Name)}: ${reason}`);
+    yield* groupRefusals(group, job.Namespace).map((reason) => `group ${quote(group.Name)}: ${reason}`);
+  for (const path of job.droppedFields ?? []) if (!isOptionalField(path)) yield `field ${path} is not supported`;
 }
 
 /** Why a job is invalid or, if it is valid, why it cannot run here. */
@@ -111,6 +123,7 @@ export function jobWarningList(job: JobSpec): readonly string[] {
     const found = [...groupWarnings(group)];
     return found.length === 0 ? [] : [`Group ${quote(group.Name)} has warnings: ${errorList(found)}`];
   });
+  for (const path of job.droppedFields ?? []) if (isOptionalField(path)) warnings.push(`field ${path} has no effect`);
   if (job.Periodic?.Spec) warnings.push("cron is deprecated and may be removed in a future release. Use crons instead");
   return warnings;
 }

@@ -132,6 +132,21 @@ export interface Template {
   readonly Envvars: boolean;
   readonly ErrMissingKey: boolean;
   readonly Wait: { readonly Min: number; readonly Max: number } | null;
+  /** Absent unless set. */
+  readonly Once?: boolean;
+}
+
+export interface Secret {
+  readonly Name: string;
+  readonly Provider: string;
+  readonly Path: string;
+  readonly Config: Fields;
+}
+
+export interface Action {
+  readonly Name: string;
+  readonly Command: string;
+  readonly Args: readonly string[];
 }
 
 export interface Artifact {
@@ -184,6 +199,9 @@ export interface Task {
   readonly Identities: readonly Fields[];
   readonly Vault: Fields | null;
   readonly CSIPluginConfig: Fields | null;
+  /** Absent unless there are some, as are `Actions`. */
+  readonly Secrets?: readonly Secret[];
+  readonly Actions?: readonly Action[];
 }
 
 export interface ScalingPolicy {
@@ -272,4 +290,6 @@ export interface JobSpec {
   readonly DispatchIdempotencyToken: string;
   readonly Dispatched: boolean;
   readonly Payload: string | null;
+  /** What the submitted job set besides. Absent if it set nothing else. */
+  readonly droppedFields?: readonly string[];
 }

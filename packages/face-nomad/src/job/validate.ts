@@ -9,6 +9,7 @@ import { disconnectErrors, olderDisconnectErrors } from "./disconnect.ts";
 import { maxCount } from "./limits.ts";
 import { isBatch, isSystem, portsOf, servicesOf } from "./spec.ts";
 import type {
+  Action,
   Artifact,
   Check,
   JobSpec,
@@ -17,6 +18,7 @@ import type {
   ReschedulePolicy,
   Resources,
   RestartPolicy,
+  Secret,
   Service,
   Spread,
   Task,
@@ -219,6 +221,17 @@ function* artifactErrors({ GetterSource, GetterMode, RelativeDest }: Artifact): 
   if (escapes(RelativeDest)) yield "destination escapes allocation directory";
 }
 
+function* secretErrors({ Name, Provider, Path }: Secret): Errors {
+  if (!/^\w{1,128}$/.test(Name)) yield "secret name must match regex ^[a-zA-Z0-9_]{1,128}$";
+  if (Provider === "") yield "secret provider cannot be empty";
+  if (Path === "") yield "secret path cannot be empty";
+}
+
+function* actionErrors({ Name, Command }: Action): Errors {
+  if (Command === "") yield "command cannot be empty";
+  if (!/^\S{1,128}$/.test(Name) || Name.includes("\0")) yield `invalid name ${quote(Name)}`;
+}
+
 function* taskErrors(job: JobSpec, group: TaskGroup, task: Task): Errors {
   const { Name, Lifecycle, LogConfig, KillSignal } = task;
   if (Name === "") yield "Missing task name";
@@ -236,6 +249,14 @@ function* taskErrors(job: JobSpec, group: TaskGroup, task: Task): Errors {
     yield `log storage (${logsMB} MB) must be less than requested disk capacity (${group.EphemeralDisk.SizeMB} MB)`;
   yield* numbered("Artifact", task.Artifacts, artifactErrors);
   yield* numbered("Template", task.Templates, templateErrors);
+  yield* numbered("Secret", task.Secrets ?? [], secretErrors);
+  yield* numbered("Action", task.Actions ?? [], actionErrors);
+  for (const [what, blocks = []] of [
+    ["Secret", task.Secrets],
+    ["Action", task.Actions],
+  ] as const)
+    for (const [name, same] of Map.groupBy<string, Secret | Action>(blocks, (block) => block.Name))
+      if (same.length > 1) yield `${what} ${quote(name)} is duplicate`;
   if (escapes(`local/${task.DispatchPayload?.File}`))
     yield "Dispatch Payload validation failed: destination escapes allocation directory";
   if (Lifecycle !== null && !["prestart", "poststart", "poststop"].includes(Lifecycle.Hook))

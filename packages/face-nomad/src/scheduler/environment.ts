@@ -40,8 +40,13 @@ function metaEntries({ job, group, node }: Assignment, task: Task | undefined): 
   );
 }
 
-/** The environment of a task: the `NOMAD_` variables, `extra`, and its `env` block. */
-export function taskEnvironment(assignment: Assignment, task?: Task, extra: Fields<string> = {}): Fields<string> {
+/** The environment of a task: the `NOMAD_` variables, `extra`, and its `env` block, which can refer to `secrets`. */
+export function taskEnvironment(
+  assignment: Assignment,
+  task?: Task,
+  extra: Fields<string> = {},
+  secrets: Fields<string> = {},
+): Fields<string> {
   const { job, group, allocation, node } = assignment;
   const fixed = {
     ALLOC_ID: allocation.ID,
@@ -61,11 +66,16 @@ export function taskEnvironment(assignment: Assignment, task?: Task, extra: Fiel
   const builtIn = Object.fromEntries(
     entries.map(([name, value]) => [`NOMAD_${name.replaceAll(/[^\w.]/g, "_")}`, String(value)]),
   );
-  const values = { ...propertiesOf(node), ...builtIn, ...extra };
+  const values = { ...propertiesOf(node), ...builtIn, ...extra, ...secrets };
   return { ...builtIn, ...mapValues(task?.Env ?? {}, interpolator(values)), ...extra };
 }
 
 /** What `${…}` can refer to at run time: the environment and the node's properties. */
-export function taskVariables(assignment: Assignment, task?: Task, extra?: Fields<string>): Fields<string> {
-  return { ...propertiesOf(assignment.node), ...taskEnvironment(assignment, task, extra) };
+export function taskVariables(
+  assignment: Assignment,
+  task?: Task,
+  extra?: Fields<string>,
+  secrets?: Fields<string>,
+): Fields<string> {
+  return { ...propertiesOf(assignment.node), ...taskEnvironment(assignment, task, extra, secrets), ...secrets };
 }

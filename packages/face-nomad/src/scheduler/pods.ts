@@ -173,7 +173,7 @@ export function tolerationsOf(group: TaskGroup | undefined): NonNullable<PodSpec
 function volumesOf(group: TaskGroup, { allocation, rootJob, hostVolumes }: PodFacts): NonNullable<PodSpec["volumes"]> {
   // A worker-only node can decrypt only the Secrets that its pods refer to.
   const variables = new Set(
-    group.Tasks.filter((task) => task.Templates.length > 0).flatMap((task) =>
+    group.Tasks.filter((task) => task.Templates.length > 0 || task.Secrets !== undefined).flatMap((task) =>
       taskVariablePaths(rootJob, group.Name, task.Name),
     ),
   );

@@ -1,7 +1,7 @@
 // What the scheduler and the lists rely on in a stored row. Fields that an earlier release did not write are optional.
 import type { CatalogObject } from "@revoada/fabric";
 import { type Shape, shapeFault, shapes } from "@revoada/workload";
-import { isFields } from "../decode.ts";
+import { isFields, omit } from "../decode.ts";
 import { canonicalize } from "../job/canonicalize.ts";
 import { type Rows, schemas, type TableName } from "./tables.ts";
 
@@ -25,7 +25,7 @@ function like(canonical: unknown): Shape {
 
 const job: Shape = (value, path, findings) => {
   record({ versionId: text, lineageId: text, Status: text, Version: number })(value, path, findings);
-  like(canonicalize(value))(value, path, findings);
+  like(omit(canonicalize(value), "droppedFields"))(value, path, findings);
 };
 
 export const taskStates: Shape = mapOf(record({ State: text, Events: listOf(record({ Type: text })) }));

@@ -48,6 +48,8 @@ export class Sandbox {
   readonly #name: string;
   /** The variables that templates define. */
   templateEnvironment: Fields<string> = {};
+  /** By `secret.NAME.KEY`, once they are read. They are not part of the environment. */
+  secrets: Fields<string> | undefined;
 
   constructor(context: AllocationContext, name: string) {
     this.context = context;
@@ -77,7 +79,12 @@ export class Sandbox {
   }
 
   variables(fromTemplates: Fields<string> = this.templateEnvironment): Fields<string> {
-    return taskVariables(this.context.assignment, this.task, { ...this.#directories(), ...fromTemplates });
+    return taskVariables(
+      this.context.assignment,
+      this.task,
+      { ...this.#directories(), ...fromTemplates },
+      this.secrets,
+    );
   }
 
   expand(text: string): string {
@@ -101,10 +108,15 @@ export class Sandbox {
     const workingDirectory = this.expand(config.work_dir);
     const common = {
       name: this.program,
-      environment: taskEnvironment(this.context.assignment, task, {
-        ...this.#directories(),
-        ...this.templateEnvironment,
-      }),
+      environment: taskEnvironment(
+        this.context.assignment,
+        task,
+        {
+          ...this.#directories(),
+          ...this.templateEnvironment,
+        },
+        this.secrets,
+      ),
       mounts: [
         ...this.#directoryMounts(),
         ...config.mounts.map((mount) =>

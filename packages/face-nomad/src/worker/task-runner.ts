@@ -171,6 +171,7 @@ export class TaskRunner {
       record.event("Failed Validation", message, { ValidationError: message });
       return "fatal";
     }
+    await this.#readSecrets(signal);
     if (!record.progress.hasArtifacts && !(await this.#fetchInputs(signal))) return "failure";
     await this.#renderTemplates(signal);
     return undefined;
@@ -279,6 +280,18 @@ export class TaskRunner {
     return true;
   }
 
+  #reportMissing(dependency: string): void {
+    const message = `Missing: ${dependency}`;
+    if (this.record.state.Events.at(-1)?.DisplayMessage !== message) this.record.event("Template", message);
+  }
+
+  async #readSecrets(signal: AbortSignal): Promise<void> {
+    if (this.task.Secrets === undefined || this.#sandbox.secrets !== undefined) return;
+    const done = new AbortController();
+    const reader = new Templates(this.#sandbox, {}, AbortSignal.any([signal, done.signal]));
+    this.#sandbox.secrets = await reader.secrets((name) => this.#reportMissing(name)).finally(() => done.abort());
+  }
+
   /** Resolves after the first rendering, and keeps the files up to date from then on. */
   #renderTemplates(signal: AbortSignal): Promise<void> {
     if (this.task.Templates.length === 0) return Promise.resolve();
@@ -294,13 +307,10 @@ export class TaskRunner {
 
   async #watchTemplates(signal: AbortSignal, onRendered: () => void): Promise<never> {
     const { record } = this;
+    await this.#readSecrets(signal);
     const templates = new Templates(this.#sandbox, record.progress.templateDigests, signal);
-    const onMissing = (dependency: string): void => {
-      const message = `Missing: ${dependency}`;
-      if (record.state.Events.at(-1)?.DisplayMessage !== message) record.event("Template", message);
-    };
     for (;;) {
-      const changed = await templates.next(onMissing);
+      const changed = await templates.next((dependency) => this.#reportMissing(dependency));
       if (changed.length > 0) record.update();
       // A start that is under way has read the earlier output.
       await this.#starting?.catch(() => undefined);

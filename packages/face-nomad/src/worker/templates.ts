@@ -1,6 +1,7 @@
 import { isFabricError, type ObjectCatalog } from "@revoada/fabric";
 import { type FaceWorkerContext, type KubernetesObject, refOf, retry, sleep } from "@revoada/workload";
 import { taskMayRead } from "../acl/authorize.ts";
+import type { Fields } from "../decode.ts";
 import { stepLimit } from "../job/limits.ts";
 import type { Template } from "../job/types.ts";
 import { digest } from "../names.ts";
@@ -16,6 +17,7 @@ import type { Sandbox } from "./sandbox.ts";
 const missingRetryMs = 30_000;
 /** For all templates of a task together. A step also stands for 32 bytes of output. */
 const maxSteps = 2_000_000;
+const maxSecretItems = 10_000;
 const decrypted = new WeakMap<KubernetesObject, Variable>();
 const mirrors = new WeakMap<
   ObjectCatalog,
@@ -72,7 +74,33 @@ export class Templates {
   }
 
   /** Renders for the first time or after the next change, once nothing is missing. Returns the templates whose output changed. */
-  async next(onMissing: (dependency: string) => void): Promise<readonly Template[]> {
+  next(onMissing: (dependency: string) => void): Promise<readonly Template[]> {
+    return this.#whenComplete(onMissing, (query) => {
+      const outputs = this.#render(query);
+      this.#changed = this.#awaitChange(query);
+      return this.#write(outputs);
+    });
+  }
+
+  /** The items of the task's `secret` blocks by `secret.NAME.KEY`, once all their variables exist. */
+  secrets(onMissing: (dependency: string) => void): Promise<Fields<string>> {
+    return this.#whenComplete(onMissing, async (query) => {
+      const variables = new Map(this.#variables(query).map(({ Path, Items }) => [Path, Items]));
+      const entries: (readonly [string, string])[] = [];
+      for (const { Name, Path } of this.#sandbox.task.Secrets ?? []) {
+        const items = variables.get(Path);
+        if (items === undefined) throw new MissingDependency(`nomad.var.block(${Path})`);
+        for (const [key, value] of Object.entries(items)) entries.push([`secret.${Name}.${key}`, value]);
+        if (entries.length > maxSecretItems) throw new Error(`the secrets have more than ${maxSecretItems} items`);
+      }
+      return Object.fromEntries(entries);
+    });
+  }
+
+  async #whenComplete<Result>(
+    onMissing: (dependency: string) => void,
+    read: (query: Query) => Promise<Result>,
+  ): Promise<Result> {
     await this.#mirror.synced();
     for (;;) {
       await this.#changed;
@@ -84,9 +112,7 @@ export class Templates {
       if (variables.isStale()) continue;
       const query = this.#mirror.query();
       try {
-        const outputs = this.#render(query);
-        this.#changed = this.#awaitChange(query);
-        return await this.#write(outputs);
+        return await read(query);
       } catch (error) {
         if (!(error instanceof MissingDependency)) throw error;
         onMissing(error.message);
@@ -95,11 +121,12 @@ export class Templates {
     }
   }
 
-  /** Decrypts the namespace's variables, as far as this node may, if a template might read them. */
+  /** Decrypts the namespace's variables, as far as this node may, if the task might read them. */
   async #decrypt(query: Query): Promise<void> {
     const { agent, assignment } = this.#sandbox.context;
-    if (!this.#sandbox.task.Templates.some(({ EmbeddedTmpl: text }) => text === "" || text.includes("nomadVar")))
-      return;
+    const { Secrets, Templates: templates } = this.#sandbox.task;
+    const mightRead = ({ EmbeddedTmpl: text }: Template): boolean => text === "" || text.includes("nomadVar");
+    if (Secrets === undefined && !templates.some(mightRead)) return;
     for (const sealed of query.all("sealedVariables")) {
       if (sealed.metadata.namespace !== assignment.job.Namespace || decrypted.has(sealed)) continue;
       try {
@@ -117,31 +144,41 @@ export class Templates {
     await sleep(toMs(waitNs), { clock: this.#sandbox.context.agent.clock, signal: this.#signal });
   }
 
-  #render(query: Query): readonly Output[] {
-    const sandbox = this.#sandbox;
-    const {
-      directory,
-      assignment: { job, group },
-    } = sandbox.context;
+  /** The variables that the task may read. */
+  #variables(query: Query): readonly Variable[] {
+    const { job, group } = this.#sandbox.context.assignment;
     const identity = {
       Namespace: job.Namespace,
       JobID: job.ParentID || job.ID,
       Group: group.Name,
-      Task: sandbox.task.Name,
+      Task: this.#sandbox.task.Name,
     };
+    return query
+      .all("sealedVariables")
+      .flatMap((sealed) => decrypted.get(sealed) ?? [])
+      .filter(taskMayRead(query, identity));
+  }
+
+  #isFinal({ Once, DestPath }: Template): boolean {
+    return Once === true && Object.hasOwn(this.#digests, DestPath);
+  }
+
+  #render(query: Query): readonly Output[] {
+    const sandbox = this.#sandbox;
+    const {
+      directory,
+      assignment: { job },
+    } = sandbox.context;
     const sources: TemplateSources = {
       env: sandbox.variables({}),
       nowMs: this.#nowMs,
       services: () => query.all("services").filter(({ Namespace }) => Namespace === job.Namespace),
-      variables: () =>
-        query
-          .all("sealedVariables")
-          .flatMap((sealed) => decrypted.get(sealed) ?? [])
-          .filter(taskMayRead(query, identity)),
+      variables: () => this.#variables(query),
       file: (path) => directory.readText(sandbox.resolve(path)),
     };
     const spend = stepLimit(maxSteps, "rendering the task's templates");
     const outputs = sandbox.task.Templates.map((template) => {
+      if (this.#isFinal(template)) return { template, text: template.Envvars ? sources.file(template.DestPath) : "" };
       const options = {
         left: template.LeftDelim,
         right: template.RightDelim,
@@ -162,7 +199,9 @@ export class Templates {
   async #write(outputs: readonly Output[]): Promise<readonly Template[]> {
     const sandbox = this.#sandbox;
     const { directory } = sandbox.context;
-    const changed = outputs.filter(({ template, text }) => this.#digests[template.DestPath] !== digest(text));
+    const changed = outputs.filter(
+      ({ template, text }) => !this.#isFinal(template) && this.#digests[template.DestPath] !== digest(text),
+    );
     for (const { template, text } of changed) {
       const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
       await directory.write(sandbox.resolve(template.DestPath), text, Number.parseInt(template.Perms, 8), owner);
