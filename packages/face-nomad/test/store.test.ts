@@ -38,10 +38,18 @@ async function heldStore({ context } = new Cluster()) {
   return { store, held, rounds };
 }
 
+const texts = "Name TaskGroup ClientStatus DesiredStatus NextAllocation versionId podName".split(" ");
+const blank = {
+  ...Object.fromEntries(texts.map((key) => [key, ""])),
+  DesiredTransition: {},
+  Metrics: {},
+  slot: 0,
+  ports: [],
+};
 const put =
   (ID: string, NodeID = ID) =>
   (tx: Transaction) =>
-    tx.put("allocations", { ID, NodeID, Namespace: "default", JobID: ID } as any);
+    tx.put("allocations", { ...blank, ID, NodeID, Namespace: "default", JobID: ID } as any);
 const placeIfFree = (id: string, node: string) => (tx: Transaction) =>
   tx.by("allocations", "node", node).length === 0 && put(id, node)(tx);
 const idsOf = (store: Store) =>
