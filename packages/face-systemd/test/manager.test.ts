@@ -418,3 +418,18 @@ test("a unit from before its sandbox keeps its pod and says so, until it is rest
   cluster.job("restart", "a");
   expect([cluster.unit("a").state.pod?.id === link.id, notesOf(cluster.unit("a"))]).toEqual([false, []]);
 });
+
+test("the pod of a unit carries its sandbox, and prefers the node of the pod that it replaces", () => {
+  const cluster = new Cluster({ a: service("CapabilityBoundingSet=") }).job("start", "a");
+  const options = { configMap: "", nowMs: 0, currentNode: "one" };
+  const { metadata, spec } = newPod(
+    cluster.manager.table,
+    cluster.unit("a"),
+    cluster.unit("a").state.pod as ShimLink,
+    options,
+  );
+  expect(metadata.annotations?.["revoada.dev/isolation"]).toBe('{"boundingCapabilities":[]}');
+  expect(spec.affinity?.nodeAffinity).toMatchObject({
+    preferredDuringSchedulingIgnoredDuringExecution: [{ preference: { matchExpressions: [{ values: ["one"] }] } }],
+  });
+});

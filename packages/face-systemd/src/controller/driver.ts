@@ -14,6 +14,7 @@ import {
   Informer,
   InvalidObjects,
   isPodFinished,
+  isPodReady,
   type Node,
   objectOf,
   type Pod,
@@ -48,7 +49,18 @@ import {
   type UnitStatus,
 } from "../store.ts";
 import { ownFault } from "../stored-shapes.ts";
-import { endOf, isolationNotesOf, idOf, namespace, newPod, outageOf, podName, relayTo, shimConfigMap, selectorOf } from "./pods.ts";
+import {
+  endOf,
+  isolationNotesOf,
+  idOf,
+  namespace,
+  newPod,
+  outageOf,
+  podName,
+  relayTo,
+  shimConfigMap,
+  selectorOf,
+} from "./pods.ts";
 
 /** How long a start that somebody waits for may find no machine. */
 const placementTimeoutMs = 8000;
@@ -229,7 +241,9 @@ export class Driver {
     const list = cachedLister(this.#informer, created);
     for (const unit of missing) {
       if (unit.state.pod === undefined) continue;
-      const pod = newPod(all, unit, unit.state.pod, options);
+      const { name } = objectRef("Unit", unit.name);
+      const replaced = [...pods.values()].findLast((other) => ownerNameOf(other) === name && isPodReady(other));
+      const pod = newPod(all, unit, unit.state.pod, { ...options, currentNode: replaced?.spec.nodeName });
       const verdict = admitFacePod(pod, list, (other) => idOf(other) !== "" && ownerNameOf(other) === ownerNameOf(pod));
       created.push("refusal" in verdict ? refusedPod(pod, verdict.refusal) : verdict.pod);
       for (const quota of "refusal" in verdict ? [] : verdict.quotas) quotas.set(quota.metadata.name, quota);
@@ -344,7 +358,9 @@ function unitWrites({ manager, stored }: Session, pods: ReadonlyMap<string, Pod>
       link === undefined
         ? (wanted.get(name) ?? {})
         : { node: pods.get(link.id)?.spec.nodeName, pod: podName(unit.name, link) };
-    const problems = [...new Set([...(error === undefined ? [] : [error]), ...(unit.state.notes ?? []), ...warnings])].slice(0, 20);
+    const problems = [
+      ...new Set([...(error === undefined ? [] : [error]), ...(unit.state.notes ?? []), ...warnings]),
+    ].slice(0, 20);
     wanted.set(name, {
       load,
       ...unit.shown,

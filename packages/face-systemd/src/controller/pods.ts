@@ -81,6 +81,7 @@ function affinityOf(
   table: UnitTable,
   unit: Unit,
   labels: Readonly<Record<string, string>>,
+  currentNode: string | undefined,
 ): NonNullable<PodSpec["affinity"]> {
   const term = (label: string, topologyKey = "kubernetes.io/hostname"): PodAffinityTerm => ({
     labelSelector: { matchLabels: { [`${group}/${label}`]: labels[`${group}/${label}`] ?? "" } },
@@ -98,25 +99,30 @@ function affinityOf(
       { weight: 100, podAffinityTerm: term("replica-set", "topology.kubernetes.io/zone") },
     ],
   };
+  const stay = {
+    matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In" as const, values: [currentNode ?? ""] }],
+  };
+  const nodeAffinity = {
+    ...(matchExpressions.length > 0 && {
+      requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
+    }),
+    ...(currentNode !== undefined && {
+      preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: stay }],
+    }),
+  };
   return {
     podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term("group")] },
     ...(unit.settings.Replicas > 1 ? { podAntiAffinity } : {}),
-    ...(matchExpressions.length > 0
-      ? {
-          nodeAffinity: {
-            requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
-          },
-        }
-      : {}),
+    ...(Object.keys(nodeAffinity).length > 0 ? { nodeAffinity } : {}),
   };
 }
 
-/** The pod of a unit. `table` has all unit files loaded. */
+/** The pod of a unit. `table` has all unit files loaded. A pod that replaces a running one prefers its `currentNode`, where the unit has its files. */
 export function newPod(
   table: UnitTable,
   unit: Unit,
   link: ShimLink,
-  options: { readonly configMap: string; readonly nowMs: number },
+  options: { readonly configMap: string; readonly nowMs: number; readonly currentNode?: string | undefined },
 ): Pod {
   const owner = objectRef("Unit", unit.name);
   const first = unit.source.replica?.of ?? unit.name;
@@ -166,7 +172,7 @@ export function newPod(
       // Users of the namespace could otherwise set variables of the shim by creating Services.
       enableServiceLinks: false,
       terminationGracePeriodSeconds: graceSecondsOf(unit),
-      affinity: affinityOf(table, unit, labels),
+      affinity: affinityOf(table, unit, labels, options.currentNode),
       containers: [
         {
           name: container,
