@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { statfsSync, statSync } from "node:fs";
+import { existsSync, statfsSync, statSync } from "node:fs";
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -37,7 +37,7 @@ export async function mountMemory(
   directory: string,
   options: MemoryMountOptions & { readonly owner: string; readonly viewers: () => Promise<readonly number[]> },
 ): Promise<void> {
-  if (process.platform !== "linux") throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "this system has no tmpfs");
+  if (!existsSync("/proc/self/mountinfo")) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "this system has no tmpfs");
   if (process.getuid?.() !== 0) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "the daemon is not root");
   const path = join(await realpath(dirname(directory)), basename(directory));
   if ((await readdir(path)).length > 0)

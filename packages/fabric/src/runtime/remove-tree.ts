@@ -1,4 +1,4 @@
-import { constants } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { open, readdir, rm, rmdir, unlink } from "node:fs/promises";
 import { unmountMemory } from "./memory-mounts.ts";
 
@@ -30,7 +30,7 @@ async function remove(path: Buffer, depth: number): Promise<void> {
  * appears meanwhile, and leaves room in the thread pool for other work. It unmounts what `mountMemory` has mounted there.
  */
 export async function removeTree(path: string): Promise<void> {
-  if (process.platform !== "linux") return rm(path, { recursive: true, force: true });
+  if (!existsSync("/proc/self/fd")) return rm(path, { recursive: true, force: true });
   await unmountMemory({ below: path });
   await remove(Buffer.from(path), 0).catch(ignoreMissing);
 }

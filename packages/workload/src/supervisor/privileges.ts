@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import type { RunUser } from "@revoada/fabric";
 import { capabilityNames } from "../core/agent/capabilities.ts";
 import { asUser, findTool, isRoot, withGroupsOf } from "./setup-tools.ts";
@@ -14,7 +14,7 @@ export interface Privileges {
 
 /** The names of the capabilities that this process has and can pass on. */
 export function ownCapabilities(): readonly string[] {
-  if (!isRoot || process.platform !== "linux") return [];
+  if (!isRoot || !existsSync("/proc/self/status")) return [];
   const status = readFileSync("/proc/self/status", "latin1");
   const maskOf = (set: string): bigint => BigInt(`0x${new RegExp(`^${set}:\\s*(\\w+)`, "m").exec(status)?.[1] ?? 0}`);
   const mask = maskOf("CapEff") & maskOf("CapBnd");
