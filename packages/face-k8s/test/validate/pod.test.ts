@@ -216,3 +216,17 @@ test("fields that nothing honours cause a warning, by the pod's runtime", () => 
     refused("[1].nfs"),
   ]);
 });
+
+test("isolation that processes do not get causes a warning, and the same in a container does not", () => {
+  const securityContext = {
+    seccompProfile: { type: "RuntimeDefault" },
+    allowPrivilegeEscalation: false,
+    capabilities: { add: ["NET_BIND_SERVICE", "NET_ADMIN"] },
+  };
+  const container = { name: "a", command: ["a"], securityContext };
+  expect(warningsFor("Pod", { spec: { containers: [container] } })).toEqual([
+    "spec.containers[0].securityContext.seccompProfile: not enforced for processes",
+    "spec.containers[0].securityContext.capabilities.add: NET_ADMIN is granted to processes only on nodes with --processes own-user",
+  ]);
+  expect(warningsFor("Pod", { spec: { containers: [{ ...container, image: "a" }] } })).toEqual([]);
+});
