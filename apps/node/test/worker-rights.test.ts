@@ -123,7 +123,8 @@ describe("a restricted worker", () => {
     shows("get pod thief-worker -o json", /cannot read Secret default\/other/));
 
   test("shows its own pods only", async () => {
-    const { out } = await on("worker", "get pods");
+    const { out, err } = await on("worker", "get pods");
+    expect(err).toBe("");
     expect([out.includes("single"), out.includes("nowhere")]).toEqual([true, false]);
     expect((await on("worker", "get pod nowhere")).err).toContain("use a master");
   });

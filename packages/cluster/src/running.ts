@@ -197,8 +197,7 @@ export class RunningCluster {
     this.proofs = stopped(this.#createProofs());
     this.catalog = this.#createCatalog(catalogLayer, stack);
     this.sharedCatalog = this.#shareCatalog(stack);
-    const { face } = declaration;
-    const { catalog } = this;
+    const [{ face }, { catalog }] = [declaration, this];
     this.localFace = parts.factory.create({ face, catalog, formats: layers.formats, clock, logger: this.#logger });
     stack.push(() => this.localFace[Symbol.asyncDispose]());
     this.remoteFace = layers.remoteFace?.({ transport, replicas: () => this.#replicas() });
