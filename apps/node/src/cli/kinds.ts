@@ -1,4 +1,11 @@
-import type { Face, PlainValue, ResourceDocument, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import {
+  type Face,
+  isFabricError,
+  type PlainValue,
+  type ResourceDocument,
+  type ResourceRef,
+  type ResourceSelector,
+} from "@revoada/fabric";
 import type { Kind, KubeObject, Printer } from "@revoada/face-k8s/kinds";
 import type { ListedKind } from "@revoada/face-systemd/files";
 import { defaultFormats } from "@revoada/format";
@@ -44,10 +51,23 @@ function splitKind(word: string): { readonly name: string; readonly group?: stri
   return { name: word.slice(0, dot), group };
 }
 
+/** Looks up what a word may mean. A kind that a restricted node may not list counts as having no resources. */
+async function lookUp(
+  face: Lists,
+  ...words: Parameters<Lists["list"]>
+): Promise<Awaited<ReturnType<Lists["list"]>>["items"]> {
+  try {
+    return (await face.list(...words)).items;
+  } catch (error) {
+    if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) return [];
+    throw error;
+  }
+}
+
 /** The kinds that definitions of custom resources add. */
 async function definedKinds(face: Lists, signal: AbortSignal): Promise<readonly Kind[]> {
   const { customKinds } = await import("@revoada/face-k8s/kinds");
-  const { items } = await face.list(definitions, { consistency: "stale", format: "json", signal });
+  const items = await lookUp(face, definitions, { consistency: "stale", format: "json", signal });
   const json = defaultFormats().get("json");
   return items
     .flatMap(({ format, body }) => (format === "json" ? json.decode(body, "definition") : []))
@@ -90,7 +110,7 @@ function knownFaceKind({ group, kind, isNamespaced, columns }: ListedKind): Know
 /** True if a resource without a group has exactly this kind, such as `Deploy` or `Unit`. It goes before other meanings of the word. */
 async function isOwnKind(face: Lists, kind: string, signal: AbortSignal): Promise<boolean> {
   if (!kindPattern.test(kind)) return false;
-  const { items } = await face.list({ group: "", kind }, { consistency: "stale", limit: 1, signal });
+  const items = await lookUp(face, { group: "", kind }, { consistency: "stale", limit: 1, signal });
   return items.length > 0;
 }
 
@@ -104,7 +124,7 @@ async function storedKind(
   for (const kind of new Set([name, capital, capital.replace(/s$/, ""), capital.replace(/ies$/, "y")])) {
     if (!kindPattern.test(kind)) continue;
     const selector = { kind, ...(group === undefined ? {} : { group }) };
-    const { items } = await face.list(selector, { consistency: "stale", limit: 1, signal });
+    const items = await lookUp(face, selector, { consistency: "stale", limit: 1, signal });
     const [first] = items;
     if (first !== undefined) return { ...selector, groups: [group ?? first.ref.group ?? ""] };
   }
