@@ -1,11 +1,11 @@
 import { mirrorAnnotation } from "../../contract/pod-marks.ts";
-import { workerAnnotation } from "../../faces/worker.ts";
 import { withCondition } from "../../helpers/conditions.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodDisruptionBudget } from "../../types/policy.ts";
+import { faceOfPod } from "../admission/face-objects.ts";
 import type { Plan } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { nominatedPods } from "../engine/lookups.ts";
@@ -28,8 +28,8 @@ interface Candidate {
 }
 
 /** Deleting a static pod's mirror frees nothing, and the programs of other faces have no priority that their authors could raise. */
-function isPreemptible({ metadata: { annotations = {} } }: Pod): boolean {
-  return annotations[mirrorAnnotation] === undefined && annotations[workerAnnotation] === undefined;
+function isPreemptible(pod: Pod): boolean {
+  return pod.metadata.annotations?.[mirrorAnnotation] === undefined && faceOfPod(pod) === undefined;
 }
 
 function startMsOf({ status }: Pod): number {
