@@ -64,7 +64,7 @@ describe("apply", () => {
     writeFileSync(join(folder, "large.yaml"), configMap("large").replace("ConfigMap", "Secret").replace("a: b", text));
     const { code, err } = await run("apply -f large.yaml");
     expect(code).toBe(1);
-    expect(err).toMatch(/^error CATALOG_TOO_LARGE: large\.yaml: Secret default\/large takes \d+ bytes/);
+    expect(err).toMatch(/^error CATALOG_TOO_LARGE: large\.yaml: Secret default\/large takes \d+ bytes/m);
   });
 
   test("applies more resources than fit into one transaction", async () => {

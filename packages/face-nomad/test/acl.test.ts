@@ -135,3 +135,17 @@ test("a job is not decoded for a caller who may not submit it", async () => {
   nomad.token = reader;
   await expect(nomad.run(malformed)).rejects.toThrow("403");
 });
+
+test("a namespace's token does not read the logs of a Kubernetes pod", async () => {
+  const nomad = await bootstrapped();
+  const [uid, spec] = [crypto.randomUUID(), { containers: [{ name: "c", image: "a" }], nodeName: "a" }];
+  const metadata = { name: "web", namespace: "default" };
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web-1", uid: "r", controller: true }];
+  const labels = { app: "web" };
+  const deployed = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
+  await nomad.store({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec: deployed });
+  await nomad.store({ apiVersion: "v1", kind: "Pod", metadata: { ...metadata, uid, ownerReferences }, spec });
+  nomad.token = await tokenFor(nomad, 'namespace "default" { policy = "write" }');
+  expect(await nomad.get(`allocation/${uid}`)).toMatchObject({ JobID: "web" });
+  await expect(nomad.get(`client/fs/logs/${uid}?task=c&type=stdout`)).rejects.toThrow("403");
+});

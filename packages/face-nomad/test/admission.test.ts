@@ -96,3 +96,11 @@ test("an allocation that a policy holds back shows the reason, and ends when it 
     [{ ClientStatus: "complete" }],
   ]);
 });
+
+test("validate and plan know what a registration would refuse", async () => {
+  const nomad = await cluster("a", job());
+  const validate = (fields: object) => nomad.put("validate/job", { Job: job(fields) });
+  expect((await validate({ Type: "batch" })).Warnings).toContain('cannot update job from type "service" to "batch"');
+  await expect(validate({ Region: "mars" })).rejects.toThrow("No path to region");
+  await expect(nomad.put("job/web/plan", { Job: job({ Region: "mars" }) })).rejects.toThrow("No path to region");
+});

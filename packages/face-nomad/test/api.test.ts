@@ -136,7 +136,9 @@ test("a Kubernetes Deployment is a job with allocations that cannot be changed",
     metadata: { name, namespace: "default" },
   });
   await nomad.store(deployment("malformed"));
-  await nomad.store({ ...deployment("web"), spec: { replicas: 2, template: { spec } } });
+  const labels = { app: "web" };
+  const deployed = { replicas: 2, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
+  await nomad.store({ ...deployment("web"), spec: deployed });
   await nomad.store({
     apiVersion: "v1",
     kind: "Pod",
@@ -144,7 +146,7 @@ test("a Kubernetes Deployment is a job with allocations that cannot be changed",
       name: "web-1-a",
       namespace: "default",
       uid,
-      ownerReferences: [{ kind: "ReplicaSet", name: "web-1", controller: true }],
+      ownerReferences: [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web-1", uid: "r", controller: true }],
     },
     spec,
     status: { phase: "Running" },

@@ -31,6 +31,7 @@ import {
   launch,
   markStable,
   newEvaluation,
+  obstaclesOf,
   register,
   type Registration,
   specOf,
@@ -89,7 +90,8 @@ function submittedJob(request: Request, capability: string): JobSpec {
   const namespace =
     request.param("namespace") || body.Namespace || struct({ Namespace: textOr("default") })(job, "Job").Namespace;
   request.rights.requireIn(namespace, capability);
-  return canonicalize(job, namespace);
+  const spec = canonicalize(job, namespace);
+  return spec.Region === region ? spec : fail(500, "No path to region");
 }
 
 function authorizeSubmission({ rights }: Request, spec: JobSpec): void {
@@ -131,7 +133,6 @@ async function registerJob(request: Request): Promise<object> {
     EvalPriority: integer,
     Submission: optional(struct({ Source: text, Format: text, Variables: text, VariableFlags: textMap })),
   });
-  if (spec.Region !== region) fail(500, "No path to region");
   if (spec.ID === "") fail(400, "Job ID hasn't been provided");
   if (request.id !== "" && request.id !== spec.ID) fail(400, "Job ID does not match name");
   authorizeSubmission(request, spec);
@@ -242,7 +243,7 @@ function validate(request: Request): object {
     DriverConfigValidated: true,
     ValidationErrors: withNulls(problems),
     Error: problems.length === 0 ? "" : errorList(problems),
-    Warnings: problems.length === 0 ? warningsOf(request, spec) : jobWarnings(spec),
+    Warnings: jobWarnings(spec, problems.length === 0 ? obstaclesOf(request.api.store.draft(), spec) : []),
   };
 }
 

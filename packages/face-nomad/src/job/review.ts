@@ -3,8 +3,7 @@ import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
 import { systemRandom } from "@revoada/fabric/node";
 import { ApiError } from "../errors.ts";
 import { objectName } from "../names.ts";
-import { admissionWarnings } from "../scheduler/admission.ts";
-import { admit, specOfManifest } from "../scheduler/jobs.ts";
+import { obstaclesOf, specOfManifest } from "../scheduler/jobs.ts";
 import { createDefaults } from "../state/defaults.ts";
 import { MemoryState } from "../state/state.ts";
 import { jobKey, type Rows, schemas, type TableName, type TableSchema } from "../state/tables.ts";
@@ -45,10 +44,7 @@ async function stateFor(spec: JobSpec, read: ObjectReader): Promise<Transaction>
   return tx;
 }
 
-function reasonOf(error: unknown): string {
-  if (error instanceof ApiError) return error.message.trim().replaceAll(/\s*\n\s*/g, " ");
-  throw error;
-}
+const oneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, " ");
 
 /** Why a Job is invalid, or else the warnings of `nomad job run`, and what in the cluster keeps it from running for now. */
 export async function reviewJob(
@@ -60,14 +56,8 @@ export async function reviewJob(
     spec = specOfManifest(manifest as JobManifest);
     checkJob(spec);
   } catch (error) {
-    return { error: reasonOf(error), warnings: [] };
+    if (!(error instanceof ApiError)) throw error;
+    return { error: oneLine(error.message), warnings: [] };
   }
-  const tx = await stateFor(spec, read);
-  const warnings = [...jobWarningList(spec), ...admissionWarnings(tx, spec)];
-  try {
-    admit(tx, spec);
-  } catch (error) {
-    warnings.push(`the job will not be registered: ${reasonOf(error)}`);
-  }
-  return { warnings: warnings.map((text) => text.trim().replaceAll(/\s*\n\s*/g, " ")) };
+  return { warnings: [...jobWarningList(spec), ...obstaclesOf(await stateFor(spec, read), spec)].map(oneLine) };
 }

@@ -15,6 +15,7 @@ import type { State } from "../state/state.ts";
 import { jobKey, objectKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { isoTime, toMs } from "../time.ts";
+import { admissionWarnings } from "./admission.ts";
 
 const keptVersions = 6;
 
@@ -113,6 +114,17 @@ export function admit(tx: Transaction, spec: JobSpec): void {
     if (disabled.includes(Driver) || (enabled.length > 0 && !enabled.includes(Driver)))
       refuse(`used task driver ${quote(Driver)} is not allowed in namespace ${quote(spec.Namespace)}`);
   checkUpdate(tx.get("jobs", jobKey(spec)), spec);
+}
+
+/** What in the cluster keeps a valid job from being registered or placed. It may change, so validation only warns of it. */
+export function obstaclesOf(draft: Transaction, spec: JobSpec): readonly string[] {
+  try {
+    admit(draft, spec);
+    return admissionWarnings(draft, spec);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return [`the job will not be registered: ${error.message.trim().replaceAll(/\s*\n\s*/g, " ")}`];
+  }
 }
 
 function putManifest(tx: Transaction, spec: JobSpec): JobManifest {
