@@ -222,7 +222,7 @@ export class Driver {
     const { succeeded, revision } = await this.#context.objects.write({
       expect: [
         { ref: managerRef, revision: session.revision },
-        ...quotas.map(({ ref, revision }) => ({ ref, revision })),
+        ...quotas.map((quota) => ({ ref: quota.ref, revision: quota.revision })),
       ],
       writes: [...writes, put(managerRef, { status })],
     });
