@@ -33,13 +33,11 @@ const ignored: readonly Field[] = [
   ]),
 ];
 
-/** A process shares the node's network, name and kernel settings. */
+/** A process shares the network and the name of its node. */
 const ignoredByProcesses: readonly Field[] = [
   ["dnsConfig"],
   ["hostAliases"],
   ["setHostnameAsFQDN", true],
-  ["hostUsers", false],
-  ["securityContext.sysctls"],
   ...inContainers([
     ["ports.*.hostIP"],
     ["tty", true],
