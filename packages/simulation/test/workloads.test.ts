@@ -2,9 +2,9 @@ import { measureReplacement, runWorkloadSeed } from "@revoada/simulation";
 import { expect, test } from "vitest";
 
 /**
- * Regression seeds: unreleased claims, unreported exits, placements after a restored backup, and slightly late starts.
+ * Regression seeds: unreleased claims, unreported exits, placements after a restored backup, and slightly late starts. In seed 14, an evicted singleton was claimed again without end.
  */
-test.each([3, 23, 55, 58, 1032, 1061])(
+test.each([3, 14, 23, 55, 58, 1032, 1061])(
   "seed %i: no singleton runs twice, and all pods recover after healing",
   { timeout: 60_000 },
   async (seed) => {

@@ -148,6 +148,17 @@ function drawFault(random: SeededRandom): readonly [WorkloadEvent, Fault] {
   return ["cuts", cut];
 }
 
+/** Makes a machine give up pods, by preemption or by eviction. */
+async function press(world: WorkloadWorld): Promise<void> {
+  const machine = world.random.pick(world.members);
+  const event = world.random.pick(["preemptors", "memoryShortages"] as const);
+  world.note(machine.name, event);
+  world.totals[event] += 1;
+  if (event === "preemptors") return world.do(() => world.operator.preempt(machine.name));
+  machine.isShortOfMemory = true;
+  world.time.schedule(world.random.below(8_000), () => (machine.isShortOfMemory = false));
+}
+
 /** Injects random faults for the given time. */
 export async function injectFaults(world: WorkloadWorld, durationMs: number): Promise<void> {
   const { random, time } = world;
@@ -157,6 +168,7 @@ export async function injectFaults(world: WorkloadWorld, durationMs: number): Pr
   while (time.monotonicMs() < endMs) {
     await world.pass(200 + random.below(random.pick([500, 3_000, 12_000])));
     if (random.chance(0.15)) world.elect();
+    if (world.hasPressure && random.chance(0.3)) await press(world);
     const [event, fault] = drawFault(random);
     const machine = random.pick(world.members);
     const lasting = random.below(random.pick([1_000, 8_000, 30_000]));

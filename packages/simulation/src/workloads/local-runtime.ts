@@ -9,6 +9,7 @@ import {
   type RunPod,
   type RunSpec,
   type RunStatus,
+  type RunUsage,
 } from "@revoada/fabric";
 import type { RunRecord } from "@revoada/workload/testing";
 import type { MachineClock } from "./machine-clock.ts";
@@ -118,8 +119,9 @@ export class LocalRuntime implements PodRuntime {
   readonly attach: () => Promise<AgentStream> = unsupported;
   readonly forward: () => Promise<AgentStream> = unsupported;
 
-  async statistics(): Promise<readonly []> {
-    return [];
+  async statistics(): Promise<readonly RunUsage[]> {
+    const running = (await this.pods()).flatMap(({ runs }) => runs).filter(({ state }) => state === "running");
+    return running.map(({ pod, program }) => ({ pod, program, memoryBytes: 2 ** 20 }));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -35,6 +35,8 @@ export interface MachineDependencies {
   readonly random: SeededRandom;
   /** True after fault injection has ended. */
   readonly isCalm: () => boolean;
+  /** Agents watch their memory. */
+  readonly hasPressure: boolean;
   /** Parent directory of pod volumes. */
   readonly directory: string;
   readonly logger?: Logger;
@@ -56,6 +58,7 @@ const thawMs = 5;
 export class Machine {
   readonly name: string;
   readonly id: NodeId;
+  isShortOfMemory = false;
   readonly #dependencies: MachineDependencies;
   readonly #random: SeededRandom;
   readonly #rate: number;
@@ -145,6 +148,9 @@ export class Machine {
       directory,
       session: { keys: privateCatalog(catalog, workloadKeys), leases: { ...noLeases, ...catalog.leases } },
       capacity: { cpu: "8", memory: "8Gi", pods: "110" },
+      ...(this.#dependencies.hasPressure && {
+        memory: { reserveBytes: 1, availableBytes: () => (this.isShortOfMemory ? 0 : 1) },
+      }),
       clock,
       hrtime: () => clock.hrtime(),
       logger,

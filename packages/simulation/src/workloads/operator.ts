@@ -29,6 +29,7 @@ export interface Wanted {
 }
 
 const singleton = { [singletonAnnotation]: "true" };
+const preemptorRef = { kind: "Pod", namespace: "default", name: "web-preemptor" };
 const diskLabel = "disk";
 const toleration = { key: unreachableTaint, operator: "Exists", effect: "NoExecute", tolerationSeconds: 8 } as const;
 
@@ -154,6 +155,34 @@ export class Operator {
       { kind: "Pod", namespace: "default", name: "store-0" },
     ];
     await this.#objects.write({ writes: refs.map((ref) => ({ type: "delete", ref })) });
+  }
+
+  /** Replaces the pod of a high priority with one that wants this node for itself. */
+  async preempt(node: string): Promise<void> {
+    const topologyKey = "kubernetes.io/hostname";
+    const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey, labelSelector: {} }] };
+    const { spec } = templateOf(
+      "preemptor",
+      1,
+      {},
+      {
+        priorityClassName: "system-cluster-critical",
+        nodeSelector: { [topologyKey]: node },
+        affinity: { podAntiAffinity },
+      },
+    );
+    const pod: Pod = {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name: preemptorRef.name, namespace: "default" },
+      spec,
+    };
+    await this.withdrawPreemptor();
+    await this.#objects.write({ writes: [{ type: "put", ref: preemptorRef, value: valueOf(pod) }] });
+  }
+
+  async withdrawPreemptor(): Promise<void> {
+    await this.#objects.write({ writes: [{ type: "delete", ref: preemptorRef }] });
   }
 
   /** Deletes a pod, by force or as `kubectl delete` does. */

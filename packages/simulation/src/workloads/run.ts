@@ -40,6 +40,7 @@ export async function runWorkloadSeed({
     totals,
     directory,
     startsAlone: random.chance(0.2),
+    hasPressure: seed % 5 === 4,
     ...(logger === undefined ? {} : { logger }),
   });
   const result = (): WorkloadRunResult => ({

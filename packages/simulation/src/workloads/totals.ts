@@ -29,6 +29,8 @@ export const workloadEvents = [
   "joins",
   "removals",
   "restores",
+  "preemptors",
+  "memoryShortages",
 ] as const;
 
 export type WorkloadEvent = (typeof workloadEvents)[number];

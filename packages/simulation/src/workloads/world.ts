@@ -30,6 +30,8 @@ export interface WorldOptions {
   readonly directory: string;
   /** One master founds the cluster, and the other machines join later as workers. */
   readonly startsAlone?: boolean;
+  /** Pods are also preempted, and evicted for lack of memory. */
+  readonly hasPressure?: boolean;
   readonly logger?: Logger;
 }
 
@@ -42,6 +44,7 @@ export class WorkloadWorld {
   readonly network: Network;
   readonly log: SharedLog;
   readonly operator: Operator;
+  readonly hasPressure: boolean;
   readonly #monitor: Monitor;
   readonly #machines = new Map<string, Machine>();
   readonly #removed = new Set<string>();
@@ -51,7 +54,8 @@ export class WorkloadWorld {
   isCalm = false;
   #backup: readonly Uint8Array[] | undefined;
 
-  constructor({ random, totals, directory, startsAlone = false, logger }: WorldOptions) {
+  constructor({ random, totals, directory, startsAlone = false, hasPressure = false, logger }: WorldOptions) {
+    this.hasPressure = hasPressure;
     this.random = random;
     this.totals = totals;
     const names = Array.from({ length: 3 + random.below(3) }, (_, index) => `node-${index + 1}`);
@@ -71,7 +75,18 @@ export class WorkloadWorld {
       isMistaken: (name: string) => this.#mistaken.has(name),
     };
     const isCalm = (): boolean => this.isCalm;
-    const shared = { time, network, log, peers, monitor: this.#monitor, totals, random, directory, isCalm };
+    const shared = {
+      time,
+      network,
+      log,
+      peers,
+      monitor: this.#monitor,
+      totals,
+      random,
+      directory,
+      isCalm,
+      hasPressure,
+    };
     const dependencies = logger === undefined ? shared : { ...shared, logger };
     for (const [index, name] of names.entries()) {
       const id = parseNodeId((index + 1).toString(16).padStart(64, "0"));
@@ -216,6 +231,7 @@ export class WorkloadWorld {
     this.isCalm = true;
     this.#switchOn();
     await this.do(() => this.operator.apply());
+    if (this.hasPressure) await this.do(() => this.operator.withdrawPreemptor());
     // The last faults may still stop pods, at the end of a grace period or of a session.
     await this.pass(sessionTtlMs);
     // The node with the label or the volume may have been removed, or the labels restored.
