@@ -33,7 +33,7 @@ async function readTable(protocol: "tcp" | "udp", name: string): Promise<readonl
     // The TCP table begins with all listeners, and may go on with very many connections.
     if (state !== listeningStates[protocol] && protocol === "tcp") break;
     const address = state === listeningStates[protocol] ? addressOf(hex) : undefined;
-    if (address === undefined || (address !== "" && isLoopback(address))) continue;
+    if (address === undefined) continue;
     listeners.push({ address, protocol, port: Number.parseInt(port, 16), uid: Number(uid) });
   }
   return listeners;
@@ -41,6 +41,15 @@ async function readTable(protocol: "tcp" | "udp", name: string): Promise<readonl
 
 /** The sockets of this network namespace that other machines can reach over IPv4. */
 export async function readListeners(): Promise<readonly Listener[]> {
+  return (await readAll()).filter(({ address }) => !isLoopback(address));
+}
+
+/** The sockets of this network namespace that answer on a loopback address. */
+export async function readLoopbackListeners(): Promise<readonly Listener[]> {
+  return (await readAll()).filter(({ address }) => address === "" || isLoopback(address));
+}
+
+async function readAll(): Promise<readonly Listener[]> {
   const tables = (["tcp", "udp"] as const).flatMap((one) => [readTable(one, one), readTable(one, `${one}6`)]);
   return (await Promise.all(tables)).flat();
 }

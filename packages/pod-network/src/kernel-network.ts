@@ -13,6 +13,7 @@ import { dnsPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
+import { readLoopbackListeners } from "./host-listeners.ts";
 import {
   findUnderlay,
   removeLinks,
@@ -169,8 +170,10 @@ export class KernelNetwork implements AsyncDisposable {
       parts.push(...this.#cache.rulesOf(input.services.slice(parts.length, parts.length + servicesPerTurn), input));
       await setImmediate();
     }
-    await this.#firewall.apply(serviceRules(parts, input));
-    routeLoopback(input.hostPorts.some(({ hostIp }) => hostIp === "" || isLoopback(hostIp)));
+    const usesLoopback = input.hostPorts.some(({ hostIp }) => hostIp === "" || isLoopback(hostIp));
+    const loopbackListeners = usesLoopback ? await readLoopbackListeners() : [];
+    await this.#firewall.apply(serviceRules(parts, { ...input, loopbackListeners }));
+    routeLoopback(usesLoopback);
   }
 
   async #stopDns(): Promise<void> {

@@ -147,14 +147,20 @@ test("a pod gets variables for the Services of its own namespace only", () => {
   });
 });
 
-test("host ports answer on loopback, except for a daemon's port and for Services", () => {
+test("host ports answer on loopback, unless a program of the host does, and Services never", () => {
   const port = (hostIp: string, hostPort: number) =>
     ({ protocol: "TCP", hostIp, hostPort, address: "10.244.0.2", containerPort: 80 }) as const;
   const hostPorts = [port("127.0.0.2", 81), port("", 82), port("192.0.2.1", 83), port("", 7400)];
   const services = readServices(service("web", { externalIPs: ["127.0.0.1"] }));
-  const { table } = serviceRules(new RuleCache().rulesOf(services, input), { ...input, hostPorts });
-  const forwarded = [...(table.sets.get("loopback")?.elements ?? [])].filter(([, verdict]) => verdict !== "accept");
-  expect(forwarded.map(([key]) => key)).toEqual(["127.0.0.2 . tcp . 81", "127.0.0.1 . tcp . 82"]);
+  const { table } = serviceRules(new RuleCache().rulesOf(services, input), {
+    ...input,
+    hostPorts,
+    loopbackListeners: [{ address: "127.0.0.1", protocol: "tcp", port: 7400 }],
+  });
+  expect([...(table.sets.get("loopback")?.elements?.keys() ?? [])]).toEqual([
+    "127.0.0.2 . tcp . 81",
+    "127.0.0.1 . tcp . 82",
+  ]);
 });
 
 test.skipIf(inKernel().status !== 0)(

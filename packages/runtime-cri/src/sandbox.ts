@@ -72,7 +72,7 @@ export class Sandbox {
 
   held(): HeldPod {
     const ports = this.pod.ports.map((port) => ({ ...port, port: port.containerPort }));
-    const network = { address: this.address, hostAddress: this.#context.hostAddress, ports };
+    const network = { address: this.address, hostAddress: this.#context.hostAddress, ports, attempt: this.#attempt };
     return { pod: this.pod, network, runs: [...this.containers.values()].map(({ status }) => status) };
   }
 

@@ -341,3 +341,28 @@ test("a container runtime gets the handler of a RuntimeClass, image volumes and 
     { imageMounts: [{ image: "model:1", pullPolicy: "IfNotPresent", path: "/model", subPath: "v2" }] },
   ]);
 });
+
+test("init containers run again in a new sandbox, and not when only a container restarts", async () => {
+  const initContainers = [container("proxy", { restartPolicy: "Always" }), container("setup")];
+  const { runtime, started, after } = await run({ initContainers, containers: [container("main")] });
+  const network = { address: "10.0.0.2", ports: [], attempt: 0 };
+  runtime.prepare = async () => ({ ...network });
+  const finish = async (program: string) => {
+    await after(20_000);
+    runtime.finish("web-1", program);
+    await after(20_000);
+  };
+  await finish("setup");
+  await finish("main");
+  network.attempt += 1;
+  runtime.kill();
+  await finish("setup");
+  expect(started()).toEqual(["proxy", "setup", "main", "main", "proxy", "setup", "main"]);
+});
+
+test("a running init container is incomplete, unless it is a sidecar", async () => {
+  const initContainers = [container("proxy", { restartPolicy: "Always" }), container("first"), container("second")];
+  const { status } = await (await run({ initContainers, containers: [container("main")] })).after(100);
+  const initialized = status?.conditions?.find(({ type }) => type === "Initialized");
+  expect(initialized?.message).toBe("containers with incomplete status: [first second]");
+});

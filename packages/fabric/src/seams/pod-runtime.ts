@@ -36,6 +36,8 @@ export interface PodNetwork {
   readonly address: string;
   /** The address of the node. Default: `address`. */
   readonly hostAddress?: string;
+  /** Changes when the pod's namespaces are created anew, which undoes what its init containers have set up in them. */
+  readonly attempt?: number;
   readonly ports: readonly (RunPort & { /** The port at `address`. */ readonly port: number })[];
 }
 

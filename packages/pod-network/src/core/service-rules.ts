@@ -3,6 +3,7 @@ import { formatCidr, isAddress } from "./ipv4.ts";
 import { bridgeName, type Chain, type Table } from "./nft-table.ts";
 import { gatewayOf } from "./nodes.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
+import type { Listener } from "./used-ports.ts";
 
 /** Queries to port 53 of the gateway are redirected here, so that a resolver on the host can keep port 53. */
 export const dnsPort = 10_053;
@@ -14,6 +15,8 @@ export interface RuleInput extends PortContext {
   readonly hostPorts: readonly HostPort[];
   /** The `address:port` at which each node's daemon listens. No Service can take these over. */
   readonly reserved: readonly string[];
+  /** The host's programs on loopback, such as the APIs. No host port takes their place there. */
+  readonly loopbackListeners?: readonly Listener[];
   /** The keys of the frontends that Services do not get, because programs use those ports. */
   readonly withheld?: ReadonlySet<string>;
   /** Another node's gateway, which answers DNS queries in place of this one. */
@@ -40,7 +43,6 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
   for (const [address, port] of input.reserved.map((one) => one.split(":")))
     if (isAddress(address) && positiveInteger(Number(port), 65_535) !== undefined)
       maps.addresses.set(`${address} . tcp . ${Number(port)}`, "accept");
-  for (const key of maps.addresses.keys()) maps.loopback.set(key.replace(/^\S+/, "127.0.0.1"), "accept");
   const hostPorts = new PortRules(input);
   for (const port of input.hostPorts) hostPorts.addHostPort(port);
   const parts = [...services, hostPorts];
@@ -57,7 +59,7 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
   for (const frontend of precedence.flatMap((type) => frontends.get(type) ?? [])) {
     const { type, map, key, verdict } = frontend;
     const isWithheld = type !== "cluster-ip" && type !== "host-port" && input.withheld?.has(key) === true;
-    if (isWithheld || maps[map].has(key)) continue;
+    if (isWithheld || maps[map].has(key) || (map === "loopback" && isListenedOn(key, input))) continue;
     maps[map].set(key, verdict);
     if (frontend.udpFlows !== undefined) udpFlows.set(...frontend.udpFlows);
   }
@@ -71,6 +73,12 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
   return { table, udpFlows };
+}
+
+function isListenedOn(key: string, { loopbackListeners = [] }: RuleInput): boolean {
+  return loopbackListeners.some(({ address, protocol, port }) =>
+    address === "" ? key.endsWith(` . ${protocol} . ${port}`) : key === `${address} . ${protocol} . ${port}`,
+  );
 }
 
 function baseChains(input: RuleInput): Map<string, Chain> {

@@ -18,7 +18,7 @@ import { parseQuantity } from "../helpers/quantity.ts";
 import { sleep } from "../helpers/retry.ts";
 import { timeOf } from "../helpers/time.ts";
 import type { Pod, PodStatus } from "../types/pod.ts";
-import { type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
+import { recordBoot, type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
 import { foreignClaimProblem } from "./ephemeral-claims.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
@@ -42,7 +42,7 @@ export class KubernetesPod extends PodWorker {
   readonly #containers = new Map<string, ContainerWorker>();
   readonly #volumes: PodVolumes;
   readonly #sizes: PodSizes = new PodSizes(this);
-  readonly #runsBeforeBoot: RunsBeforeBoot;
+  #runsBeforeBoot: RunsBeforeBoot;
   #verdict: Verdict | undefined;
   #conflictSinceMs: number | undefined;
   /** When the volumes must next be updated, on the monotonic clock. Their sources may have changed while the daemon was down. */
@@ -183,9 +183,21 @@ export class KubernetesPod extends PodWorker {
     await Promise.all(stops);
   }
 
-  #findRunsBeforeBoot(): RunsBeforeBoot {
+  get #repeatsInitialization(): boolean {
     const { initContainers = [], restartPolicy } = this.pod.spec;
-    if (initContainers.length === 0 || restartPolicy === "Never" || isPodFinished(this.pod)) return {};
+    return initContainers.length > 0 && restartPolicy !== "Never" && !isPodFinished(this.pod);
+  }
+
+  /** Makes the init containers run in a new sandbox. Returns false if there is nothing to repeat. */
+  #initializeAgain(): boolean {
+    if (!this.#repeatsInitialization) return false;
+    const latest = Object.fromEntries([...this.#containers].map(([name, { state }]) => [name, state.nextRun - 1]));
+    this.#runsBeforeBoot = recordBoot(this.directory, this.dependencies.bootId, latest);
+    return true;
+  }
+
+  #findRunsBeforeBoot(): RunsBeforeBoot {
+    if (!this.#repeatsInitialization) return {};
     // Pods of older releases have no record. One that still runs has not seen a reboot.
     const containers = this.runs.running().length > 0 ? [] : [...this.#containers];
     const latest = Object.fromEntries(containers.map(([name, { state }]) => [name, state.nextRun - 1]));
@@ -219,7 +231,9 @@ export class KubernetesPod extends PodWorker {
       const foreign =
         this.runs.latest.size === 0 ? await foreignClaimProblem(this.pod, this.dependencies.objects) : undefined;
       if (foreign !== undefined) return block("ContainerCreating", foreign);
+      const attempt = this.network?.attempt;
       const assertAdmitted = await this.prepare(runtime);
+      if (attempt !== undefined && attempt !== this.network?.attempt && this.#initializeAgain()) return;
       const sources = await this.#updateVolumes();
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
       if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;

@@ -285,7 +285,8 @@ export abstract class PodWorker {
     this.#stage = "released";
     await this.runs.stopAll(0);
     for (const runtime of this.#usedRuntimes()) await runtime.release(this.uid);
-    await this.#releaseClaim();
+    // Until the final phase is stored, the scheduler would claim the pod again, and keep overtaking the write of that phase.
+    if (isPodFinished(this.#pod)) await this.#releaseClaim();
   }
 
   /** The handler of the pod's RuntimeClass. The runtime remembers it, so that containers restart without the class or a quorum. */

@@ -143,10 +143,16 @@ export class VirtualRuntime implements PodRuntime {
     for (const { runs } of this.#pods.values()) for (const run of runs.values()) this.#end(run);
   }
 
-  #end(run: HeldRun): void {
+  /** Lets a program exit with 0. */
+  finish(pod: string, program: string): void {
+    const run = this.#pods.get(pod)?.runs.get(program);
+    if (run !== undefined) this.#end(run, 0);
+  }
+
+  #end(run: HeldRun, exitCode = 143): void {
     if (run.status.state === "exited") return;
     run.record.toMs = this.#clock.monotonicMs();
-    run.status = { ...run.status, state: "exited", exitCode: 143, finishedMs: this.#clock.wallMs() };
+    run.status = { ...run.status, state: "exited", exitCode, finishedMs: this.#clock.wallMs() };
     for (const listener of this.#listeners) listener(run.status);
     for (const resolve of run.waiting) resolve();
   }

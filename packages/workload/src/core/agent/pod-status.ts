@@ -127,7 +127,8 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
     const message = `back-off ${duration(pauseMs)} restarting failed container=${container.name} pod=${name}_${namespace}(${uid})`;
     return { waiting: { reason: "CrashLoopBackOff", message } };
   }
-  return { waiting: { reason: waiting } };
+  // kubectl shows this reason instead of the pod's.
+  return { waiting: { reason: facts.verdict?.reason ?? waiting } };
 }
 
 function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
@@ -174,7 +175,7 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
     message: `readiness gates that are not True: [${gates.join(" ")}]`,
   };
   const incomplete = (pod.spec.initContainers ?? [])
-    .filter(({ name }) => !isDone(facts.progress(name)))
+    .filter((container) => !isDone(container, facts.progress(container.name)))
     .map(({ name }) => name);
   const initializing = {
     reason: "ContainersNotInitialized",
@@ -199,8 +200,8 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
   ];
 }
 
-function isDone({ run, isStarted }: ContainerProgress): boolean {
-  return run?.exitCode === 0 || (run?.state === "running" && isStarted);
+function isDone(container: Container, { run, isStarted }: ContainerProgress): boolean {
+  return run?.exitCode === 0 || (isSidecar(container) && run?.state === "running" && isStarted);
 }
 
 function phaseOf({ plan, pod, progress, verdict }: StatusFacts): NonNullable<PodStatus["phase"]> {
