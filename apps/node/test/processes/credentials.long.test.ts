@@ -85,6 +85,14 @@ interface Line {
   readonly authorities: number;
 }
 
+async function linesOfController(node: Daemon): Promise<readonly Line[]> {
+  const { out } = await revoada("logs", "controller", "--data-dir", node.directory);
+  return out
+    .split("\n")
+    .slice(0, -1)
+    .map((line) => JSON.parse(line) as Line);
+}
+
 test.skipIf(!canRun)(
   "no request fails while three nodes rotate both keys, and old credentials are refused afterwards",
   { timeout: 300_000 },
@@ -109,11 +117,7 @@ test.skipIf(!canRun)(
     const oldClients = servers.flatMap((server) => ["--kubeconfig old", anna].map((who) => `${who} -s ${server}`));
     const read = (client: string) => kubectl(`${client} get --raw /api/v1/namespaces/default/configmaps/progress`);
 
-    const lines = async (): Promise<readonly Line[]> =>
-      (await revoada("logs", "controller", "--data-dir", nodes[0].directory)).out
-        .split("\n")
-        .slice(0, -1)
-        .map((line) => JSON.parse(line) as Line);
+    const lines = () => linesOfController(nodes[0]);
     const untilRounds = (fits: (line: Line) => boolean) =>
       until(
         "requests of the controller",
