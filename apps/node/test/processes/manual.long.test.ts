@@ -69,6 +69,11 @@ interface Setting {
 }
 
 const settings: Record<string, Setting> = {
+  "admission.md": {
+    before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
+    after: "kubectl --as anna -n team run root --image none --privileged 2>&1 || true",
+    output: /violates PodSecurity/,
+  },
   "chain.md": {
     before: solo,
     edit: (example) =>
@@ -87,6 +92,7 @@ const settings: Record<string, Setting> = {
     after: "rm model.bin; revoada content get model.bin ./model.bin; cat model.bin",
     output: /weights$/,
   },
+  "credentials.md": { before: solo, output: /anna[^]*revoked/ },
   "errors.md": {
     before: solo,
     edit: (example) => `import { connectNode } from "@revoada/node";
