@@ -151,6 +151,12 @@ describe("preemption", () => {
     expect([await deleted(), (await stored("urgent")).status?.nominatedNodeName]).toEqual([[], undefined]);
   });
 
+  test("spares a pod that its controller would put back on the node", async () => {
+    await apply(on("one", "a", "high", 64), deployment("pinned", 1, { pod: { ...sized("low", 64), nodeName: "two" } }));
+    await apply(pod("urgent", sized("high", 64)));
+    expect(await deleted()).toEqual([]);
+  });
+
   test("starts a singleton's replacement only after the victim has stopped", async () => {
     for (const node of ["one", "two"]) await cluster.openSession(node);
     const template = {

@@ -175,4 +175,7 @@ export async function injectFaults(world: WorkloadWorld, durationMs: number): Pr
     world.note(machine.name, `${event} for ${lasting} ms`);
     if (await fault({ world, machine, durationMs: lasting })) world.totals[event] += 1;
   }
+  // Removals are otherwise too rare for a few dozen seeds to cover them.
+  if (world.hasPressure && removal({ world, machine: random.pick(world.members), durationMs: 0 }))
+    world.totals.removals += 1;
 }

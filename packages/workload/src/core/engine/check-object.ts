@@ -66,7 +66,13 @@ function affinity(required: Shape, preferred: Readonly<Record<string, Shape>>): 
 
 const podTerm = record(
   { topologyKey: text },
-  { labelSelector: selector, namespaces: texts, matchLabelKeys: texts, mismatchLabelKeys: texts },
+  {
+    labelSelector: selector,
+    namespaceSelector: selector,
+    namespaces: texts,
+    matchLabelKeys: texts,
+    mismatchLabelKeys: texts,
+  },
 );
 const nodeAffinity = affinity(record({ nodeSelectorTerms: listOf(nodeTerm) }), { preference: nodeTerm });
 const podAffinity = affinity(listOf(podTerm), { podAffinityTerm: podTerm });
@@ -79,6 +85,8 @@ const volume = record(
     ...fileSources,
     projected: record({}, { sources: atMost(maxPodParts, listOf(record({}, fileSources))) }),
     persistentVolumeClaim: record({ claimName: text }),
+    ephemeral: record({}, { volumeClaimTemplate: record({}, { metadata, spec: claimSpec }) }),
+    image: record({}, { reference: text }),
   },
 );
 

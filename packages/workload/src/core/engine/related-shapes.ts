@@ -7,7 +7,10 @@ const maps = listOf(record({}));
 const requirements = listOf(record({ key: text, operator: text }, { values: texts }));
 const conditions = listOf(record({ type: text }, { status: text, reason: text, message: text }));
 const state = record({}, { waiting: record({}, { reason: text, message: text }), terminated: record({}) });
-const containerStatuses = listOf(record({ name: text }, { state, lastState: state, restartCount: count }));
+const resources = record({}, { requests: quantities, limits: quantities });
+const containerStatuses = listOf(
+  record({ name: text }, { state, lastState: state, restartCount: count, resources, allocatedResources: quantities }),
+);
 const addresses = listOf(record({ ip: text }, { hostname: text, nodeName: text }));
 const endpointPorts = listOf(record({}, { name: text, port: count, protocol: text }));
 const rules = listOf(record({}, { resources: texts }));
@@ -21,7 +24,7 @@ export const claimSpec: Shape = record(
   {},
   {
     accessModes: texts,
-    resources: record({}, { requests: quantities, limits: quantities }),
+    resources,
     selector: record({}, { matchLabels: mapOf(text), matchExpressions: requirements }),
     storageClassName: text,
     volumeName: text,
@@ -32,6 +35,7 @@ const podStatus = record(
   {},
   {
     phase: text,
+    nominatedNodeName: text,
     podIP: text,
     podIPs: addresses,
     hostIPs: addresses,
@@ -133,6 +137,11 @@ export const relatedShapes: Readonly<Record<string, Readonly<Record<string, Shap
   "policy/PodDisruptionBudget": {
     spec: record({}, { selector }),
     status: record({}, { conditions, disruptedPods: mapOf(text) }),
+  },
+  "node.k8s.io/RuntimeClass": {
+    handler: text,
+    overhead: record({}, { podFixed: quantities }),
+    scheduling: record({}, { nodeSelector: mapOf(text), tolerations: maps }),
   },
   "scheduling.k8s.io/PriorityClass": { value: integer, preemptionPolicy: text },
   "storage.k8s.io/StorageClass": { provisioner: text },

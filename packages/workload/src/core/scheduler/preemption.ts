@@ -1,6 +1,6 @@
 import { mirrorAnnotation } from "../../contract/pod-marks.ts";
 import { withCondition } from "../../helpers/conditions.ts";
-import { refOf } from "../../helpers/objects.ts";
+import { controllerOf, refOf } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -27,9 +27,16 @@ interface Candidate {
   readonly violations: number;
 }
 
-/** Deleting a static pod's mirror frees nothing, and the programs of other faces have no priority that their authors could raise. */
-function isPreemptible(pod: Pod): boolean {
-  return pod.metadata.annotations?.[mirrorAnnotation] === undefined && faceOfPod(pod) === undefined;
+/**
+ * Deleting a static pod's mirror frees nothing, and the programs of other faces have no priority that their authors could raise. A pod whose template
+ * names the node would be back at once, past the scheduler.
+ */
+function isPreemptible(pod: Pod, { index }: ClusterView): boolean {
+  if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined || faceOfPod(pod) !== undefined) return false;
+  const owner = index.withUid(controllerOf(pod)?.uid ?? "")?.object as
+    | { spec?: { template?: Partial<Pod> } }
+    | undefined;
+  return !owner?.spec?.template?.spec?.nodeName;
 }
 
 function startMsOf({ status }: Pod): number {
@@ -113,7 +120,7 @@ export class Preemption {
 
   /** Takes all pods of a lower priority off the node, then gives back as many as fit: first those that a budget protects, then by importance. */
   #candidate(pod: Pod, state: NodeState): Candidate | undefined {
-    const isLower = (other: Pod): boolean => priorityOf(other) < priorityOf(pod) && isPreemptible(other);
+    const isLower = (other: Pod): boolean => priorityOf(other) < priorityOf(pod) && isPreemptible(other, this.#view);
     const fitsBeside = (pods: readonly Pod[]): boolean => {
       const rest = state.withPods(pods);
       return this.refusals(pod, rest, this.#replacing(rest)).length === 0;
