@@ -80,3 +80,38 @@ test("a job that cannot run is refused with the reason, and nothing is applied",
   expect((await run("apply -f bad")).err).toMatch(/bad\/b\.nomad: [^]*qemu/);
   expect((await run("get program queue")).code).toBe(4);
 });
+
+const map = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name } });
+const [one, two] = [JSON.stringify(map("one")), JSON.stringify(map("two"))];
+
+test.for([
+  ["stream.yaml", `${one}\r\nnull\r\n${two}`],
+  ["documents.json", `# a comment\n${one}\n---\n${two}`],
+  ["list.service", `kind: List\nitems: [${one}, ${two}]`],
+  ["maps/Procfile", `${one}${two}`],
+  ["maps.conf", `${one}\n---\napiVersion: v1\nkind: List\n---\n${two}`],
+  ["maps.hcl", `\ufeff${one}\n---\n{ apiVersion: v1, kind: PodList, items: null }\n---\n${two}`],
+] as const)("manifests are read from %s, as by kubectl", async ([name, text]) => {
+  write({ [name]: text });
+  expect((await run(`apply -f ${name}`)).out).toMatch(/default\/one +created[^]*default\/two +created/);
+  expect(await run(`delete -f ${name}`)).toMatchObject({ code: 0 });
+});
+
+test("Procfiles in folders of the same name keep their own programs", async () => {
+  for (const app of ["a", "b", "c"]) write({ [`apps/${app}/current/Procfile`]: `${app}: /bin/true\n` });
+  expect((await run("apply -f apps/b/current")).out).toMatch(/ current +created/);
+  const { out, err } = await run("apply -R -f apps");
+  expect(out).toMatch(/ a-current +created[^]* current +unchanged[^]* c-current +created/);
+  expect(err).toContain("program current is another one, so this one is a-current");
+  expect((await run("delete -f apps/b/current")).out).toContain(" current deleted");
+  expect(await run("apply -f apps/a/current")).toMatchObject({ err: "", out: expect.stringContaining("unchanged") });
+  expect((await run("delete -f apps/c/current")).out).toContain(" c-current deleted");
+});
+
+test("a resource with fields of the wrong type is listed beside the others", async () => {
+  const pod = (name: string, spec: unknown) =>
+    JSON.stringify({ ...map(name), kind: "Pod", spec, status: { conditions: spec } });
+  write({ "pods.json": pod("bad", 5) + pod("good", undefined) });
+  await run("apply -f pods.json --allow-invalid");
+  expect((await run("get pods")).out).toMatch(/bad +<invalid>\n[^]*good /);
+});

@@ -6,7 +6,7 @@
 import { basename } from "node:path";
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import { type Environment, groupsOfConfig } from "./config/config-file.ts";
-import { groupsOfProcfile } from "./config/procfile.ts";
+import { groupNames, groupsOfProcfile } from "./config/procfile.ts";
 import { warningsOfGroup } from "./config/warnings.ts";
 import { apiGroup, fullName, type Process, type Program, programOf, storedGroup } from "./objects.ts";
 import { currentState } from "./process/state.ts";
@@ -19,6 +19,11 @@ export type { ProcessGroup, Program } from "./objects.ts";
 export function objectsOfFile(path: string, text: string, env: Environment = {}): Program[] {
   const isProcfile = /^Procfile(?:\.|$)/i.test(basename(path));
   return (isProcfile ? groupsOfProcfile(path, text) : groupsOfConfig(path, text, env)).map(programOf);
+}
+
+/** The Program of a Procfile under each name that it can take, shortest first. */
+export function namingsOf({ spec }: Program): Program[] {
+  return groupNames(spec.processes[0]?.["directory"] ?? "").map((name) => programOf({ ...spec, name }));
 }
 
 /** Describes the options of a Program that have no effect. */

@@ -81,8 +81,10 @@ class ProcessWorker implements FaceWorker {
     this.#machine.wake();
   }
 
-  terminate(): Promise<void> {
-    return this.#machine.terminate();
+  async terminate(): Promise<void> {
+    await this.#machine.terminate();
+    // The last output belongs in the log files.
+    if (this.#config.stdout.file ?? this.#config.stderr.file) await this.#copying;
   }
 
   /** Shows `Stopped`, `Fatal` or `Backoff` in `kubectl get pods`, in place of `Error` or `ContainerCreating`. */
@@ -186,6 +188,7 @@ class ProcessWorker implements FaceWorker {
       } finally {
         this.#listener?.close();
       }
+      await this.#output.finish();
     });
   }
 

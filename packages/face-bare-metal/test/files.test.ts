@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { objectsOfFile, warningsOf } from "@revoada/face-bare-metal/files";
 import { expect, test } from "vitest";
 import { processConfig } from "../src/config/process-config.ts";
+import { parseEnvFile } from "../src/config/env-file.ts";
 import { temporaryDirectory } from "./support.ts";
 
 const configs = (text: string, path = "/srv/app.conf") =>
@@ -61,10 +62,10 @@ test.each([
 test("options without effect are reported", () => {
   const programs = objectsOfFile(
     "a.conf",
-    "[program:a]\ncommand=x\nstdout_logfile=/var/log/a\nstderr_logfile=NONE\nauto_start=no",
+    "[program:a]\ncommand=x\nstdout_logfile=syslog\nstderr_logfile=/var/log/a\nauto_start=no",
   );
   expect(programs.flatMap(warningsOf)).toEqual([
-    expect.stringContaining("stdout_logfile is not written"),
+    "a: stdout_logfile=syslog is not supported",
     "a: unknown option auto_start is ignored",
   ]);
 });
@@ -85,4 +86,18 @@ test("a Procfile runs its lines in a shell, with ports and the variables of .env
   expect(() => configs("web: a\nweb: b", join(directory, "Procfile"))).toThrow(
     "2:1: the process type web is given twice",
   );
+});
+
+test.for([
+  ["A=a#b # c", "a#b # c"],
+  ["A= a ", " a "],
+  ["A='a\\nb'", "a\\nb"],
+  ['A="a\\nb \\"c\\""', 'a\nb "c"'],
+  ['A="a" b', '"a" b'],
+  ["A=`a` $B", "`a` $B"],
+  ["# A=1\r\nA=2\r\nA=3\r\n", "3"],
+  ["export A=a", "a"],
+  ['A="a\nB=b"', "a\nB=b"],
+])("the .env file %j sets only A, to %j", ([text = "", value]) => {
+  expect(parseEnvFile(text)).toEqual({ A: value });
 });

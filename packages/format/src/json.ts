@@ -65,8 +65,12 @@ function decodeExactly(text: string, source: string): readonly ResourceDocument[
     }
   };
   for (let offset = reader.nextOffset(); offset !== undefined; offset = reader.nextOffset()) {
-    if (text[offset] !== "[") add(reader.value(), offset);
-    else for (const item of reader.items()) add(item.value, item.offset);
+    if (text[offset] === "[") for (const item of reader.items()) add(item.value, item.offset);
+    else {
+      const value = reader.value();
+      // As in kubectl, `null` is an empty document.
+      if (value !== null) add(value, offset);
+    }
   }
   if (documents.length === 0) throw new FormatEmptyError(source);
   return documents;

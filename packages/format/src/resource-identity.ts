@@ -41,9 +41,14 @@ export function resourcesOf(value: PlainValue): readonly ResourceDocument[] {
 
 /** The items of a list. Those of a typed list (`ConfigMapList`) inherit its `apiVersion` and kind. */
 function itemsOf(value: PlainValue): readonly PlainValue[] | undefined {
-  if (!isKubernetesShape(value)) return undefined;
-  const { apiVersion, kind, items } = value;
-  if (typeof kind !== "string" || !kind.endsWith("List") || !Array.isArray(items)) return undefined;
+  if (!isPlainObject(value)) return undefined;
+  const { apiVersion, kind, items, metadata } = value as Fields;
+  if (typeof kind !== "string" || !kind.endsWith("List")) return undefined;
+  // kubectl needs neither `apiVersion` nor `items` in a `List`. With a name at the top it is a resource of that kind.
+  const isBare = kind === "List" && !Object.hasOwn(value, "name");
+  if (!isKubernetesShape(value) && !isBare) return undefined;
+  const isNamed = isPlainObject(metadata) && Boolean(metadata["name"]);
+  if (!Array.isArray(items)) return isNamed || !(items === null || (isBare && items === undefined)) ? undefined : [];
   const itemKind = kind.slice(0, -"List".length);
   if (itemKind === "") return items as readonly PlainValue[];
   return (items as readonly PlainValue[]).map((item) =>

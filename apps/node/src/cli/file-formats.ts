@@ -46,6 +46,8 @@ export interface Manifest {
   readonly warnings?: readonly string[];
   /** The text of a YAML file. */
   readonly yaml?: string;
+  /** For a Procfile, its Program under each name that it can take. */
+  readonly namings?: readonly ResourceDocument[];
 }
 
 export function formatOfName(path: string): FileFormat | undefined {
@@ -62,18 +64,36 @@ export function isUnrelated(file: InputFile): boolean {
 /** Decodes a file by `--format`, its name or its content. A file with only comments has no documents. */
 export async function decodeFile(invocation: Invocation, file: InputFile): Promise<Manifest> {
   try {
-    const format = (invocation.value("format") as FileFormat | undefined) ?? formatOfName(file.path);
-    return await (format === undefined ? decodeByContent(invocation, file) : decodeAs(invocation, file, format));
+    const format = invocation.value("format") as FileFormat | undefined;
+    return await (format === undefined ? decodeByName(invocation, file) : decodeAs(invocation, file, format));
   } catch (error) {
     if (isEmptyBody(error)) return { source: file.source, format: "yaml", documents: [] };
     throw error;
   }
 }
 
+/** kubectl reads JSON and YAML whatever the name says, so the name decides only which error is shown and what else a file can be. */
+async function decodeByName(invocation: Invocation, file: InputFile): Promise<Manifest> {
+  const format = formatOfName(file.path);
+  if (format === undefined) return decodeByContent(invocation, file);
+  if (format === "json" || format === "yaml")
+    return decodeAs(invocation, file, format).catch((error: unknown) =>
+      decodeAs(invocation, file, format === "json" ? "yaml" : "json").catch(() => Promise.reject(error)),
+    );
+  const manifest = /apiVersion"?\s*:/.test(lossyText(file))
+    ? await decodeManifest(invocation, file).catch(() => undefined)
+    : undefined;
+  return manifest ?? decodeAs(invocation, file, format);
+}
+
+function decodeManifest(invocation: Invocation, file: InputFile): Promise<Manifest> {
+  return decodeAs(invocation, file, "json").catch(() => decodeAs(invocation, file, "yaml"));
+}
+
 /** JSON and YAML come first, since a manifest can embed a file of any other format. */
 async function decodeByContent(invocation: Invocation, file: InputFile): Promise<Manifest> {
   try {
-    return await decodeAs(invocation, file, "json").catch(() => decodeAs(invocation, file, "yaml"));
+    return await decodeManifest(invocation, file);
   } catch (error) {
     const text = lossyText(file);
     const format = fileFormats.find((candidate) => contentPatterns[candidate]?.test(text));
@@ -94,14 +114,13 @@ async function decodeAs(invocation: Invocation, file: InputFile, format: FileFor
     }
     case "supervisor":
     case "procfile": {
-      const { objectsOfFile, warningsOf } = await import("@revoada/face-bare-metal/files");
+      const { namingsOf, objectsOfFile, warningsOf } = await import("@revoada/face-bare-metal/files");
       const named = format === "procfile" && formatOfName(path) !== format ? join(dirname(path), "Procfile") : path;
       const programs = objectsOfFile(named, decodeText(bytes, source), invocation.io.environment);
-      return converted(
-        source,
-        programs,
-        programs.flatMap(warningsOf).map((warning) => `${source}: ${warning}`),
-      );
+      const warnings = programs.flatMap(warningsOf).map((warning) => `${source}: ${warning}`);
+      const manifest = converted(source, programs, warnings);
+      if (format === "supervisor") return manifest;
+      return { ...manifest, namings: converted(source, programs.flatMap(namingsOf), []).documents };
     }
     default: {
       const documents = defaultFormats().get(format).decode(bytes, source);

@@ -91,7 +91,8 @@ async function listDirectory(path: string, recursive: boolean): Promise<readonly
 /** If several files hold a resource, the last one wins, as with kubectl. Twice in one file is an error. */
 function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
   const sources = new Map<string, string>();
-  for (const { source, documents } of manifests) {
+  // Procfiles get their names later.
+  for (const { source, documents } of manifests.filter(({ namings }) => namings === undefined)) {
     for (const { ref } of documents) {
       const name = formatResourceRef(ref);
       if (sources.get(name) === source)
@@ -101,7 +102,9 @@ function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
   }
   return manifests.map((one) => ({
     ...one,
-    documents: one.documents.filter(({ ref }) => sources.get(formatResourceRef(ref)) === one.source),
+    documents: one.documents.filter(
+      ({ ref }) => one.namings !== undefined || sources.get(formatResourceRef(ref)) === one.source,
+    ),
   }));
 }
 

@@ -50,7 +50,13 @@ export class ResourceTable implements ListPrinter<TableRow> {
 
   rowOf(resource: StoredResource): TableRow {
     const shown = { ref: resource.ref, revision: resource.revision, value: valueOf(resource) };
-    return { cells: this.#cells(shown), notes: waitNotes(shown) };
+    try {
+      return { cells: this.#cells(shown), notes: waitNotes(shown) };
+    } catch {
+      // Printers rely on the types of fields, which the raw log does not check.
+      const place = this.#options.withNamespace ? [shown.ref.namespace ?? "-"] : [];
+      return { cells: [...place, shown.ref.name, "<invalid>"], notes: "" };
+    }
   }
 
   /** Prints the headings before the first rows. */

@@ -12,7 +12,8 @@ export function processInfo(process: Process, nowMs: number): object {
   const { spec, status } = process;
   const [state, config] = [currentState(spec, status), processConfig(spec.options)];
   // Clients test these fields to see whether there is a log to read.
-  const logfile = (channel: Channel): string => (config[channel].isKept ? `${channel}.log` : "");
+  const logfile = (channel: Channel): string =>
+    config[channel].file?.path ?? (config[channel].isKept ? `${channel}.log` : "");
   return {
     name: spec.name,
     group: spec.group,
@@ -52,13 +53,13 @@ function uptime(seconds: number): string {
 export function configInfo(group: ProcessGroup, options: Options, inuse: boolean): { readonly name: string } {
   const config = processConfig(options);
   const logs = channels.flatMap((channel) => {
-    const { isKept, maxBytes, emitsEvents } = config[channel];
+    const { isKept, maxBytes, emitsEvents, file } = config[channel];
     const fields = {
       capture_maxbytes: 0,
       events_enabled: emitsEvents,
-      logfile: isKept ? "auto" : "none",
-      logfile_backups: 0,
-      logfile_maxbytes: maxBytes,
+      logfile: file?.path ?? (isKept ? "auto" : "none"),
+      logfile_backups: file?.backups ?? 0,
+      logfile_maxbytes: file?.maxBytes ?? maxBytes,
       syslog: false,
     };
     return Object.entries(fields).map(([key, value]) => [`${channel}_${key}`, value]);

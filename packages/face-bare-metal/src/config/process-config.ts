@@ -11,6 +11,8 @@ export interface LogConfig {
   readonly isKept: boolean;
   readonly maxBytes: number;
   readonly emitsEvents: boolean;
+  /** The file that the output is also written to. With a `maxBytes` of 0 it is not rotated. */
+  readonly file: { readonly path: string; readonly maxBytes: number; readonly backups: number } | undefined;
 }
 
 /** The parsed options of one process. */
@@ -55,6 +57,7 @@ const eventTypes = new Set(
 
 const seconds = integer(0, 7 * 86_400);
 const defaultLogBytes = 50 * 1024 * 1024;
+const [defaultBackups, maxBackups] = [10, 1_000];
 
 /** Parses one option, and names it in the error. */
 export function option<T>(options: Options, key: string, parse: (text: string) => T, fallback: string = ""): T {
@@ -79,6 +82,7 @@ export function processConfig(options: Options): ProcessConfig {
     isKept: !/^(?:none|off)$/i.test(options[`${channel}_logfile`] ?? "") && !(channel === "stderr" && redirectStderr),
     maxBytes: get(`${channel}_logfile_maxbytes`, byteSize, "0") || defaultLogBytes,
     emitsEvents: get(`${channel}_events_enabled`, boolean, "false"),
+    file: channel === "stderr" && redirectStderr ? undefined : logFile(options, channel),
   });
   return {
     name: get("process_name", processName),
@@ -110,6 +114,15 @@ export function processConfig(options: Options): ProcessConfig {
     ports: get("revoada_ports", (text) => list(text).map(integer(1, 65_535))),
     isSingleton: get("revoada_singleton", boolean, "true"),
   };
+}
+
+function logFile(options: Options, channel: Channel): LogConfig["file"] {
+  const path = options[`${channel}_logfile`] ?? "";
+  if (/^(?:$|auto$|none$|off$|syslog$|\/dev\/|\/proc\/)/i.test(path)) return undefined;
+  // Stored programs may have any text here.
+  const [backups = defaultBackups] = /^\d+$/.exec(options[`${channel}_logfile_backups`] ?? "") ?? [];
+  const maxBytes = option(options, `${channel}_logfile_maxbytes`, byteSize, String(defaultLogBytes));
+  return { path, maxBytes, backups: Math.min(Number(backups), maxBackups) };
 }
 
 function umask(text: string): number | undefined {

@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { FormatInvalidError } from "@revoada/format";
 import { maxGroupSize, parseGroup, type ProcessGroup } from "../objects.ts";
 import { readText } from "./config-file.ts";
@@ -12,12 +12,21 @@ const [firstPort, portStep] = ["5000", 100];
 /** Each process has its own copy of the variables. */
 const maxEnvLength = 4 * 1024 * 1024;
 
+/** The names that the group of a directory can take, shortest first: `current`, `shop-current`, `srv-shop-current`. */
+export function groupNames(directory: string): string[] {
+  const parts = directory
+    .replaceAll(/[\s:]+/g, "-")
+    .split(sep)
+    .filter(Boolean);
+  return parts.length === 0 ? ["app"] : parts.map((_, index) => parts.slice(-index - 1).join("-"));
+}
+
 /** One group, named after the directory, with a process for each line. A `.env` file beside it sets the environment. */
 export function groupsOfProcfile(path: string, text: string): ProcessGroup[] {
   const types = processTypes(path, text);
   if (types.length === 0) return [];
   const directory = resolve(dirname(path));
-  const name = basename(directory).replaceAll(/[\s:]+/g, "-") || "app";
+  const [name = ""] = groupNames(directory);
   const envFile = join(directory, ".env");
   const envText = statSync(envFile, { throwIfNoEntry: false })?.isFile() ? readText(envFile) : "";
   if (envText.length * types.length > maxEnvLength)

@@ -4,6 +4,7 @@ import type { FaceWorkerContext } from "@revoada/workload";
 import type { Channel, ProcessConfig } from "../config/process-config.ts";
 import { LogFile } from "../log-file.ts";
 import { containerName } from "../objects.ts";
+import { LogWriter } from "./log-writer.ts";
 import { load, save } from "./saved.ts";
 
 /** Where the output of a run begins in each log. */
@@ -16,6 +17,7 @@ export class ProcessOutput {
   readonly logs: Readonly<Record<Channel, LogFile>>;
   readonly #context: FaceWorkerContext;
   readonly #config: ProcessConfig;
+  #writers: Readonly<Record<Channel, LogWriter | undefined>> | undefined;
 
   constructor(context: FaceWorkerContext, config: ProcessConfig) {
     const open = (channel: Channel): LogFile =>
@@ -31,6 +33,8 @@ export class ProcessOutput {
     // Counting bytes fails once the runtime has dropped the beginning. Continue with new output then.
     const position = { ...(run.hasLostLogs ? this.#ends() : this.#originOf(run)) };
     const options = { follow: true, ...(run.hasLostLogs ? { sinceMs: clock.wallMs() } : {}) };
+    const writers = (this.#writers ??= { stdout: this.#writerOf("stdout"), stderr: this.#writerOf("stderr") });
+    if (run.state === "running") await Promise.all([writers.stdout?.open(), writers.stderr?.open()]);
     for await (const { channel, bytes } of runtime.logs(uid, containerName, options, signal)) {
       if (channel !== "stdout" && channel !== "stderr") continue;
       if (channel === "stdout") onStdout(bytes);
@@ -38,7 +42,19 @@ export class ProcessOutput {
       position[channel] += bytes.length;
       const { isKept, emitsEvents } = this.#config[channel];
       if (fresh.length > 0 && (isKept || emitsEvents)) await this.logs[channel].append(fresh);
+      if (fresh.length > 0) await writers[channel]?.write(fresh);
     }
+  }
+
+  /** Ends the writing of log files after a run. The next daemon continues that of a running process. */
+  async finish(): Promise<void> {
+    const writers = this.#writers;
+    this.#writers = undefined;
+    if (!this.#context.signal.aborted) await Promise.all([writers?.stdout?.close(), writers?.stderr?.close()]);
+  }
+
+  #writerOf(channel: Channel): LogWriter | undefined {
+    return LogWriter.of(this.#context, this.#config, channel);
   }
 
   #originOf({ startedMs }: RunStatus): Origin {

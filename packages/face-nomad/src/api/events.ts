@@ -5,6 +5,7 @@ import { denied, type Rights } from "../acl/authorize.ts";
 import { fail } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { served } from "../state/records.ts";
+import { decodeRow } from "../state/row-shapes.ts";
 import type { State } from "../state/state.ts";
 import { lastCommitRef, type Rows, schemas, type TableName, tableOf } from "../state/tables.ts";
 import { allocationResources, jobView, nodeView } from "./views.ts";
@@ -100,7 +101,12 @@ const topics: { readonly [Name in TableName]?: Topic<Rows[Name]> } = {
 
 function subjectOf<Name extends TableName>(table: Name, object: CatalogObject, state: State): Subject | undefined {
   const topic: Topic<Rows[Name]> | undefined = topics[table];
-  return topic?.subject(schemas[table].decode(object), state);
+  try {
+    return topic?.subject(decodeRow(table, object), state);
+  } catch {
+    // The controller reports a damaged record.
+    return undefined;
+  }
 }
 
 function eventsOf(

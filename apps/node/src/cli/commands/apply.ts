@@ -21,6 +21,7 @@ import type { Manifest } from "../file-formats.ts";
 import { servedKinds } from "../kinds.ts";
 import { manifestFlags, readManifests } from "../manifests.ts";
 import { oneLine, renderTable, type Style } from "../output.ts";
+import { withProcfileNames } from "../procfile-names.ts";
 import { valueOf } from "../resource-access.ts";
 import { apiVersionOf, type Findings, reviewManifests } from "../review.ts";
 import {
@@ -167,12 +168,13 @@ async function apply(invocation: Invocation): Promise<number> {
   if (!invocation.has("file")) throw new CliUsageError("CLI_MISSING_FLAG", "apply needs -f FILE, -f DIRECTORY or -f -");
   const [lease, fence] = [invocation.value("lease"), fenceOf(invocation)];
   const terms = { ...(lease === undefined ? {} : { lease: parseLease(lease, "--lease") }), ...fence };
-  const read = await readManifests(invocation);
-  for (const warning of read.flatMap(({ warnings = [] }) => warnings))
-    invocation.io.stderr.write(`warning: ${warning}\n`);
+  const files = await readManifests(invocation);
   return withNode(invocation, async (node) => {
     const manifests: Manifest[] = [];
     const { signal } = invocation.io;
+    const read = await withProcfileNames(node, files, signal);
+    for (const warning of read.flatMap(({ warnings = [] }) => warnings))
+      invocation.io.stderr.write(`warning: ${warning}\n`);
     const kinds = await servedKinds(
       node.face,
       read.flatMap(({ documents }) => documents),

@@ -5,6 +5,7 @@ import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { manifestFlags, readManifests } from "../manifests.ts";
 import { renderError } from "../output.ts";
+import { withProcfileNames } from "../procfile-names.ts";
 import { atItsPlace, targetsOf, type Target } from "../resource-access.ts";
 import {
   clientFlags,
@@ -34,8 +35,8 @@ interface Deleted {
 type Delete = (ref: ResourceRef) => Promise<Deleted>;
 
 /** For each resource of the files, the references under which `apply` may have stored it. */
-async function fromFiles(invocation: Invocation): Promise<readonly (readonly ResourceRef[])[]> {
-  const manifests = await readManifests(invocation);
+async function fromFiles(invocation: Invocation, node: NodeClient): Promise<readonly (readonly ResourceRef[])[]> {
+  const manifests = await withProcfileNames(node, await readManifests(invocation), invocation.io.signal);
   const namespace = invocation.value("namespace") ?? defaultNamespace;
   return manifests.flatMap(({ documents, isConverted }) =>
     documents.map(({ ref }) => (ref.namespace === undefined && !isConverted ? [{ ...ref, namespace }, ref] : [ref])),
@@ -66,7 +67,7 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
   const remove: Delete = async (ref) => ({ ref, ...(await node.face.delete(ref, terms)) });
   const named = (target: Target) => () => atItsPlace(invocation, node, target, remove);
   const steps = invocation.has("file")
-    ? (await fromFiles(invocation)).map((places) => () => firstFound(places, remove))
+    ? (await fromFiles(invocation, node)).map((places) => () => firstFound(places, remove))
     : targetsOf(invocation.arguments).map(named);
   let exitCode: number = exitCodes.ok;
   for (const step of steps) {
