@@ -71,10 +71,25 @@ interface Failure {
   readonly reason: string;
   /** Denies regardless of the binding's actions, because the policy is misconfigured. */
   readonly isFinal?: boolean;
+  /** The index of the validation. */
+  readonly index?: number;
+}
+
+/** Adds a policy's annotations to the audit event. One that has no value, or fails, is left out. */
+function annotate(policy: KubeObject, values: Values, { target }: AdmissionRequest): void {
+  for (const annotation of listAt(policy, "spec", "auditAnnotations")) {
+    try {
+      const value = compiler.compile(textAt(annotation, "valueExpression")).evaluate(values);
+      if (typeof value === "string" && value !== "")
+        target.annotate?.(`${policy.metadata.name}/${textAt(annotation, "key")}`, value);
+    } catch {
+      // An annotation decides nothing.
+    }
+  }
 }
 
 /** Evaluates a policy's validations. Evaluation errors count as failures unless `failurePolicy` is `Ignore`. */
-function failuresOf(policy: KubeObject, given: Values): readonly Failure[] {
+function failuresOf(policy: KubeObject, given: Values, request: AdmissionRequest): readonly Failure[] {
   const ignoresErrors = textAt(policy, "spec", "failurePolicy") === "Ignore";
   const failed = (text: string): readonly Failure[] => (ignoresErrors ? [] : [{ text, reason: "Invalid" }]);
   try {
@@ -83,14 +98,15 @@ function failuresOf(policy: KubeObject, given: Values): readonly Failure[] {
     return failed(describeFailure(error));
   }
   const values = { ...given, variables: variablesOf(policy, given) };
-  return listAt(policy, "spec", "validations").flatMap((validation) => {
+  annotate(policy, values, request);
+  return listAt(policy, "spec", "validations").flatMap((validation, index) => {
     const expression = textAt(validation, "expression");
     try {
       if (compiler.compile(expression).evaluate(values) === true) return [];
     } catch (error) {
       return failed(`expression '${expression}' resulted in error: ${describeFailure(error)}`);
     }
-    return [{ text: messageOf(validation, values), reason: textAt(validation, "reason") || "Invalid" }];
+    return [{ text: messageOf(validation, values), reason: textAt(validation, "reason") || "Invalid", index }];
   });
 }
 
@@ -106,12 +122,19 @@ export class AdmissionPolicies implements AdmissionPlugin {
     // Exempt, so that a broken policy can always be repaired.
     if (request.target.kind.group === "admissionregistration.k8s.io") return;
     let refusal: StatusError | undefined;
+    const audited: Json[] = [];
     for (const [policy, binding] of this.#dependencies.bound("validating")) {
       for (const failure of await this.#evaluate(policy, binding, request)) {
         const refused = act(policy, binding, request, failure);
         refusal ??= refused;
+        const validationActions = listAt(binding, "spec", "validationActions");
+        if (!validationActions.includes("Audit")) continue;
+        const names = { policy: policy.metadata.name, binding: binding.metadata.name };
+        audited.push({ message: failure.text, ...names, expressionIndex: failure.index ?? 0, validationActions });
       }
     }
+    if (audited.length > 0)
+      request.target.annotate?.("validation.policy.admission.k8s.io/validation_failure", JSON.stringify(audited));
     if (refusal !== undefined) throw refusal;
   }
 
@@ -179,7 +202,9 @@ export class AdmissionPolicies implements AdmissionPlugin {
     const kind = this.#match(policy, binding, request);
     if (kind === undefined) return [];
     try {
-      return (await this.#values(policy, binding, request, kind)).flatMap((values) => failuresOf(policy, values));
+      return (await this.#values(policy, binding, request, kind)).flatMap((values) =>
+        failuresOf(policy, values, request),
+      );
     } catch (error) {
       if (textAt(policy, "spec", "failurePolicy") === "Ignore") return [];
       return [{ text: `failed to configure binding: ${describeFailure(error)}`, reason: "Invalid", isFinal: true }];

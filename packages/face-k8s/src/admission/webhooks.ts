@@ -160,6 +160,8 @@ export class Webhooks implements AdmissionPlugin {
       return undefined;
     }
     for (const warning of listAt(response, "warnings")) target.warn(String(warning));
+    for (const [key, value] of Object.entries(mapAt(response, "auditAnnotations")))
+      if (typeof value === "string") target.annotate?.(`${name}/${key}`, value);
     if (response["allowed"] !== true) throw denial(name, response);
     return { response, object };
   }

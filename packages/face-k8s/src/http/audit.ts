@@ -48,6 +48,7 @@ export class AuditLog implements AsyncDisposable {
       responseStatus: { metadata: {}, code: response.statusCode },
       requestReceivedTimestamp: new Date(times.startedMs).toISOString(),
       stageTimestamp: new Date(times.endedMs).toISOString(),
+      annotations: exchange.annotations,
     };
     if (this.#stream.writableLength > maxWaitingBytes) {
       this.#dropped += 1;

@@ -24,6 +24,7 @@ export interface UpgradeRequest {
 const noPath: readonly string[] = [""];
 
 const maxWarningBytes = 4096;
+const maxAnnotationLength = 10 * 1024;
 
 /** One HTTP request and its response. */
 export class Exchange {
@@ -39,6 +40,7 @@ export class Exchange {
   readonly #encodeProtobuf: ProtobufEncoder;
   readonly #warnings = new Set<string>();
   readonly #upgrade: UpgradeRequest | undefined;
+  #annotations: Map<string, string> | undefined;
   #warningBytes = 0;
   #isTaken = false;
   #user: User | undefined;
@@ -124,6 +126,15 @@ export class Exchange {
       user: shown(this.#user ?? anonymous),
       ...(this.#actsAs === undefined ? {} : { impersonatedUser: shown(this.#actsAs) }),
     };
+  }
+
+  /** Adds an annotation to the audit event, or replaces it. */
+  annotate(key: string, value: string): void {
+    (this.#annotations ??= new Map()).set(key, value.slice(0, maxAnnotationLength));
+  }
+
+  get annotations(): Readonly<Record<string, string>> | undefined {
+    return this.#annotations && Object.fromEntries(this.#annotations);
   }
 
   header(name: string): string | undefined {

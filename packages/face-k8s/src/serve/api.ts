@@ -132,7 +132,12 @@ export class Api {
       if (exchange.request.httpVersionMajor < 2) exchange.setHeader("connection", "close");
       exchange.request.resume();
     }
-    exchange.refuse(status);
+    try {
+      exchange.refuse(status);
+    } catch {
+      // HTTP/2 throws if the client has just reset the stream.
+      exchange.response.destroy();
+    }
   }
 
   /** Lets the requests of one event loop turn pass each stage together, which keeps its code in the CPU's caches. */

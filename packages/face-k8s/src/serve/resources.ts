@@ -73,6 +73,7 @@ export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
     user: exchange.user,
     signal: exchange.signal,
     warn: (text) => exchange.warn(text),
+    annotate: (key, value) => exchange.annotate(key, value),
   };
 }
 

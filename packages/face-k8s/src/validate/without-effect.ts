@@ -1,4 +1,4 @@
-/** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pods are in `@revoada/workload`. */
+/** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
 import { isMap, type KubeObject, textAt } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
@@ -35,13 +35,10 @@ const foreignVolumes = [
 /** Another provisioner may act on these fields. */
 const isLocalClass: Field["when"] = (_, object) => object["provisioner"] === "revoada.dev/local-path";
 
+const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
 const usageOnly = "only Resource and ContainerResource metrics are read";
 
 const fields: Readonly<Record<string, readonly Field[]>> = {
-  "admissionregistration.v1.ValidatingAdmissionPolicy": [{ path: "spec.auditAnnotations" }],
-  "admissionregistration.v1.ValidatingAdmissionPolicyBinding": [
-    { path: "spec.validationActions.*", when: is("Audit"), why: "the audit log has no annotations" },
-  ],
   "apps.v1.StatefulSet": claimFields("spec.volumeClaimTemplates.*.spec"),
   "autoscaling.v2.HorizontalPodAutoscaler": [
     { path: "spec.metrics.*.type", when: isNot("Resource", "ContainerResource"), why: usageOnly },
@@ -56,6 +53,13 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
     },
   ],
   "core.v1.Node": [{ path: "spec.configSource" }],
+  "core.v1.Pod": [
+    {
+      path: "metadata.annotations",
+      when: (annotations) => Object.keys(annotations as object).some((key) => key.startsWith(appArmorPrefix)),
+      why: `the keys ${appArmorPrefix}*; use securityContext.appArmorProfile`,
+    },
+  ],
   "core.v1.PersistentVolume": [
     ...claimFields("spec"),
     ...foreignVolumes.map((type) => ({ path: `spec.${type}`, why: "only local and hostPath volumes are mounted" })),

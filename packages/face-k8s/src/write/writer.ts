@@ -31,6 +31,8 @@ export interface WriteTarget {
   readonly user: User;
   readonly signal: AbortSignal;
   readonly warn: (text: string) => void;
+  /** Adds an annotation to the request's audit event. */
+  readonly annotate?: (key: string, value: string) => void;
   /** The fields of the request's options, for admission. */
   readonly options?: Json;
   /** True if the name was made of `generateName`. */

@@ -20,11 +20,6 @@ test.each([
     { spec: { metrics: [{ type: "Resource" }, { type: "Pods" }] } },
     ["spec.metrics[1].type"],
   ],
-  [
-    "admissionregistration.v1.ValidatingAdmissionPolicyBinding",
-    { spec: { validationActions: ["Deny", "Audit"] } },
-    ["spec.validationActions[1]"],
-  ],
   ["certificates.v1.CertificateSigningRequest", { spec: { signerName: "kubernetes.io/kube-apiserver-client" } }, []],
   [
     "certificates.v1.CertificateSigningRequest",

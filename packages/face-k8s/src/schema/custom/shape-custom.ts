@@ -59,6 +59,8 @@ export function shapeCustomResource(schema: CustomSchema, value: unknown): Shape
 
 /** Prunes a stored custom resource. One that a client could not have written is left as it is, so that it can be read and deleted. */
 export function pruneStored(schema: CustomSchema, object: Json): Json {
+  // A definition from another face may lack a schema.
+  if (schema.type === undefined) return object;
   try {
     return new Pruner().prune(object, schema, "", true) as Json;
   } catch (error) {
