@@ -103,7 +103,7 @@ test("versions stay bare revisions while a node of an earlier release is a membe
   const client = await adminClient(mixed);
   const { metadata } = await created(client, path, { metadata: { name: "early" } });
   expect(Number(metadata.resourceVersion)).toBeLessThanOrEqual(mixed.catalog.revision());
-  (mixed.context.nodes.list()[1]?.facts as Map<string, string>).set("commands", "15");
+  for (const { facts } of mixed.context.nodes.list()) (facts as Map<string, string>).set("commands", "15");
   await expect.poll(() => listVersion(client), { timeout: 15_000 }).toMatch(/^\d{16}$/);
   expect(((await client(`${path}/early`)).json as KubeObject).metadata).toEqual(metadata);
 });

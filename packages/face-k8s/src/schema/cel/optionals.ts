@@ -11,7 +11,7 @@ function asOptional(value: unknown): Optional {
 }
 
 function unwrap(list: readonly unknown[]): readonly unknown[] {
-  return list.map(asOptional).flatMap((item) => (item.hasValue() ? [item.value() as unknown] : []));
+  return list.map(asOptional).flatMap((item) => (item.hasValue() ? [item.value()] : []));
 }
 
 /** Go's zero time, which is the zero value of a timestamp. */
@@ -36,7 +36,9 @@ const unordered = new WeakSet<readonly unknown[]>();
 
 /** A text that is the same for equal values, to sort them by. */
 function keyOf(value: unknown): string {
-  if (typeof value !== "object" || value === null || value.valueOf() !== value) return String(value?.valueOf());
+  if (typeof value !== "object" || value === null) return String(value);
+  // Times and durations have no fields, but a numeric value.
+  if (value.valueOf() !== value) return keyOf(value.valueOf());
   const parts = Object.entries(value).map(([name, item]) => `${Array.isArray(value) ? "" : name}:${keyOf(item)}`);
   return `{${parts.toSorted().join()}}`;
 }
@@ -84,7 +86,11 @@ function equalityOver(library: Equality): Equality {
 export function addOptionals(environment: Environment): void {
   let compare: ((values: object) => unknown) | undefined;
   const equals = equalityOver((one, other) => {
-    compare ??= environment.clone().registerVariable("one", "dyn").registerVariable("other", "dyn").parse("one == other");
+    compare ??= environment
+      .clone()
+      .registerVariable("one", "dyn")
+      .registerVariable("other", "dyn")
+      .parse("one == other");
     try {
       return compare({ one, other }) === true;
     } catch {

@@ -51,7 +51,7 @@ function withResourceFields(schema: CustomSchema, collector: ModelCollector, isR
 
 /** Adds the schema of a custom kind and refers to it. */
 export function customReference(collector: ModelCollector, kind: Kind, dialect: Dialect): Json {
-  const given = withResourceFields((kind.custom?.schema ?? {}) as CustomSchema, collector, true);
+  const given = withResourceFields(kind.custom?.schema ?? {}, collector, true);
   const isOpen = given["x-kubernetes-preserve-unknown-fields"] === true;
   const { group, version, kind: name } = kind;
   return collector.add(customModelName(kind), {
