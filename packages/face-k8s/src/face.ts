@@ -98,15 +98,14 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
   }
 }
 
-async function buildApi(
-  context: ServedFaceContext,
-  options: {
-    readonly serviceRange: AddressRange;
-    readonly limits: ServerLimits;
-    readonly audit: AuditLog | undefined;
-    readonly address: () => string;
-  },
-): Promise<Api> {
+interface ApiOptions {
+  readonly serviceRange: AddressRange;
+  readonly limits: ServerLimits;
+  readonly audit: AuditLog | undefined;
+  readonly address: () => string;
+}
+
+async function buildApi(context: ServedFaceContext, options: ApiOptions): Promise<Api> {
   const { access, clock, random, node } = context;
   const schemas = tableSchemas;
   const cluster = await Cluster.open(context, options.serviceRange);

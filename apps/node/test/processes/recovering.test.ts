@@ -21,6 +21,16 @@ async function untilReplicated(standbys: readonly Daemon[], voters: readonly Dae
   for (const node of standbys) await node.until(({ consensus }) => consensus.appliedIndex >= commitIndex);
 }
 
+/** A client that knows a revision of the lost nodes has to list again. */
+async function expectReset(node: Daemon, revision: number): Promise<void> {
+  const first = await node.ask(async ({ face }) => {
+    const options = { fromRevision: revision as Revision, signal: AbortSignal.timeout(10_000) };
+    for await (const event of face.watch({}, options)) return event;
+    return undefined;
+  });
+  expect(first).toMatchObject({ type: "reset", reason: "compacted" });
+}
+
 test("after three of five nodes are lost, one recovers and the other rejoins", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 5);
@@ -61,13 +71,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   expect(consensus.voters).toEqual([self]);
   await write(alone, "after");
   expect(await written(alone)).toEqual(["after", "before"]);
-  // A client that knows a revision of the lost nodes has to list again.
-  const resumed = await alone.ask(async ({ face }) => {
-    const options = { fromRevision: (revision + 100) as Revision, signal: AbortSignal.timeout(10_000) };
-    for await (const event of face.watch({}, options)) return event;
-    return undefined;
-  });
-  expect(resumed).toMatchObject({ type: "reset", reason: "compacted" });
+  await expectReset(alone, revision + 100);
 
   // The other one is nobody here any more, and enters as a new node, with a token that names what happened.
   expect((await other.stop()).code).toBe(0);
