@@ -115,7 +115,7 @@ describe("a patch that is too long for quadratic time ends", () => {
       "nesting operations": () =>
         jsonPatch(pod, [...many(() => deeper, 300).flat(), { op: "copy", from: "/spec", path: "/c" }]),
       "applied items": () =>
-        apply(podWith({ env: env.slice(0, 20_000) }), podWith({ env: env.slice(0, 20_000).reverse() })),
+        apply(podWith({ env: env.slice(0, 20_000) }), podWith({ env: env.slice(0, 20_000).toReversed() })),
       "many managers": () => apply(podWith({}, { managedFields: many(manager, 30_000) }), pod),
     }),
   )("%s", ([, run]) => withinDeadline(run, isTyped));

@@ -164,7 +164,8 @@ export class Mirror {
   /** Returns the fault of an object that passed the check of its shape and still cannot be indexed. Thrown, it would restart all controllers forever. */
   #observe(item: Indexed): string | undefined {
     try {
-      return void this.#engine.observe(item.ref, item);
+      this.#engine.observe(item.ref, item);
+      return undefined;
     } catch (error) {
       this.#engine.observe(item.ref, { ...item, ignored: "invalid" });
       return String(error);
