@@ -83,8 +83,8 @@ export class CallersCluster implements AsyncDisposable {
   listAsPeer(caller: string): Promise<Attempt> {
     const hasKey = caller === "worker" || caller === "removed node";
     const name = hasKey ? caller : "stranger";
-    const program = join(import.meta.dirname, "programs/list-as-peer.ts");
-    const script = `${node} ${program} ${this.#masterId} ${master}:7400 ${hasKey ? "/run/own/identity.key" : ""}`;
+    const client = join(import.meta.dirname, "programs/list-as-peer.ts");
+    const script = `${node} ${client} ${this.#masterId} ${master}:7400 ${hasKey ? "/run/own/identity.key" : ""}`;
     const made = this.#peerAttempts.get(name) ?? attempt(this.#run(caller === "worker" ? "worker" : "outside", script));
     this.#peerAttempts.set(name, made);
     return made;
