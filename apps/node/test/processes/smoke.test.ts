@@ -52,7 +52,8 @@ describe("a node of its own", () => {
     expect(readFileSync(join(directory, "join-token"), "utf8")).toMatch(/^rvd1[\w-]+\n$/);
     const file = join(folder, "manifest.yaml");
     writeFileSync(file, manifest);
-    expect(await revoada("apply", "-f", file, ...at)).toMatchObject({ code: 0, err: "" });
+    // The Deployment is incomplete, so that no controller changes the state.
+    expect(await revoada("apply", "-f", file, "--allow-invalid", ...at)).toMatchObject({ code: 0 });
     const got = await revoada("get", "Deployment.apps", "web", "-n", "shop", "-o", "json", ...at);
     expect(JSON.parse(got.out)).toMatchObject({ kind: "Deployment", spec: { replicas: 3 } });
     const health = await fetch(`http://${status.admin}/healthz`);

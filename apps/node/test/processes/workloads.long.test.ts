@@ -116,7 +116,7 @@ describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_00
     ],
     ["huge", shell("true", { resources: { requests: { cpu: "9999" } } }), "3 Insufficient cpu"],
   ] as const)("kubectl describe explains the bad pod %s", async ([name, spec, text]) => {
-    await cli("apply", "-f", file(pod(name, spec)));
+    await cli("apply", "--allow-invalid", "-f", file(pod(name, spec)));
     expect(await untilOutput(text, () => kubectl(`describe pod ${name}`))).toContain("Warning");
   });
 
