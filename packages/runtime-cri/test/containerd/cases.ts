@@ -63,7 +63,7 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     const resized = { memoryBytes: 2 ** 26, cpuMillis: 300 };
     await fixture.runtime.resize?.(pod.id, "main", { limits: resized, podCpuRequestMillis: 0 });
     const files = "memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us memory.max cpu.max";
-    const script = `ps; cat /proc/1/oom_score_adj; cd /proc/1/root/sys/fs/cgroup; cat ${files} 2>/dev/null`;
+    const script = `ps; cat /proc/1/oom_score_adj; cd /proc/1/cwd/sys/fs/cgroup; cat ${files} 2>/dev/null`;
     assert.match(
       await fixture.output(script, { name: "debug", target: "main" }),
       /sleep 3601\n.*\n873\n67108864\n30000\b/s,
