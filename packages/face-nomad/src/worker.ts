@@ -124,8 +124,10 @@ class AllocationWorker implements FaceWorker {
     const ready = { type: "Ready", status: isReady ? "True" : "False" } as const;
     const others = (derived.conditions ?? []).filter(({ type }) => type !== ready.type);
     const before = this.#agent.pod().status?.conditions?.filter(({ type }) => type === ready.type);
+    const notes = new Set([derived.message ?? [], ...this.#runner.runners.map((task) => task.notes)].flat());
     return {
       ...derived,
+      ...(notes.size === 0 || derived.reason !== undefined ? {} : { message: [...notes].join("; ") }),
       phase:
         status === "complete"
           ? "Succeeded"

@@ -25,6 +25,7 @@ export interface DriverConfig {
   readonly force_pull: boolean;
   readonly tty: boolean;
   readonly readonly_rootfs: boolean;
+  readonly cap_add: readonly string[];
   readonly cap_drop: readonly string[];
   readonly auth: readonly { readonly username: string; readonly password: string; readonly server_address: string }[];
   readonly port_map: readonly Fields<number>[];
@@ -36,7 +37,7 @@ const processOptions = ["command", "args", "work_dir"];
 /** The supported drivers and the options that each implements. */
 export const driverOptions: Fields<readonly string[]> = {
   raw_exec: processOptions,
-  exec: processOptions,
+  exec: [...processOptions, "cap_add", "cap_drop"],
   docker: [
     ...processOptions,
     "image",
@@ -55,6 +56,7 @@ export const driverOptions: Fields<readonly string[]> = {
     "force_pull",
     "tty",
     "readonly_rootfs",
+    "cap_add",
     "cap_drop",
     "auth",
   ],
@@ -91,6 +93,7 @@ const decode = struct({
   force_pull: toggle,
   tty: toggle,
   readonly_rootfs: toggle,
+  cap_add: list(text),
   cap_drop: list(text),
   auth: blocks(struct({ username: text, password: text, server_address: text })),
   port_map: blocks(map(whole)),

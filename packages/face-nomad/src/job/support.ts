@@ -1,8 +1,10 @@
 // What Nomad can run and Revoada cannot is refused. Settings that have no effect cause a warning.
+import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload";
 import { own } from "../decode.ts";
 import { errorList, fail, messageOf, quote } from "../errors.ts";
 import { region } from "../names.ts";
 import { checkTemplate } from "../template/render.ts";
+import { defaultCapabilities } from "./capabilities.ts";
 import { driverConfig, driverOptions, ignoredOptions } from "./driver-config.ts";
 import { isOptionalField } from "./dropped-fields.ts";
 import { networksOf, portsOf, runtimeOf, servicesOf } from "./spec.ts";
@@ -16,7 +18,9 @@ function* driverRefusals(task: Task): Generator<string> {
     if (value !== false && !options.includes(option) && !ignoredOptions.includes(option))
       yield `option ${quote(option)} of driver ${task.Driver} is not supported`;
   try {
-    const { network_mode, mounts } = driverConfig(task);
+    const { network_mode, mounts, cap_add } = driverConfig(task);
+    const forbidden = cap_add.filter((name) => !defaultCapabilities.includes(capabilityName(name)));
+    if (forbidden.length > 0) yield `driver does not allow the following capabilities: ${forbidden.join(", ")}`;
     if (!["", "bridge", "host"].includes(network_mode)) yield `network_mode ${quote(network_mode)} is not supported`;
     for (const { type, source } of mounts) {
       if (type !== "bind") yield `mounts of type ${quote(type)} are not supported`;
@@ -98,7 +102,20 @@ export function checkJob(job: JobSpec): void {
   if (problems.length > 0) fail(500, errorList(problems));
 }
 
-function* taskWarnings({ Config, LogConfig, Identity, Resources }: Task): Generator<string> {
+function* isolationWarnings(task: Task): Generator<string> {
+  const { cap_add, cap_drop } = driverConfig(task);
+  for (const name of cap_drop)
+    if (!["ALL", ...capabilityNames].includes(capabilityName(name)))
+      yield `cap_drop: unknown capability ${quote(name)}`;
+  if (task.Driver !== "exec") return;
+  yield "driver exec has no chroot and no PID or IPC namespace: the task sees the node's files and processes";
+  const powerful = cap_add.filter((name) => capabilityName(name) !== harmlessCapability);
+  if (powerful.length > 0) yield `cap_add: ${powerful.join(", ")} is granted only on nodes with --processes own-user`;
+}
+
+function* taskWarnings(task: Task): Generator<string> {
+  const { Config, LogConfig, Identity, Resources } = task;
+  yield* isolationWarnings(task);
   for (const option of ignoredOptions) if (option in Config) yield `option ${quote(option)} has no effect`;
   if (LogConfig.Disabled || LogConfig.MaxFiles !== 10 || LogConfig.MaxFileSizeMB !== 10)
     yield "the logs block has no effect: the node rotates all logs alike";

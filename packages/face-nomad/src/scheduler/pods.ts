@@ -1,5 +1,6 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
 import {
+  capabilityName,
   type Container,
   pendingPod,
   type Pod,
@@ -100,12 +101,15 @@ export interface PodFacts {
 }
 
 function securityContextOf(task: Task): NonNullable<Container["securityContext"]> {
-  const { cap_drop, readonly_rootfs } = driverConfig(task);
+  const { cap_add, cap_drop, readonly_rootfs } = driverConfig(task);
   const user = numericUser(task.User);
   return {
     ...(user && { runAsUser: user.uid, runAsNonRoot: user.uid !== 0 }),
     ...(readonly_rootfs ? { readOnlyRootFilesystem: true } : {}),
-    ...(cap_drop.length === 0 ? {} : { capabilities: { drop: cap_drop.map((name) => name.toUpperCase()) } }),
+    ...(task.Driver === "docker" ? { seccompProfile: { type: "RuntimeDefault" } } : {}),
+    ...(cap_add.length + cap_drop.length === 0
+      ? {}
+      : { capabilities: { add: cap_add.map(capabilityName), drop: cap_drop.map(capabilityName) } }),
   };
 }
 

@@ -1,3 +1,4 @@
+import { unmountMemory } from "@revoada/fabric/runtime";
 import { sleep } from "@revoada/workload";
 import { quote } from "../errors.ts";
 import type { Assignment } from "../scheduler/environment.ts";
@@ -45,6 +46,12 @@ export class AllocationRunner {
     await this.#killAll();
     await this.#exitOf(this.runners);
     await this.#exitOf(this.#launch("poststop"));
+    const { agent, directory } = this.context;
+    // The logs and the other files stay until the allocation is collected.
+    if (!agent.signal.aborted)
+      await unmountMemory({ below: directory.root }).catch((error: unknown) =>
+        agent.logger.warn("failed to unmount the secrets of an allocation", { error }),
+      );
   }
 
   updateInPlace(assignment: Assignment): void {

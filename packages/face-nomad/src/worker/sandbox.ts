@@ -1,10 +1,11 @@
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join, posix } from "node:path";
-import type { RunContainer, RunMount } from "@revoada/fabric";
-import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload";
+import type { RunMount } from "@revoada/fabric";
+import { isMemoryMount } from "@revoada/fabric/runtime";
+import { type FaceWorkerContext, keepInMemory, type ProgramSpec } from "@revoada/workload";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";
-import { type DriverConfig, driverConfig } from "../job/driver-config.ts";
+import { driverConfig } from "../job/driver-config.ts";
 import { interpolate, interpolator, numericUser } from "../job/spec.ts";
 import type { Task } from "../job/types.ts";
 import { objectName } from "../names.ts";
@@ -12,6 +13,7 @@ import { type Assignment, taskEnvironment, taskVariables } from "../scheduler/en
 import { coreMHz, mebibyte } from "../scheduler/nodes.ts";
 import { cpuMHzOf } from "../scheduler/pods.ts";
 import type { AllocationDirectory, FileOwner } from "./directory.ts";
+import { containerSettings, execIsolation } from "./isolation.ts";
 
 /** What the tasks of an allocation share. */
 export interface AllocationContext {
@@ -25,29 +27,13 @@ const keptRuns = 10;
 /** Where a process sees the allocation's directory when it cannot enter the node's data directory. */
 const mountedRoot = "/allocation";
 
-function containerSettings(config: DriverConfig, expand: (text: string) => string): RunContainer {
-  const host = /^([^/]*[.:][^/]*|localhost)\//.exec(expand(config.image))?.[1] ?? "docker.io";
-  return {
-    pullPolicy: config.force_pull ? "Always" : "IfNotPresent",
-    credentials: config.auth.map(({ username, password, server_address }) => ({
-      registry: expand(server_address) || host,
-      username: expand(username),
-      password: expand(password),
-    })),
-    tty: config.tty,
-    security: {
-      readOnlyRootFilesystem: config.readonly_rootfs,
-      capabilities: { drop: config.cap_drop.map((name) => name.toUpperCase()) },
-    },
-  };
-}
-
 /** A task's view of the node: its directories, environment and user. */
 export class Sandbox {
   readonly context: AllocationContext;
   readonly #name: string;
   /** The variables that templates define. */
   templateEnvironment: Fields<string> = {};
+  #diskReason = "the node could not mount a tmpfs there";
   /** By `secret.NAME.KEY`, once they are read. They are not part of the environment. */
   secrets: Fields<string> | undefined;
 
@@ -69,13 +55,44 @@ export class Sandbox {
   get owner(): FileOwner | undefined {
     const { User, Driver } = this.task;
     if (process.getuid?.() !== 0) return undefined;
-    return numericUser(User || (Driver === "docker" || this.context.agent.runsAsNodeUser ? "" : "nobody"));
+    return numericUser(User || (Driver === "docker" || this.#isNodeUser ? "" : "nobody"));
   }
 
-  create(): void {
+  /** The default user of `exec` is `nobody` wherever the daemon can change the user. */
+  get #isNodeUser(): boolean {
+    const { User, Driver } = this.task;
+    return this.context.agent.runsAsNodeUser && User === "" && !(Driver === "exec" && process.getuid?.() === 0);
+  }
+
+  get #secrets(): string {
+    return join(this.context.directory.root, this.#name, "secrets");
+  }
+
+  /** What is not as in Nomad, once the directories exist. */
+  notes(): readonly string[] {
+    const isOnDisk = existsSync(this.#secrets) && !isMemoryMount(this.#secrets);
+    return [
+      ...(isOnDisk ? [`secrets/ is on disk, because ${this.#diskReason}`] : []),
+      ...(this.#isNodeUser && this.task.Driver === "exec"
+        ? ["not enforced, because the daemon is not root: the user nobody"]
+        : []),
+    ];
+  }
+
+  /** True if an artifact belongs into `secrets/` and that is empty, as after a reboot. */
+  lacksSecretArtifacts(): boolean {
+    const isSecret = (path: string): boolean => join(this.resolve(path), "/").startsWith(join(this.#name, "secrets/"));
+    return (
+      this.task.Artifacts.some(({ RelativeDest }) => isSecret(RelativeDest)) && readdirSync(this.#secrets).length === 0
+    );
+  }
+
+  async create(): Promise<void> {
     // The sticky bit keeps tasks from replacing the directories that get mounted.
     this.context.directory.makeDirectory(this.#name, 0o1777);
     for (const name of ["local", "secrets", "tmp"]) this.context.directory.makeDirectory(join(this.#name, name));
+    const sizeBytes = this.task.Resources.MemoryMB * mebibyte;
+    this.#diskReason = (await keepInMemory(this.context.agent.runtime, this.#secrets, sizeBytes)) ?? this.#diskReason;
   }
 
   variables(fromTemplates: Fields<string> = this.templateEnvironment): Fields<string> {
@@ -143,7 +160,14 @@ export class Sandbox {
         command: [this.#findCommand(this.expand(config.command))],
         args: expandAll(config.args),
         workingDirectory: workingDirectory || this.#home(),
-        process: { keptRuns, ...(task.User === "" ? {} : { user: task.User }) },
+        ...(task.Driver === "exec" && task.User === "" && this.owner !== undefined && this.context.agent.runsAsNodeUser
+          ? { user: this.owner }
+          : {}),
+        process: {
+          keptRuns,
+          ...(task.User === "" ? {} : { user: task.User }),
+          ...(task.Driver === "exec" ? { isolation: execIsolation(config, numericUser(task.User)?.uid === 0) } : {}),
+        },
       };
     // The pod has the image that was admitted. A template must not change the variables in it afterwards.
     const { image = config.image } =
@@ -160,7 +184,7 @@ export class Sandbox {
   }
 
   #root(): string {
-    return this.context.agent.runsAsNodeUser && this.task.User === "" ? this.context.directory.root : mountedRoot;
+    return this.#isNodeUser ? this.context.directory.root : mountedRoot;
   }
 
   #home(): string {

@@ -46,6 +46,11 @@ export class TaskRunner {
     return this.record.state.State === "running";
   }
 
+  /** What is not as in Nomad while the task runs, beyond the notes of its run. */
+  get notes(): readonly string[] {
+    return this.isRunning ? this.#sandbox.notes() : [];
+  }
+
   get isDead(): boolean {
     return this.record.state.State === "dead";
   }
@@ -164,7 +169,8 @@ export class TaskRunner {
     const sandbox = this.#sandbox;
     if (record.state.Restarts === 0)
       record.event("Task Setup", "Building Task Directory", { Message: "Building Task Directory" });
-    sandbox.create();
+    await sandbox.create();
+    if (sandbox.lacksSecretArtifacts()) record.progress.hasArtifacts = false;
     const required = task.Driver === "docker" ? "image" : "command";
     if (driverConfig(task)[required] === "") {
       const message = `failed to parse config: Missing required argument: The argument ${quote(required)} is required`;
@@ -223,8 +229,14 @@ export class TaskRunner {
   async #follow(run: RunStatus): Promise<Outcome> {
     const { record } = this;
     const StartedAt = isoTime(run.startedMs);
+    const { notes = [] } = run;
+    const started = [
+      "Task started by client",
+      ...notes.filter((note) => note.startsWith("not ")),
+      ...this.#sandbox.notes(),
+    ];
     if (record.state.StartedAt !== StartedAt)
-      record.event("Started", "Task started by client", {}, { State: "running", StartedAt });
+      record.event("Started", started.join("; "), {}, { State: "running", StartedAt });
     this.#started.resolve();
     const latest = this.#agent.runs().get(run.program) ?? run;
     const exit =

@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { isFabricError, type ObjectCatalog } from "@revoada/fabric";
 import { type FaceWorkerContext, type KubernetesObject, refOf, retry, sleep } from "@revoada/workload";
 import { taskMayRead } from "../acl/authorize.ts";
@@ -202,7 +204,10 @@ export class Templates {
     const changed = outputs.filter(
       ({ template, text }) => !this.#isFinal(template) && this.#digests[template.DestPath] !== digest(text),
     );
-    for (const { template, text } of changed) {
+    // A reboot empties `secrets/`.
+    const isMissing = ({ template }: Output): boolean =>
+      !existsSync(join(directory.root, sandbox.resolve(template.DestPath)));
+    for (const { template, text } of outputs.filter((output) => changed.includes(output) || isMissing(output))) {
       const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
       await directory.write(sandbox.resolve(template.DestPath), text, Number.parseInt(template.Perms, 8), owner);
       this.#digests[template.DestPath] = digest(text);
