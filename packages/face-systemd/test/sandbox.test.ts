@@ -32,6 +32,12 @@ test.for([
   expect(isolationOf(...lines).boundingCapabilities).toEqual(names);
 });
 
+test("DynamicUser= implies the sandbox that it does in systemd", () => {
+  expect(isolationOf("DynamicUser=yes")).toEqual(
+    isolationOf("ProtectSystem=strict", "ProtectHome=read-only", "PrivateTmp=yes"),
+  );
+});
+
 test("an inverted mask of a transient unit keeps its low bits", () => {
   const line = renderProperties("a.service", [["CapabilityBoundingSet", ["t", 2n ** 64n - 2n]]]).split("\n")[1] ?? "";
   expect(isolationOf(line).boundingCapabilities?.slice(0, 2)).toEqual(["DAC_OVERRIDE", "DAC_READ_SEARCH"]);

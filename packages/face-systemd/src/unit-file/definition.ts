@@ -107,7 +107,7 @@ function readFile(reading: Reading, { path, text }: SourceFile): "error" | "bad-
 }
 
 /** Fills in the defaults that depend on other settings. */
-function completeSettings({ name, settings, assigned }: Reading): void {
+function completeSettings({ name, settings, assigned, assignments }: Reading): void {
   const { type, prefix } = splitName(name);
   const fallback = <Key extends keyof Settings>(key: Key, value: Settings[Key]): void => {
     if (!assigned.has(key)) settings[key] = value;
@@ -123,6 +123,11 @@ function completeSettings({ name, settings, assigned }: Reading): void {
   fallback("JobRunningTimeoutSec", settings.JobTimeoutSec);
   if (settings.NotifyAccess === "none" && (settings.Type === "notify" || settings.WatchdogSec > 0))
     settings.NotifyAccess = "main";
+  // The user is not allocated, but the sandbox that comes with it holds.
+  if (/^(1|yes|true|on)$/.test(assignments.findLast(({ key }) => key === "DynamicUser")?.value ?? "")) {
+    Object.assign(settings, { PrivateTmp: true, ProtectSystem: "strict", NoNewPrivileges: true });
+    if (settings.ProtectHome === "no") settings.ProtectHome = "read-only";
+  }
   settings.Environment = mergeEnvironment(settings.Environment);
   settings.FileDescriptorName ||= name;
   if (type !== "service" && type !== "target")

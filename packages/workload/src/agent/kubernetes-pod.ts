@@ -1,9 +1,10 @@
+import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
 import { containerOf } from "../core/agent/container-spec.ts";
 import { environmentOf, type PodSources } from "../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../core/agent/fields.ts";
-import { isolationNotes } from "../core/agent/isolation-notes.ts";
+import { isolationNotes, seLinuxNotes } from "../core/agent/isolation-notes.ts";
 import { imageMountsOf } from "../core/agent/image-mounts.ts";
 import { isSidecar, noProgress, planPod, type PodPlan } from "../core/agent/pod-plan.ts";
 import { podStatus, type Verdict } from "../core/agent/pod-status.ts";
@@ -97,7 +98,9 @@ export class KubernetesPod extends PodWorker {
       plan: this.isRemoved ? { outcome: isSuccess ? "Succeeded" : "Failed", ...plan } : plan,
       progress: (name) => this.#containers.get(name)?.state.progress ?? noProgress,
       notes: [
-        ...(this.runtime?.manifest.images === false ? isolationNotes(pod, this.runs.latest) : []),
+        ...(this.runtime?.manifest.images === false
+          ? isolationNotes(pod, this.runs.latest)
+          : seLinuxNotes(pod, () => existsSync("/sys/fs/selinux/enforce"))),
         ...this.#volumes.notes,
       ],
       network: this.network,

@@ -22,3 +22,11 @@ export function isolationNotes(pod: Pod, runs: ReadonlyMap<string, RunStatus>): 
     ...unisolated,
   ];
 }
+
+/** A container runtime refuses the profiles that it cannot apply, but ignores SELinux options on a node without SELinux. */
+export function seLinuxNotes(pod: Pod, hasSeLinux: () => boolean): readonly string[] {
+  const isAsked = [pod.spec, ...containersOf(pod)].some(
+    ({ securityContext }) => Object.keys(securityContext?.seLinuxOptions ?? {}).length > 0,
+  );
+  return isAsked && !hasSeLinux() ? ["not enforced, because this node has no SELinux: seLinuxOptions"] : [];
+}
