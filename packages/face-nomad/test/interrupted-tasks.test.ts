@@ -25,7 +25,8 @@ async function startedTask(Type: string) {
     start: async ({ name }: { name: string }) => {
       if (!node.hasSession) throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "no session");
       node.starts += 1;
-      const run = { program: name, state: "running", startedMs: nomad.clock.wallMs() + node.starts } as RunStatus;
+      const startedMs = nomad.clock.wallMs() + node.starts;
+      const run: RunStatus = { pod: "", program: name, run: 0, state: "running", startedMs, notes: [] };
       runs.set(name, run);
       return run;
     },

@@ -136,15 +136,17 @@ describe.skipIf(!isRoot || !isCapable)("on a node that runs as root", () => {
 
   test("an exception in a hidden directory is created for the user, and reaches no further than the user does", async () => {
     const create = { type: "directory", mode: 0o750 } as const;
-    directory("home/closed", 0o700);
+    directory("people/closed", 0o700);
     const paths = [
-      { path: directory("home"), access: "hidden" },
-      { path: `${base}/home/%U/state`, access: "writable", create },
-      { path: directory("home/closed/open"), access: "writable" },
+      { path: directory("people"), access: "hidden" },
+      { path: `${base}/people/%U/state`, access: "writable", create },
+      { path: directory("people/closed/open"), access: "writable" },
     ] as const;
-    expect(await output(writable(`${base}/home/65534/state`, `${base}/home/closed/open`), { paths })).toBe("yes no");
-    expect(fs.statSync(`${base}/home/65534/state`)).toMatchObject({ uid: 65_534, mode: 0o40750 });
-    expect(fs.readdirSync(`${base}/home/65534/state`)).toEqual(["new"]);
+    expect(await output(writable(`${base}/people/65534/state`, `${base}/people/closed/open`), { paths })).toBe(
+      "yes no",
+    );
+    expect(fs.statSync(`${base}/people/65534/state`)).toMatchObject({ uid: 65_534, mode: 0o40750 });
+    expect(fs.readdirSync(`${base}/people/65534/state`)).toEqual(["new"]);
   });
 
   test("setuid programs gain nothing once files that they may trust are replaced", async () => {

@@ -37,7 +37,7 @@ export async function mountMemory(
   directory: string,
   options: MemoryMountOptions & { readonly owner: string; readonly viewers: () => Promise<readonly number[]> },
 ): Promise<void> {
-  if (!existsSync("/proc/self/mountinfo")) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "this system has no tmpfs");
+  if (!existsSync("/proc/self/fd")) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "this system has no tmpfs");
   if (process.getuid?.() !== 0) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", "the daemon is not root");
   const path = join(await realpath(dirname(directory)), basename(directory));
   if ((await readdir(path)).length > 0)

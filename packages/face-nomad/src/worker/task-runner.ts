@@ -229,10 +229,9 @@ export class TaskRunner {
   async #follow(run: RunStatus): Promise<Outcome> {
     const { record } = this;
     const StartedAt = isoTime(run.startedMs);
-    const { notes = [] } = run;
     const started = [
       "Task started by client",
-      ...notes.filter((note) => note.startsWith("not ")),
+      ...run.notes.filter((note) => note.startsWith("not ")),
       ...this.#sandbox.notes(),
     ];
     if (record.state.StartedAt !== StartedAt)

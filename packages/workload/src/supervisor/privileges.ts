@@ -40,7 +40,7 @@ export function withPrivileges(user: RunUser | undefined, privileges: Privileges
 }
 
 /** What `nsenter` needs to join a namespace of another user's process and to switch the user. */
-const forJoining = new Set(["DAC_OVERRIDE", "SETGID", "SETUID", "SYS_CHROOT", "SYS_PTRACE", "SYS_ADMIN"]);
+const forJoining = new Set("DAC_OVERRIDE SETGID SETUID SYS_CHROOT SYS_PTRACE SYS_ADMIN".split(" "));
 
 /**
  * Limits capabilities although nothing privileged may run after `nsenter`. Root regains its inheritable capabilities

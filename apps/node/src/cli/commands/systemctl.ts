@@ -46,7 +46,7 @@ async function printWarnings({ arguments: words, io }: Invocation, env: NodeJS.P
   const units = words.slice(verb + 1).filter((word) => !word.startsWith("-"));
   if (verb < 0 || units.length === 0) return;
   const show = ["--user", "show", "--property=Id,RevoadaWarning", "--", ...units];
-  const { stdout = "" } = await promisify(execFile)("systemctl", show, { env, timeout: 10_000 }).catch(() => ({
+  const { stdout } = await promisify(execFile)("systemctl", show, { env, timeout: 10_000 }).catch(() => ({
     stdout: "",
   }));
   for (const unit of stdout.split("\n\n")) {
