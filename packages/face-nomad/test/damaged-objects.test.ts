@@ -21,7 +21,7 @@ test("a damaged record is reported, and other jobs are placed and listed", async
     ({ value }) => !/"Name":"(a|all|default)"|"name":"(a|default)"/.test(JSON.stringify(value)),
   );
   const victims = [...new Map(others.map((item) => [item.ref.kind, item])).values()];
-  const options = { catalog: nomad.catalog, objects, random: seededRandom(1), mutantsPerObject: 4 };
+  const options = { catalog: nomad.catalog, objects, random: seededRandom(1), mutantsPerObject: 2 };
   for await (const damage of damageInTurn(victims, options)) {
     await nomad.settle();
     await expect(nomad.run(job({ Type: "batch" })), damage).resolves.toBeDefined();

@@ -81,7 +81,7 @@ function mergeMaps(
   if (isReplaced) return { merged: items.map(plainValue), kept: items };
   const kept = current.filter((one) => !deleted.has(keyOf(one, mergeKey)));
   const merged = [...kept];
-  const places = new Map(kept.map((one, place) => [keyOf(one, mergeKey), place] as const).reverse());
+  const places = new Map(kept.map((one, place) => [keyOf(one, mergeKey), place] as const).toReversed());
   const patched = new Set<unknown>();
   for (const item of items) {
     const key = keyOf(item, mergeKey);

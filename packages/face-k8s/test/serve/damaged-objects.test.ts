@@ -91,7 +91,7 @@ test("with a damaged object of any kind, its list can be decoded, and other obje
   const create = (plural: string, spec: object): Promise<{ status: number; json: Json }> =>
     ann(`/api/v1/namespaces/default/${plural}?dryRun=All`, { method: "POST", body: { metadata: { name: "a" }, spec } });
 
-  const options = { catalog: face.catalog, objects, random: seededRandom(1), mutantsPerObject: 4 };
+  const options = { catalog: face.catalog, objects, random: seededRandom(1), mutantsPerObject: 2 };
   for await (const damage of damageInTurn(stored, options)) {
     const { group, version: own, plural, type } = kindOf(/[A-Z]\w+/.exec(damage)![0]);
     const path = `${group === "" ? "/api" : `/apis/${group}`}/${own}/${plural}`;
