@@ -234,6 +234,19 @@ test("under memory pressure pods above their request are evicted by priority, un
   expect((await fixture.pod("batch", () => true)).status?.message).toContain("used 200Mi with a request of 0Ki");
 });
 
+test("a shortage of memory that is older than the agent evicts only once half of the rest is gone", async () => {
+  let availableBytes = 50 * 2 ** 20;
+  const memory = { reserveBytes: 100 * 2 ** 20, availableBytes: () => availableBytes };
+  const { runtime, fixture, after } = await run({ containers: [container("main")] }, { memory });
+  const uid = fixture.agent.pods()[0]?.metadata.uid;
+  runtime.statistics = async () => [{ pod: uid, memoryBytes: 2 ** 30 }] as never;
+  await after(10_000);
+  expect(fixture.agent.pods()[0]?.status?.phase).toBe("Running");
+  availableBytes = 24 * 2 ** 20;
+  await after(10_000);
+  expect(fixture.agent.pods()[0]?.status?.reason).toBe("Evicted");
+});
+
 describe("a resize", () => {
   const sized = (cpu: string | number, memory = "100Mi", more = {}) => ({
     containers: [container("main", { resources: { requests: { cpu, memory }, limits: { memory } }, ...more })],

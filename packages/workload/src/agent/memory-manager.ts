@@ -40,6 +40,8 @@ export class MemoryManager {
   readonly #reserveBytes: number;
   readonly #message: string;
   #pressureUntilMs: number | undefined;
+  /** Pods are evicted below this. A shortage that is older than the agent must get worse first, so that an upgrade stops no program. */
+  #evictBelowBytes: number | undefined;
 
   constructor(options: MemoryManagerOptions) {
     this.#options = options;
@@ -51,16 +53,18 @@ export class MemoryManager {
   run(): Promise<void> {
     return retry("failed to check memory", this.#options, async () => {
       while (!this.#options.signal.aborted) {
-        const isShort = this.#isShort();
+        const availableBytes = this.#availableBytes();
+        const isShort = availableBytes < this.#reserveBytes;
+        this.#evictBelowBytes = isShort ? (this.#evictBelowBytes ?? availableBytes / 2) : this.#reserveBytes;
         this.#updatePressure(isShort);
-        if (isShort) await this.#evictOne();
+        if (availableBytes < this.#evictBelowBytes) await this.#evictOne(this.#evictBelowBytes);
         await sleep(pollMs, this.#options);
       }
     });
   }
 
-  #isShort(): boolean {
-    return (this.#options.availableBytes ?? machineAvailableBytes)() < this.#reserveBytes;
+  #availableBytes(): number {
+    return (this.#options.availableBytes ?? machineAvailableBytes)();
   }
 
   #updatePressure(isShort: boolean): void {
@@ -78,13 +82,13 @@ export class MemoryManager {
     }
   }
 
-  async #evictOne(): Promise<void> {
+  async #evictOne(belowBytes: number): Promise<void> {
     const used = await this.#measure();
     const uses = evictablePods(this.#options.workers())
       .filter(({ isFinished }) => !isFinished)
       .map((worker) => ({ worker, pod: worker.pod, bytes: used.get(worker.uid) ?? 0 }));
     const victim = chooseMemoryVictim(uses, this.#reserveBytes);
-    if (victim === undefined || !this.#isShort()) return;
+    if (victim === undefined || this.#availableBytes() >= belowBytes) return;
     const [amount, request] = [victim.bytes, memoryRequestOf(victim.pod)].map((bytes) => formatAmount(bytes, "bytes"));
     const message = `${this.#message}, and the pod used ${amount} with a request of ${request}`;
     await evictPod(victim.worker, { message, isDisruption: true }, this.#options);

@@ -70,12 +70,19 @@ function refusalText(refusals: readonly (readonly string[])[]): string {
   return parts.length === 0 ? `${available}: no node has registered yet.` : `${available}: ${parts.join(", ")}.`;
 }
 
+/** True for a pod that a release without preemption found no room for. It goes on waiting, so that an upgrade stops no program. */
+function predatesPreemption({ status }: Pod): boolean {
+  const condition = conditionOf(status?.conditions, "PodScheduled");
+  return condition?.reason === "Unschedulable" && condition.observedGeneration === undefined;
+}
+
 /** The status with a new `PodScheduled` condition and without a nomination. */
 function scheduledStatus(pod: Pod, verdict: Omit<Condition, "type">, { moment }: Plan): PodStatus {
   const { nominatedNodeName: _, phase = "Pending", ...status } = pod.status ?? {};
   const { generation } = pod.metadata;
   const observed = generation === undefined ? {} : { observedGeneration: generation };
-  const condition = { type: "PodScheduled", ...verdict, ...observed };
+  const ofRefusal = predatesPreemption(pod) ? {} : { observedGeneration: generation ?? 0 };
+  const condition = { type: "PodScheduled", ...verdict, ...(verdict.status === "False" ? ofRefusal : observed) };
   const conditions = withCondition(status.conditions, condition, timestamp(moment.wallMs));
   return { ...status, ...(isBound(pod) ? {} : observed), phase, conditions };
 }
@@ -120,7 +127,7 @@ class Placement {
     const absence = this.#volumeNodeProblem(pod, claims);
     const best = absence === undefined ? this.#best(pod, claims) : { refusals: [] };
     if ("state" in best) return this.#bind(pod, best.state, claims);
-    const nominatedNode = this.preemption.makeRoom(pod, ({ name }) => this.#volumeRefusals(claims, name) === undefined);
+    const nominatedNode = predatesPreemption(pod) ? undefined : this.preemption.makeRoom(pod, ({ name }) => this.#volumeRefusals(claims, name) === undefined);
     return { reason: "Unschedulable", message: absence ?? refusalText(best.refusals), nominatedNode };
   }
 
@@ -209,7 +216,7 @@ class Placement {
 function reportRefusal(pod: Pod, { reason, message, nominatedNode }: Refusal, plan: Plan): void {
   const before = conditionOf(pod.status?.conditions, "PodScheduled");
   const isKnown = before?.status === "False" && before.reason === reason && before.message === message;
-  const isObserved = pod.metadata.generation === undefined || before?.observedGeneration === pod.metadata.generation;
+  const isObserved = predatesPreemption(pod) || before?.observedGeneration === (pod.metadata.generation ?? 0);
   if (isKnown && isObserved && pod.status?.nominatedNodeName === nominatedNode) return;
   const status = scheduledStatus(pod, { status: "False", reason, message }, plan);
   plan.put({ ...pod, status: { ...status, ...(nominatedNode && { nominatedNodeName: nominatedNode }) } } as Pod);
