@@ -87,11 +87,19 @@ test("an extended resource is allocatable while it is in a node's capacity, also
 describe("preemption", () => {
   test("is not begun by a pod that has been waiting since a release without it", async () => {
     await apply(on("one", "a", "low", 64), on("two", "b", "low", 64));
-    const conditions = [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message: "no room" }] as const;
-    const old = pod("old", { ...sized("high", 40), priority: 1_000 }, { uid: "old", creationTimestamp: "2026-01-01T00:00:00Z" });
+    const conditions = [
+      { type: "PodScheduled", status: "False", reason: "Unschedulable", message: "no room" },
+    ] as const;
+    const old = pod(
+      "old",
+      { ...sized("high", 40), priority: 1_000 },
+      { uid: "old", creationTimestamp: "2026-01-01T00:00:00Z" },
+    );
     await apply({ ...old, status: { phase: "Pending", conditions } } as Pod);
     await setCapacity((capacity) => ({ ...capacity, [stick]: "1" }));
-    expect(conditionOf((await stored("old")).status?.conditions, "PodScheduled")?.message).toContain("Insufficient cpu");
+    expect(conditionOf((await stored("old")).status?.conditions, "PodScheduled")?.message).toContain(
+      "Insufficient cpu",
+    );
     expect(await deleted()).toEqual([]);
   });
 

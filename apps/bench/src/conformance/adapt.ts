@@ -37,7 +37,7 @@ const rewrites: readonly Rewrite[] = [
   {
     files: ["test/e2e/auth/service_accounts.go"],
     find: afterAccountLookup("mount-test"),
-    put: `if root, err := f.ClientSet.CoreV1().ConfigMaps(sa.Namespace).Get(context.TODO(), "kube-root-ca.crt", metav1.GetOptions{}); err == nil {
+    put: `if root, err := f.ClientSet.CoreV1().ConfigMaps(sa.Namespace).Get(context.Background(), "kube-root-ca.crt", metav1.GetOptions{}); err == nil {
       rootCAContent = root.Data["ca.crt"]; return true, nil }\n`,
   },
 ];

@@ -18,7 +18,7 @@ export interface Credential {
   readonly keyId: string;
 }
 
-export const issuedPrefix = "issued/";
+const issuedPrefix = "issued/";
 export const revokedPrefix = "revoked/";
 /** Revokes those credentials of a user that have no entry under {@link issuedPrefix}. */
 export const revokedUserPrefix = "revoked-user/";

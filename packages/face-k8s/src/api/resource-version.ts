@@ -32,7 +32,7 @@ export function formatVersion({ revision, position }: ResourceVersion): string {
 }
 
 /** Undefined for anything but an unsigned number of at most 19 digits. */
-export function findVersion(text: string): ResourceVersion | undefined {
+function findVersion(text: string): ResourceVersion | undefined {
   if (!/^\d{1,19}$/.test(text)) return undefined;
   const revision = Number(text.slice(0, -positionDigits)) - revisionOffset;
   if (revision < 0) return { revision: Number(text) as Revision };

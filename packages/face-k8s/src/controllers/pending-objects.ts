@@ -36,7 +36,7 @@ export function completePending(store: Store, context: ServedFaceContext, comple
   const scan = async (): Promise<Revision> => {
     const { revision, items } = await store.snapshot(kind, "", { signal });
     items.forEach(consider);
-    return revision as Revision;
+    return revision;
   };
   const rescans = new WorkQueue(context, async () => void (await scan()));
   completion.onOutdated?.(() => rescans.add(kind.plural));

@@ -89,7 +89,10 @@ test.each([
   ["atomic", false],
 ] as const)("lists of type %s that differ in order are equal: %s", (type, isEqual) => {
   const schema = { items: { "x-kubernetes-list-type": type } };
-  const lists = ruleValue(schema, [["a", "b"], ["b", "a"]]);
+  const lists = ruleValue(schema, [
+    ["a", "b"],
+    ["b", "a"],
+  ]);
   expect(compiler.compile("self[0] == self[1]").evaluate({ self: lists })).toBe(isEqual);
 });
 

@@ -223,10 +223,10 @@ test("isolation that processes do not get causes a warning, and the same in a co
     allowPrivilegeEscalation: false,
     capabilities: { add: ["NET_BIND_SERVICE", "NET_ADMIN"] },
   };
-  const container = { name: "a", command: ["a"], securityContext };
-  expect(warningsFor("Pod", { spec: { containers: [container] } })).toEqual([
+  const isolated = { name: "a", command: ["a"], securityContext };
+  expect(warningsFor("Pod", { spec: { containers: [isolated] } })).toEqual([
     "spec.containers[0].securityContext.seccompProfile: not enforced for processes",
     "spec.containers[0].securityContext.capabilities.add: NET_ADMIN is granted to processes only on nodes with --processes own-user",
   ]);
-  expect(warningsFor("Pod", { spec: { containers: [{ ...container, image: "a" }] } })).toEqual([]);
+  expect(warningsFor("Pod", { spec: { containers: [{ ...isolated, image: "a" }] } })).toEqual([]);
 });

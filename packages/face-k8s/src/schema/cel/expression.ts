@@ -77,7 +77,9 @@ function compileError(text: string, error: unknown): Error {
   const offset = Math.max(0, found === "" || node?.input === text ? (range?.start ?? 0) : locate(found, text));
   const before = text.slice(0, offset).split("\n");
   const column = before.at(-1)?.length ?? 0;
-  const what = summary.replaceAll("_(", "(").replace(/^Unknown variable: (.*)$/, "undeclared reference to '$1' (in container '')");
+  const what = summary
+    .replaceAll("_(", "(")
+    .replace(/^Unknown variable: (.*)$/, "undeclared reference to '$1' (in container '')");
   const line = text.split("\n")[before.length - 1];
   const shown = `ERROR: <input>:${before.length}:${column + 1}: ${what}\n | ${line}\n | ${".".repeat(column)}^`;
   return new Error(shown, { cause: error });

@@ -53,7 +53,12 @@ const macros: ReadonlyMap<string, Macro> = new Map<string, Macro>([
 ]);
 
 /** Functions with a qualified name. Each is registered under its last part and an underscore. */
-const namespaced: ReadonlySet<string> = new Set(["lists.range", "optional.ofNonZeroValue", "optional.unwrap", "strings.quote"]);
+const namespaced: ReadonlySet<string> = new Set([
+  "lists.range",
+  "optional.ofNonZeroValue",
+  "optional.unwrap",
+  "strings.quote",
+]);
 
 /** Methods that are registered with an underscore, because the library's own count UTF-16 units or convert more than ASCII. */
 const replaced: ReadonlySet<string> = new Set(["indexOf", "lastIndexOf", "substring", "lowerAscii", "upperAscii"]);
@@ -72,7 +77,9 @@ function expandMethod(name: string, receiver: ASTNode, args: readonly ASTNode[])
   if (receiver.op === "id" && namespaced.has(`${receiver.args}.${name}`)) return `${name}_(${listed(args)})`;
   const target = loops.test(name) ? `${meterFunction}(${expandMacros(receiver)})` : expandMacros(receiver);
   const macro = macros.get(`${name}/${args.length}`);
-  return macro?.(target, args.map(expandMacros)) ?? `${target}.${name}${replaced.has(name) ? "_" : ""}(${listed(args)})`;
+  return (
+    macro?.(target, args.map(expandMacros)) ?? `${target}.${name}${replaced.has(name) ? "_" : ""}(${listed(args)})`
+  );
 }
 
 function expandCall(name: string, args: readonly ASTNode[]): string {

@@ -83,8 +83,12 @@ function addIndexes(environment: Environment): void {
 export function addStrings(environment: Environment): void {
   addIndexes(environment);
   environment
-    .registerFunction("string.lowerAscii_(): string", (text: string) => text.replaceAll(/[A-Z]+/g, (part) => part.toLowerCase()))
-    .registerFunction("string.upperAscii_(): string", (text: string) => text.replaceAll(/[a-z]+/g, (part) => part.toUpperCase()));
+    .registerFunction("string.lowerAscii_(): string", (text: string) =>
+      text.replaceAll(/[A-Z]+/g, (part) => part.toLowerCase()),
+    )
+    .registerFunction("string.upperAscii_(): string", (text: string) =>
+      text.replaceAll(/[a-z]+/g, (part) => part.toUpperCase()),
+    );
   environment
     .registerFunction(`string.${matchFunction}(string): bool`, (text: string, pattern: string) =>
       matchesPattern(pattern, text),

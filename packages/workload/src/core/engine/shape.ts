@@ -39,7 +39,7 @@ export const count: Shape = scalar(
   "a non-negative integer",
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 );
-export const number: Shape = scalar("a number", (value) => typeof value === "number");
+const number: Shape = scalar("a number", (value) => typeof value === "number");
 export const integer: Shape = scalar("an integer", Number.isSafeInteger);
 /** Controllers count up to such a number one by one. */
 export const int32Count: Shape = (value, path, findings) => {

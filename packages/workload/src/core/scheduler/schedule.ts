@@ -127,7 +127,9 @@ class Placement {
     const absence = this.#volumeNodeProblem(pod, claims);
     const best = absence === undefined ? this.#best(pod, claims) : { refusals: [] };
     if ("state" in best) return this.#bind(pod, best.state, claims);
-    const nominatedNode = predatesPreemption(pod) ? undefined : this.preemption.makeRoom(pod, ({ name }) => this.#volumeRefusals(claims, name) === undefined);
+    const nominatedNode = predatesPreemption(pod)
+      ? undefined
+      : this.preemption.makeRoom(pod, ({ name }) => this.#volumeRefusals(claims, name) === undefined);
     return { reason: "Unschedulable", message: absence ?? refusalText(best.refusals), nominatedNode };
   }
 
