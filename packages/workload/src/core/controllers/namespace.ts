@@ -93,9 +93,10 @@ function terminate({ namespace, content, isContentComplete }: NamespaceView, pla
     if (!plan.drops(object)) remaining.push(object);
   }
   if (!isContentComplete) return;
-  const finalizers = (namespace.spec?.finalizers ?? []).filter(
-    (one) => one !== contentFinalizer || remaining.length > 0,
-  );
+  // No schema has checked this field.
+  const finalizers = [namespace.spec?.finalizers ?? []]
+    .flat()
+    .filter((one) => one !== contentFinalizer || remaining.length > 0);
   if (finalizers.length === 0 && (namespace.metadata.finalizers ?? []).length === 0) return plan.drop(namespace);
   const now = timestamp(plan.moment.wallMs);
   let { conditions } = namespace.status ?? {};

@@ -108,7 +108,7 @@ export const relatedShapes: Readonly<Record<string, Readonly<Record<string, Shap
   "/Endpoints": { subsets: listOf(record({}, { addresses, notReadyAddresses: addresses, ports: endpointPorts })) },
   "/Event": { count },
   "/LimitRange": { spec: record({}, { limits: listOf(limits) }) },
-  "/Namespace": { spec: record({}, { finalizers: texts }), ...withConditions },
+  "/Namespace": { spec: record({}), ...withConditions },
   "/Node": { spec: record({}, { providerID: text, taints: maps, podCIDR: text, podCIDRs: texts }), status: nodeStatus },
   "/PersistentVolume": { spec: volumeSpec, status: record({}) },
   "/PersistentVolumeClaim": { spec: claimSpec, status: record({}, { conditions, accessModes: texts }) },
