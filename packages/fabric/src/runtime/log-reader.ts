@@ -191,8 +191,8 @@ class LineWriter {
 }
 
 /**
- * Reads a run's output from CRI log files after `skipLines` lines. With `follow`, continues until the run ends. Ignores
- * `tailLines`: see {@link countLines}.
+ * Reads a run's output from CRI log files after `skipLines` lines. With `follow`, continues until the run ends. Otherwise it
+ * ends after `tailLines`, because the log may have grown since {@link countLines} found where they begin.
  */
 export async function* readLog(
   directory: string,
@@ -205,6 +205,7 @@ export async function* readLog(
   let skip = options.skipLines;
   const writer = new LineWriter(options.timestamps === true);
   let left = limitBytes;
+  let linesLeft = (follow ? undefined : options.tailLines) ?? Number.POSITIVE_INFINITY;
   for await (const entries of readEntries(directory, run, signal, ...(follow ? [end] : []))) {
     let channel: LogEntry["stream"] = "stdout";
     let parts: Buffer[] = [];
@@ -220,6 +221,8 @@ export async function* readLog(
         if (entry.isWhole) skip -= 1;
         continue;
       }
+      if (entry.isWhole) linesLeft -= 1;
+      if (linesLeft < 0) break;
       if (entry.stream !== channel) {
         yield* frame();
         channel = entry.stream;
@@ -227,6 +230,6 @@ export async function* readLog(
       parts.push(...writer.bytesOf(entry));
     }
     yield* frame();
-    if (left <= 0) return;
+    if (left <= 0 || linesLeft < 0) return;
   }
 }

@@ -288,11 +288,12 @@ export class SupervisedProcesses implements ProcessRuntime {
     const run = await this.#runWithLogs(id, program, options.previous === true);
     const { tailLines } = options;
     const directory = this.#path(id, "logs", program);
-    for (const earlier of options.allRuns === true ? await this.#loggedRuns(id, program) : [])
-      if (earlier < run)
-        yield* this.#logsAfter(id, program, earlier, { ...options, previous: true, skipLines: 0 }, signal);
-    const lines = tailLines === undefined ? 0 : await countLines(directory, run, options, signal);
-    yield* this.#logsAfter(id, program, run, { ...options, skipLines: Math.max(0, lines - (tailLines ?? 0)) }, signal);
+    const logged = options.allRuns === true ? await this.#loggedRuns(id, program) : [];
+    for (const one of [...logged.filter((earlier) => earlier < run), run]) {
+      const excess = tailLines === undefined ? 0 : (await countLines(directory, one, options, signal)) - tailLines;
+      const selection = { ...options, ...(one < run ? { previous: true } : {}), skipLines: Math.max(0, excess) };
+      yield* this.#logsAfter(id, program, one, selection, signal);
+    }
   }
 
   async *#logsAfter(
