@@ -10,7 +10,7 @@ export interface ConformanceCommand {
   readonly maxMinutes: number;
 }
 
-const defaults = { parallel: "20", clusters: "4", "max-minutes": "60" };
+const defaults = { parallel: "20", clusters: "5", "max-minutes": "60" };
 
 /** The output of `--help`. */
 export const helpText: string = `pnpm conformance: Kubernetes' own conformance tests, on two nodes with containerd

@@ -21,7 +21,17 @@ function refuse(reason: string): never {
   process.exit(2);
 }
 
-/** Each cluster takes one batch at a time: first all tests that can share a cluster, then each `[Serial]` test alone. */
+/** Each `[Serial]` test is a batch of its own. The longest tests come early, so that the run does not end by waiting for them. */
+function batchesOf(tests: readonly string[]): (readonly string[])[] {
+  const serial = tests.filter((name) => name.includes("[Serial]"));
+  // These watch an idle pod for four minutes.
+  const probes = tests.filter((name) => name.includes("Probing container"));
+  const rest = tests.filter((name) => !serial.includes(name) && !probes.includes(name));
+  // The scheduler's tests are late in the list.
+  return [rest, probes, ...serial.toReversed().map((name) => [name])].filter((batch) => batch.length > 0);
+}
+
+/** Each cluster takes one batch at a time. */
 async function runTests(
   suite: Suite,
   tests: readonly string[],
@@ -29,11 +39,7 @@ async function runTests(
   { logs, signal }: { readonly logs: string; readonly signal: AbortSignal },
   report: (result: Result) => void,
 ): Promise<void> {
-  const serial = tests.filter((name) => name.includes("[Serial]"));
-  // The scheduler's tests, late in the list, take longest.
-  const batches = [tests.filter((name) => !serial.includes(name)), ...serial.toReversed().map((name) => [name])].filter(
-    (batch) => batch.length > 0,
-  );
+  const batches = batchesOf(tests);
   await inScratch("conformance", async (directory) => {
     const work = async (_: unknown, index: number): Promise<void> => {
       await using cluster = new TestCluster(join(directory, `cluster-${index + 1}`), logs, suite, signal);
