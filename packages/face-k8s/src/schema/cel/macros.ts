@@ -120,6 +120,12 @@ function needsEquality(operands: readonly ASTNode[]): boolean {
   return operands.every((operand) => operand.op !== "value" || operand.args === null);
 }
 
+/** The library's `+` only concatenates. It is kept where a literal rules out a list of type `set` or `map` on the left. */
+function mayMerge(node: ASTNode): boolean {
+  if (node.op === "+") return mayMerge(node.args[0]) && node.args[1].op !== "value";
+  return node.op !== "value" && node.op !== "list";
+}
+
 /** Prints an expression with its macros expanded and every operation in parentheses. */
 export function expandMacros(node: ASTNode): string {
   if (node.op === "value") return `(${node.input.slice(node.start, node.end)})`;
@@ -131,6 +137,7 @@ export function expandMacros(node: ASTNode): string {
   if (node.op === "map") return printMap(node.args);
   if ((node.op === "==" || node.op === "!=") && needsEquality(node.args))
     return `(${node.op === "!=" ? "!" : ""}equals_(${listed(node.args)}))`;
+  if (node.op === "+" && mayMerge(node)) return `plus_(${listed(node.args)})`;
   return printOperation(node.op, partsOf(node.args).map(expandMacros));
 }
 

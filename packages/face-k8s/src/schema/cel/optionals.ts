@@ -32,7 +32,8 @@ function hasField(value: unknown, name: string): boolean {
   return isPlainMap(value) && Object.hasOwn(value, name) && value[name] !== undefined;
 }
 
-const unordered = new WeakSet<readonly unknown[]>();
+/** The lists of type `set` and `map`. The latter have the names of their key fields. */
+const unordered = new WeakMap<readonly unknown[], readonly string[] | undefined>();
 
 /** A text that is the same for equal values, to sort them by. */
 function keyOf(value: unknown): string {
@@ -43,9 +44,9 @@ function keyOf(value: unknown): string {
   return `{${parts.toSorted().join()}}`;
 }
 
-/** Makes a list equal to its permutations, as lists of type `set` and `map` are. */
-export function markUnordered(list: readonly unknown[]): readonly unknown[] {
-  unordered.add(list);
+/** Marks a list as one of type `set`, or with `keys` of type `map`: it equals its permutations, and `+` merges into it. */
+export function markUnordered(list: readonly unknown[], keys?: readonly string[]): readonly unknown[] {
+  unordered.set(list, keys);
   return list;
 }
 
@@ -83,16 +84,43 @@ function equalityOver(library: Equality): Equality {
   return equals;
 }
 
-export function addOptionals(environment: Environment): void {
-  let compare: ((values: object) => unknown) | undefined;
-  const equals = equalityOver((one, other) => {
-    compare ??= environment
+/** The left list decides. A set gains the items that it lacks; in a map list, an item also replaces the one with its keys. */
+function joinedLists(one: readonly unknown[], other: readonly unknown[], equals: Equality): readonly unknown[] {
+  if (!unordered.has(one)) return [...one, ...other];
+  const keys = unordered.get(one);
+  const identityOf = (item: unknown): unknown =>
+    keys !== undefined && isPlainMap(item) ? keys.map((key) => item[key] ?? null) : item;
+  const joined: unknown[] = [];
+  const places = new Map<string, number[]>();
+  for (const item of [...one, ...other]) {
+    const identity = identityOf(item);
+    const text = keyOf(identity);
+    const candidates = places.get(text) ?? [];
+    const place = candidates.find((index) => equals(identityOf(joined[index]), identity));
+    if (place === undefined) places.set(text, [...candidates, joined.push(item) - 1]);
+    else if (keys !== undefined) joined[place] = item;
+  }
+  return markUnordered(joined, keys);
+}
+
+/** One of the library's binary operators. It is compiled at its first use, when the environment is complete. */
+function operatorOf(environment: Environment, operator: string): (one: unknown, other: unknown) => unknown {
+  let evaluate: ((values: object) => unknown) | undefined;
+  return (one, other) => {
+    evaluate ??= environment
       .clone()
       .registerVariable("one", "dyn")
       .registerVariable("other", "dyn")
-      .parse("one == other");
+      .parse(`one ${operator} other`);
+    return evaluate({ one, other });
+  };
+}
+
+export function addOptionals(environment: Environment): void {
+  const [compare, add] = [operatorOf(environment, "=="), operatorOf(environment, "+")];
+  const equals = equalityOver((one, other) => {
     try {
-      return compare({ one, other }) === true;
+      return compare(one, other) === true;
     } catch {
       // There is no overload for these two types.
       return false;
@@ -100,6 +128,9 @@ export function addOptionals(environment: Environment): void {
   });
   environment
     .registerFunction("equals_(dyn, dyn): bool", equals)
+    .registerFunction("plus_(dyn, dyn): dyn", (one: unknown, other: unknown) =>
+      Array.isArray(one) && Array.isArray(other) ? joinedLists(one, other, equals) : add(one, other),
+    )
     .registerFunction("type(optional<dyn>): dyn", () => "optional_type")
     .registerFunction("hasField_(dyn, string): bool", hasField)
     .registerFunction("ofNonZeroValue_(dyn): optional<dyn>", (value: unknown) =>

@@ -33,7 +33,8 @@ function textValue(schema: CustomSchema | undefined, value: string): unknown {
 
 function listValue(schema: CustomSchema | undefined, list: readonly unknown[]): readonly unknown[] {
   const items = list.map((item) => ruleValue(schema?.items, item));
-  return (schema?.["x-kubernetes-list-type"] ?? "atomic") === "atomic" ? items : markUnordered(items);
+  if ((schema?.["x-kubernetes-list-type"] ?? "atomic") === "atomic") return items;
+  return markUnordered(items, schema?.["x-kubernetes-list-map-keys"]?.flatMap(ruleNames));
 }
 
 /** Converts a value for CEL: integers become bigints, and field names are escaped. */
