@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
-import type { Duplex } from "node:stream";
+import type { Duplex, Writable } from "node:stream";
 import type { PlainValue } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
 import { copy } from "../api/object.ts";
@@ -10,6 +10,7 @@ import type { ResponseFormat } from "../api/accept.ts";
 import { pathSegments, requestInfo, type RequestInfo } from "../api/request-info.ts";
 import { type StatusError, statusBody } from "../api/status.ts";
 import { anonymous, type User } from "../access/user.ts";
+import { compressedBody, minCompressedBytes } from "./compression.ts";
 
 /** Encodes an object as a protobuf message in Kubernetes' envelope. */
 export type ProtobufEncoder = (object: Readonly<Record<string, unknown>>) => Uint8Array | undefined;
@@ -40,6 +41,8 @@ export class Exchange {
   readonly #encodeProtobuf: ProtobufEncoder;
   readonly #warnings = new Set<string>();
   readonly #upgrade: UpgradeRequest | undefined;
+  /** The response, or the compressor in front of it. */
+  #body: Writable;
   #annotations: Map<string, string> | undefined;
   #warningBytes = 0;
   #isTaken = false;
@@ -58,6 +61,7 @@ export class Exchange {
     this.#upgrade = options.upgrade;
     this.request = request;
     this.response = response;
+    this.#body = response;
     this.signal = options.signal;
     this.#encodeProtobuf = options.encodeProtobuf;
     this.url = request.url ?? "/";
@@ -193,14 +197,26 @@ export class Exchange {
     this.response.flushHeaders();
   }
 
+  /** Starts a large, finite response, which may be compressed. Compression would hold back the events of a stream. */
+  beginLarge(status: number, type: string): void {
+    this.#compress();
+    this.begin(status, type);
+  }
+
   /** Writes with backpressure. Rejects when the client disconnects. */
   async write(text: string | Uint8Array): Promise<void> {
     this.signal.throwIfAborted();
-    if (!this.response.write(text)) await once(this.response, "drain", { signal: this.signal });
+    if (!this.#body.write(text)) await once(this.#body, "drain", { signal: this.signal });
   }
 
-  end(): void {
-    this.response.end();
+  end(rest?: Uint8Array): void {
+    if (rest === undefined) this.#body.end();
+    else this.#body.end(rest);
+  }
+
+  #compress(): void {
+    if (this.isUpgrade || this.signal.aborted) return;
+    this.#body = compressedBody(this.request, this.response) ?? this.response;
   }
 
   #writeHead(status: number, type: string): void {
@@ -211,9 +227,11 @@ export class Exchange {
   }
 
   #end(status: number, body: string | Uint8Array, type: string): void {
-    if (status !== 304) this.response.setHeader("content-length", Buffer.byteLength(body));
+    const length = Buffer.byteLength(body);
+    if (length > minCompressedBytes) this.#compress();
+    if (status !== 304 && this.#body === this.response) this.response.setHeader("content-length", length);
     this.#writeHead(status, type);
     // With a string body, Node would encode the headers as UTF-8 a second time.
-    this.response.end(this.#warnings.size === 0 ? body : Buffer.from(body));
+    this.#body.end(this.#warnings.size === 0 ? body : Buffer.from(body));
   }
 }

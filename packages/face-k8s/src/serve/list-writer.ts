@@ -89,7 +89,7 @@ export class ListWriter {
   /** Sends the chunks that are ready. After the first, the status can no longer change. */
   async flush(): Promise<void> {
     if (this.#layout === undefined || this.#chunks.length === 0) return;
-    if (!this.#exchange.response.headersSent) this.#exchange.begin(200, this.#layout.type);
+    if (!this.#exchange.response.headersSent) this.#exchange.beginLarge(200, this.#layout.type);
     for (const chunk of this.#chunks.splice(0)) await this.#exchange.write(chunk);
   }
 
@@ -105,7 +105,7 @@ export class ListWriter {
     }
     await this.flush();
     const rest = Buffer.concat([...this.#pieces, Buffer.from(this.#layout.close(metadata, this.#count === 0))]);
-    if (this.#exchange.response.headersSent) this.#exchange.response.end(rest);
+    if (this.#exchange.response.headersSent) this.#exchange.end(rest);
     else this.#exchange.sendText(200, rest, this.#layout.type);
   }
 }

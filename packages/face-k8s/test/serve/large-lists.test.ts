@@ -1,5 +1,10 @@
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { buffer } from "node:stream/consumers";
+import { TLSSocket } from "node:tls";
+import { gunzipSync } from "node:zlib";
 import { readYaml } from "@revoada/format";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { adminClient, created } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";
 
@@ -46,4 +51,45 @@ test("deleting a large collection returns all its objects in chunks", async () =
   expect(deleted.json).toMatchObject({ kind: "PodTemplateList", items: named("abcdef") });
   expect(deleted.headers["transfer-encoding"]).toBe("chunked");
   expect((await ask(doomed)).json).toMatchObject({ items: [] });
+});
+
+/** Makes the server take this test's connections for those of another machine. */
+function comeFromAfar(): void {
+  Object.defineProperty(TLSSocket.prototype, "remoteAddress", { value: "192.0.2.1", configurable: true });
+  onTestFinished(() => void Reflect.deleteProperty(TLSSocket.prototype, "remoteAddress"));
+}
+
+const accepting = (encodings: string) => ({ headers: { "accept-encoding": encodings } });
+
+test.each(["", "/a"])("a large response at %j is compressed for a remote client that accepts gzip", async (suffix) => {
+  comeFromAfar();
+  const { headers, body } = await ask(`${path}${suffix}`, accepting("deflate, gzip"));
+  expect(headers).toMatchObject({ "content-encoding": "gzip", vary: "Accept-Encoding" });
+  const { metadata: _, ...plain } = (await ask(`${path}${suffix}`)).json;
+  expect(JSON.parse(gunzipSync(body).toString())).toMatchObject(plain);
+});
+
+test("small responses, watches, loopback peers and clients that refuse gzip get no compression", async () => {
+  const answers = [await ask(`${path}/a`, accepting("gzip"))];
+  comeFromAfar();
+  answers.push(
+    await ask(`${path}?labelSelector=none`, accepting("gzip")),
+    await ask(`${path}?watch=1&timeoutSeconds=1`, accepting("gzip")),
+    await ask(`${path}/a`, accepting("br, gzip;q=0")),
+  );
+  for (const { status, headers } of answers) expect([status, headers["content-encoding"]]).toEqual([200, undefined]);
+});
+
+test("over HTTP/2, responses are still compressed after many clients have left in the middle of theirs", async () => {
+  comeFromAfar();
+  const session = connect(face.url, { ca: await face.access.certificateAuthority() });
+  onTestFinished(() => session.destroy());
+  const authorization = `Bearer ${await face.access.token({ name: "admin", groups: ["system:masters"] })}`;
+  const open = () => session.request({ ":path": path, authorization, "accept-encoding": "gzip" });
+  for (let count = 0; count < 10; count += 1) {
+    const stream = open();
+    await once(stream, "response");
+    stream.destroy();
+  }
+  expect(JSON.parse(gunzipSync(await buffer(open())).toString())).toMatchObject({ items: named("abcdef") });
 });
