@@ -1,10 +1,8 @@
-import { connect } from "node:net";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { Authorizer } from "./access/authorizer.ts";
 import { livePolicy } from "./access/live-policy.ts";
-import { apiServerUser } from "./access/user.ts";
 import type { AddressRange } from "./admission/service-addresses.ts";
-import { type KubeObject, textAt } from "./api/object.ts";
+import type { KubeObject } from "./api/object.ts";
 import { notFound } from "./api/status.ts";
 import type { ServiceDialer } from "./http/backend.ts";
 import { webhookConverter } from "./kinds/conversion-webhook.ts";
@@ -47,9 +45,7 @@ export class Cluster {
   readonly dial: ServiceDialer = async ({ namespace, name, port }, signal) => {
     const service = this.services.get(namespace, name);
     if (service === undefined) throw notFound({ group: "", resource: "services" }, name);
-    if (textAt(service, "spec", "type") === "ExternalName")
-      return connect({ host: textAt(service, "spec", "externalName"), port });
-    return this.endpoints.toService({ user: apiServerUser, signal }, service, String(port));
+    return this.endpoints.dial(service, port, signal);
   };
 
   private constructor(context: ServedFaceContext, versions: VersionFormat) {

@@ -23,6 +23,7 @@ export {
   type AutoscalerView,
   type ScalingNote,
 } from "./core/autoscaling/autoscale.ts";
+export type { MetricReading } from "./core/autoscaling/custom-metrics.ts";
 export type { PodLoad } from "./core/autoscaling/metric-replicas.ts";
 export { judgeEviction, type EvictionVerdict } from "./core/controllers/disruption-budget.ts";
 export { withDefaults } from "./defaults/with-defaults.ts";

@@ -2,6 +2,8 @@ import {
   autoscale,
   type AutoscalerMemory,
   type HorizontalPodAutoscalerSpec,
+  type MetricReading,
+  type MetricSpec,
   type Pod,
   type PodLoad,
 } from "@revoada/workload";
@@ -100,4 +102,26 @@ test("the request of a sidecar counts like its usage", () => {
   const initContainers = [{ name: "proxy", restartPolicy: "Always", resources: { requests: { cpu: "1" } } }] as const;
   const usage = { main: { cpu: 0.5 }, proxy: { cpu: 0.5 } };
   expect(sizeOf([{ pod: { ...pod, spec: { ...pod.spec, initContainers } }, usage }])).toBe(1);
+});
+
+describe("two pods that are scaled by a custom metric", () => {
+  const loads = ["a", "b"].map((name) => ({ pod: { ...load(0).pod, metadata: { name } } }));
+  const metric = { name: "requests" };
+  const each = { metric, target: { type: "AverageValue", averageValue: "10" } } as const;
+  const total = { metric, target: { type: "Value", value: "10" } } as const;
+  const perPod = { type: "Pods", pods: each };
+  const byPod = (values: Record<string, number>) => ({ byPod: new Map(Object.entries(values)) });
+
+  test.each<[string, MetricSpec, MetricReading, number]>([
+    ["twice the target in each pod", perPod, byPod({ a: 20, b: 20, other: 900 }), 4],
+    ["little in one pod, and none for the other", perPod, byPod({ a: 2 }), 2],
+    ["one and a half times an object's target", { type: "Object", object: total }, { value: 15 }, 3],
+    ["a little above the target", { type: "Object", object: total }, { value: 10.5 }, 2],
+    ["work for five pods", { type: "External", external: each }, { value: 41 }, 5],
+    ["no work", { type: "External", external: each }, { value: 0 }, 1],
+    ["an adapter that fails", { type: "External", external: each }, { problem: "down" }, 2],
+  ])("%s", (_title, spec, reading, expected) => {
+    const view = { spec: { ...half, metrics: [spec] }, replicas: 2, loads, memory: nothing, wallMs: 0 };
+    expect(autoscale({ ...view, readings: [reading] }).replicas).toBe(expected);
+  });
 });

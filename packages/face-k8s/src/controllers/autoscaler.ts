@@ -9,6 +9,7 @@ import {
   type HorizontalPodAutoscaler,
   Informer,
   isDecodable,
+  type MetricReading,
   objectOf,
   type Pod,
   type PodLoad,
@@ -27,6 +28,7 @@ import { hasSubresource, type Kind, refOf } from "../kinds/kind.ts";
 import { scaled, scaleOf } from "../kinds/scale.ts";
 import { UsageSampler } from "../stream/usage-sampler.ts";
 import { recordEvent } from "./events.ts";
+import type { MetricsAdapters } from "./metrics-adapters.ts";
 
 const selector = { group: "autoscaling", kind: "HorizontalPodAutoscaler" };
 const component = "horizontal-pod-autoscaler";
@@ -36,7 +38,7 @@ const conflictRetryMs = 500;
 
 type Status = NonNullable<HorizontalPodAutoscaler["status"]>;
 
-/** Scales the targets of HorizontalPodAutoscalers by the CPU and memory usage that agents report. */
+/** Scales the targets of HorizontalPodAutoscalers by the usage that agents report, and by the values of metrics adapters. */
 export function runAutoscalers(context: FaceControllerContext): void {
   const controller = new Autoscalers(context);
   const queue = new WorkQueue(context, (key) => controller.reconcile(key));
@@ -59,6 +61,8 @@ class Autoscalers {
   readonly #memories = new Map<string, AutoscalerMemory>();
   /** Started by the first autoscaler that has a target. */
   #pods: Informer | undefined;
+  /** Loaded by the first autoscaler that needs it, because it brings much of the API server with it. */
+  #adapters: Promise<MetricsAdapters> | undefined;
 
   constructor(context: FaceControllerContext) {
     this.#context = context;
@@ -72,7 +76,7 @@ class Autoscalers {
     if (stored === undefined) return void this.#memories.delete(key);
     const autoscaler = autoscalerOf(stored);
     const { spec } = autoscaler;
-    const kind = await this.#scalableKind(spec.scaleTargetRef);
+    const kind = await this.#kindOf(spec.scaleTargetRef, (candidate) => hasSubresource(candidate, "scale"));
     const target = kind && (await objects.get(refOf(kind, namespace, spec.scaleTargetRef.name), { signal }));
     if (kind === undefined || target === undefined) {
       const message = `the HPA controller was unable to get the target's current scale: ${spec.scaleTargetRef.kind} "${spec.scaleTargetRef.name}" not found or not scalable`;
@@ -84,11 +88,16 @@ class Autoscalers {
     }
     const scale = scaleOf(kind, untyped(objectOf(target)));
     const replicas = numberAt(scale, ["spec", "replicas"]);
-    const loads = await this.#loads(namespace, textAt(scale, "status", "selector"));
+    const podSelector = textAt(scale, "status", "selector");
+    const [loads, readings] = await Promise.all([
+      this.#loads(namespace, podSelector),
+      this.#readings(spec, namespace, podSelector),
+    ]);
     const wallMs = clock.wallMs();
     // The current size counts as a recommendation, so that a new master does not scale down before the stabilization window has passed.
-    const memory = this.#memories.get(key) ?? { recommendations: [{ atMs: wallMs, replicas }], changes: [] };
-    const decision = autoscale({ spec, replicas, loads, memory, wallMs });
+    // It lies just in the past, or it would also hold back scaling up, whose window is empty by default.
+    const memory = this.#memories.get(key) ?? { recommendations: [{ atMs: wallMs - 1, replicas }], changes: [] };
+    const decision = autoscale({ spec, replicas, loads, readings, memory, wallMs });
     const isRescaled = decision.replicas !== replicas;
     if (isRescaled && !(await this.#rescale(kind, target, decision.replicas))) return conflictRetryMs;
     this.#memories.set(key, decision.memory);
@@ -110,13 +119,28 @@ class Autoscalers {
     return syncMs;
   }
 
-  async #scalableKind({
-    apiVersion = "v1",
-    kind,
-  }: HorizontalPodAutoscaler["spec"]["scaleTargetRef"]): Promise<Kind | undefined> {
+  async #readings(
+    { metrics = [] }: HorizontalPodAutoscaler["spec"],
+    namespace: string,
+    podSelector: string,
+  ): Promise<readonly (MetricReading | undefined)[]> {
+    const readings = metrics.map(async (metric) => {
+      if (!["Pods", "Object", "External"].includes(metric.type)) return undefined;
+      this.#adapters ??= import("./metrics-adapters.ts").then(
+        (module) => new module.MetricsAdapters(this.#context, (reference) => this.#kindOf(reference)),
+      );
+      return (await this.#adapters).read(metric, namespace, podSelector);
+    });
+    return Promise.all(readings);
+  }
+
+  async #kindOf(
+    { apiVersion = "v1", kind }: HorizontalPodAutoscaler["spec"]["scaleTargetRef"],
+    isSuitable: (kind: Kind) => boolean = () => true,
+  ): Promise<Kind | undefined> {
     const { objects, signal } = this.#context;
     const matches = (candidate: Kind): boolean =>
-      candidate.group === (groupOf(apiVersion) ?? "") && candidate.kind === kind && hasSubresource(candidate, "scale");
+      candidate.group === (groupOf(apiVersion) ?? "") && candidate.kind === kind && isSuitable(candidate);
     const builtin = builtinKinds.find(matches);
     if (builtin !== undefined) return builtin;
     const { items } = await objects.list(

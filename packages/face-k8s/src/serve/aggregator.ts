@@ -1,12 +1,10 @@
-import { KeyObject, X509Certificate } from "node:crypto";
-import type { Duplex } from "node:stream";
-import type { ClusterAccess } from "@revoada/fabric";
 import { type Condition, type TaskContext, timestamp, withCondition, WorkQueue } from "@revoada/workload";
-import { frontProxyName, mastersGroup, type User } from "../access/user.ts";
+import { mastersGroup, type User } from "../access/user.ts";
 import { at, equal, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { messageOf, StatusError } from "../api/status.ts";
 import { controllerOptions, controllerTarget } from "../controllers/system-user.ts";
-import { backendUrl, connectBackend, requestJson, type ServiceDialer } from "../http/backend.ts";
+import { requestJson } from "../http/backend.ts";
+import { FrontProxy, type FrontProxyOptions, identityHeaders } from "../http/front-proxy.ts";
 import { forward } from "../http/forward.ts";
 import type { Exchange } from "../http/exchange.ts";
 import type { Kind } from "../kinds/kind.ts";
@@ -19,28 +17,12 @@ const aggregatorUser: User = { name: "system:kube-aggregator", groups: [mastersG
 const probeTimeoutMs = 5_000;
 const availableProbeMs = 30_000;
 const unavailableProbeMs = 2_000;
-const certificateTtlMs = 86_400_000;
 
-export interface AggregatorOptions extends TaskContext {
+export interface AggregatorOptions extends TaskContext, FrontProxyOptions {
   readonly apiServices: Informer;
   readonly registry: KindRegistry;
   readonly writer: Writer;
-  readonly dial: ServiceDialer;
-  readonly access: Pick<ClusterAccess, "signClient" | "verifyClient">;
   readonly isPrimary: () => boolean;
-}
-
-function identityHeaders({ name, groups, extra = {} }: User, spec: Json): Record<string, string | string[]> {
-  const extras = Object.entries(extra).map(([key, values]): [string, string[]] => [
-    `x-remote-extra-${encodeURIComponent(key)}`,
-    [...values],
-  ]);
-  return {
-    host: backendUrl(spec).host,
-    "x-remote-user": name,
-    "x-remote-group": [...groups],
-    ...Object.fromEntries(extras),
-  };
 }
 
 /** Reads an extension server's APIResourceList. */
@@ -74,15 +56,14 @@ function discoveredKinds(group: string, version: string, list: Json): readonly K
 /** The aggregation layer: probes the extension servers that APIServices name, adds them to discovery, and proxies their requests. */
 export class Aggregator {
   readonly #options: AggregatorOptions;
+  readonly #proxy: FrontProxy;
   /** The kinds of available APIServices, by name. */
   readonly #discovered = new Map<string, readonly Kind[]>();
   #generation = 0;
-  #credentials:
-    | { readonly cert: string; readonly key: string; readonly der: Uint8Array; readonly issuedMs: number }
-    | undefined;
 
   constructor(options: AggregatorOptions) {
     this.#options = options;
+    this.#proxy = new FrontProxy(options);
     const queue = new WorkQueue(options, (name) => this.#reconcile(name));
     options.apiServices.onChange(({ ref, object, previous }) => {
       if (!equal(object?.["spec"], previous?.["spec"])) queue.add(ref.name);
@@ -115,9 +96,9 @@ export class Aggregator {
     if (spec === undefined || spec["group"] !== group) return undefined;
     if (!this.#discovered.has(`${version}.${group}`))
       throw new StatusError(503, "ServiceUnavailable", "service unavailable");
-    return this.#connect(spec, exchange.signal).then((connection) =>
-      forward(exchange, connection, exchange.url, identityHeaders(exchange.user, spec)),
-    );
+    return this.#proxy
+      .connect(spec, exchange.signal)
+      .then((connection) => forward(exchange, connection, exchange.url, identityHeaders(exchange.user, spec)));
   }
 
   /** Built-in groups cannot be redirected, except for the metrics API. */
@@ -141,7 +122,7 @@ export class Aggregator {
     try {
       const signal = AbortSignal.timeout(probeTimeoutMs);
       const headers = { ...identityHeaders(aggregatorUser, spec), accept: "application/json" };
-      list = await requestJson(await this.#connect(spec, signal), {
+      list = await requestJson(await this.#proxy.connect(spec, signal), {
         path: `/apis/${group}/${version}`,
         headers,
         signal,
@@ -179,41 +160,4 @@ export class Aggregator {
       ),
     );
   }
-
-  async #connect(spec: Json, signal: AbortSignal): Promise<Duplex> {
-    const { dial, access, clock } = this.#options;
-    let credentials = this.#credentials;
-    // The wall clock may have been set in either direction.
-    if (
-      credentials === undefined ||
-      Math.abs(clock.wallMs() - credentials.issuedMs) > certificateTtlMs / 2 ||
-      (await access.verifyClient?.(credentials.der)) === false
-    ) {
-      const issued = await frontProxyCredentials(access);
-      credentials = { ...issued, der: new X509Certificate(issued.cert).raw, issuedMs: clock.wallMs() };
-      this.#credentials = credentials;
-    }
-    const { cert, key } = credentials;
-    return connectBackend(spec, dial, signal, {
-      cert,
-      key,
-      rejectUnauthorized: spec["insecureSkipTLSVerify"] !== true,
-    });
-  }
-}
-
-/** The client certificate that makes extension servers trust the `X-Remote-*` headers. */
-async function frontProxyCredentials(
-  access: AggregatorOptions["access"],
-): Promise<{ readonly cert: string; readonly key: string }> {
-  const { Pkcs10CertificateRequestGenerator } = await import("../access/x509.ts");
-  const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
-  const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
-  const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm });
-  const cert = await access.signClient(
-    request.toString("pem"),
-    { name: frontProxyName, groups: [] },
-    { ttlMs: certificateTtlMs },
-  );
-  return { cert, key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString() };
 }

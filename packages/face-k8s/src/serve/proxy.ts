@@ -1,5 +1,7 @@
+import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { matchesLabels } from "@revoada/workload";
+import { apiServerUser } from "../access/user.ts";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
 import { secure } from "../http/backend.ts";
@@ -48,6 +50,13 @@ export class Endpoints {
 
   async toPod(caller: Caller, pod: KubeObject, port: string): Promise<Duplex> {
     return agentDuplex(await this.#streams.connect(caller, pod, podPort(pod, port)));
+  }
+
+  /** Connects the cluster itself to a Service: to its external name, or to a ready pod. */
+  async dial(service: KubeObject, port: number, signal: AbortSignal): Promise<Duplex> {
+    if (textAt(service, "spec", "type") === "ExternalName")
+      return connect({ host: textAt(service, "spec", "externalName"), port });
+    return this.toService({ user: apiServerUser, signal }, service, String(port));
   }
 
   /** Connects to a pod that is ready. `wanted`: a port of the service by its number or name; empty for the first one. */

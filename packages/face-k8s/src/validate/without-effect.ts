@@ -16,10 +16,6 @@ const is =
   (wanted: string) =>
   (value: unknown): boolean =>
     value === wanted;
-const isNot =
-  (...known: readonly string[]) =>
-  (value: unknown): boolean =>
-    !known.includes(value as string);
 
 const claimFields = (spec: string): readonly Field[] => [
   { path: `${spec}.volumeAttributesClassName` },
@@ -36,15 +32,9 @@ const foreignVolumes = [
 const isLocalClass: Field["when"] = (_, object) => object["provisioner"] === "revoada.dev/local-path";
 
 const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
-const usageOnly = "only Resource and ContainerResource metrics are read";
 
 const fields: Readonly<Record<string, readonly Field[]>> = {
   "apps.v1.StatefulSet": claimFields("spec.volumeClaimTemplates.*.spec"),
-  "autoscaling.v2.HorizontalPodAutoscaler": [
-    { path: "spec.metrics.*.type", when: isNot("Resource", "ContainerResource"), why: usageOnly },
-    { path: "spec.behavior.scaleUp.tolerance" },
-    { path: "spec.behavior.scaleDown.tolerance" },
-  ],
   "certificates.v1.CertificateSigningRequest": [
     {
       path: "spec.signerName",

@@ -15,11 +15,7 @@ test.each([
   ],
   ["storage.v1.StorageClass", { provisioner: local, allowVolumeExpansion: true }, ["allowVolumeExpansion"]],
   ["storage.v1.StorageClass", { provisioner: "example.org/disk", allowVolumeExpansion: true }, []],
-  [
-    "autoscaling.v2.HorizontalPodAutoscaler",
-    { spec: { metrics: [{ type: "Resource" }, { type: "Pods" }] } },
-    ["spec.metrics[1].type"],
-  ],
+  ["autoscaling.v2.HorizontalPodAutoscaler", { spec: { metrics: [{ type: "Resource" }, { type: "Pods" }] } }, []],
   ["certificates.v1.CertificateSigningRequest", { spec: { signerName: "kubernetes.io/kube-apiserver-client" } }, []],
   [
     "certificates.v1.CertificateSigningRequest",

@@ -1,4 +1,4 @@
-import type { Condition, KubernetesObject, Quantity } from "./meta.ts";
+import type { Condition, KubernetesObject, LabelSelector, Quantity } from "./meta.ts";
 
 /** A target utilization in percent of the requests, or an average value per pod. */
 export interface MetricTarget {
@@ -8,11 +8,22 @@ export interface MetricTarget {
   readonly value?: Quantity;
 }
 
-/** A metric to scale by. Only `Resource` and `ContainerResource` for `cpu` and `memory` are measured. */
+/** A metric of the custom or the external metrics API. */
+export interface CustomMetricSource {
+  readonly metric: { readonly name: string; readonly selector?: LabelSelector };
+  readonly target: MetricTarget;
+  /** Only in `Object` metrics. */
+  readonly describedObject?: { readonly apiVersion?: string; readonly kind: string; readonly name: string };
+}
+
+/** A metric to scale by. Its type names the field that is set. */
 export interface MetricSpec {
   readonly type: string;
   readonly resource?: { readonly name: string; readonly target: MetricTarget };
   readonly containerResource?: { readonly name: string; readonly container: string; readonly target: MetricTarget };
+  readonly pods?: CustomMetricSource;
+  readonly object?: CustomMetricSource;
+  readonly external?: CustomMetricSource;
 }
 
 /** Limits the change of replicas per period, in pods or percent. */

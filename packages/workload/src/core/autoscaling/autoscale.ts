@@ -1,7 +1,8 @@
 import { parseQuantity } from "../../helpers/quantity.ts";
 import type { HorizontalPodAutoscalerSpec, MetricSpec, ScalingPolicy, ScalingRules } from "../../types/autoscaling.ts";
 import type { Condition } from "../../types/meta.ts";
-import { metricStatus, replicasFor, type PodLoad } from "./metric-replicas.ts";
+import { customReplicas, customStatus, type MetricReading } from "./custom-metrics.ts";
+import { metricStatus, type MetricVerdict, replicasFor, type PodLoad } from "./metric-replicas.ts";
 
 /** A timestamped recommendation or change of the replica count. */
 export interface ScalingNote {
@@ -21,6 +22,8 @@ export interface AutoscalerView {
   /** The target's current replica count. */
   readonly replicas: number;
   readonly loads: readonly PodLoad[];
+  /** The values of `Pods`, `Object` and `External` metrics, at their index in `spec.metrics`. */
+  readonly readings?: readonly (MetricReading | undefined)[];
   readonly memory: AutoscalerMemory;
   readonly wallMs: number;
 }
@@ -57,22 +60,28 @@ function condition(type: string, isTrue: boolean, reason: string, message: strin
 }
 
 /** The largest proposal of all metrics. A failed metric prevents scaling down. */
-function recommend({ spec, loads, replicas }: AutoscalerView): {
+function recommend({ spec, loads, replicas, readings }: AutoscalerView): {
   readonly replicas: number;
-  readonly problem?: string;
+  readonly problem?: { readonly reason: string; readonly message: string };
 } {
   const { metrics = defaultMetrics, behavior = {} } = spec;
-  const toleranceOf = (rules: ScalingRules | undefined): number => parseQuantity(rules?.tolerance) ?? 0.1;
-  const verdicts = metrics.map((metric) => {
-    const grown = replicasFor(metric, loads, replicas, toleranceOf(behavior.scaleUp));
+  const verdicts = metrics.map((metric, index): MetricVerdict => {
+    const reading = readings?.[index];
+    const verdictOf = (rules: ScalingRules | undefined): MetricVerdict => {
+      const tolerance = parseQuantity(rules?.tolerance) ?? 0.1;
+      return reading === undefined
+        ? replicasFor(metric, loads, replicas, tolerance)
+        : customReplicas(metric, reading, { loads, replicas }, tolerance);
+    };
+    const grown = verdictOf(behavior.scaleUp);
     if ((grown.replicas ?? 0) > replicas || grown.problem !== undefined) return grown;
-    const shrunk = replicasFor(metric, loads, replicas, toleranceOf(behavior.scaleDown));
-    return { replicas: Math.min(replicas, shrunk.replicas ?? replicas) };
+    return { replicas: Math.min(replicas, verdictOf(behavior.scaleDown).replicas ?? replicas) };
   });
-  const problem = verdicts.find((verdict) => verdict.problem !== undefined)?.problem;
+  const failed = verdicts.findIndex((verdict) => verdict.problem !== undefined);
+  const message = verdicts[failed]?.problem;
   const wanted = Math.max(0, ...verdicts.map((verdict) => verdict.replicas ?? 0));
-  if (problem === undefined) return { replicas: wanted };
-  return wanted > replicas ? { replicas: wanted } : { replicas, problem };
+  if (message === undefined || wanted > replicas) return { replicas: wanted };
+  return { replicas, problem: { reason: `FailedGet${metrics[failed]?.type}Metric`, message } };
 }
 
 /** The bound that the scaling policies set in one direction. */
@@ -134,7 +143,10 @@ export function autoscale(view: AutoscalerView): AutoscalerDecision {
   const changes = next === replicas ? memory.changes : [...memory.changes, { atMs: wallMs, replicas: next - replicas }];
   return {
     replicas: next,
-    currentMetrics: (spec.metrics ?? defaultMetrics).map((metric) => metricStatus(metric, view.loads)),
+    currentMetrics: (spec.metrics ?? defaultMetrics).map((metric, index) => {
+      const reading = view.readings?.[index];
+      return reading === undefined ? metricStatus(metric, view.loads) : customStatus(metric, reading, view);
+    }),
     memory: { recommendations: keep(recommendations), changes: keep(changes) },
     conditions: [
       condition("AbleToScale", true, "ReadyForNewScale", "recommended size matches current size"),
@@ -145,7 +157,7 @@ export function autoscale(view: AutoscalerView): AutoscalerDecision {
             "ValidMetricFound",
             "the HPA was able to successfully calculate a replica count",
           )
-        : condition("ScalingActive", false, "FailedGetResourceMetric", problem),
+        : condition("ScalingActive", false, problem.reason, problem.message),
       next === recommended
         ? condition("ScalingLimited", false, "DesiredWithinRange", "the desired count is within the acceptable range")
         : condition("ScalingLimited", true, limitReason(next, recommended, spec), `the metrics ask for ${recommended}`),

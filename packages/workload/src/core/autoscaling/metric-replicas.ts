@@ -62,12 +62,7 @@ function goalOf(load: PodLoad, measured: Measured): number | undefined {
   return requested === undefined ? undefined : (requested * averageUtilization) / 100;
 }
 
-/**
- * The replica count at which a metric would meet its target. Deviations within `tolerance` change nothing.
- *
- * Unready and unmeasured pods dampen the change: they count as idle when scaling up, and as on target when scaling
- * down.
- */
+/** The replica count at which a resource metric would meet its target. Deviations within `tolerance` change nothing. */
 export function replicasFor(
   metric: MetricSpec,
   loads: readonly PodLoad[],
@@ -75,8 +70,7 @@ export function replicasFor(
   tolerance: number,
 ): MetricVerdict {
   const measured = measuredOf(metric);
-  if (measured === undefined)
-    return { problem: `metrics of type ${metric.type} are not supported; use Resource or ContainerResource` };
+  if (measured === undefined) return { problem: `a metric of type ${metric.type} has no source` };
   const active = loads.filter(({ pod }) => isPodActive(pod));
   const goals = active.map((load) => goalOf(load, measured));
   if (goals.includes(undefined)) return { problem: `missing request for ${measured.resource} in a container` };
@@ -85,6 +79,20 @@ export function replicasFor(
     used: usedBy(load, measured),
     isStarting: !isPodReady(load.pod),
   }));
+  return replicasForParts(parts, replicas, tolerance);
+}
+
+/**
+ * The replica count at which the pods' average would meet its goal.
+ *
+ * Starting and unmeasured pods dampen the change: they count as idle when scaling up, and as on target when scaling
+ * down.
+ */
+export function replicasForParts(
+  parts: readonly { readonly goal: number; readonly used: number | undefined; readonly isStarting: boolean }[],
+  replicas: number,
+  tolerance: number,
+): MetricVerdict {
   const ratioOf = (some: readonly { readonly goal: number; readonly used: number }[]): number =>
     some.reduce((sum, { used }) => sum + used, 0) / some.reduce((sum, { goal }) => sum + goal, 0);
   const known = parts.flatMap(({ goal, used, isStarting }) =>
@@ -107,8 +115,13 @@ export function replicasFor(
 }
 
 /** Rounds up, ignoring floating-point error. */
-function ceiling(value: number): number {
+export function ceiling(value: number): number {
   return Math.ceil(value - 1e-9);
+}
+
+/** A quantity, rounded to thousandths. */
+export function milliQuantity(value: number): string {
+  return writeQuantity({ nano: BigInt(Math.round(1000 * value)) * 1_000_000n, format: "decimal" });
 }
 
 /** The average of a metric over the ready pods, as a `MetricStatus`. Its type is empty if nothing was measured. */
@@ -123,10 +136,7 @@ export function metricStatus(metric: MetricSpec, loads: readonly PodLoad[]): unk
   const [used, requested] = [total(usedBy), total(requestedBy)];
   const { resource: name, container, target } = measured;
   const current = {
-    averageValue: writeQuantity({
-      nano: BigInt(Math.round((1000 * used) / ready.length)) * 1_000_000n,
-      format: "decimal",
-    }),
+    averageValue: milliQuantity(used / ready.length),
     ...(target.type === "Utilization" && requested > 0
       ? { averageUtilization: Math.floor((100 * used) / requested) }
       : {}),
