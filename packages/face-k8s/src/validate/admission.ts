@@ -4,7 +4,7 @@ import { checkDns1035Name, checkPathSegment, checkQualifiedName, checkSubdomainN
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { policyCompiler } from "../schema/cel/mutations.ts";
 import { ExpressionCompiler } from "../schema/index.ts";
-import { type FieldErrors, invalidEach, numberOf, oneOf, validPort, validSelector } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, numberOf, oneOf, validPort, validSelector } from "./checks.ts";
 
 const anyOperation = "*";
 const operations = [anyOperation, "CONNECT", "CREATE", "DELETE", "UPDATE"];
@@ -80,7 +80,7 @@ function ruleErrors(path: string, rule: unknown): FieldErrors {
     ...aloneErrors(`${path}.apiVersions`, versions, "API versions"),
     ...versions.flatMap((version, index) => (version === "" ? [required(`${path}.apiVersions[${index}]`)] : [])),
     ...resourceErrors(`${path}.resources`, listAt(rule, "resources")),
-    ...oneOf(`${path}.scope`, at(rule, "scope"), scopes, true),
+    ...absentOrOneOf(`${path}.scope`, at(rule, "scope"), scopes),
   ];
 }
 
@@ -180,8 +180,8 @@ function webhookErrors(path: string, webhook: unknown): FieldErrors {
   return [
     ...webhookNameErrors(`${path}.name`, textAt(webhook, "name")),
     ...listAt(webhook, "rules").flatMap((rule, index) => ruleErrors(`${path}.rules[${index}]`, rule)),
-    ...oneOf(`${path}.failurePolicy`, at(webhook, "failurePolicy"), failurePolicies, true),
-    ...oneOf(`${path}.matchPolicy`, at(webhook, "matchPolicy"), matchPolicies, true),
+    ...absentOrOneOf(`${path}.failurePolicy`, at(webhook, "failurePolicy"), failurePolicies),
+    ...absentOrOneOf(`${path}.matchPolicy`, at(webhook, "matchPolicy"), matchPolicies),
     ...(sideEffects === undefined
       ? [required(`${path}.sideEffects`, `must specify one of ${effects.join(", ")}`)]
       : effects.includes(sideEffects as string)
@@ -192,7 +192,7 @@ function webhookErrors(path: string, webhook: unknown): FieldErrors {
       : []),
     ...validSelector(`${path}.namespaceSelector`, at(webhook, "namespaceSelector")),
     ...validSelector(`${path}.objectSelector`, at(webhook, "objectSelector")),
-    ...oneOf(`${path}.reinvocationPolicy`, at(webhook, "reinvocationPolicy"), ["IfNeeded", "Never"], true),
+    ...absentOrOneOf(`${path}.reinvocationPolicy`, at(webhook, "reinvocationPolicy"), ["IfNeeded", "Never"]),
     ...webhookClientErrors(`${path}.clientConfig`, at(webhook, "clientConfig")),
     ...conditionErrors(`${path}.matchConditions`, listAt(webhook, "matchConditions"), webhookCompiler),
     ...versionErrors(`${path}.admissionReviewVersions`, listAt(webhook, "admissionReviewVersions")),
@@ -265,7 +265,7 @@ function validationErrors(path: string, validation: unknown, own: ExpressionComp
     errors.push(invalid(`${path}.message`, message, "message must be non-empty if specified"));
   else if (/[\n\r]/.test(message.trim()))
     errors.push(invalid(`${path}.message`, message, "message must not contain line breaks"));
-  return [...errors, ...oneOf(`${path}.reason`, at(validation, "reason"), reasons, true)];
+  return [...errors, ...absentOrOneOf(`${path}.reason`, at(validation, "reason"), reasons)];
 }
 
 function variableErrors(path: string, variables: readonly unknown[], own: ExpressionCompiler): FieldErrors {

@@ -38,6 +38,17 @@ export function oneOf(path: string, value: unknown, values: readonly string[], i
   return values.includes(value as string) ? [] : [unsupported(path, value, values)];
 }
 
+/** One of a few values, or absent. The field is a pointer in Kubernetes' types, so an empty value is not an absent one. */
+export function absentOrOneOf(path: string, value: unknown, values: readonly string[]): FieldErrors {
+  if (value === undefined || values.includes(value as string)) return [];
+  return [{ ...unsupported(path, value, values), ...(value === "" && { isEmptyEnum: true }) }];
+}
+
+/** True for the error of {@link absentOrOneOf} about an empty value. Earlier releases stored such values. */
+export function isEmptyEnum(error: FieldError): boolean {
+  return "isEmptyEnum" in error;
+}
+
 /** Labels, or a selector by labels. */
 export function validLabels(path: string, labels: unknown): FieldErrors {
   return Object.entries(isMap(labels) ? labels : {}).flatMap(([key, value]) => [

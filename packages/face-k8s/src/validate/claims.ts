@@ -13,7 +13,16 @@ import {
   scalarText,
 } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf, validAmount, validSelector, optionalName, unchanged } from "./checks.ts";
+import {
+  absentOrOneOf,
+  type FieldErrors,
+  invalidEach,
+  oneOf,
+  validAmount,
+  validSelector,
+  optionalName,
+  unchanged,
+} from "./checks.ts";
 import { nodeSelectorErrors } from "./scheduling.ts";
 
 const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
@@ -60,7 +69,7 @@ export function claimSpecErrors(path: string, spec: unknown): FieldErrors {
     ...(storageClass === ""
       ? []
       : invalidEach(`${path}.storageClassName`, storageClass, checkSubdomainName(storageClass))),
-    ...oneOf(`${path}.volumeMode`, at(spec, "volumeMode"), volumeModes, true),
+    ...absentOrOneOf(`${path}.volumeMode`, at(spec, "volumeMode"), volumeModes),
     ...sourceErrors(`${path}.dataSource`, at(spec, "dataSource")),
     ...sourceErrors(`${path}.dataSourceRef`, at(spec, "dataSourceRef")),
   ];
@@ -130,7 +139,7 @@ export function volumeErrors(volume: KubeObject): FieldErrors {
     ...errors,
     ...optionalName("spec.storageClassName", textAt(spec, "storageClassName"), checkSubdomainName),
     ...sources.slice(1).map((source) => forbidden(`spec.${source}`, "may not specify more than 1 volume type")),
-    ...oneOf("spec.volumeMode", spec["volumeMode"], volumeModes, true),
+    ...absentOrOneOf("spec.volumeMode", spec["volumeMode"], volumeModes),
   ];
 }
 

@@ -1,7 +1,7 @@
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
 import { at, equal, type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { checkConfigKey, checkLabelName, checkQualifiedName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf, unchanged } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, unchanged } from "./checks.ts";
 
 /** The size limit of a ConfigMap or Secret. */
 const maxDataBytes = 1024 * 1024;
@@ -79,7 +79,7 @@ export function secretUpdateErrors(next: KubeObject, previous: KubeObject): Fiel
 export function priorityClassErrors(priority: KubeObject): FieldErrors {
   const value = Number(at(priority, "value") ?? 0);
   const isSystem = (priority.metadata.name ?? "").startsWith("system-");
-  const policy = oneOf("preemptionPolicy", priority["preemptionPolicy"], ["PreemptLowerPriority", "Never"], true);
+  const policy = absentOrOneOf("preemptionPolicy", priority["preemptionPolicy"], ["PreemptLowerPriority", "Never"]);
   if (isSystem || value <= 1_000_000_000) return policy;
   return [forbidden("value", "maximum allowed value of a user defined priority is 1000000000"), ...policy];
 }

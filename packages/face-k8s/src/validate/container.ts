@@ -1,7 +1,7 @@
 import { duplicate, forbidden, invalid, notFoundField, required, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, textAt } from "../api/object.ts";
 import { checkLabelName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, oneOf } from "./checks.ts";
 import { validInnerPath, withoutSteps } from "./files.ts";
 import { lifecycleErrors, noLifecycleErrors } from "./handlers.ts";
 import { containerPortErrors, hostPortErrors } from "./ports.ts";
@@ -25,15 +25,15 @@ function propagationErrors(path: string, mount: unknown, container: unknown): Fi
   const propagation = at(mount, "mountPropagation");
   const isPrivileged = at(container, "securityContext", "privileged") === true;
   const errors: FieldError[] = [
-    ...oneOf(`${path}.mountPropagation`, propagation, ["Bidirectional", "HostToContainer", "None"], true),
+    ...absentOrOneOf(`${path}.mountPropagation`, propagation, ["Bidirectional", "HostToContainer", "None"]),
   ];
   if (propagation === "Bidirectional" && !isPrivileged) {
     const text = "Bidirectional mount propagation is available only to privileged containers";
     errors.push(forbidden(`${path}.mountPropagation`, text));
   }
-  const recursive = textAt(mount, "recursiveReadOnly");
+  const recursive = at(mount, "recursiveReadOnly");
   const own = `${path}.recursiveReadOnly`;
-  errors.push(...oneOf(own, recursive, ["Disabled", "Enabled", "IfPossible"], true));
+  errors.push(...absentOrOneOf(own, recursive, ["Disabled", "Enabled", "IfPossible"]));
   if (recursive !== "Enabled" && recursive !== "IfPossible") return errors;
   if (at(mount, "readOnly") !== true) errors.push(forbidden(own, "may only be specified when readOnly is true"));
   if (propagation !== undefined && propagation !== "None")
@@ -141,7 +141,7 @@ export function containerErrors(
       ...commonErrors(own, container, parts),
       ...takeName(own, container, taken),
       ...lifecycleErrors(own, container, parts.graceSeconds),
-      ...oneOf(`${own}.restartPolicy`, at(container, "restartPolicy"), ["Always", "Never", "OnFailure"], true),
+      ...absentOrOneOf(`${own}.restartPolicy`, at(container, "restartPolicy"), ["Always", "Never", "OnFailure"]),
     ];
   });
   return [...errors, ...hostPortErrors(path, containers)];
@@ -159,7 +159,7 @@ export function initContainerErrors(
     const isSidecar = at(container, "restartPolicy") === "Always";
     return [
       ...commonErrors(own, container, parts),
-      ...oneOf(`${own}.restartPolicy`, at(container, "restartPolicy"), ["Always", "Never", "OnFailure"], true),
+      ...absentOrOneOf(`${own}.restartPolicy`, at(container, "restartPolicy"), ["Always", "Never", "OnFailure"]),
       ...takeName(own, container, taken),
       ...hostPortErrors(path, [container]),
       ...(isSidecar ? lifecycleErrors(own, container, parts.graceSeconds) : noLifecycleErrors(own, container)),

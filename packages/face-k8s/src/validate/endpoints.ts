@@ -1,7 +1,7 @@
 import { duplicate, required } from "../api/field-error.ts";
 import { checkLabelName } from "../api/names.ts";
 import { at, type KubeObject, listAt, textAt } from "../api/object.ts";
-import { type FieldErrors, oneOf, optionalName, unchanged, validAddress, validPort } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, oneOf, optionalName, unchanged, validAddress, validPort } from "./checks.ts";
 import { protocols } from "./ports.ts";
 
 export function endpointSliceErrors(slice: KubeObject): FieldErrors {
@@ -43,7 +43,7 @@ export function endpointsErrors(endpoints: KubeObject): FieldErrors {
     const ports = listAt(subset, "ports").flatMap((port, place) => [
       ...optionalName(`${path}.ports[${place}].name`, textAt(port, "name"), checkLabelName),
       ...validPort(`${path}.ports[${place}].port`, at(port, "port") ?? 0),
-      ...oneOf(`${path}.ports[${place}].protocol`, at(port, "protocol"), protocols, true),
+      ...absentOrOneOf(`${path}.ports[${place}].protocol`, at(port, "protocol"), protocols),
     ]);
     const missing = addresses.length === 0 ? [required(path, "must specify `addresses` or `notReadyAddresses`")] : [];
     return [...missing, ...addresses.flat(), ...ports];

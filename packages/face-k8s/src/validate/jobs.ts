@@ -2,7 +2,15 @@ import { parseCronSchedule } from "@revoada/workload";
 import { duplicate, invalid, required, tooMany, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, notNegative, oneOf, unchanged, validSelector } from "./checks.ts";
+import {
+  absentOrOneOf,
+  type FieldErrors,
+  invalidEach,
+  notNegative,
+  oneOf,
+  unchanged,
+  validSelector,
+} from "./checks.ts";
 import { templateErrors } from "./pod.ts";
 import { matchErrors } from "./workloads.ts";
 
@@ -80,7 +88,7 @@ function failureErrors(path: string, spec: unknown): FieldErrors {
 
 function modeErrors(path: string, spec: unknown): FieldErrors {
   const mode = at(spec, "completionMode");
-  const errors: FieldError[] = [...oneOf(`${path}.completionMode`, mode, ["NonIndexed", "Indexed"], true)];
+  const errors: FieldError[] = [...absentOrOneOf(`${path}.completionMode`, mode, ["NonIndexed", "Indexed"])];
   const isIndexed = mode === "Indexed";
   const [completions, failed] = [at(spec, "completions"), at(spec, "maxFailedIndexes")];
   if (isIndexed && completions === undefined)
@@ -110,7 +118,7 @@ function jobSpecErrors(path: string, spec: unknown): FieldErrors {
     ...counts.flatMap((field) => notNegative(`${path}.${field}`, at(spec, field))),
     ...modeErrors(path, spec),
     ...(hasPolicy ? failureErrors(`${path}.podFailurePolicy`, spec) : []),
-    ...oneOf(`${path}.podReplacementPolicy`, at(spec, "podReplacementPolicy"), replacement, true),
+    ...absentOrOneOf(`${path}.podReplacementPolicy`, at(spec, "podReplacementPolicy"), replacement),
     ...templateErrors(`${path}.template`, at(spec, "template")),
   ];
   // The default restart policy, `Always`, is invalid for Jobs.

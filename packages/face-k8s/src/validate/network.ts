@@ -2,7 +2,16 @@ import { isIP, BlockList } from "node:net";
 import { forbidden, invalid, required, tooLong, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkPathSegment, checkSubdomainName, checkWildcardName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf, unchanged, validNetwork, validPort, validSelector } from "./checks.ts";
+import {
+  absentOrOneOf,
+  type FieldErrors,
+  invalidEach,
+  oneOf,
+  unchanged,
+  validNetwork,
+  validPort,
+  validSelector,
+} from "./checks.ts";
 import { portNameTexts, validTargetPort } from "./ports.ts";
 
 function backendErrors(path: string, backend: unknown): FieldErrors {
@@ -137,7 +146,7 @@ export function ingressClassUpdateErrors(next: KubeObject, previous: KubeObject)
 
 function policyPortErrors(path: string, port: unknown): FieldErrors {
   const [number, end] = [at(port, "port"), at(port, "endPort")];
-  const errors: FieldError[] = [...oneOf(`${path}.protocol`, at(port, "protocol"), ["TCP", "UDP", "SCTP"], true)];
+  const errors: FieldError[] = [...absentOrOneOf(`${path}.protocol`, at(port, "protocol"), ["TCP", "UDP", "SCTP"])];
   if (number !== undefined) errors.push(...validTargetPort(`${path}.port`, number));
   if (typeof end !== "number") return errors;
   const why =

@@ -2,7 +2,7 @@ import { duplicate, forbidden, invalid, required, unsupported, type FieldError }
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName, type NameCheck } from "../api/names.ts";
 import { containerErrors, ephemeralContainerErrors, initContainerErrors, type PodContext } from "./container.ts";
-import { type FieldErrors, invalidEach, oneOf, validAddress, validLabels } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, validAddress, validLabels } from "./checks.ts";
 import { annotationErrors } from "./metadata.ts";
 import { hostNetworkErrors } from "./ports.ts";
 import { amountErrors, containerResourceErrors } from "./resources.ts";
@@ -117,7 +117,7 @@ function otherErrors(path: string, spec: unknown): FieldErrors {
       : [invalid(`${path}.activeDeadlineSeconds`, deadline, "must be between 1 and 2147483647, inclusive")]),
     ...tolerationErrors(`${path}.tolerations`, listAt(spec, "tolerations")),
     ...aliasErrors(`${path}.hostAliases`, listAt(spec, "hostAliases")),
-    ...oneOf(`${path}.preemptionPolicy`, at(spec, "preemptionPolicy"), ["PreemptLowerPriority", "Never"], true),
+    ...absentOrOneOf(`${path}.preemptionPolicy`, at(spec, "preemptionPolicy"), ["PreemptLowerPriority", "Never"]),
     ...Object.entries(isMap(overhead) ? overhead : {}).flatMap(([name, amount]) => [
       ...containerResourceErrors(`${path}.overhead.limits[${name}]`, name),
       ...amountErrors(`${path}.overhead.limits[${name}]`, name, amount),

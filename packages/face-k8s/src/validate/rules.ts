@@ -28,7 +28,7 @@ import {
 } from "./config.ts";
 import { endpointsErrors, endpointSliceErrors, endpointSliceUpdateErrors } from "./endpoints.ts";
 import { eventErrors } from "./events.ts";
-import type { FieldErrors } from "./checks.ts";
+import { type FieldErrors, isEmptyEnum } from "./checks.ts";
 import { cronJobErrors, jobErrors, jobUpdateErrors } from "./jobs.ts";
 import { disruptionBudgetErrors, leaseErrors, limitRangeErrors, quotaErrors, quotaUpdateErrors } from "./limits.ts";
 import {
@@ -51,6 +51,7 @@ import {
   signingRequestStatusErrors,
 } from "./rbac.ts";
 import { serviceErrors, serviceUpdateErrors } from "./service.ts";
+import { statusUpdateErrors } from "./status.ts";
 import { cronJobWarnings, podWarnings, serviceWarnings, templateWarnings } from "./warnings.ts";
 import { withoutEffectWarnings } from "./without-effect.ts";
 import {
@@ -168,12 +169,20 @@ function unusableErrors({ custom, storageGroup: group, kind }: Kind, object: Kub
   return [{ path, fault: "invalid", text: `Invalid value: ${fault.slice(path.length + 1)}` }];
 }
 
-/** Validates a new object. */
-export function objectErrors(kind: Kind, object: KubeObject): FieldErrors {
+/** Drops the errors about empty enums that the stored object has too, also at another index of a list. */
+function withoutStoredEnums(kind: Kind, found: FieldErrors, stored: KubeObject | undefined): FieldErrors {
+  if (stored === undefined || !found.some(isEmptyEnum)) return found;
+  const fieldOf = (path: string): string => path.replaceAll(/\[\d+\]/g, "");
+  const before = (rulesOf(kind).errors?.(stored) ?? []).filter(isEmptyEnum).map(({ path }) => fieldOf(path));
+  return found.filter((error) => !isEmptyEnum(error) || !before.includes(fieldOf(error.path)));
+}
+
+/** Validates a new object. `stored` is its version in the catalog, if it is admitted after it was written. */
+export function objectErrors(kind: Kind, object: KubeObject, stored?: KubeObject): FieldErrors {
   const { checkName = checkSubdomainName, errors } = rulesOf(kind);
   const found = [
     ...metadataErrors(object.metadata, { checkName, isCustom: kind.custom !== undefined }),
-    ...(errors?.(object) ?? []),
+    ...withoutStoredEnums(kind, errors?.(object) ?? [], stored),
   ];
   return found.length > 0 || errors === undefined ? found : unusableErrors(kind, object);
 }
@@ -188,10 +197,19 @@ function hasOtherContent(next: KubeObject, previous: KubeObject): boolean {
 export function changeErrors(kind: Kind, part: string, next: KubeObject, previous: KubeObject): FieldErrors {
   const { errors, updateErrors, subresourceErrors } = rulesOf(kind);
   const own = metadataUpdateErrors(next, previous, kind.custom !== undefined);
-  if (part !== "") return [...own, ...(subresourceErrors?.[part]?.(next, previous) ?? [])];
+  if (part !== "")
+    return [
+      ...own,
+      ...(part === "status" ? statusUpdateErrors(kind, next, previous) : []),
+      ...withoutStoredEnums(kind, subresourceErrors?.[part]?.(next, previous) ?? [], previous),
+    ];
   // Labels and finalizers stay editable on objects that no longer pass validation.
   if (!hasOtherContent(next, previous)) return own;
-  const found = [...own, ...(updateErrors?.(next, previous) ?? []), ...(errors?.(next) ?? [])];
+  const found = [
+    ...own,
+    ...(updateErrors?.(next, previous) ?? []),
+    ...withoutStoredEnums(kind, errors?.(next) ?? [], previous),
+  ];
   return found.length > 0 || errors === undefined ? found : unusableErrors(kind, next);
 }
 

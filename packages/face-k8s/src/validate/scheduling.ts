@@ -1,7 +1,7 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkLabelValue, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf, validSelector } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, validSelector } from "./checks.ts";
 
 const taintEffects = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
@@ -170,7 +170,7 @@ export function spreadErrors(path: string, constraints: readonly unknown[]): Fie
       errors.push(invalid(`${own}.minDomains`, domains, text));
     }
     for (const policy of ["nodeAffinityPolicy", "nodeTaintsPolicy"])
-      errors.push(...oneOf(`${own}.${policy}`, at(constraint, policy), ["Honor", "Ignore"], true));
+      errors.push(...absentOrOneOf(`${own}.${policy}`, at(constraint, policy), ["Honor", "Ignore"]));
     return [...errors, ...validSelector(`${own}.labelSelector`, at(constraint, "labelSelector"))];
   });
 }

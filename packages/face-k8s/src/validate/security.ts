@@ -1,6 +1,6 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, textAt } from "../api/object.ts";
-import { type FieldErrors, internalForm, oneOf, validId } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, internalForm, validId } from "./checks.ts";
 import { validInnerPath } from "./files.ts";
 
 const profileTypes = ["Localhost", "RuntimeDefault", "Unconfined"];
@@ -47,7 +47,7 @@ export function containerSecurityErrors(path: string, context: unknown, sharesUs
   if (!isMap(context)) return [];
   const errors: FieldError[] = [...sharedErrors(path, context)];
   const mount = context["procMount"];
-  errors.push(...oneOf(`${path}.procMount`, mount, ["Default", "Unmasked"], true));
+  errors.push(...absentOrOneOf(`${path}.procMount`, mount, ["Default", "Unmasked"]));
   if (sharesUsers && mount === "Unmasked")
     errors.push(invalid(`${path}.procMount`, mount, "`hostUsers` must be false to use `Unmasked`"));
   if (context["allowPrivilegeEscalation"] !== false) return errors;
@@ -97,8 +97,8 @@ export function podSecurityErrors(path: string, spec: unknown): FieldErrors {
       validId(`${own}.supplementalGroups[${index}]`, group),
     ),
     ...parameterErrors(`${own}.sysctls`, spec),
-    ...oneOf(`${own}.fsGroupChangePolicy`, at(context, "fsGroupChangePolicy"), ["Always", "OnRootMismatch"], true),
-    ...oneOf(`${own}.supplementalGroupsPolicy`, at(context, "supplementalGroupsPolicy"), ["Merge", "Strict"], true),
+    ...absentOrOneOf(`${own}.fsGroupChangePolicy`, at(context, "fsGroupChangePolicy"), ["Always", "OnRootMismatch"]),
+    ...absentOrOneOf(`${own}.supplementalGroupsPolicy`, at(context, "supplementalGroupsPolicy"), ["Merge", "Strict"]),
   ];
   if (at(spec, "shareProcessNamespace") === true && at(spec, "hostPID") === true)
     errors.push(

@@ -2,7 +2,16 @@ import { isIP } from "node:net";
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, textAt, scalarText } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, oneOf, validAddress, validLabels, validNetwork, validPort } from "./checks.ts";
+import {
+  absentOrOneOf,
+  type FieldErrors,
+  invalidEach,
+  oneOf,
+  validAddress,
+  validLabels,
+  validNetwork,
+  validPort,
+} from "./checks.ts";
 import { protocols, validTargetPort } from "./ports.ts";
 
 const types = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
@@ -164,7 +173,7 @@ export function serviceErrors(service: KubeObject): FieldErrors {
     ...(type === "ExternalName" ? [] : addressErrors(service)),
     ...typeErrors(service),
     ...repeatedPortErrors(ports),
-    ...oneOf("spec.internalTrafficPolicy", at(spec, "internalTrafficPolicy"), ["Cluster", "Local"], true),
+    ...absentOrOneOf("spec.internalTrafficPolicy", at(spec, "internalTrafficPolicy"), ["Cluster", "Local"]),
     ...oneOf(
       "spec.trafficDistribution",
       at(spec, "trafficDistribution"),

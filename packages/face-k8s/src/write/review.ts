@@ -5,6 +5,7 @@ import { copy, type KubeObject, typed } from "../api/object.ts";
 import { invalidObject, StatusError } from "../api/status.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
+import { isEmptyEnum } from "../validate/checks.ts";
 import { objectErrors, warningsOf } from "../validate/rules.ts";
 import { completed } from "./kind-schemas.ts";
 import { tableSchemas } from "./table-schemas.ts";
@@ -33,7 +34,11 @@ function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined)
   const isNew = object.metadata.uid === undefined;
   const next = completed(tableSchemas, kind, copy({ ...object, metadata: { uid: sampleUid, ...object.metadata } }));
   behaviourOf(kind).prepare?.(next);
-  const found = [...objectErrors(kind, next), ...tableSchemas.errors(kind, next, undefined)];
+  const strict = objectErrors(kind, next);
+  // A review does not see the stored object, which may have the same empty enums.
+  const emptyEnums = strict.filter(isEmptyEnum);
+  const own = emptyEnums.length === 0 ? strict : objectErrors(kind, next, next);
+  const found = [...own, ...tableSchemas.errors(kind, next, undefined)];
   // The catalog holds more data than Kubernetes' limit, and pods can read it.
   const tooLarge = found.filter(({ fault, path }) => fault === "too-long" && (path === "[]" || path === "data"));
   const errors = found.filter((error) => !tooLarge.includes(error));
@@ -44,6 +49,7 @@ function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined)
     ...(kind.warning === undefined ? [] : [kind.warning]),
     ...unknown.map((path) => `unknown field ${JSON.stringify(path)}`),
     ...tooLarge.map(({ text }) => `the Kubernetes API would refuse the data: ${text}`),
+    ...emptyEnums.map(({ path, text }) => `the Kubernetes API would refuse ${path}: ${text}`),
     ...warningsOf(kind, next),
     ...podSecurityWarnings(kind, next, namespace),
   ];

@@ -178,7 +178,7 @@ export class Writer {
 
   /** Admits `object` as if it were being created, and stores it in place of `found`. Resolves with false if `found` is outdated. */
   async admitStored(target: WriteTarget, object: KubeObject, found: Found, options: WriteOptions): Promise<boolean> {
-    const admitted = await this.#prepareNew(target, object, options);
+    const admitted = await this.#prepareNew(target, object, options, found.object);
     return (
       (await this.#commit(target, { ref: found.ref, expect: found.revision, object: admitted }, found.object)) !==
       undefined
@@ -235,7 +235,12 @@ export class Writer {
     if (target.name !== "" && !object.metadata.name) object.metadata.name = target.name;
   }
 
-  async #prepareNew(target: WriteTarget, object: KubeObject, options: TrackedOptions): Promise<KubeObject> {
+  async #prepareNew(
+    target: WriteTarget,
+    object: KubeObject,
+    options: TrackedOptions,
+    stored?: KubeObject,
+  ): Promise<KubeObject> {
     const { kind } = target;
     const behaviour = behaviourOf(kind);
     let next = completed(this.#schemas, kind, object);
@@ -250,7 +255,7 @@ export class Writer {
       delete next["status"];
     behaviour.prepare?.(next);
     if (behaviour.hasGeneration === true) next.metadata.generation = 1;
-    const errors = [...objectErrors(kind, next), ...this.#schemas.errors(kind, next, undefined)];
+    const errors = [...objectErrors(kind, next, stored), ...this.#schemas.errors(kind, next, undefined)];
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
     for (const text of warningsOf(kind, next)) target.warn(text);
     await this.#admission.validate(withOptions(target, options), next, undefined, options);
