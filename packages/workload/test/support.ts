@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import {
   compareTokens,
   FabricError,
@@ -320,6 +321,8 @@ export class TestCluster implements AsyncDisposable {
     while (!(await holds())) {
       if (this.clock.monotonicMs() - startMs > withinMs) throw new Error(`not within ${withinMs} virtual milliseconds`);
       await this.clock.advanceAsync(stepMs);
+      // Agents make real directories for volumes. On a busy machine, a virtual minute would pass before the first is made.
+      while (process.getActiveResourcesInfo().some((name) => name.startsWith("FSReq"))) await setImmediate();
     }
     return this.clock.monotonicMs() - startMs;
   }
