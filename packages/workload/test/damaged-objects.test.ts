@@ -76,6 +76,22 @@ test("a controller that fails on an object says so in an event", async () => {
   expect(await messages(cluster, "InvalidObject")).toEqual([expect.stringContaining("the object cannot be processed")]);
 });
 
+test("the programs of an invalid pod outlast a restart of the agent, and end when the pod is deleted", async () => {
+  await using cluster = new VirtualMachines([{ name: "one" }]);
+  await cluster.takeDuty();
+  const spec = { containers: [{ name: "main", command: ["serve"] }] };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "web", namespace: "default" }, spec };
+  await cluster.apply(pod);
+  await cluster.until(async () => cluster.running("web").length === 1);
+  await cluster.machine("one").stopNode();
+  await cluster.change<Pod>(refOf(pod), (old) => ({ ...old, spec: { ...old.spec, overhead: "some" as never } }));
+  cluster.machine("one").startNode();
+  await cluster.clock.advanceAsync(60_000);
+  expect([cluster.runs.length, cluster.running("web").length]).toEqual([1, 1]);
+  await cluster.change(refOf(pod), () => undefined);
+  await cluster.until(async () => cluster.running("web").length === 0, { stepMs: 500 });
+});
+
 const large = { containers: [{ name: "main", command: ["x".repeat(1_000_000)] }] };
 
 test("replicas end at the limit for pods of their size", async () => {

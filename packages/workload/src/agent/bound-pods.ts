@@ -49,12 +49,15 @@ export class BoundPods implements StatusSource {
     const listed = new Set(items.map(({ ref }) => refText(ref)));
     for (const key of this.#uids.keys()) if (!listed.has(key)) this.#orphan(key);
     for (const object of items) this.#onPut(object, recovered);
-    void this.#removeStrays(recovered, claimed);
+    const skipped = this.#skippedPods(items, recovered);
+    void this.#removeStrays(recovered, claimed, new Set(skipped.values()));
     workers.resync();
     staticPods.syncMirrors();
     onListed();
     for await (const batch of objects.watch(selector, { fromRevision: (revision + 1) as Revision, signal })) {
       for (const change of batch.type === "changes" ? batch.changes : []) {
+        // Only a new list adopts or removes the programs of a pod that had no worker.
+        if (skipped.has(refText(change.type === "put" ? change.object.ref : change.ref))) return;
         if (change.type === "put") this.#onPut(change.object, []);
         else this.#onDelete(change.ref);
       }
@@ -133,10 +136,28 @@ export class BoundPods implements StatusSource {
     if (isWanted && latest !== undefined && this.#uids.get(refText(ref)) === uid) this.#onPut(latest, []);
   }
 
+  /** By name, the uids of invalid pods that have programs and no worker. They keep running: a newer release may check more than the one that started them. */
+  #skippedPods(items: readonly CatalogObject[], recovered: readonly RecoveredPod[]): ReadonlyMap<string, string> {
+    const { workers } = this.#options;
+    const unowned = new Set(recovered.map(({ pod }) => pod.id).filter((uid) => workers.get(uid) === undefined));
+    const skipped = new Map<string, string>();
+    for (const object of unowned.size === 0 ? [] : items) {
+      const { item } = readObject(object);
+      const { uid = "", deletionTimestamp } = item.object.metadata;
+      if (item.ignored === "invalid" && unowned.has(uid) && deletionTimestamp === undefined)
+        skipped.set(refText(object.ref), uid);
+    }
+    return skipped;
+  }
+
   /** Removes programs whose pod was deleted while the agent was down, then releases their claims. */
-  async #removeStrays(recovered: readonly RecoveredPod[], claimed: readonly string[]): Promise<void> {
+  async #removeStrays(
+    recovered: readonly RecoveredPod[],
+    claimed: readonly string[],
+    kept: ReadonlySet<string>,
+  ): Promise<void> {
     const { workers, session } = this.#options;
-    const isStray = (uid: string): boolean => workers.get(uid) === undefined && !isStaticUid(uid);
+    const isStray = (uid: string): boolean => workers.get(uid) === undefined && !isStaticUid(uid) && !kept.has(uid);
     const strays = recovered.filter(({ pod }) => isStray(pod.id));
     const strayClaims = claimed.filter(isStray);
     await retry("failed to remove orphaned pods", this.#options, async () => {
