@@ -9,7 +9,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { ProcessFamily } from "${new URL("../src/supervisor/process-table.ts", import.meta.url).href}";
-const child = "trap 'echo terminated' TERM; echo >&2; for round in 1 2 3; do sleep 10; done; echo survived";
+const child = "trap 'echo terminated' TERM; echo >&2; while [ $((round += 1)) -lt 300 ]; do sleep 0.1; done; echo survived";
 const leader = spawn("sh", ["-c", '(' + child + ') & wait'], { detached: true });
 await once(leader.stderr, "data");
 const family = new ProcessFamily(undefined, "unused/", leader.pid);
