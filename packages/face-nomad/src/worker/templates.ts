@@ -126,9 +126,10 @@ export class Templates {
   /** Decrypts the namespace's variables, as far as this node may, if the task might read them. */
   async #decrypt(query: Query): Promise<void> {
     const { agent, assignment } = this.#sandbox.context;
-    const { Secrets, Templates: templates } = this.#sandbox.task;
+    // Not destructured: the compiler would take the key `Templates` for this class, and rename it.
+    const { task } = this.#sandbox;
     const mightRead = ({ EmbeddedTmpl: text }: Template): boolean => text === "" || text.includes("nomadVar");
-    if (Secrets === undefined && !templates.some(mightRead)) return;
+    if (task.Secrets === undefined && !task.Templates.some(mightRead)) return;
     for (const sealed of query.all("sealedVariables")) {
       if (sealed.metadata.namespace !== assignment.job.Namespace || decrypted.has(sealed)) continue;
       try {
