@@ -187,7 +187,6 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await expectLabel(cluster, name);
     });
     await step("kubectl drain", () => drainAndUncordon(cluster, name));
-    await step("backup and restore", () => backUpAndRestore(cluster, c));
     const d = await cluster.machine("d");
     await step("no spare node", async () => {
       await b.run("leave", 1);
@@ -222,6 +221,8 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         await cluster.settled(a, b, c, d);
       });
     }
+    // Last, because no singleton starts for up to two minutes after a restore that follows a restart.
+    await step("backup and restore", () => backUpAndRestore(cluster, c));
     await a.run("health");
   });
 
