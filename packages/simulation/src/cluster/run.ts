@@ -343,15 +343,21 @@ class Run {
    * Checks that all replicas are equal, hold every acknowledged write, and have a valid chain. Resolves with the
    * revision.
    */
-  async #compare(): Promise<number> {
+  async #compare(recovered?: string): Promise<number> {
     const leader = this.#leader();
     const revision = leader.catalog().revision();
     const hashes = new Set<string>();
     for (const node of this.#nodes) {
       if (!node.cluster().running().holdsReplica()) continue;
-      const history = readHistory(node.id, await this.#watchAll(node, revision));
-      checkWrites(node.id, this.#workload.writes, history);
-      checkFencedWrites(node.id, history, this.#duties.grants, (number) => this.#monitor.fencedAt(number));
+      if (recovered === undefined) {
+        const history = readHistory(node.id, await this.#watchAll(node, revision));
+        checkWrites(node.id, this.#workload.writes, history);
+        checkFencedWrites(node.id, history, this.#duties.grants, (number) => this.#monitor.fencedAt(number));
+      } else {
+        // A recovery drops the history, so that clients list again.
+        const values = await this.#writtenValues(node);
+        require(values === recovered, "nothing-lost", () => `${node.id} has other values after the recovery`);
+      }
       hashes.add((await node.cluster().stateHash()).hash);
       const broken = node.cluster().check();
       require(broken === undefined, broken?.name ?? "", () => broken?.message ?? "");
@@ -367,6 +373,16 @@ class Run {
       require(verdict.ok, "chain-verifies", () =>
         verdict.ok ? "" : `${verdict.fault.reason} at ${verdict.fault.height}: ${verdict.fault.message}`);
     return revision;
+  }
+
+  /** The current value and revision of each key that clients wrote, as text. */
+  async #writtenValues(node: SimulatedNode): Promise<string> {
+    const written = new Set(this.#workload.writes.map(({ value }) => value));
+    const all = { start: new Uint8Array(), end: Uint8Array.of(0xff) };
+    const { entries } = await this.#clock.run(node.catalog().range(all, { consistency: "stale" }));
+    const own = entries.filter(({ value }) => written.has(Buffer.from(value).toString()));
+    require(own.length > 0, "not-vacuous", () => `${node.id} holds no value of a client`);
+    return own.map(({ value, modRevision }) => `${Buffer.from(value).toString()}@${modRevision}`).join();
   }
 
   async #judge(): Promise<void> {
@@ -410,6 +426,7 @@ class Run {
     const formation = this.#leader().cluster().formation();
     const survivor = this.#random.pick(this.#nodes.filter(({ id }) => formation.nodes.get(id)?.replica === "voter"));
     const lost = this.#nodes.filter((node) => node !== survivor);
+    const values = await this.#writtenValues(survivor);
     this.#note(survivor.id, "is the only one left");
     for (const node of lost) node.crash("nothing-lost");
     await this.#clock.run(survivor.recoverAlone());
@@ -431,7 +448,7 @@ class Run {
       require(tombstones.has(id) && !nodes.has(id), "tombstones-hold", () => `${id} was lost and has no tombstone`);
     this.#totals.recoveries += 1;
     if (back.isUp()) back.crash("nothing-lost");
-    await this.#compare();
+    await this.#compare(values);
     this.#note("world", "recovered");
   }
 
