@@ -46,6 +46,13 @@ export type * from "./seams/discovery.ts";
 export type * from "./seams/disk.ts";
 export type * from "./seams/duty.ts";
 export * from "./seams/face.ts";
+export type {
+  FaceBootFiles,
+  FaceControllerContext,
+  FaceControllerModule,
+  FacePlugin,
+  FacePluginModule,
+} from "./seams/face-plugin.ts";
 export type * from "./seams/format-adapter.ts";
 export type * from "./seams/identity.ts";
 export * from "./seams/lease.ts";

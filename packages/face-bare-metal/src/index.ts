@@ -4,3 +4,4 @@
  * @packageDocumentation
  */
 export { servedFace } from "./face.ts";
+export { facePlugin, supervisor, type SupervisorOptions } from "./plugin.ts";

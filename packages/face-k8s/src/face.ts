@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
-import type { ServedFace, ServedFaceContext, StartedFace } from "@revoada/fabric";
+import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
 import { Authenticator } from "./access/authenticator.ts";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
@@ -34,16 +34,17 @@ import { resourceRoutes } from "./serve/routes.ts";
 import { ServiceAccountTokens } from "./serve/service-account-tokens.ts";
 import { apiVersion } from "./serve/version.ts";
 import { Watcher } from "./serve/watch.ts";
-import type { KubernetesSettings } from "./settings.ts";
+import { type KubernetesSettings, parseSettings } from "./settings.ts";
 import { ObjectReader } from "./write/read-object.ts";
 import { tableSchemas } from "./write/table-schemas.ts";
 import { Writer } from "./write/writer.ts";
 
-/** The Kubernetes API of one node. */
-export function kubernetesFace(settings: KubernetesSettings): ServedFace {
+/** Creates the face from an entry of `faces:`. Throws `FABRIC_INVALID_VALUE`. */
+export function servedFace(settings: ServedFaceSettings): ServedFace {
+  const parsed = parseSettings(settings);
   return {
     manifest: { name: "kubernetes", api: `Kubernetes ${apiVersion.major}.${apiVersion.minor}` },
-    start: (context) => startFace(settings, context),
+    start: (context) => startFace(parsed, context),
   };
 }
 

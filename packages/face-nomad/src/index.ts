@@ -3,16 +3,5 @@
  *
  * @packageDocumentation
  */
-import type { ServedFace, ServedFaceSettings } from "@revoada/fabric";
-import { startServer } from "./http/server.ts";
-import { nomadVersion } from "./names.ts";
-import { parseSettings } from "./settings.ts";
-
-/** Creates the face. Throws `FABRIC_INVALID_VALUE` for a setting that is unknown or malformed. */
-export function servedFace(settings: ServedFaceSettings = {}): ServedFace {
-  const checked = parseSettings(settings);
-  return {
-    manifest: { name: "nomad", api: `Nomad ${nomadVersion}` },
-    start: (context) => startServer(context, checked),
-  };
-}
+export { servedFace } from "./face.ts";
+export { facePlugin, nomad, type NomadOptions } from "./plugin.ts";

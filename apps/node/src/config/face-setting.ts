@@ -1,13 +1,13 @@
-import type { FaceSetting } from "../faces/load.ts";
+import { builtinFaces } from "../builtins.ts";
 import { UnfitSetting } from "./unfit-setting.ts";
 
-/** Short names of the built-in faces. */
-const knownFaces: Readonly<Record<string, string>> = {
-  kubernetes: "@revoada/face-k8s",
-  nomad: "@revoada/face-nomad",
-  systemd: "@revoada/face-systemd",
-  supervisor: "@revoada/face-bare-metal",
-};
+/** One entry of the setting `faces`: a package and the settings of its face. */
+export interface FaceSetting {
+  readonly package: string;
+  /** `false` loads all of the face but its API. */
+  readonly serve?: unknown;
+  readonly [name: string]: unknown;
+}
 
 const expected = "a package and its settings, such as kubernetes?listen=127.0.0.1:6443";
 const maxFaces = 16;
@@ -21,7 +21,7 @@ export function parseFaces(value: unknown): readonly FaceSetting[] {
     if (typeof face !== "object" || face === null || Array.isArray(face)) throw new UnfitSetting(expected, entry);
     const { package: name, ...settings } = face as Readonly<Record<string, unknown>>;
     if (typeof name !== "string" || name === "") throw new UnfitSetting(expected, entry);
-    return { ...settings, package: Object.hasOwn(knownFaces, name) ? (knownFaces[name] as string) : name };
+    return { ...settings, package: builtinFaces.find((builtin) => builtin.name === name)?.package ?? name };
   });
 }
 

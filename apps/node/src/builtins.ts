@@ -1,0 +1,8 @@
+import type { FacePlugin } from "@revoada/fabric";
+import { supervisor } from "@revoada/face-bare-metal/plugin";
+import { kubernetes } from "@revoada/face-k8s/plugin";
+import { nomad } from "@revoada/face-nomad/plugin";
+import { systemd } from "@revoada/face-systemd/plugin";
+
+/** The faces that every node has. The first that matches a file reads it, so that a unit's drop-in is not taken for supervisor configuration. */
+export const builtinFaces: readonly FacePlugin[] = [kubernetes(), nomad(), systemd(), supervisor()];

@@ -1,0 +1,124 @@
+/** Turns the setting `faces` into plugins. Only a node's own settings decide which packages it imports, never the catalog. */
+import {
+  type FaceControllerModule,
+  type FacePlugin,
+  type FacePluginModule,
+  isFabricError,
+  type ServedFace,
+  type ServedFacePackage,
+  type ServedFaceSettings,
+} from "@revoada/fabric";
+import type { FaceWorkerModule } from "@revoada/workload";
+import { builtinFaces } from "./builtins.ts";
+import type { FaceSetting } from "./config/face-setting.ts";
+import { FacePackageError } from "./errors.ts";
+import { withFastResolution } from "./module-resolution.ts";
+import { importPackage, isPackageName, locatePackage } from "./packages.ts";
+
+const importTimeoutMs = 5000;
+
+/**
+ * One plugin for each entry, then the other built-in faces, which are not served and have no `package`.
+ * Never rejects: a package that cannot be loaded gets a plugin whose `serve` tries again.
+ */
+export async function facePlugins(settings: readonly FaceSetting[]): Promise<readonly FacePlugin[]> {
+  const firstEntry = (name: string): number => settings.findIndex((setting) => setting.package === name);
+  const configured = settings.map((setting, index) => {
+    const load = async (): Promise<FacePlugin> => ({
+      ...(await facePlugin(setting)),
+      ...(setting.serve === false || setting.serve === "false" ? { serve: undefined } : {}),
+      // A face that is served twice still has one controller and one set of static pods.
+      ...(firstEntry(setting.package) < index ? { triggers: undefined, controller: undefined, boot: undefined } : {}),
+    });
+    return load().catch(() => latePlugin(setting.package, load));
+  });
+  const others = builtinFaces
+    .flatMap((builtin) => builtin.package ?? [])
+    .filter((name) => firstEntry(name) < 0)
+    .map(async (name) => ({ ...(await facePlugin({ package: name })), package: undefined, serve: undefined }));
+  return Promise.all([...configured, ...others]);
+}
+
+/** The plugin of one entry, whatever its `serve` says. Rejects with `FACE_PACKAGE_INVALID`, or with the package's error for invalid settings. */
+export async function facePlugin(setting: FaceSetting): Promise<FacePlugin> {
+  const { package: name, serve: _serve, ...settings } = setting;
+  if (!isPackageName(name)) throw new FacePackageError(name, "it is not a package name");
+  const builtin = builtinFaces.find((face) => face.package === name)?.source?.module;
+  try {
+    const plugin = await (builtin === undefined
+      ? withDeadline(installedPlugin(name, settings))
+      : builtinPlugin(builtin, settings));
+    if (typeof plugin?.name !== "string") throw new Error("its plugin has no name");
+    return { ...plugin, package: name, source: { module: import.meta.url, settings: setting } };
+  } catch (error) {
+    throw isFabricError(error) ? error : packageError(name, error);
+  }
+}
+
+async function builtinPlugin(url: string, settings: ServedFaceSettings): Promise<FacePlugin> {
+  const plugin = await ((await import(url)) as FacePluginModule).facePlugin(settings);
+  const fast = <Part>(load?: () => Promise<Part>): typeof load => load && (() => withFastResolution(url, load));
+  return { ...plugin, serve: fast(plugin.serve), controller: fast(plugin.controller), worker: fast(plugin.worker) };
+}
+
+async function installedPlugin(name: string, settings: ServedFaceSettings): Promise<FacePlugin> {
+  if (locatePackage(`${name}/plugin`) !== undefined) {
+    const module = await importModule<Partial<FacePluginModule>>(`${name}/plugin`);
+    if (module.facePlugin !== undefined) return module.facePlugin(settings);
+  }
+  const main = await importModule<Partial<FacePluginModule & ServedFacePackage>>(name);
+  if (main.facePlugin !== undefined) return main.facePlugin(settings);
+  if (main.servedFace !== undefined) return servedFacePlugin(name, main.servedFace(settings));
+  throw new FacePackageError(name, "it exports no function `servedFace` or `facePlugin`");
+}
+
+/** Adapts a package that exports `servedFace`, and perhaps `./controller` and `./worker`. */
+function servedFacePlugin(name: string, face: ServedFace): FacePlugin {
+  const { group } = face.manifest;
+  return {
+    name: face.manifest.name,
+    serve: () => Promise.resolve(face),
+    triggers: group === undefined ? [] : [{ group }],
+    controller: () => importModule<FaceControllerModule>(`${name}/controller`, "start"),
+    worker: () => importModule<FaceWorkerModule>(`${name}/worker`, "podWorker"),
+  };
+}
+
+/** Stands for a package that failed to load. The host reports why `serve` rejects and retries it; once the package loads, this becomes its plugin. */
+function latePlugin(name: string, load: () => Promise<FacePlugin>): FacePlugin {
+  const late: FacePlugin = {
+    name,
+    package: name,
+    async serve() {
+      const plugin = await load();
+      Object.assign(late, { serve: undefined }, plugin);
+      const nothing = { endpoints: [], [Symbol.asyncDispose]: () => Promise.resolve() };
+      return (
+        plugin.serve?.() ?? { manifest: { name: plugin.name, api: "no API" }, start: () => Promise.resolve(nothing) }
+      );
+    },
+  };
+  return late;
+}
+
+/** A top-level `await` can keep an import from ever finishing. */
+function withDeadline(loading: Promise<FacePlugin>): Promise<FacePlugin> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(() => reject(new Error(`it has not loaded after ${importTimeoutMs} ms`)), importTimeoutMs);
+  return Promise.race([loading, promise]).finally(() => clearTimeout(timer));
+}
+
+/** Imports a module of a package and checks that it exports the function `required`. */
+async function importModule<Module>(specifier: string, required?: keyof Module & string): Promise<Module> {
+  const path = locatePackage(specifier);
+  if (path === undefined) throw new FacePackageError(specifier, "it is not installed here");
+  const loaded = await importPackage(path).catch((error: unknown) => {
+    throw packageError(specifier, error);
+  });
+  if (required === undefined || typeof loaded[required] === "function") return loaded as Module;
+  throw new FacePackageError(specifier, `it exports no function \`${required}\``);
+}
+
+function packageError(name: string, cause: unknown): FacePackageError {
+  return new FacePackageError(name, cause instanceof Error ? cause.message : String(cause), cause);
+}

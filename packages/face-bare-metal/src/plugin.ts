@@ -1,0 +1,37 @@
+/**
+ * The supervisor face as a plugin. Importing it loads nothing else.
+ *
+ * @packageDocumentation
+ */
+import type { FacePlugin, ServedFaceSettings } from "@revoada/fabric";
+
+/** The settings of the supervisor face. They are checked when it is served. */
+export interface SupervisorOptions {
+  /** The path of a `supervisord.conf`, whose programs are added at the start. */
+  readonly config?: string;
+  /** The path of the socket. Default, without `listen`: in the node's data directory. */
+  readonly socket?: string;
+  /** `host:port`. Needs `username` and `passwordFile`. */
+  readonly listen?: string;
+  readonly username?: string;
+  readonly passwordFile?: string;
+}
+
+/** supervisord's API and programs, for the `faces` of a node. */
+export function supervisor(options: SupervisorOptions = {}): FacePlugin {
+  return facePlugin({ ...options });
+}
+
+/** Makes the plugin from an entry of the setting `faces`. */
+export function facePlugin(settings: ServedFaceSettings): FacePlugin {
+  return {
+    name: "supervisor",
+    package: "@revoada/face-bare-metal",
+    protocol: "bare-metal-supervisor",
+    source: { module: import.meta.url, settings },
+    serve: async () => (await import("./face.ts")).servedFace(settings),
+    triggers: [{ group: "supervisor.revoada.dev" }],
+    controller: () => import("./controller.ts"),
+    worker: () => import("./worker.ts"),
+  };
+}
