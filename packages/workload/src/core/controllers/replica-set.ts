@@ -6,6 +6,7 @@ import { isSame } from "../../helpers/canonical.ts";
 import type { ReplicaSet, ReplicaSetStatus } from "../../types/apps.ts";
 import type { Condition, LabelSelector } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import { compareCosts } from "../scheduler/scores.ts";
 import { podFromTemplate } from "./new-pod.ts";
 import { claimOwned } from "./owned.ts";
 import { Plan, type Moment } from "./plan.ts";
@@ -38,11 +39,6 @@ function worthOf(pod: Pod, podsOnNode: ReadonlyMap<string, number>): readonly nu
   ];
 }
 
-function compareWorth(one: readonly number[], other: readonly number[]): number {
-  const place = one.findIndex((value, index) => value !== other[index]);
-  return place < 0 ? 0 : (one[place] as number) - (other[place] as number);
-}
-
 /** Selects `count` pods for a scale-down. */
 function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
   if (count >= pods.length) return pods;
@@ -50,7 +46,7 @@ function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
   for (const { spec } of pods) podsOnNode.set(spec.nodeName ?? "", (podsOnNode.get(spec.nodeName ?? "") ?? 0) + 1);
   return pods
     .map((pod) => ({ pod, worth: worthOf(pod, podsOnNode) }))
-    .toSorted((one, other) => compareWorth(one.worth, other.worth))
+    .toSorted((one, other) => compareCosts(one.worth, other.worth))
     .slice(0, count)
     .map(({ pod }) => pod);
 }

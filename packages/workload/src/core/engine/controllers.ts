@@ -38,7 +38,7 @@ import type { Pod } from "../../types/pod.ts";
 import type { PodDisruptionBudget } from "../../types/policy.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
-import { nameKey, podsByClaim, slicesByService, untriedPods } from "./lookups.ts";
+import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import { isForeignClaim } from "./pod-claims.ts";
 import type { Controller } from "./tasks.ts";
@@ -251,10 +251,10 @@ const patience = ofObject<Pod>("patience", reconcilePatience);
 const scheduler: Controller = {
   name: "scheduler",
   rank: 2,
-  reconcile: (view, _ref, moment) => schedule(view, view.index.ofKind<Pod>("Pod"), moment),
+  reconcile: (view, _ref, moment) => schedule(view, view.index.find(schedulablePods), moment),
 };
 
-/** Runs after the pass over all pods, so that freed room goes to pods in the order of their priority. */
+/** Runs after the pass over all pending pods, so that freed room goes to pods in the order of their priority. */
 const newPodScheduler: Controller = {
   name: "scheduler-new",
   rank: 3,

@@ -1,5 +1,6 @@
 /** The secondary indexes of single kinds. They let a controller find related objects without reading the whole kind. */
 import type { PersistentVolume } from "../../contract/local-volume.ts";
+import { isSingletonPod } from "../../contract/pod-marks.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { EndpointSlice, Service } from "../../types/service.ts";
@@ -106,4 +107,11 @@ export const claimsByVolume: Lookup<PersistentVolumeClaim> = lookup("/Persistent
 export const nominatedPods: Lookup<Pod> = subset(
   "/Pod",
   ({ spec, status }) => !spec.nodeName && Boolean(status?.nominatedNodeName),
+);
+
+/** The pods that may need something of the scheduler: a node, a singleton's claim or a volume. */
+export const schedulablePods: Lookup<Pod> = subset(
+  "/Pod",
+  (pod) =>
+    !pod.spec.nodeName || isSingletonPod(pod) || (pod.status?.phase === "Pending" && claimRefsOf(pod).length > 0),
 );

@@ -13,6 +13,8 @@ export interface Indexed<Type extends KubernetesObject = KubernetesObject> {
   readonly object: Type;
   /** The revision of its last change; 0 for one that is not written yet. */
   revision: Revision | 0;
+  /** Set by the index, and higher for an object that came later. It orders objects that were created in the same second. */
+  arrival?: number;
   /** Why controllers skip the object. It can then be found only by name and namespace. */
   readonly ignored?: "dormant" | "invalid";
 }
@@ -91,6 +93,7 @@ export class ObjectIndex {
   readonly #byUid = new Map<string, Indexed>();
   /** The number of objects with each name. Every write of a passive object is looked up, and a miss here saves building its key. */
   readonly #nameCounts = new Map<string, number>();
+  #arrivals = 0;
 
   get(ref: ResourceRef): Indexed | undefined {
     return this.#nameCounts.has(ref.name) ? this.#all.get(refText(ref)) : undefined;
@@ -164,9 +167,9 @@ export class ObjectIndex {
       .filter((item) => matchesLabels(selectorOf(item), labels));
   }
 
-  /** The objects with a key in a lookup. */
+  /** The objects with a key in a lookup. It is the same array until one of them changes. */
   find<Type extends KubernetesObject>(lookup: Lookup<Type>, key = ""): readonly Indexed<Type>[] {
-    return [...this.#items<Type>(`${lookup.id} ${key}`)];
+    return this.#buckets.list(`${lookup.id} ${key}`) as readonly Indexed<Type>[];
   }
 
   /** The pods bound to a node. The empty name selects unbound pods. */
@@ -215,6 +218,7 @@ export class ObjectIndex {
     }
     if (after === undefined) this.#all.delete(id);
     else {
+      after.arrival = before?.arrival ?? ++this.#arrivals;
       this.#all.set(id, after);
       for (const key of keys) this.#buckets.set(key, id, after);
       if (uid !== undefined) this.#byUid.set(uid, after);

@@ -1,6 +1,7 @@
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Node } from "../../types/core.ts";
 import type { NodeSelectorRequirement, NodeSelectorTerm, Pod, PodAffinityTerm } from "../../types/pod.ts";
+import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
 
 function meets(value: string | undefined, { operator, values = [] }: NodeSelectorRequirement): boolean {
@@ -60,13 +61,11 @@ export function domainOf({ labels, name }: NodeState, topologyKey: string): stri
 }
 
 /** Counts the pods that match a term in this node's topology domain. */
-export function podsInDomain(term: PodAffinityTerm, of: Pod, state: NodeState, all: readonly NodeState[]): number {
-  const domain = domainOf(state, term.topologyKey);
-  if (domain === undefined) return 0;
-  let count = 0;
-  for (const other of all) {
-    if (domainOf(other, term.topologyKey) !== domain) continue;
-    for (const pod of other.pods) if (matchesPod(term, of, pod, state)) count += 1;
-  }
-  return count;
+export function podsInDomain(term: PodAffinityTerm, of: Pod, state: NodeState, census: Census): number {
+  return census.sum(
+    term,
+    state,
+    (other) => domainOf(other, term.topologyKey),
+    ({ pods }) => pods.filter((pod) => matchesPod(term, of, pod, state)).length,
+  );
 }

@@ -6,11 +6,12 @@ import type { Pod, PodAffinityTerm, PodSpec, Toleration, TopologySpreadConstrain
 import { qosClassOf } from "../controllers/new-pod.ts";
 import { domainOf, matchesNode, matchesPod, podsInDomain } from "./affinity.ts";
 import { demandOf, doPortsClash, exceeds } from "./demand.ts";
+import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
 import { hasRuntimeFor } from "./runtimes.ts";
 
 /** Returns kube-scheduler's reasons why a pod does not fit on a node, or undefined if it fits. */
-type Filter = (pod: Pod, state: NodeState, all: readonly NodeState[]) => string | readonly string[] | undefined;
+type Filter = (pod: Pod, state: NodeState, census: Census) => string | readonly string[] | undefined;
 
 /** True if a toleration lets a pod onto a node with this taint. */
 export function tolerates(tolerations: readonly Toleration[] | undefined, taint: Taint): boolean {
@@ -78,47 +79,47 @@ function lacksRuntime(pod: Pod, { node, index }: NodeState): string | undefined 
   return hasNone ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtimeOfPod(pod)}"`;
 }
 
-function breaksAntiAffinity(pod: Pod, state: NodeState, all: readonly NodeState[]): string | undefined {
-  const required = (one: Pod): readonly PodAffinityTerm[] =>
-    one.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  if (required(pod).some((term) => podsInDomain(term, pod, state, all) > 0))
+function antiAffinityOf({ spec }: Pod): readonly PodAffinityTerm[] {
+  return spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+}
+
+/** By topology key, the domains from which the anti-affinity of other pods bars this one. */
+function barredDomains(pod: Pod, all: readonly NodeState[]): ReadonlyMap<string, ReadonlySet<string | undefined>> {
+  const barred = new Map<string, Set<string>>();
+  for (const state of all) {
+    for (const neighbour of state.exclusive) {
+      for (const term of antiAffinityOf(neighbour)) {
+        const domain = domainOf(state, term.topologyKey);
+        if (domain === undefined || !matchesPod(term, neighbour, pod, state)) continue;
+        barred.set(term.topologyKey, (barred.get(term.topologyKey) ?? new Set<string>()).add(domain));
+      }
+    }
+  }
+  return barred;
+}
+
+function breaksAntiAffinity(pod: Pod, state: NodeState, census: Census): string | undefined {
+  if (antiAffinityOf(pod).some((term) => podsInDomain(term, pod, state, census) > 0))
     return "node(s) didn't match pod anti-affinity rules";
-  const isUnwanted = all.some((other) =>
-    other.exclusive.some((neighbour) =>
-      required(neighbour).some((term) => {
-        const domain = domainOf(other, term.topologyKey);
-        return (
-          domain !== undefined &&
-          domain === domainOf(state, term.topologyKey) &&
-          matchesPod(term, neighbour, pod, state)
-        );
-      }),
-    ),
-  );
+  const barred = census.once("barred domains", () => barredDomains(pod, census.states));
+  const isUnwanted = barred.entries().some(([topologyKey, domains]) => domains.has(domainOf(state, topologyKey)));
   return isUnwanted ? "node(s) didn't satisfy existing pods anti-affinity rules" : undefined;
 }
 
-function lacksAffinity(pod: Pod, state: NodeState, all: readonly NodeState[]): string | undefined {
+function lacksAffinity(pod: Pod, state: NodeState, census: Census): string | undefined {
   const terms = pod.spec.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   const isMet = terms.every((term) => {
     if (domainOf(state, term.topologyKey) === undefined) return false;
-    if (podsInDomain(term, pod, state, all) > 0) return true;
+    if (podsInDomain(term, pod, state, census) > 0) return true;
     // The first pod of a self-affine group may go anywhere.
-    return (
-      matchesPod(term, pod, pod, state) &&
-      !all.some((other) => other.pods.some((one) => matchesPod(term, pod, one, state)))
-    );
+    const matches = (one: Pod): boolean => matchesPod(term, pod, one, state);
+    return census.once(term, () => matches(pod) && !census.states.some(({ pods }) => pods.some(matches)));
   });
   return isMet ? undefined : "node(s) didn't match pod affinity rules";
 }
 
-/** The skew if the pod were placed on this node. Dead nodes form no domain: otherwise a lost zone would block its own replacements. */
-export function skewOf(
-  constraint: TopologySpreadConstraint,
-  pod: Pod,
-  state: NodeState,
-  all: readonly NodeState[],
-): number {
+/** The skew in each domain if the pod were placed there. Dead nodes form no domain: otherwise a lost zone would block its own replacements. */
+function skews(constraint: TopologySpreadConstraint, pod: Pod, all: readonly NodeState[]): (domain: string) => number {
   const { topologyKey, labelSelector, matchLabelKeys = [], minDomains = 1 } = constraint;
   const { namespace, labels = {} } = pod.metadata;
   const isCounted = ({ metadata }: Pod): boolean =>
@@ -136,14 +137,21 @@ export function skewOf(
     if (domain !== undefined) counts.set(domain, (counts.get(domain) ?? 0) + node.pods.filter(isCounted).length);
   }
   const least = counts.size < minDomains ? 0 : Math.min(...counts.values());
-  return (counts.get(domainOf(state, topologyKey) ?? "") ?? 0) + (isCounted(pod) ? 1 : 0) - least;
+  const own = isCounted(pod) ? 1 : 0;
+  return (domain) => (counts.get(domain) ?? 0) + own - least;
 }
 
-function breaksSpread(pod: Pod, state: NodeState, all: readonly NodeState[]): string | undefined {
+/** The skew if the pod were placed on this node. */
+export function skewOf(constraint: TopologySpreadConstraint, pod: Pod, state: NodeState, census: Census): number {
+  const skewIn = census.once(constraint, () => skews(constraint, pod, census.states));
+  return skewIn(domainOf(state, constraint.topologyKey) ?? "");
+}
+
+function breaksSpread(pod: Pod, state: NodeState, census: Census): string | undefined {
   const hard = (pod.spec.topologySpreadConstraints ?? []).filter((one) => one.whenUnsatisfiable !== "ScheduleAnyway");
   if (hard.some(({ topologyKey }) => domainOf(state, topologyKey) === undefined))
     return "node(s) didn't match pod topology spread constraints (missing required label)";
-  return hard.some((one) => skewOf(one, pod, state, all) > one.maxSkew)
+  return hard.some((one) => skewOf(one, pod, state, census) > one.maxSkew)
     ? "node(s) didn't match pod topology spread constraints"
     : undefined;
 }
@@ -161,9 +169,9 @@ const filters: readonly Filter[] = [
 ];
 
 /** The reasons of the first filter that rejects the node. Empty if the pod fits. */
-export function refusalsOf(pod: Pod, state: NodeState, all: readonly NodeState[]): readonly string[] {
+export function refusalsOf(pod: Pod, state: NodeState, census: Census): readonly string[] {
   for (const filter of filters) {
-    const refusal = filter(pod, state, all);
+    const refusal = filter(pod, state, census);
     if (refusal !== undefined) return typeof refusal === "string" ? [refusal] : refusal;
   }
   return [];

@@ -4,6 +4,7 @@ import { isPodFinished } from "../../helpers/pods.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
+import { podsByNode } from "../engine/lookups.ts";
 import type { ObjectIndex } from "../engine/object-index.ts";
 import { occupancyOf, priorityOf } from "./demand.ts";
 
@@ -13,6 +14,7 @@ export class NodeState {
   readonly name: string;
   readonly isAlive: boolean;
   readonly zone: string;
+  /** Includes the zone, since racks of different zones may have the same name. */
   readonly rack: string;
   readonly isMaster: boolean;
   readonly labels: Readonly<Record<string, string>>;
@@ -27,6 +29,7 @@ export class NodeState {
   /** Pods by their controller's uid. */
   readonly siblings: Map<string, number> = new Map();
   lowestPriority: number = Infinity;
+  #load: number | undefined;
 
   constructor(node: Node, isAlive: boolean, isMaster: boolean, index: Pick<ObjectIndex, "get">) {
     const { status = {}, metadata } = node;
@@ -36,7 +39,7 @@ export class NodeState {
     this.isMaster = isMaster;
     this.labels = metadata.labels ?? {};
     this.zone = this.labels["topology.kubernetes.io/zone"] ?? "";
-    this.rack = this.labels["revoada.dev/rack"] ?? this.zone;
+    this.rack = JSON.stringify([this.zone, this.labels["revoada.dev/rack"] ?? this.zone]);
     this.allocatable = new Map(
       Object.entries(status.allocatable ?? status.capacity ?? {}).map(([name, amount]) => [
         name,
@@ -59,6 +62,7 @@ export class NodeState {
     for (const [name, amount] of resources) this.used.set(name, (this.used.get(name) ?? 0) + amount);
     for (const port of hostPorts) this.hostPorts.add(port);
     this.pods.push(pod);
+    this.#load = undefined;
     if (pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined)
       this.exclusive.push(pod);
     const uid = controllerOf(pod)?.uid;
@@ -67,23 +71,36 @@ export class NodeState {
 
   /** How full the node is, by its fullest resource: 0 to 1. */
   get load(): number {
+    if (this.#load !== undefined) return this.#load;
     const parts = ["cpu", "memory", "pods"].map((name) => {
       const allocatable = this.allocatable.get(name) ?? 0;
       return allocatable === 0 ? 0 : (this.used.get(name) ?? 0) / allocatable;
     });
-    return Math.max(...parts);
+    return (this.#load = Math.max(...parts));
   }
 }
 
-/** The state of every node. Finished pods occupy nothing. */
+/** The last state of each node, with the list that it was built from and the number of pods before a pass added any. */
+const built = new WeakMap<Node, { readonly state: NodeState; readonly source: unknown; readonly size: number }>();
+
+/** A changed node is summed up afresh, because subtracting fractions of a CPU would leave rounding errors that decide ties. */
+function stateOf(view: ClusterView, node: Node, wallMs: number): NodeState {
+  const { name } = node.metadata;
+  const isAlive = standingOf(view, name, wallMs) === "alive";
+  const isMaster = view.members.get(name)?.record?.role === "master";
+  const source = view.index.find(podsByNode, name);
+  const last = built.get(node);
+  const hasSamePods = last?.source === source && last.size === last.state.pods.length;
+  if (hasSamePods && last.state.isAlive === isAlive && last.state.isMaster === isMaster) return last.state;
+  const state = new NodeState(node, isAlive, isMaster, view.index);
+  for (const { object } of source) if (!isPodFinished(object)) state.add(object);
+  built.set(node, { state, source, size: state.pods.length });
+  return state;
+}
+
+/** The state of every node. Finished pods occupy nothing. Reads only the pods of nodes that have changed since the last call. */
 export function nodeStates(view: ClusterView, wallMs: number): readonly NodeState[] {
-  const states: NodeState[] = [];
-  for (const { object } of view.index.ofKind<Node>("Node")) {
-    const { name } = object.metadata;
-    const isMaster = view.members.get(name)?.record?.role === "master";
-    const state = new NodeState(object, standingOf(view, name, wallMs) === "alive", isMaster, view.index);
-    for (const pod of view.index.podsOnNode(name)) if (!isPodFinished(pod.object as Pod)) state.add(pod.object as Pod);
-    states.push(state);
-  }
-  return states.toSorted((one, other) => (one.name < other.name ? -1 : 1));
+  return Array.from(view.index.ofKind<Node>("Node"), ({ object }) => stateOf(view, object, wallMs)).sort((one, other) =>
+    one.name < other.name ? -1 : 1,
+  );
 }

@@ -9,6 +9,7 @@ import { faceOfPod } from "../admission/face-objects.ts";
 import type { Plan } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { nominatedPods } from "../engine/lookups.ts";
+import { Census } from "./census.ts";
 import { priorityOf } from "./demand.ts";
 import { refusalsOf } from "./filters.ts";
 import type { NodeState } from "./node-state.ts";
@@ -88,8 +89,8 @@ export class Preemption {
   }
 
   /** The filters' reasons against a node, also if it were to run the nominated pods that this one must not displace. */
-  refusals(pod: Pod, state: NodeState, all: readonly NodeState[] = this.#states): readonly string[] {
-    const refusals = refusalsOf(pod, state, all);
+  refusals(pod: Pod, state: NodeState, census: Census = new Census(this.#states)): readonly string[] {
+    const refusals = refusalsOf(pod, state, census);
     const waiting = this.#nominees.get(state.name);
     if (refusals.length > 0 || waiting === undefined) return refusals;
     const ahead = [...waiting.values()].filter(
@@ -170,7 +171,7 @@ export class Preemption {
     this.#plan.event({ about: victim, type: "Normal", reason: "Preempted", message, component: schedulerName });
   }
 
-  #replacing(state: NodeState): readonly NodeState[] {
-    return this.#states.map((other) => (other.name === state.name ? state : other));
+  #replacing(state: NodeState): Census {
+    return new Census(this.#states.map((other) => (other.name === state.name ? state : other)));
   }
 }

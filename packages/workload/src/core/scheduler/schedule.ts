@@ -8,9 +8,10 @@ import { isPodActive } from "../../helpers/pods.ts";
 import type { Condition } from "../../types/meta.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { Census } from "./census.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
-import { compareCosts, costsOf } from "./scores.ts";
+import { compareCosts, costsFor } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
 import { bindVolume, boundClaim, chooseVolumes, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
@@ -52,12 +53,19 @@ export function needsClaims(view: ClusterView, pod: Pod): boolean {
 
 /** Pods that wait for a node: by priority, then the oldest first. */
 function pendingPods(view: ClusterView, among: Iterable<Indexed<Pod>>): readonly Pod[] {
-  const pods = [...among]
-    .map(({ object }) => object)
-    .filter((pod) => pod.metadata.uid !== undefined && (isBound(pod) ? needsClaims(view, pod) : isPending(pod)));
-  return pods
-    .map((pod) => ({ pod, priority: pod.spec.priority ?? 0, createdMs: timeOf(pod.metadata.creationTimestamp) ?? 0 }))
-    .sort((one, other) => other.priority - one.priority || one.createdMs - other.createdMs)
+  return [...among]
+    .filter(
+      ({ object: pod }) => pod.metadata.uid !== undefined && (isBound(pod) ? needsClaims(view, pod) : isPending(pod)),
+    )
+    .map(({ object: pod, arrival = 0 }) => ({
+      pod,
+      arrival,
+      priority: pod.spec.priority ?? 0,
+      createdMs: timeOf(pod.metadata.creationTimestamp) ?? 0,
+    }))
+    .sort(
+      (one, other) => other.priority - one.priority || one.createdMs - other.createdMs || one.arrival - other.arrival,
+    )
     .map(({ pod }) => pod);
 }
 
@@ -161,16 +169,19 @@ class Placement {
   ): { readonly state: NodeState } | { readonly refusals: readonly (readonly string[])[] } {
     const refusals: (readonly string[])[] = [];
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
+    const census = new Census(this.#states);
+    const costsOf = costsFor(pod, census, this.#view.placement);
     for (const state of this.#states) {
-      const refusal = this.#volumeRefusals(claims, state.name) ?? this.preemption.refusals(pod, state);
-      if (refusal.length > 0) {
-        refusals.push(refusal);
-        continue;
-      }
+      const isNominated = state.name === pod.status?.nominatedNodeName;
+      // The filters take longer than the costs, and once a node fits, only a better one matters.
+      const matters =
+        best === undefined || isNominated || (state.isAlive && compareCosts(costsOf(state), best.costs) < 0);
+      if (!matters) continue;
+      const refusal = this.#volumeRefusals(claims, state.name) ?? this.preemption.refusals(pod, state, census);
+      if (refusal.length > 0) refusals.push(refusal);
       // Room was made for it there.
-      if (state.name === pod.status?.nominatedNodeName) return { state };
-      const costs = costsOf(pod, state, this.#states, this.#view.placement);
-      if (best === undefined || compareCosts(costs, best.costs) < 0) best = { state, costs };
+      else if (isNominated) return { state };
+      else best = { state, costs: costsOf(state) };
     }
     return best ?? { refusals };
   }

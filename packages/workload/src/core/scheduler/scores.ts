@@ -3,45 +3,41 @@ import { controllerOf } from "../../helpers/objects.ts";
 import type { Pod } from "../../types/pod.ts";
 import { matchesNode, podsInDomain } from "./affinity.ts";
 import { skewOf, tolerates } from "./filters.ts";
+import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
 
 /** The sum of the matching preferred affinity weights, minus a penalty for `PreferNoSchedule` taints. */
-function preferenceOf(pod: Pod, state: NodeState, all: readonly NodeState[]): number {
+function preferenceOf(pod: Pod, state: NodeState, census: Census): number {
   const { nodeAffinity, podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
   let total = 0;
   for (const { weight, preference } of nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
     if (matchesNode(state.node, preference)) total += weight;
   for (const { weight, podAffinityTerm } of podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
-    total += weight * podsInDomain(podAffinityTerm, pod, state, all);
+    total += weight * podsInDomain(podAffinityTerm, pod, state, census);
   for (const { weight, podAffinityTerm } of podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])
-    total -= weight * podsInDomain(podAffinityTerm, pod, state, all);
+    total -= weight * podsInDomain(podAffinityTerm, pod, state, census);
   const avoided = (state.node.spec?.taints ?? []).filter(
     (taint) => taint.effect === "PreferNoSchedule" && !tolerates(pod.spec.tolerations, taint),
   );
   return total - 100 * avoided.length;
 }
 
-function siblingsWhere(
-  uid: string | undefined,
-  all: readonly NodeState[],
-  isThere: (state: NodeState) => boolean,
-): number {
-  if (uid === undefined) return 0;
-  return all.reduce((count, state) => count + (isThere(state) ? (state.siblings.get(uid) ?? 0) : 0), 0);
+function zoneOf({ zone }: NodeState): string {
+  return zone;
 }
 
 /** The cost under the strategy's placement policy. */
 function placementCost(
   placement: PlacementStrategy,
-  uid: string | undefined,
+  siblingsOn: (state: NodeState) => number,
   state: NodeState,
-  all: readonly NodeState[],
+  census: Census,
 ): number {
   switch (placement.policy) {
     case "rack-aware":
-      return siblingsWhere(uid, all, ({ zone, rack }) => zone === state.zone && rack === state.rack);
+      return census.sum("siblings in rack", state, ({ rack }) => rack, siblingsOn);
     case "zone-aware":
-      return all.reduce((count, { zone, pods }) => count + (zone === state.zone ? pods.length : 0), 0);
+      return census.sum("pods in zone", state, zoneOf, ({ pods }) => pods.length);
     case "spread":
       return state.pods.length;
     case "latency-aware":
@@ -52,23 +48,23 @@ function placementCost(
   }
 }
 
-/** The costs of a node in order of importance. They compare lexicographically, and lower is better. */
-export function costsOf(
+/** Gives the costs of a node for this pod, in order of importance. They compare lexicographically, and lower is better. */
+export function costsFor(
   pod: Pod,
-  state: NodeState,
-  all: readonly NodeState[],
+  census: Census,
   placement: PlacementStrategy,
-): readonly number[] {
+): (state: NodeState) => readonly number[] {
   const uid = controllerOf(pod)?.uid;
+  const siblingsOn = ({ siblings }: NodeState): number => (uid === undefined ? 0 : (siblings.get(uid) ?? 0));
   const soft = (pod.spec.topologySpreadConstraints ?? []).filter(
     ({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway",
   );
-  return [
-    -preferenceOf(pod, state, all),
-    soft.reduce((sum, constraint) => sum + skewOf(constraint, pod, state, all), 0),
-    siblingsWhere(uid, all, ({ zone }) => zone === state.zone),
-    state.siblings.get(uid ?? "") ?? 0,
-    placementCost(placement, uid, state, all),
+  return (state) => [
+    -preferenceOf(pod, state, census),
+    soft.reduce((sum, constraint) => sum + skewOf(constraint, pod, state, census), 0),
+    census.sum("siblings in zone", state, zoneOf, siblingsOn),
+    siblingsOn(state),
+    placementCost(placement, siblingsOn, state, census),
     state.isMaster ? 1 : 0,
     state.load,
   ];
@@ -76,9 +72,6 @@ export function costsOf(
 
 /** Below 0 where `one` is better than `other`. */
 export function compareCosts(one: readonly number[], other: readonly number[]): number {
-  for (const [index, cost] of one.entries()) {
-    const difference = cost - (other[index] as number);
-    if (difference !== 0) return difference;
-  }
-  return 0;
+  const place = one.findIndex((cost, index) => cost !== other[index]);
+  return place < 0 ? 0 : (one[place] as number) - (other[place] as number);
 }

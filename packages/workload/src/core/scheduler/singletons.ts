@@ -7,6 +7,7 @@ import { untilStopped } from "../controllers/nodes/claim-release.ts";
 import { forbidsOverlap } from "../controllers/nodes/mobility.ts";
 import type { Plan } from "../controllers/plan.ts";
 import { standingOf, type ClusterView } from "../engine/cluster-view.ts";
+import { schedulablePods } from "../engine/lookups.ts";
 import { type Indexed, kindKey } from "../engine/object-index.ts";
 import { controllerOf, refOf, refTo } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
@@ -65,7 +66,7 @@ export class SingletonGroups {
   constructor(view: ClusterView) {
     this.#view = view;
     const countByOwner = new Map<string, number>();
-    for (const { object } of view.index.ofKind<Pod>("Pod")) {
+    for (const { object } of view.index.find(schedulablePods)) {
       if (!isPodActive(object) || !isSingletonPod(withImpliedSingleton(view, object))) continue;
       const group = groupOfPod(view, object);
       const owner = controllerOf(object)?.uid ?? "";
