@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { virtualClock } from "@revoada/fabric/memory";
 import { exitFrame, FrameQueue, queuedStream } from "@revoada/fabric/runtime";
 import { expect, test } from "vitest";
-import { runAction } from "../src/agent/container-actions.ts";
+import { runAction } from "../src/agent/probes/container-actions.ts";
 
 test.each([
   [900, { isSuccess: true, message: "" }],

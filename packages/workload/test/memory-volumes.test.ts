@@ -5,7 +5,7 @@ import { isMemoryMount, unmountMemory } from "@revoada/fabric/runtime";
 import { systemClock } from "@revoada/fabric/node";
 import { isPodReady, type Pod, type PodSpec } from "@revoada/workload";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { unenforcedOnNode } from "../src/agent/isolator.ts";
+import { unenforcedOnNode } from "../src/agent/processes/isolator.ts";
 import { memoryVolumeBytes } from "../src/core/agent/memory-volumes.ts";
 import { protocolVersion } from "../src/supervisor/protocol.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";

@@ -5,7 +5,7 @@ import type { AgentFrame, RunIsolation, RunMount, RunSpec } from "@revoada/fabri
 import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
 import type { ProcessRuntime } from "@revoada/workload/agent";
 import { afterAll, beforeEach, describe, expect, test } from "vitest";
-import { isolate, unenforcedOnNode } from "../src/agent/isolator.ts";
+import { isolate, unenforcedOnNode } from "../src/agent/processes/isolator.ts";
 import { protocolVersion } from "../src/supervisor/protocol.ts";
 import { isRoot, SharedRuntime, shell } from "./support/process-fixture.ts";
 

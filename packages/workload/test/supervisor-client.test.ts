@@ -7,7 +7,7 @@ import { silentLogger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { processRuntime } from "@revoada/workload/agent";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { SupervisorClient } from "../src/agent/supervisor-client.ts";
+import { SupervisorClient } from "../src/agent/processes/supervisor-client.ts";
 import { protocolVersion } from "../src/supervisor/protocol.ts";
 
 function setUp() {

@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Pod } from "@revoada/workload";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { PodVolumes } from "../src/agent/pod-volumes.ts";
+import { PodVolumes } from "../src/agent/volumes/pod-volumes.ts";
 import { isRoot } from "./support/process-fixture.ts";
 
 let directory: string;

@@ -8,7 +8,7 @@
  *
  * @packageDocumentation
  */
-import type { ResourceRef, ResourceSelector } from "../resource.ts";
+import type { ResourceRef, ResourceSelector } from "../objects/resource.ts";
 import type { Face } from "../seams/face.ts";
 import { type ContractCase, contractCases, type ContractTime } from "./case.ts";
 import { leaseCases } from "./face/leases.ts";

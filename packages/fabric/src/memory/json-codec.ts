@@ -1,4 +1,4 @@
-import type { ObjectCodec } from "../object-catalog.ts";
+import type { ObjectCodec } from "../objects/object-catalog.ts";
 import type { ObjectValue } from "../seams/objects.ts";
 
 /** Keeps objects as JSON, for tests over {@link memoryCatalog}. The order of keys is kept, so that equal objects can have other bytes. */

@@ -1,6 +1,6 @@
 import type { Revision } from "../ids.ts";
 import { FabricError } from "../errors.ts";
-import type { PrivateCatalog } from "../private-keys.ts";
+import type { PrivateCatalog } from "../objects/private-keys.ts";
 import type {
   CatalogEntry,
   CatalogEvent,

@@ -1,4 +1,4 @@
-import { checkDiskNumber, DiskError, parseDiskPath } from "../disk-errors.ts";
+import { checkDiskNumber, DiskError, parseDiskPath } from "../util/disk-errors.ts";
 import { InvalidValueError } from "../errors.ts";
 import type { Random } from "../seams/clock.ts";
 import type { Disk, DiskFile } from "../seams/disk.ts";

@@ -1,8 +1,8 @@
 import { FabricError } from "../errors.ts";
-import type { Formation } from "../formation.ts";
+import type { Formation } from "../formation/formation.ts";
 import type { Generation, NodeId } from "../ids.ts";
-import { objectCatalog } from "../object-catalog.ts";
-import { privateCatalog } from "../private-keys.ts";
+import { objectCatalog } from "../objects/object-catalog.ts";
+import { privateCatalog } from "../objects/private-keys.ts";
 import type { AgentAccess } from "../seams/agent.ts";
 import { silentLogger, silentMetrics } from "../seams/logger.ts";
 import type { ClusterAccess, ClusterNode, ClusterNodes, FaceNode, ServedFaceContext } from "../seams/served-face.ts";

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { link, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
 import { join, resolve } from "node:path";
-import { DiskError } from "../disk-errors.ts";
+import { DiskError } from "../util/disk-errors.ts";
 import { FabricError } from "../errors.ts";
 import { ownIdentity, type ProcessIdentity, stateOf } from "./process-identity.ts";
 

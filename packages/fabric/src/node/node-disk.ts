@@ -1,7 +1,7 @@
 import { constants, writev } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { checkDiskNumber, DiskError, type DiskErrorCode, parseDiskPath } from "../disk-errors.ts";
+import { checkDiskNumber, DiskError, type DiskErrorCode, parseDiskPath } from "../util/disk-errors.ts";
 import { InvalidValueError } from "../errors.ts";
 import type { Disk, DiskFile } from "../seams/disk.ts";
 import { freeBytesAt } from "./free-bytes.ts";

@@ -1,4 +1,10 @@
-import type { Formation, FormationCommand, LimitedRole, OperatorSignature, Transition } from "../formation.ts";
+import type {
+  Formation,
+  FormationCommand,
+  LimitedRole,
+  OperatorSignature,
+  Transition,
+} from "../formation/formation.ts";
 import type { ClusterId, Generation, Hash, LogIndex, NodeId, StoreId, Term } from "../ids.ts";
 import type { Identity } from "./identity.ts";
 

@@ -1,6 +1,6 @@
-import type { FabricFace } from "../face.ts";
+import type { FabricFace } from "../declaration/face.ts";
 import type { Revision } from "../ids.ts";
-import type { ResourceFormat, ResourceRef, ResourceSelector, ResourceWatchEvent } from "../resource.ts";
+import type { ResourceFormat, ResourceRef, ResourceSelector, ResourceWatchEvent } from "../objects/resource.ts";
 import type { Catalog, Consistency } from "./catalog.ts";
 import type { Clock } from "./clock.ts";
 import type { FormatRegistry } from "./format-adapter.ts";

@@ -1,4 +1,4 @@
-import type { ResourceFormat, ResourceRef } from "../resource.ts";
+import type { ResourceFormat, ResourceRef } from "../objects/resource.ts";
 
 /**
  * A plain value: what JSON can represent, and bytes. Keys are own and enumerable, and may be any text, `constructor` and `__proto__` included.

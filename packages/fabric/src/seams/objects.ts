@@ -1,7 +1,7 @@
 import { FabricError, InvalidValueError } from "../errors.ts";
 import type { Revision } from "../ids.ts";
-import type { ResourceRef, ResourceSelector } from "../resource.ts";
-import { formatResourceRef } from "../resource-key.ts";
+import type { ResourceRef, ResourceSelector } from "../objects/resource.ts";
+import { formatResourceRef } from "../objects/resource-key.ts";
 import type { ReadOptions } from "./catalog.ts";
 import type { PlainValue } from "./format-adapter.ts";
 import type { Fence, LeaseId } from "./lease.ts";

@@ -1,4 +1,4 @@
-import type { Assignment, Candidate } from "../formation.ts";
+import type { Assignment, Candidate } from "../formation/formation.ts";
 import type { NodeId } from "../ids.ts";
 
 /** A mismatch between an assignment and the topology's shape. */

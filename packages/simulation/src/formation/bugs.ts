@@ -116,7 +116,7 @@ export const formationBugs: readonly FormationBug[] = [
   bug(
     "a switch that is taken back stays in force",
     ["taken-back-means-back"],
-    "fabric/src/declared.ts",
+    "fabric/src/formation/declared.ts",
     'return { declaration: transition.verb === "confirm" ? declared.declaration : declared.pending.previous };',
     "return { declaration: declared.declaration };",
   ),

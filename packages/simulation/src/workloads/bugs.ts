@@ -61,7 +61,7 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
     breaks: twice,
     patches: [
       {
-        file: "workload/src/agent/pod-worker.ts",
+        file: "workload/src/agent/pods/pod-worker.ts",
         text: "  async #remove(): Promise<void> {\n",
         replacement: "  async #remove(): Promise<void> {\n    await this.#releaseClaim();\n",
       },

@@ -26,21 +26,21 @@ import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
 import { keepWatching, type TaskContext } from "../helpers/retry.ts";
 import type { Node } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
-import { BoundPods } from "./bound-pods.ts";
-import { AgentError } from "./call-errors.ts";
-import { DiskManager, type DiskOptions } from "./disk-manager.ts";
+import { BoundPods } from "./pods/bound-pods.ts";
+import { AgentError } from "./calls/call-errors.ts";
+import { DiskManager, type DiskOptions } from "./eviction/disk-manager.ts";
 import { EventWriter } from "./event-writer.ts";
 import { bootId, hostInfo } from "./host-info.ts";
-import { MemoryManager, type MemoryOptions } from "./memory-manager.ts";
+import { MemoryManager, type MemoryOptions } from "./eviction/memory-manager.ts";
 import { NodeSession } from "./node-session.ts";
-import { callPod, podStatistics } from "./pod-calls.ts";
-import type { PodDependencies, SingletonGuard } from "./pod-dependencies.ts";
-import { SourceReader } from "./pod-sources.ts";
-import type { VolumeDependencies } from "./pod-volumes.ts";
-import { PodWorkers } from "./pod-workers.ts";
-import { KubernetesPod } from "./kubernetes-pod.ts";
-import { isStaticUid, StaticPods } from "./static-pods.ts";
-import { StatusWriter } from "./status-writer.ts";
+import { callPod, podStatistics } from "./calls/pod-calls.ts";
+import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts";
+import { SourceReader } from "./pods/pod-sources.ts";
+import type { VolumeDependencies } from "./volumes/pod-volumes.ts";
+import { PodWorkers } from "./pods/pod-workers.ts";
+import { KubernetesPod } from "./pods/kubernetes-pod.ts";
+import { isStaticUid, StaticPods } from "./pods/static-pods.ts";
+import { StatusWriter } from "./pods/status-writer.ts";
 
 /** Options of {@link nodeAgent}. */
 export interface NodeAgentOptions {

@@ -5,7 +5,7 @@ import { objectOf } from "../helpers/objects.ts";
 import { isPodFinished } from "../helpers/pods.ts";
 import type { Pod } from "../types/pod.ts";
 import { PatienceKeeper } from "./patience-keeper.ts";
-import type { Admission, SingletonGuard, SingletonVerdict } from "./pod-dependencies.ts";
+import type { Admission, SingletonGuard, SingletonVerdict } from "./pods/pod-dependencies.ts";
 import { SessionLease, type SessionLeaseOptions } from "./session-lease.ts";
 
 export interface NodeSessionOptions extends SessionLeaseOptions {

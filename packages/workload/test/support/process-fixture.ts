@@ -10,7 +10,7 @@ import {
   processRuntime,
   type ProcessRuntimeOptions,
 } from "@revoada/workload/agent";
-import { isReachable } from "../../src/agent/access-rights.ts";
+import { isReachable } from "../../src/agent/processes/access-rights.ts";
 
 /** Control groups and other users take root. */
 export const isRoot: boolean = process.getuid?.() === 0;

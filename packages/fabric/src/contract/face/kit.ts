@@ -1,6 +1,6 @@
 import type { Revision } from "../../ids.ts";
-import type { ResourceFormat, ResourceRef, ResourceWatchEvent } from "../../resource.ts";
-import { formatResourceRef } from "../../resource-key.ts";
+import type { ResourceFormat, ResourceRef, ResourceWatchEvent } from "../../objects/resource.ts";
+import { formatResourceRef } from "../../objects/resource-key.ts";
 import type { AppliedResource, ResourceList, StoredResource } from "../../seams/face.ts";
 import { type ContractTime, ContractViolation } from "../case.ts";
 import type { FaceFixture, SampleResource } from "../face.ts";

@@ -1,4 +1,4 @@
-import type { ResourceRef } from "../../resource.ts";
+import type { ResourceRef } from "../../objects/resource.ts";
 import type { AppliedResource } from "../../seams/face.ts";
 import type { Fence, Lease, LeaseId, LeaseRequest } from "../../seams/lease.ts";
 import { check, equal, rejects } from "../case.ts";

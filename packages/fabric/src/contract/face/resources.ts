@@ -1,5 +1,5 @@
 import type { Revision } from "../../ids.ts";
-import type { ResourceFormat } from "../../resource.ts";
+import type { ResourceFormat } from "../../objects/resource.ts";
 import { check, equal, rejects } from "../case.ts";
 import { apply, type Body, defaultFormat, get, namesOf, running } from "./kit.ts";
 

@@ -1,5 +1,5 @@
 import type { Revision } from "../../ids.ts";
-import { formatResourceRef } from "../../resource-key.ts";
+import { formatResourceRef } from "../../objects/resource-key.ts";
 import { check, equal } from "../case.ts";
 import type { FaceFixture } from "../face.ts";
 import { apply, type Body, FaceWatcher, get, running } from "./kit.ts";

@@ -1,4 +1,4 @@
-import type { Assignment, Candidate, Role } from "../../formation.ts";
+import type { Assignment, Candidate, Role } from "../../formation/formation.ts";
 import type { NodeId } from "../../ids.ts";
 import type { TopologyStrategy } from "../../seams/topology-strategy.ts";
 import { check, ContractViolation, equal } from "../case.ts";

@@ -1,0 +1,183 @@
+import { mkdir } from "node:fs/promises";
+import type { AgentFrame, PodRuntime, RunStatus } from "@revoada/fabric";
+import {
+  fencingTokenAnnotation,
+  fencingTokenVariable,
+  isSingletonPod,
+  workerAnnotation,
+} from "../../contract/pod-marks.ts";
+import { hasAdmissionGate } from "../../core/admission/gate.ts";
+import { type ContainerProgress, noProgress } from "../../core/agent/pod-plan.ts";
+import { podStatus, type Verdict } from "../../core/agent/pod-status.ts";
+import { limitsOf } from "../../core/agent/run-spec.ts";
+import type { FaceWorker, PodDirectory, ProgramSpec } from "../../faces/worker.ts";
+import { messageOf } from "../../helpers/errors.ts";
+import { isPodFinished } from "../../helpers/pods.ts";
+import { sleep } from "../../helpers/retry.ts";
+import type { Pod, PodStatus } from "../../types/pod.ts";
+import { AgentError } from "../calls/call-errors.ts";
+import { removeDirectory } from "../volumes/pod-volumes.ts";
+import { PodWorker, retryMs } from "./pod-worker.ts";
+
+/** A pod whose programs are started and stopped by a face's worker. */
+export class FacePod extends PodWorker {
+  #worker: FaceWorker | undefined;
+  #loadError: string | undefined;
+  /** The version of the pod that the worker has seen. */
+  #delivered: Pod | undefined;
+
+  status(pod: Pod): PodStatus {
+    const { clock } = this.dependencies;
+    if (this.#worker === undefined && this.#loadError === undefined) return pod.status ?? {};
+    const derived = podStatus({
+      pod,
+      plan: {
+        start: [],
+        wakeAtMs: Number.POSITIVE_INFINITY,
+        isInitialized: true,
+        ...(this.isRemoved ? { outcome: "Failed" } : {}),
+      },
+      progress: (name) => this.#progress(name),
+      network: this.network,
+      runtime: this.runtime?.manifest.name ?? "none",
+      nowMs: clock.wallMs(),
+      monotonicMs: clock.monotonicMs(),
+    });
+    return this.#guarded((worker) => worker.status?.(derived)) ?? derived;
+  }
+
+  override annotations(): Readonly<Record<string, string>> {
+    return { ...super.annotations(), ...this.#guarded((worker) => worker.annotations?.()) };
+  }
+
+  call(request: string, signal: AbortSignal): AsyncIterable<AgentFrame> {
+    if (this.#worker?.call === undefined)
+      throw new AgentError("AGENT_NOT_RUNNING", `the worker of pod ${this.pod.metadata.name} accepts no calls yet`);
+    return this.#worker.call(request, signal);
+  }
+
+  /** `terminate` would end the pod for good, so the face's worker is left out. */
+  shutDown(graceMs: number): Promise<void> {
+    this.close();
+    return this.runs.stopAll(graceMs);
+  }
+
+  directories(): readonly PodDirectory[] {
+    return this.#guarded((worker) => worker.directories?.()) ?? [];
+  }
+
+  get isEvictable(): boolean {
+    return this.#worker?.evict !== undefined;
+  }
+
+  protected fail({ message }: Verdict): void {
+    this.#guarded((worker) => worker.evict?.(message));
+  }
+
+  protected async removeEphemeralFiles(): Promise<void> {
+    for (const { path, isPersistent } of this.directories()) if (!isPersistent) await removeDirectory(path);
+  }
+
+  protected async sync(): Promise<number> {
+    const worker = await this.#load();
+    const { pod } = this;
+    if (worker === undefined) return 5 * retryMs;
+    if (this.#delivered !== pod && !this.deleted.aborted) {
+      worker.update(pod);
+      this.#delivered = pod;
+      this.dependencies.report(this.uid);
+    }
+    if (isPodFinished(pod)) await this.release();
+    return Number.POSITIVE_INFINITY;
+  }
+
+  protected async terminate(graceMs: number): Promise<void> {
+    const { clock, logger } = this.dependencies;
+    const worker = await this.#load();
+    if (worker === undefined) return this.runs.stopAll(graceMs);
+    try {
+      await Promise.race([worker.terminate(graceMs), sleep(graceMs, { clock, signal: this.closed })]);
+    } catch (error) {
+      logger.warn("face worker failed to stop its pod", { pod: this.pod.metadata.name, error });
+    }
+    this.closed.throwIfAborted();
+  }
+
+  protected onRun(run: RunStatus): void {
+    this.#guarded((worker) => worker.onRun(run));
+  }
+
+  /** Keeps a bug in one face's worker from affecting other pods. */
+  #guarded<Result>(call: (worker: FaceWorker) => Result): Result | undefined {
+    try {
+      return this.#worker === undefined ? undefined : call(this.#worker);
+    } catch (error) {
+      this.dependencies.logger.error("face worker failed", { pod: this.pod.metadata.name, error });
+      return undefined;
+    }
+  }
+
+  async #load(): Promise<FaceWorker | undefined> {
+    // A pod that is deleted before its admission gets no worker, which would run its post-stop steps.
+    if (hasAdmissionGate(this.pod)) return undefined;
+    try {
+      this.#worker ??= await this.#createWorker();
+      this.#loadError = undefined;
+    } catch (error) {
+      this.#loadError = messageOf(error);
+      this.event("Warning", "FailedCreatePodSandBox", this.#loadError);
+      this.dependencies.report(this.uid);
+    }
+    return this.#worker;
+  }
+
+  async #createWorker(): Promise<FaceWorker> {
+    const { loadWorker, runtimes, runsAsNodeUser, nodeName, objects, clock, logger, report } = this.dependencies;
+    const { uid, directory } = this;
+    const face = this.pod.metadata.annotations?.[workerAnnotation] ?? "";
+    const runtime = this.requireRuntime();
+    if (loadWorker === undefined) throw new Error(`this node has no worker for the face "${face}"`);
+    const module = await loadWorker(face);
+    await mkdir(directory, { recursive: true });
+    this.closed.throwIfAborted();
+    return module.podWorker({
+      ...{ uid, directory, runtime, runtimes, runsAsNodeUser, nodeName, objects, clock },
+      logger: logger.child({ face, pod: this.pod.metadata.name }),
+      signal: this.closed,
+      pod: () => this.pod,
+      runs: () => this.runs.latest,
+      start: (spec, chosen = runtime) => this.#start(spec, chosen),
+      report: () => report(uid),
+      event: (type, reason, message) => this.event(type, reason, message),
+    });
+  }
+
+  async #start(spec: ProgramSpec, runtime: PodRuntime): Promise<RunStatus> {
+    const assertAdmitted = await this.prepare(runtime);
+    assertAdmitted();
+    const token = super.annotations()[fencingTokenAnnotation];
+    const environment = { ...spec.environment, ...(token === undefined ? {} : { [fencingTokenVariable]: token }) };
+    const defaults = { run: (this.latestRun(spec.name) ?? -1) + 1, args: [], mounts: [], stdin: false };
+    // Admission may have added limits that the face does not know of.
+    const container = this.pod.spec.containers.find(({ name }) => name === spec.name);
+    const limits = { ...(container && limitsOf(container)), ...spec.limits };
+    const run = await this.runs.start(
+      runtime,
+      { ...defaults, ...spec, environment, limits, exclusive: isSingletonPod(this.pod) },
+      {
+        // Post-stop steps start after the deletion.
+        signal: this.deleted.aborted ? this.closed : this.deleted,
+        onEvent: (reason, message) => this.event("Normal", reason, message, spec.name),
+      },
+    );
+    this.dependencies.report(this.uid);
+    return run;
+  }
+
+  #progress(name: string): ContainerProgress {
+    const run = this.runs.latest.get(name);
+    if (run !== undefined) return { ...noProgress, run, isStarted: true, isReady: true };
+    if (this.#loadError === undefined) return noProgress;
+    return { ...noProgress, obstacle: { reason: "CreateContainerConfigError", message: this.#loadError } };
+  }
+}

@@ -1,0 +1,60 @@
+import type { Clock, Logger, ObjectCatalog, PodRuntime } from "@revoada/fabric";
+import type { BackOffLimits } from "../../core/agent/back-off.ts";
+import type { EventRecord } from "../../events/event-record.ts";
+import type { FaceWorkerModule } from "../../faces/worker.ts";
+import type { Pod } from "../../types/pod.ts";
+import type { SourceReader } from "./pod-sources.ts";
+import type { VolumeDependencies } from "../volumes/pod-volumes.ts";
+import type { PodWorker } from "./pod-worker.ts";
+
+/** Permission to start a singleton pod, or the reason why it must wait. */
+export type SingletonVerdict = Admission | { readonly obstacle: string };
+
+/** Valid only during the session in which it was granted. */
+export interface Admission {
+  readonly fencingToken: number;
+  /** The session's sequence number in this process. */
+  readonly session: number;
+}
+
+/** Decides whether a singleton pod may run on this node. */
+export interface SingletonGuard {
+  /** Called before each start. */
+  admit(pod: Pod): Promise<SingletonVerdict>;
+  /** Called right before the start. False once the session has ended, because another node may have claimed the pod since. */
+  isValid(admission: Admission): boolean;
+  /** Releases a pod's claim. No process of the pod may be left or start later. */
+  release(uid: string): Promise<void>;
+  /** Called after a singleton pod was added, changed or removed. */
+  changed(): void;
+  /** True if the node has just been out of touch, so that controllers may have deleted its pods. */
+  isReturning(): boolean;
+}
+
+/** The node agent's services, shared by all pod workers. */
+export interface PodDependencies {
+  readonly nodeName: string;
+  readonly bootId: string;
+  /** Aborts when the machine begins to shut down. */
+  readonly shutdown: AbortSignal;
+  readonly allocatable: Readonly<Record<string, string | number>>;
+  readonly runtimes: readonly PodRuntime[];
+  readonly runsAsNodeUser: boolean;
+  readonly objects: ObjectCatalog;
+  readonly serviceEnvironment: ((pod: Pod) => Readonly<Record<string, string>>) | undefined;
+  readonly drainMs: ((pod: Pod) => number) | undefined;
+  readonly loadWorker: ((face: string) => Promise<FaceWorkerModule>) | undefined;
+  readonly sources: SourceReader;
+  readonly volumes: VolumeDependencies;
+  readonly singletons: SingletonGuard;
+  /** True while programs of a deleted pod may still use one of this pod's volume claims. */
+  readonly hasPredecessor: (pod: Pod) => boolean;
+  /** The workers of all pods on this node. */
+  readonly workers: () => readonly PodWorker[];
+  readonly backOff: BackOffLimits;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Schedules a status write. */
+  readonly report: (uid: string) => void;
+  readonly recordEvent: (event: EventRecord) => void;
+}

@@ -1,0 +1,350 @@
+import { join } from "node:path";
+import { type PodNetwork, type PodRuntime, PodRuntimeError, type RunStatus } from "@revoada/fabric";
+import {
+  fencingTokenAnnotation,
+  formatPorts,
+  isBuiltInRuntime,
+  isSingletonPod,
+  portsAnnotation,
+  runtimeOfPod,
+} from "../../contract/pod-marks.ts";
+import { sandboxOf } from "../../core/agent/container-spec.ts";
+import type { Verdict } from "../../core/agent/pod-status.ts";
+import { portsOfPod } from "../../core/agent/run-spec.ts";
+import type { PodDirectory } from "../../faces/worker.ts";
+import { objectOf } from "../../helpers/objects.ts";
+import { containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
+import { retry } from "../../helpers/retry.ts";
+import type { RuntimeClass } from "../../types/core.ts";
+import type { Pod, PodStatus } from "../../types/pod.ts";
+import type { PodDependencies } from "./pod-dependencies.ts";
+import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
+import { removeDirectory } from "../volumes/pod-volumes.ts";
+import { waitAtMost } from "../wait-at-most.ts";
+
+/** The delay before a failed step is retried. */
+export const retryMs = 2_000;
+
+/** The grace period of a pod that was deleted by force, and of a singleton without its object or claim. It is short because a replacement waits. */
+export const orphanGraceMs = 5_000;
+
+/** As in kubelet. The programs may still be filling the disk. */
+const evictionGraceMs = 1_000;
+/** After this, an eviction keeps removing containers in the background. */
+const removalWaitMs = 15_000;
+
+/** Node's timers overflow at 2^31 ms. */
+const maxDelayMs = 86_400_000;
+
+const runtimeHints: Readonly<Record<string, string>> = {
+  cri: "install containerd, or set `runtimeClassName: process` and give a command that is installed on the node",
+  process: "enable `processes` in the node's settings",
+};
+
+/**
+ * Manages one pod from binding to removal: its sync loop, network, singleton claim and cleanup.
+ *
+ * Subclasses decide when programs start and stop.
+ */
+export abstract class PodWorker {
+  readonly uid: string;
+  readonly runs: PodRuns;
+  readonly dependencies: PodDependencies;
+  /** Undefined if this node lacks the pod's runtime. */
+  readonly runtime: PodRuntime | undefined;
+  /** Holds the pod's volumes, and is deleted with the pod. */
+  protected readonly directory: string;
+  readonly #removed = Promise.withResolvers<void>();
+  readonly #closed = new AbortController();
+  readonly #deleted = new AbortController();
+  #pod: Pod;
+  #network: PodNetwork | undefined;
+  #fencingToken: number | undefined;
+  #stage: "active" | "released" | "removed" = "active";
+  #isOrphan = false;
+  /** The longest grace period that is left to the pod. */
+  #maxGraceMs = Number.POSITIVE_INFINITY;
+  #isBusy = false;
+  #isDirty = false;
+  #cancelWake: () => void = () => undefined;
+
+  constructor(pod: Pod, recovered: readonly RecoveredPod[], dependencies: PodDependencies) {
+    this.uid = pod.metadata.uid ?? "";
+    this.#pod = pod;
+    this.dependencies = dependencies;
+    this.directory = join(dependencies.volumes.directory, this.uid);
+    const named = (name: string): PodRuntime | undefined =>
+      dependencies.runtimes.find(({ manifest }) => manifest.name === name);
+    this.runtime = named(runtimeOfPod(pod)) ?? (isBuiltInRuntime(runtimeOfPod(pod)) ? undefined : named("cri"));
+    this.#network = recovered.find(({ runtime }) => runtime === this.runtime)?.network;
+    this.runs = new PodRuns(this.uid, recovered, dependencies.clock, (run) => {
+      // A program that exits with 0 because of a shutdown has not finished its work.
+      if (this.closed.aborted || dependencies.shutdown.aborted) return;
+      this.onRun(run);
+      this.changed();
+    });
+  }
+
+  /** Brings the programs in line with the pod. Resolves with the delay until the next call. */
+  protected abstract sync(): Promise<number>;
+  /** Stops the programs of a deleted pod within `graceMs`. */
+  protected abstract terminate(graceMs: number): Promise<void>;
+  protected abstract onRun(run: RunStatus): void;
+  /** Stops the programs because the machine shuts down. The pod stays, and continues after the boot. */
+  abstract shutDown(graceMs: number): Promise<void>;
+  /** The current status, merged into that of the stored `pod`. */
+  abstract status(pod: Pod): PodStatus;
+  /** The directories that the programs write to, except for host paths. */
+  abstract directories(): readonly PodDirectory[];
+  abstract get isEvictable(): boolean;
+  /** Makes the pod fail once its programs have stopped. */
+  protected abstract fail(verdict: Verdict): void;
+  protected abstract removeEphemeralFiles(): Promise<void>;
+
+  /** True once the pod has succeeded or failed, even if that is not stored yet. */
+  get isFinished(): boolean {
+    return isPodFinished(this.#pod) || isPodFinished(this.withStatus(this.#pod));
+  }
+
+  get pod(): Pod {
+    return this.#pod;
+  }
+
+  /** The pod with the resources that it has on this node. They differ from its spec while a resize waits for room. */
+  get grantedPod(): Pod {
+    return this.#pod;
+  }
+
+  get network(): PodNetwork | undefined {
+    return this.#network;
+  }
+
+  /** True once the pod's object is gone or was replaced by another pod of the same name. */
+  get isOrphan(): boolean {
+    return this.#isOrphan;
+  }
+
+  /** Resolves once nothing of the pod is left on this node. */
+  get removed(): Promise<void> {
+    return this.#removed.promise;
+  }
+
+  /** Aborts when this worker is closed. */
+  get closed(): AbortSignal {
+    return this.#closed.signal;
+  }
+
+  /** Aborts when the pod is deleted, to cancel image pulls. */
+  get deleted(): AbortSignal {
+    return this.#deleted.signal;
+  }
+
+  get graceMs(): number {
+    const { metadata, spec } = this.#pod;
+    return (metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? 30) * 1000;
+  }
+
+  get isRemoved(): boolean {
+    return this.#stage === "removed";
+  }
+
+  /** The number of a program's latest run. After a reboot only the stored status knows it. */
+  latestRun(program: string): number | undefined {
+    const stored = containerStatusOf(this.#pod, program);
+    return this.runs.latest.get(program)?.run ?? (stored?.containerID === undefined ? undefined : stored.restartCount);
+  }
+
+  update(pod: Pod): void {
+    const previousGraceMs = this.graceMs;
+    this.#pod = pod;
+    if (this.deleted.aborted && this.graceMs < previousGraceMs) this.#stopWithin(this.graceMs);
+    if (pod.metadata.deletionTimestamp !== undefined) this.#deleted.abort();
+    if (isSingletonPod(pod)) this.dependencies.singletons.changed();
+    this.wake();
+  }
+
+  /** Removes the pod because its object is gone. If that happened while the node was away, nobody has forced it, and the grace period holds. */
+  orphan(): void {
+    if (this.#isOrphan) return;
+    this.#isOrphan = true;
+    if (isSingletonPod(this.#pod) || !this.dependencies.singletons.isReturning()) {
+      this.#maxGraceMs = orphanGraceMs;
+      if (this.deleted.aborted) this.#stopWithin(orphanGraceMs);
+    }
+    this.#deleted.abort();
+    this.wake();
+  }
+
+  /** Stops a singleton pod whose claim is gone. It restarts here only under a new claim. */
+  revoke(): void {
+    if (isSingletonPod(this.#pod)) this.#stopWithin(orphanGraceMs);
+  }
+
+  /** Fails the pod unless it has finished, and frees its ephemeral storage. Bypasses the sync loop, which may be waiting for a quorum. */
+  async evict(verdict: Verdict): Promise<void> {
+    if (this.closed.aborted) return;
+    if (!this.isFinished) {
+      this.event("Warning", verdict.reason, verdict.message);
+      this.fail(verdict);
+    }
+    this.#stage = "released";
+    const context = { ...this.dependencies, signal: this.closed };
+    // A runtime may be unable to record an exit until there is space again.
+    const stopped = Promise.allSettled([this.runs.stopAll(evictionGraceMs)]);
+    await waitAtMost(2 * evictionGraceMs, stopped, context);
+    this.changed();
+    await this.removeEphemeralFiles();
+    const removed = retry("failed to remove the containers of an evicted pod", context, async () => {
+      for (const runtime of this.#usedRuntimes()) if (runtime.storage !== undefined) await runtime.remove(this.uid);
+    });
+    await waitAtMost(removalWaitMs, removed, context);
+  }
+
+  /** Syncs the pod now, or after the sync in progress. */
+  wake(): void {
+    this.#isDirty = true;
+    if (!this.#isBusy) void this.#loop();
+  }
+
+  /** Reports the status and syncs the pod. */
+  changed(): void {
+    this.dependencies.report(this.uid);
+    this.wake();
+  }
+
+  /** Stops managing the pod. Its programs keep running. */
+  close(): void {
+    this.#closed.abort();
+    this.#cancelWake();
+  }
+
+  /** The annotations written by the agent: assigned node ports and the fencing token. */
+  annotations(): Readonly<Record<string, string>> {
+    const ports = this.runtime?.manifest.images === false ? (this.#network?.ports ?? []) : [];
+    return {
+      ...(ports.length === 0 ? {} : { [portsAnnotation]: formatPorts(ports) }),
+      ...(this.#fencingToken === undefined ? {} : { [fencingTokenAnnotation]: String(this.#fencingToken) }),
+    };
+  }
+
+  /** The stored `pod` with the current status and annotations. */
+  withStatus(pod: Pod): Pod {
+    const annotations = { ...pod.metadata.annotations, ...this.annotations() };
+    const metadata = Object.keys(annotations).length === 0 ? pod.metadata : { ...pod.metadata, annotations };
+    return { ...pod, metadata, status: this.status(pod) };
+  }
+
+  event(type: "Normal" | "Warning", reason: string, message: string, container?: string): void {
+    const { nodeName: host, recordEvent } = this.dependencies;
+    const field = container === undefined ? {} : { fieldPath: `spec.containers{${container}}` };
+    recordEvent({ about: this.#pod, type, reason, message, component: "kubelet", host, ...field });
+  }
+
+  /** Throws `RUNTIME_UNSUPPORTED` if this node lacks the pod's runtime. */
+  requireRuntime(): PodRuntime {
+    if (this.runtime !== undefined) return this.runtime;
+    const name = runtimeOfPod(this.#pod);
+    const hint = runtimeHints[name] ?? "neither an installed package nor a container runtime provides it";
+    throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `this node does not run pods of the runtime "${name}": ${hint}`);
+  }
+
+  /**
+   * Checks the claim of a singleton pod and prepares the pod's network. Resolves with a check that must run in the same turn as the start. Both
+   * throw `RUNTIME_SESSION_ENDED` if the pod may not run here.
+   */
+  protected async prepare(runtime: PodRuntime): Promise<() => void> {
+    const { singletons } = this.dependencies;
+    const pod = this.#pod;
+    const handler = this.#network === undefined && runtime === this.runtime ? await this.#handler(runtime) : undefined;
+    const admission = isSingletonPod(pod) ? await singletons.admit(pod) : undefined;
+    if (admission !== undefined && "obstacle" in admission)
+      throw new PodRuntimeError("RUNTIME_SESSION_ENDED", admission.obstacle);
+    this.#fencingToken = admission?.fencingToken;
+    const assertAdmitted = (): void => {
+      if (this.#stage !== "active" || this.closed.aborted)
+        throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${pod.metadata.name} has finished`);
+      if (admission !== undefined && !singletons.isValid(admission))
+        throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the node's session ended while the pod was prepared");
+    };
+    assertAdmitted();
+    this.#network = await runtime.prepare({
+      id: this.uid,
+      namespace: pod.metadata.namespace ?? "default",
+      name: pod.metadata.name,
+      ports: portsOfPod(pod),
+      hostNetwork: pod.spec.hostNetwork === true,
+      ...(isSingletonPod(pod) ? {} : { graceMs: this.graceMs }),
+      ...(handler === undefined ? {} : { handler }),
+      ...(runtime.manifest.images ? { sandbox: sandboxOf(pod) } : {}),
+    });
+    return assertAdmitted;
+  }
+
+  /** Kills the remaining programs of a finished pod, then frees its ports and its claim. Logs are kept. */
+  protected async release(): Promise<void> {
+    this.#stage = "released";
+    await this.runs.stopAll(0);
+    for (const runtime of this.#usedRuntimes()) await runtime.release(this.uid);
+    // Until the final phase is stored, the scheduler would claim the pod again, and keep overtaking the write of that phase.
+    if (isPodFinished(this.#pod)) await this.#releaseClaim();
+  }
+
+  /** The handler of the pod's RuntimeClass. The runtime remembers it, so that containers restart without the class or a quorum. */
+  async #handler({ manifest }: PodRuntime): Promise<string | undefined> {
+    const name = runtimeOfPod(this.#pod);
+    if (name === manifest.name) return undefined;
+    const stored = await this.dependencies.objects.get({ group: "node.k8s.io", kind: "RuntimeClass", name });
+    const handler = stored && objectOf<RuntimeClass>(stored).handler;
+    if (typeof handler === "string") return handler;
+    throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `RuntimeClass "${name}" not found`);
+  }
+
+  async #remove(): Promise<void> {
+    await this.terminate(Math.min(this.graceMs, this.#maxGraceMs));
+    this.#stage = "released";
+    await this.runs.stopAll(0);
+    for (const runtime of this.#usedRuntimes()) await runtime.remove(this.uid);
+    await removeDirectory(this.directory);
+    await this.#releaseClaim();
+    this.#stage = "removed";
+    this.dependencies.singletons.changed();
+    this.close();
+    this.#removed.resolve();
+  }
+
+  async #releaseClaim(): Promise<void> {
+    if (isSingletonPod(this.#pod)) await this.dependencies.singletons.release(this.uid);
+  }
+
+  /** Leaves out other runtimes, so that a hung containerd does not block process pods. */
+  #usedRuntimes(): ReadonlySet<PodRuntime> {
+    const runtimes = [this.runtime, ...[...this.runs.latest.keys()].map((program) => this.runs.runtimeOf(program))];
+    return new Set(runtimes.filter((runtime) => runtime !== undefined));
+  }
+
+  #stopWithin(graceMs: number): void {
+    this.runs.stopAll(graceMs).catch(() => this.wake());
+  }
+
+  async #loop(): Promise<void> {
+    this.#isBusy = true;
+    while (this.#isDirty && !this.closed.aborted) {
+      this.#isDirty = false;
+      this.#cancelWake();
+      try {
+        if (this.deleted.aborted) await this.#remove();
+        else if (!this.dependencies.shutdown.aborted) this.#wakeIn(await this.sync());
+      } catch (error) {
+        const { namespace, name } = this.#pod.metadata;
+        this.dependencies.logger.warn("failed to sync pod", { namespace, pod: name, error });
+        this.#wakeIn(retryMs);
+      }
+    }
+    this.#isBusy = false;
+  }
+
+  #wakeIn(delayMs: number): void {
+    if (this.closed.aborted || delayMs === Number.POSITIVE_INFINITY) return;
+    this.#cancelWake = this.dependencies.clock.schedule(Math.max(0, Math.min(delayMs, maxDelayMs)), () => this.wake());
+  }
+}

@@ -1,0 +1,123 @@
+import type { Clock } from "@revoada/fabric";
+import {
+  afterProbe,
+  demandsRestart,
+  firstProbeState,
+  type ProbeKind,
+  type ProbeState,
+  probeTimes,
+} from "../../core/agent/probe.ts";
+import type { Container, Probe } from "../../types/container.ts";
+import type { ActionResult } from "./container-actions.ts";
+
+/** The probe results of a running container. */
+export interface ContainerHealth {
+  readonly isStarted: boolean;
+  readonly isReady: boolean;
+}
+
+export interface ProbeListener {
+  onHealth(health: ContainerHealth): void;
+  /** `isFatal`: the container has to be restarted. */
+  onFailure(kind: ProbeKind, result: ActionResult, isFatal: boolean): void;
+}
+
+/** A container that is not ready yet is probed again after this delay, which doubles up to the probe's period. */
+const firstEagerMs = 100;
+
+/** Runs the probes of one run of a container. */
+export class ContainerProbes implements Disposable {
+  readonly #container: Container;
+  readonly #clock: Clock;
+  readonly #run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
+  readonly #listener: ProbeListener;
+  readonly #timers = new Map<ProbeKind, () => void>();
+  #health: ContainerHealth;
+  readonly #stopped = new Set<ProbeKind>();
+
+  /** `before`: the stored health of a container that kept running while the daemon restarted. */
+  constructor(
+    container: Container,
+    dependencies: {
+      readonly clock: Clock;
+      readonly run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
+      readonly listener: ProbeListener;
+    },
+    before?: ContainerHealth,
+  ) {
+    this.#container = container;
+    this.#clock = dependencies.clock;
+    this.#run = dependencies.run;
+    this.#listener = dependencies.listener;
+    const isStarted = container.startupProbe === undefined || before?.isStarted === true;
+    const isReady = isStarted && (container.readinessProbe === undefined || before?.isReady === true);
+    this.#health = { isStarted, isReady };
+    if (isStarted) this.#watchStarted();
+    else this.#begin("startup", container.startupProbe);
+  }
+
+  get health(): ContainerHealth {
+    return this.#health;
+  }
+
+  [Symbol.dispose](): void {
+    this.stop(["startup", "liveness", "readiness"]);
+  }
+
+  stop(kinds: readonly ProbeKind[]): void {
+    for (const kind of kinds) {
+      this.#stopped.add(kind);
+      this.#timers.get(kind)?.();
+    }
+  }
+
+  #watchStarted(): void {
+    this.#begin("liveness", this.#container.livenessProbe);
+    this.#begin("readiness", this.#container.readinessProbe);
+  }
+
+  #begin(kind: ProbeKind, probe: Probe | undefined): void {
+    if (probe === undefined || this.#stopped.has(kind)) return;
+    const isHealthy = kind === "readiness" ? this.#health.isReady : kind === "liveness";
+    const state = { ...firstProbeState(kind), isHealthy };
+    this.#wait(kind, probe, state, probeTimes(probe).delayMs, firstEagerMs, Number.NEGATIVE_INFINITY);
+  }
+
+  /**
+   * `countedMs`: when a result was last counted. The extra probes during startup do not count towards
+   * `failureThreshold`, and neither does a probe that the node could not run.
+   */
+  #wait(kind: ProbeKind, probe: Probe, state: ProbeState, delayMs: number, eagerMs: number, countedMs: number): void {
+    const { periodMs, timeoutMs } = probeTimes(probe);
+    const look = async (): Promise<void> => {
+      const startedMs = this.#clock.monotonicMs();
+      const result = await this.#run(probe, timeoutMs);
+      const { isSuccess, isError = false } = result;
+      if (this.#stopped.has(kind)) return;
+      const isEager = !isSuccess && !state.isHealthy && kind !== "liveness";
+      const counts = !isEager || startedMs - countedMs >= periodMs;
+      const next = counts && !isError ? afterProbe(probe, state, isSuccess) : state;
+      if (counts && !isSuccess) this.#listener.onFailure(kind, result, demandsRestart(probe, kind, next));
+      if (next.isHealthy !== state.isHealthy) this.#turn(kind, next.isHealthy);
+      if (this.#stopped.has(kind) || (kind === "startup" && next.isHealthy)) return;
+      const spentMs = this.#clock.monotonicMs() - startedMs;
+      const pauseMs = isEager ? Math.min(eagerMs, periodMs) : Math.max(0, periodMs - spentMs);
+      this.#wait(kind, probe, next, pauseMs, 2 * eagerMs, counts ? startedMs : countedMs);
+    };
+    this.#timers.set(
+      kind,
+      this.#clock.schedule(delayMs, () => void look()),
+    );
+  }
+
+  #turn(kind: ProbeKind, isHealthy: boolean): void {
+    if (kind === "liveness") return;
+    const { isStarted } = this.#health;
+    this.#health =
+      kind === "startup"
+        ? { isStarted: isHealthy, isReady: isHealthy && this.#container.readinessProbe === undefined }
+        : { isStarted, isReady: isHealthy };
+    this.#listener.onHealth(this.#health);
+    if (kind === "startup" && isHealthy) this.#watchStarted();
+  }
+}

@@ -1,0 +1,262 @@
+import { createHash } from "node:crypto";
+import { chmodSync, mkdirSync, realpathSync, statSync, type Stats, writeFileSync } from "node:fs";
+import { chmod, chown, mkdir } from "node:fs/promises";
+import { dirname, join, normalize } from "node:path";
+import type { PodRuntime, RunMount } from "@revoada/fabric";
+import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
+import type { PodSources } from "../../core/agent/environment.ts";
+import { expand } from "../../core/agent/expand.ts";
+import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
+import { belongsInMemory, memoryVolumeBytes, soleUserOf } from "../../core/agent/memory-volumes.ts";
+import { type VolumeFile, volumeFiles } from "../../core/agent/volume-files.ts";
+import { keepInMemory } from "../../faces/memory-directory.ts";
+import { claimNameOf } from "../../core/engine/pod-claims.ts";
+import type { PodDirectory } from "../../faces/worker.ts";
+import type { Container } from "../../types/container.ts";
+import type { Pod } from "../../types/pod.ts";
+import type { Volume } from "../../types/volume.ts";
+import { writeFilesAtomically } from "./atomic-files.ts";
+import { resolveSubPath } from "./sub-path.ts";
+
+export interface VolumeDependencies {
+  readonly directory: string;
+  /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. */
+  readonly claimDirectory: (namespace: string, name: string) => Promise<string | Unresolved | undefined>;
+  readonly issueToken:
+    | ((pod: Pod, request: { readonly audience?: string; readonly expirationSeconds?: number }) => Promise<string>)
+    | undefined;
+}
+
+const volumeName = /^[\w-]+$/;
+
+function statOrUndefined(path: string): Stats | undefined {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The check for each `hostPath` type, and how to create a missing path. */
+const hostPathKinds: Readonly<
+  Record<
+    string,
+    { readonly what: string; readonly is: (stats: Stats) => boolean; readonly make?: (path: string) => void }
+  >
+> = {
+  Directory: { what: "a directory", is: (stats) => stats.isDirectory() },
+  DirectoryOrCreate: { what: "a directory", is: (stats) => stats.isDirectory(), make: (path) => mkdirSync(path) },
+  File: { what: "a file", is: (stats) => stats.isFile() },
+  FileOrCreate: {
+    what: "a file",
+    is: (stats) => stats.isFile(),
+    make: (path) => writeFileSync(path, "", { flag: "wx" }),
+  },
+  Socket: { what: "a socket", is: (stats) => stats.isSocket() },
+  CharDevice: { what: "a character device", is: (stats) => stats.isCharacterDevice() },
+  BlockDevice: { what: "a block device", is: (stats) => stats.isBlockDevice() },
+};
+
+/** Validates a host path, creating it if its type allows. */
+function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, mayCreate: boolean): string | Unresolved {
+  const isMissing = statOrUndefined(path) === undefined;
+  const kind = hostPathKinds[type === "" && isMissing && mayCreate ? "DirectoryOrCreate" : type];
+  if (isMissing && kind?.make !== undefined) {
+    if (!mayCreate)
+      return { problem: `hostPath ${path} does not exist: create it on the node, for the user of the pod` };
+    mkdirSync(dirname(path), { recursive: true });
+    kind.make(path);
+    chmodSync(path, type === "FileOrCreate" ? 0o644 : 0o755);
+  }
+  const stats = statOrUndefined(path);
+  if (stats === undefined) return { problem: `hostPath type check failed: ${path} does not exist` };
+  if (kind !== undefined && !kind.is(stats))
+    return { problem: `hostPath type check failed: ${path} is not ${kind.what}` };
+  return realpathSync(path);
+}
+
+/** The programs that use a pod's volumes. */
+export interface VolumeUsers {
+  readonly runtime: PodRuntime | undefined;
+  readonly isRunning: () => boolean;
+}
+
+/** The volumes of one pod as directories of the node. */
+export class PodVolumes {
+  readonly #dependencies: VolumeDependencies;
+  readonly #directory: string;
+  readonly #isIsolated: boolean;
+  readonly #sources = new Map<string, Omit<RunMount, "path">>();
+  readonly #users: VolumeUsers | undefined;
+  /** By name, why a volume that belongs in memory is not. */
+  readonly #onDisk = new Map<string, string>();
+  #hasTokens = false;
+
+  /** `isIsolated`: the pod runs images. Missing host paths are created only then, because a process could use this to write as the daemon. */
+  constructor(directory: string, isIsolated: boolean, dependencies: VolumeDependencies, users?: VolumeUsers) {
+    this.#users = users;
+    this.#directory = directory;
+    this.#isIsolated = isIsolated;
+    this.#dependencies = dependencies;
+  }
+
+  /** True if a volume holds a token, which must be renewed before it expires. */
+  get hasTokens(): boolean {
+    return this.#hasTokens;
+  }
+
+  /** Names the volumes that should be in memory and are on disk. */
+  get notes(): readonly string[] {
+    return [...Map.groupBy(this.#onDisk, ([, reason]) => reason)].map(
+      ([reason, volumes]) => `volumes on disk, because ${reason}: ${volumes.map(([name]) => name).join(", ")}`,
+    );
+  }
+
+  /** Creates the volumes or updates their files. Resolves with the first problem. */
+  async update(facts: PodFacts, sources: PodSources): Promise<Unresolved | undefined> {
+    for (const volume of facts.pod.spec.volumes ?? []) {
+      const { name, hostPath, emptyDir, ephemeral, persistentVolumeClaim: claim } = volume;
+      if (this.#isSkipped(facts.pod, name)) continue;
+      const source = await this.#sourceOf(volume, facts, sources);
+      if (isUnresolved(source)) return { problem: `MountVolume.SetUp failed for volume "${name}" : ${source.problem}` };
+      const readOnly = claim?.readOnly === true || (hostPath ?? emptyDir ?? ephemeral ?? claim) === undefined;
+      this.#sources.set(name, { source, readOnly, isOfHost: hostPath !== undefined });
+    }
+    return undefined;
+  }
+
+  /** The pod's `emptyDir` volumes and writable claims. */
+  directoriesOf({ spec }: Pod): readonly PodDirectory[] {
+    return (spec.volumes ?? []).flatMap(({ name: volume, emptyDir }): PodDirectory[] => {
+      // `update` may be waiting for a quorum after a restart of the daemon.
+      if (emptyDir !== undefined && volumeName.test(volume))
+        return [{ volume, path: join(this.#directory, volume), isPersistent: false }];
+      const found = this.#sources.get(volume);
+      return found === undefined || found.readOnly || found.isOfHost
+        ? []
+        : [{ volume, path: found.source, isPersistent: true }];
+    });
+  }
+
+  mountsOf(
+    pod: Pod,
+    container: Container,
+    environment: Readonly<Record<string, string>>,
+  ): readonly RunMount[] | Unresolved {
+    const mounts: RunMount[] = [];
+    for (const mount of container.volumeMounts ?? []) {
+      if (this.#isSkipped(pod, mount.name)) continue;
+      const volume = this.#sources.get(mount.name);
+      if (volume === undefined) return { problem: `volume "${mount.name}" is not one of the pod's volumes` };
+      const subPath = mount.subPathExpr === undefined ? (mount.subPath ?? "") : expand(mount.subPathExpr, environment);
+      const isRestricted = volume.isOfHost && !this.#isIsolated;
+      const within = subPath === "" ? undefined : realpathSync(volume.source);
+      const source = within === undefined ? volume.source : resolveSubPath(within, subPath, isRestricted);
+      if (isUnresolved(source)) return { problem: `subPath ${subPath} of volume "${mount.name}" ${source.problem}` };
+      const path = normalize(mount.mountPath).replace(/(?<=.)\/$/, "");
+      const readOnly = volume.readOnly || mount.readOnly === true;
+      mounts.push({ source, path, readOnly, isOfHost: volume.isOfHost, ...(within === undefined ? {} : { within }) });
+    }
+    return mounts;
+  }
+
+  /** The runtime mounts images itself. Processes get the API token volume only on request: it needs a mount namespace, which not every host allows. */
+  #isSkipped({ spec }: Pod, volume: string): boolean {
+    const isImage = spec.volumes?.some(({ name, image }) => name === volume && image !== undefined) === true;
+    if (isImage) return this.#users?.runtime?.manifest.imageMounts === true;
+    return !this.#isIsolated && volume.startsWith("kube-api-access-") && spec.automountServiceAccountToken !== true;
+  }
+
+  async #sourceOf(volume: Volume, facts: PodFacts, sources: PodSources): Promise<string | Unresolved> {
+    if (!volumeName.test(volume.name)) return { problem: "the name must be a DNS label" };
+    const group = facts.pod.spec.securityContext?.fsGroup;
+    if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, this.#isIsolated);
+    const claimName = claimNameOf(facts.pod, volume);
+    if (claimName !== undefined) {
+      const namespace = facts.pod.metadata.namespace ?? "default";
+      const claim = await this.#dependencies.claimDirectory(namespace, claimName);
+      if (isUnresolved(claim)) return claim;
+      return claim === undefined
+        ? { problem: `persistentvolumeclaim "${claimName}" not found` }
+        : openDirectory(claim, group);
+    }
+    const directory = join(this.#directory, volume.name);
+    if (volume.emptyDir !== undefined) {
+      await openDirectory(directory, group);
+      if (belongsInMemory(volume)) await this.#keepInMemory(volume, facts, directory);
+      return directory;
+    }
+    const tokens = await this.#tokens(volume, facts.pod);
+    const files = volumeFiles(volume, facts, sources, tokens);
+    if (files === undefined) {
+      const kind = Object.keys(volume).find((key) => key !== "name") ?? "nothing";
+      return { problem: `volumes of the kind ${kind} are not supported` };
+    }
+    if (isUnresolved(files)) return files;
+    if (belongsInMemory(volume)) await this.#keepInMemory(volume, facts, directory);
+    await writeFilesAtomically(directory, withTokenRights(files, tokens, facts.pod), {
+      version: digestOf(files),
+      ...(group === undefined ? {} : { group }),
+    });
+    return directory;
+  }
+
+  async #keepInMemory(volume: Volume, facts: PodFacts, directory: string): Promise<void> {
+    if (this.#onDisk.has(volume.name) && this.#users?.isRunning() === true) return;
+    if (volume.emptyDir === undefined) {
+      // Files of an older release. A running program has this very directory mounted, and would miss all updates.
+      const isStale = statOrUndefined(directory) !== undefined && !isMemoryMount(directory);
+      if (isStale && this.#users?.isRunning() === false) await removeTree(directory);
+      await mkdir(directory, { recursive: true });
+    }
+    const isInUse = this.#users?.isRunning() === true && !isMemoryMount(directory) && volume.emptyDir !== undefined;
+    const reason = isInUse
+      ? "they were in use before the node could mount a tmpfs there"
+      : await keepInMemory(this.#users?.runtime, directory, memoryVolumeBytes(volume, facts));
+    if (reason === undefined) this.#onDisk.delete(volume.name);
+    else this.#onDisk.set(volume.name, reason);
+  }
+
+  async #tokens(volume: Volume, pod: Pod): Promise<ReadonlyMap<string, string>> {
+    const tokens = new Map<string, string>();
+    for (const { serviceAccountToken } of volume.projected?.sources ?? []) {
+      if (serviceAccountToken === undefined || this.#dependencies.issueToken === undefined) continue;
+      this.#hasTokens = true;
+      tokens.set(serviceAccountToken.path, await this.#dependencies.issueToken(pod, serviceAccountToken));
+    }
+    return tokens;
+  }
+}
+
+/** Deletes a pod's directory. Most pods have none, which is checked without a round trip to the thread pool. */
+export async function removeDirectory(directory: string): Promise<void> {
+  if (statOrUndefined(directory) !== undefined) await removeTree(directory);
+}
+
+/** A directory that every user of the pod can write to, as an `emptyDir` is. */
+async function openDirectory(directory: string, group: number | undefined): Promise<string> {
+  if (statOrUndefined(directory) !== undefined) return directory;
+  await mkdir(directory, { recursive: true });
+  await chmod(directory, group === undefined ? 0o777 : 0o2777);
+  if (group !== undefined) await chown(directory, -1, group).catch(() => undefined);
+  return directory;
+}
+
+/** As in kubelet, only the pod's user and `fsGroup` may read a token, where the pod names either. */
+function withTokenRights(
+  files: readonly VolumeFile[],
+  tokens: ReadonlyMap<string, string>,
+  pod: Pod,
+): Parameters<typeof writeFilesAtomically>[1] {
+  const owner = soleUserOf(pod);
+  if (process.getuid?.() !== 0 || (owner ?? pod.spec.securityContext?.fsGroup) === undefined) return files;
+  return files.map((file) =>
+    tokens.has(file.path) ? { ...file, mode: 0o600, ...(owner === undefined ? {} : { owner }) } : file,
+  );
+}
+
+function digestOf(files: readonly VolumeFile[]): string {
+  const hash = createHash("sha256");
+  for (const { path, bytes, mode } of files) hash.update(`${path}\0${mode}\0${bytes.length}\0`).update(bytes);
+  return hash.digest("hex").slice(0, 16);
+}

@@ -1,0 +1,48 @@
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fchmodSync,
+  fchownSync,
+  mkdirSync,
+  openSync,
+  realpathSync,
+  statSync,
+} from "node:fs";
+import { join } from "node:path";
+import type { Unresolved } from "../../core/agent/fields.ts";
+
+const outside: Unresolved = { problem: "leads out of the volume" };
+
+/** An open directory, with a path that no later rename or link can redirect. */
+function pin(path: string): Disposable & { readonly descriptor: number; readonly path: string } {
+  const descriptor = openSync(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  return { descriptor, path: `/proc/self/fd/${descriptor}`, [Symbol.dispose]: () => closeSync(descriptor) };
+}
+
+/** Creates a directory with its parent's owner and mode, which includes the setgid bit of an `fsGroup`. The pod may be changing the volume meanwhile. */
+function makeDirectory(realParent: string, name: string, isRestricted: boolean): Unresolved | undefined {
+  using parent = pin(realParent);
+  if (realpathSync(parent.path) !== realParent) return outside;
+  const { uid, gid, mode } = statSync(parent.path);
+  const isRootOnly = uid === 0 && (mode & (gid === 0 ? 0o002 : 0o022)) === 0;
+  if (isRestricted && isRootOnly) return { problem: "does not exist: create it on the node, for the user of the pod" };
+  mkdirSync(join(parent.path, name));
+  using child = pin(join(parent.path, name));
+  if (process.getuid?.() === 0) fchownSync(child.descriptor, uid, gid);
+  fchmodSync(child.descriptor, mode & 0o7777);
+  return undefined;
+}
+
+/** Resolves a `subPath` below the real path `root`, and creates missing directories. `isRestricted`: creates none where only root may write. */
+export function resolveSubPath(root: string, subPath: string, isRestricted: boolean): string | Unresolved {
+  if (subPath.startsWith("/") || subPath.split("/").includes("..")) return outside;
+  let path = root;
+  for (const part of subPath.split("/").filter((one) => one !== "" && one !== ".")) {
+    const refusal = existsSync(join(path, part)) ? undefined : makeDirectory(path, part, isRestricted);
+    if (refusal !== undefined) return refusal;
+    path = realpathSync(join(path, part));
+    if (path !== root && !path.startsWith(join(root, "/"))) return outside;
+  }
+  return path;
+}
