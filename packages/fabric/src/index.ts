@@ -1,68 +1,115 @@
 /**
- * The vocabulary of Revoada: strategies, faces, resources, roles, the interfaces between the layers, and their errors.
+ * The vocabulary of Revoada: the interfaces between the layers, ids, errors, and the parts of a declaration.
  *
- * Every other package depends on this one, and this one on none. Contract tests for implementations are under `@revoada/fabric/contract/*`, in-memory
- * implementations for tests and examples under `@revoada/fabric/memory`, those of the host under `@revoada/fabric/node`.
+ * Every other package depends on this one, and this one on none. Shared code is under `/util`, `/cbor`, `/formation` and `/objects`. Contract tests
+ * for implementations are under `/contract/*`, in-memory implementations under `/memory`, those of the host under `/node`.
  *
  * @packageDocumentation
  */
-export { beginsWithByteOrderMark } from "./cbor/cbor-text.ts";
-export * from "./util/abort.ts";
-export * from "./util/bytes.ts";
-export * from "./cbor/cbor.ts";
-export * from "./errors.ts";
-export * from "./formation/chain-rules.ts";
-export * from "./util/check.ts";
-export type * from "./declaration/face.ts";
-export * from "./declaration/face-parse.ts";
-export * from "./formation/formation.ts";
-export * from "./util/hint-feed.ts";
-export * from "./ids.ts";
-export * from "./declaration/liveness.ts";
-export * from "./util/map-async.ts";
-export * from "./objects/object-catalog.ts";
-export * from "./util/paced-chunks.ts";
-export * from "./util/serial-map.ts";
-export * from "./declaration/prescribed.ts";
-export * from "./objects/private-keys.ts";
-export * from "./util/repeated-lines.ts";
-export * from "./formation/replicas.ts";
-export type * from "./objects/resource.ts";
-export * from "./objects/resource-key.ts";
-export * from "./declaration/session-timings.ts";
-export * from "./declaration/strategy.ts";
-export * from "./declaration/strategy-parse.ts";
-export * from "./formation/transition.ts";
-export type * from "./seams/agent.ts";
-export type * from "./seams/archive.ts";
-export type * from "./seams/attestor.ts";
-export type * from "./seams/catalog.ts";
-export type * from "./seams/clock.ts";
-export type * from "./seams/consensus.ts";
-export type * from "./seams/container-runtime.ts";
-export * from "./seams/content-store.ts";
-export type * from "./seams/control.ts";
-export type * from "./seams/discovery.ts";
-export type * from "./seams/disk.ts";
-export type * from "./seams/duty.ts";
-export * from "./seams/face.ts";
+export { knownProtocols, parseFace } from "./declaration/face-parse.ts";
+export type { FabricFace, FaceKind } from "./declaration/face.ts";
+export {
+  DetectorOutpacedError, EvenQuorumError, GossipTooSlowError, proveLiveness, QuorumTooSmallError, StrategyNumberError,
+  SuspicionTooShortError, UnsafeSessionsError, ZeroCadenceError,
+} from "./declaration/liveness.ts";
+export {
+  prescribedDatacenter, prescribedHomelab, prescribedKubernetes, prescribedSolo, prescribedStrategies,
+} from "./declaration/prescribed.ts";
+export { sessionSettings, sessionTimings, type SessionTimings } from "./declaration/session-timings.ts";
+export { autopilotNumbers, autopilotSwitches, parseAutopilot, parseStrategy } from "./declaration/strategy-parse.ts";
+export {
+  type AttestationStrategy, type AutopilotStrategy, type ConsensusStrategy, type ContentStrategy, type FabricStrategy,
+  type MembershipStrategy, type PlacementStrategy, quorumSizeOf, type SessionStrategy,
+} from "./declaration/strategy.ts";
+export {
+  describeValue, FabricError, type FabricErrorOptions, InvalidValueError, InvariantError, isFabricError,
+} from "./errors.ts";
+export { ChainRuleError } from "./formation/chain-rules.ts";
 export type {
-  FaceBootFiles,
-  FaceControllerContext,
-  FaceControllerModule,
-  FacePlugin,
-  FacePluginModule,
+  Admission, Assignment, Candidate, Declared, Formation, FormationCommand, LimitedRole, NodeFlag, NodeRecord, NodeState,
+  OperatorSignature, ReplicaKind, ReplicationView, Role, ShiftDecision, Transition, TransitionVerb,
+} from "./formation/formation.ts";
+export {
+  FormationRefusedError, IllegalTransitionError, NotAnOperatorError, UnapprovedShiftError,
+} from "./formation/transition.ts";
+export {
+  type Branded, type ClusterId, type ContentHash, type Generation, type Hash, type LogIndex, type NodeId,
+  parseClusterId, parseContentHash, parseGeneration, parseHash, parseLogIndex, parseNodeId, parseRevision, parseStoreId,
+  parseTerm, type Revision, shortId, type StoreId, type Term,
+} from "./ids.ts";
+export type { ResourceFormat, ResourceRef, ResourceSelector, ResourceWatchEvent } from "./objects/resource.ts";
+export type { AgentAccess, AgentCall, AgentFrame, AgentStream, FaceUser, PodName } from "./seams/agent.ts";
+export type { ArchivedSegment, ArchiveOrder, ArchiveSink, DutyChain } from "./seams/archive.ts";
+export type {
+  ApprovalStatement, Attestor, Block, BlockInput, ChainBase, ChainFault, ChainFollower, ChainHead, ChainHop,
+  ChainRecord, ChainRecovery, ChainState, ChainTip, ChainVerdict, Cosignature, ExportVerdict, FollowOptions, Genesis,
+  GenesisInput, JoinToken, OperatorVerdict, Seal, SealSignature, TokenRecord,
+} from "./seams/attestor.ts";
+export type {
+  Catalog, CatalogEntry, CatalogEvent, CatalogOperation, CatalogTransaction, Compare, Consistency, OperationResult,
+  PrivateCatalog, RangeRequest, RangeResult, ReadOptions, RestoredEntry, RestoreOptions, TransactionResult, WatchBatch,
+} from "./seams/catalog.ts";
+export type { Clock, Random } from "./seams/clock.ts";
+export type {
+  AnnexRecord, AnnexStateMachine, AppliedEntry, Committed, Configuration, Consensus, ConsensusRole, ConsensusStatus,
+  MachinePosition, MachineSnapshot, ProposeOptions, ReplicaId, ReplicaProgress, ResultDetail, StateMachine,
+} from "./seams/consensus.ts";
+export type { ContainerRuntime, ContainerSpec, ContainerStatus } from "./seams/container-runtime.ts";
+export { contentProtocol, type ContentRouter, type ContentStore } from "./seams/content-store.ts";
+export type { Control, ControlHandler } from "./seams/control.ts";
+export type { AddressHint, Discovery } from "./seams/discovery.ts";
+export type { Disk, DiskFile } from "./seams/disk.ts";
+export type { Duty, DutyCatalog, DutyContext, DutyKind } from "./seams/duty.ts";
+export {
+  type AppliedResource, type Face, type FaceComponents, type FaceFactory, type FaceLeases, type FaceManifest,
+  type FaceReadOptions, type LeasePage, type LeaseResourcePage, noFaceLeases, type ResourceList, type StoredResource,
+} from "./seams/face.ts";
+export type {
+  FaceBootFiles, FaceControllerContext, FaceControllerModule, FacePlugin, FacePluginModule,
 } from "./seams/face-plugin.ts";
-export type * from "./seams/format-adapter.ts";
-export type * from "./seams/identity.ts";
-export * from "./seams/lease.ts";
-export type * from "./seams/log-store.ts";
-export * from "./seams/logger.ts";
-export type * from "./seams/machine-store.ts";
-export type * from "./seams/membership.ts";
-export * from "./seams/node-policy.ts";
-export * from "./seams/objects.ts";
-export * from "./seams/pod-runtime.ts";
-export type * from "./seams/served-face.ts";
-export type * from "./seams/topology-strategy.ts";
-export type * from "./seams/transport.ts";
+export type { FormatAdapter, FormatRegistry, PlainValue, ResourceDocument } from "./seams/format-adapter.ts";
+export type { Identity, SignatureVerifier } from "./seams/identity.ts";
+export {
+  compareTokens, type Fence, type FencingToken, type HeldDuty, type Leadership, type Lease, type LeaseId,
+  type LeaseOptions, type LeaseRequest, type Leases, type LeaseStatus, LeasesUnsupportedError, noLeases, parseDutyName,
+  parseFence, parseLeaseId,
+} from "./seams/lease.ts";
+export type { HardState, LogBase, LogBatch, LogEntry, LogStore, RecoveredLog } from "./seams/log-store.ts";
+export {
+  type LogFields, type Logger, type Metrics, silentLogger, silentMetrics, silentTracer, type Tracer,
+} from "./seams/logger.ts";
+export type {
+  ApplyContext, MachineStore, Spool, StoreRange, StoreReader, StoreReplacement, StoreTransaction, StoreView, SubCommand,
+  SubMachine,
+} from "./seams/machine-store.ts";
+export type {
+  DeathEvidence, LocalHealth, Member, Membership, MembershipChange, MembershipView, MemberStatus,
+} from "./seams/membership.ts";
+export { type LimitedPeer, type NodePolicy, NodeRestrictedError } from "./seams/node-policy.ts";
+export {
+  type CatalogObject, type ObjectCatalog, type ObjectChange, ObjectConflictError, type ObjectListOptions,
+  type ObjectPage, type ObjectTransaction, type ObjectTransactionResult, type ObjectValue, type ObjectWatchBatch,
+  type ObjectWrite,
+} from "./seams/objects.ts";
+export {
+  type HeldPod, type MemoryMountOptions, type PodNetwork, type PodRuntime, PodRuntimeError, type PodRuntimeErrorCode,
+  type PodRuntimeManifest, type RequestedUser, type RunExecOptions, type RunImageMount, type RunLimits,
+  type RunLogOptions, type RunMount, type RunPod, type RunPort, type RunProcess, type RunResizeOptions, type RunSpec,
+  type RunStartOptions, type RunStatus, type RuntimeStorage, type RunUsage, type RunUser,
+} from "./seams/pod-runtime.ts";
+export type {
+  RegistryCredential, RunContainer, RunIsolation, RunPathRule, RunSandbox, RunSecurity, SandboxDns, SecurityProfile,
+} from "./seams/pod-sandbox.ts";
+export type {
+  ClusterAccess, ClusterNode, ClusterNodes, FaceEndpoint, FaceNode, ServedFace, ServedFaceContext, ServedFaceManifest,
+  ServedFacePackage, ServedFaceSettings, ServerCertificate, StartedFace,
+} from "./seams/served-face.ts";
+export type {
+  TopologyPackage, TopologyPackageOptions, TopologyStrategy, TopologyViolation,
+} from "./seams/topology-strategy.ts";
+export type {
+  Address, AdmissionPolicy, Duplex, PeerContext, PeerStatistics, ProbeResult, Protocol, ProtocolHandler, ReceiveOptions,
+  Transport, TransportChannel, TransportEvent,
+} from "./seams/transport.ts";
+
+export * from "./deprecated.ts";

@@ -1,6 +1,5 @@
 import type { Revision } from "../ids.ts";
 import { FabricError } from "../errors.ts";
-import type { PrivateCatalog } from "../objects/private-keys.ts";
 import type {
   CatalogEntry,
   CatalogEvent,
@@ -12,6 +11,7 @@ import type {
   RangeResult,
   TransactionResult,
   WatchBatch,
+  PrivateCatalog,
 } from "../seams/catalog.ts";
 
 /** The keys of a catalog and its whole history, in this process. */

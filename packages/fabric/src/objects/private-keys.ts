@@ -1,12 +1,9 @@
-import type { Catalog, CatalogEntry, CatalogOperation } from "../seams/catalog.ts";
+import type { CatalogEntry, CatalogOperation, PrivateCatalog } from "../seams/catalog.ts";
 
 /**
  * The first byte of private keys. Resource keys begin with the length of a group, at most 253, so no list, watch or count of resources sees them.
  */
 const privateMark = 255;
-
-/** One owner's private key space. */
-export type PrivateCatalog = Pick<Catalog, "revision" | "get" | "range" | "txn" | "watch">;
 
 function prefixOf(owner: string): Uint8Array {
   if (!/^[a-z0-9.-]{1,63}$/.test(owner)) throw new TypeError(`${JSON.stringify(owner)} is no name of an owner`);

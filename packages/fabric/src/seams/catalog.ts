@@ -192,3 +192,6 @@ export interface Catalog {
   /** Replaces the whole catalog by a snapshot, atomically and at a new revision. Nothing changes if the snapshot is damaged. */
   restore(chunks: AsyncIterable<Uint8Array>, options?: RestoreOptions): Promise<Revision>;
 }
+
+/** One owner's private key space. */
+export type PrivateCatalog = Pick<Catalog, "revision" | "get" | "range" | "txn" | "watch">;

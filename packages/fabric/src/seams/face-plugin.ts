@@ -1,4 +1,4 @@
-import type { ResourceSelector } from "../resource.ts";
+import type { ResourceSelector } from "../objects/resource.ts";
 import type { ObjectCatalog } from "./objects.ts";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings } from "./served-face.ts";
 

@@ -1,6 +1,6 @@
 import type { Formation } from "../formation/formation.ts";
 import type { NodeId } from "../ids.ts";
-import type { PrivateCatalog } from "../objects/private-keys.ts";
+import type { PrivateCatalog } from "./catalog.ts";
 import type { AgentAccess, FaceUser } from "./agent.ts";
 import type { Clock, Random } from "./clock.ts";
 import type { FormatRegistry } from "./format-adapter.ts";

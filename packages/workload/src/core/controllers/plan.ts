@@ -6,7 +6,9 @@ import type { ObjectIndex } from "../engine/object-index.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
-import { admitPod, chargeQuotas, limitRangeRefusal, type ObjectLister } from "../admission/index.ts";
+import { admitPod, type ObjectLister } from "../admission/admit-pod.ts";
+import { limitRangeRefusal } from "../admission/limit-range.ts";
+import { chargeQuotas } from "../admission/quota.ts";
 import { afterDeletion } from "./lifecycle.ts";
 import { dispensablePod, podLimit } from "./pod-limit.ts";
 

@@ -1,6 +1,6 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
 import type { PodClaim } from "../../contract/session.ts";
-import type { ObjectLister } from "../admission/index.ts";
+import type { ObjectLister } from "../admission/admit-pod.ts";
 import type { Moment, Plan } from "../controllers/plan.ts";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../../events/event-record.ts";
 import { refOf, refText } from "../../helpers/objects.ts";

@@ -1,0 +1,23 @@
+/**
+ * Resources in a catalog: their keys, decoded objects, and private key spaces.
+ *
+ * @packageDocumentation
+ */
+export { objectCatalog, type ObjectCodec } from "./object-catalog.ts";
+export { privateCatalog, privateKey } from "./private-keys.ts";
+export {
+  findResourceRef,
+  formatResourceRef,
+  matchesSelector,
+  maxNameLength,
+  nextMatchingKey,
+  parseResourceRef,
+  parseResourceSelector,
+  resourceKey,
+  resourceKeyMatcher,
+  resourcePrefixes,
+  resourceRange,
+  resourceRefOfKey,
+} from "./resource-key.ts";
+export { updateObject } from "./update-object.ts";
+export { parseObjectValue } from "../seams/objects.ts";

@@ -1,0 +1,13 @@
+/**
+ * Helpers that several layers share. They need no Node module.
+ *
+ * @packageDocumentation
+ */
+export { onAbort, reusableAbortController } from "./abort.ts";
+export { allocateBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
+export { FieldReader } from "./check.ts";
+export { HintFeed } from "./hint-feed.ts";
+export { mapAsync } from "./map-async.ts";
+export { pacedChunks } from "./paced-chunks.ts";
+export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
+export { SerialMap } from "./serial-map.ts";

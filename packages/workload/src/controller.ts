@@ -1,0 +1,25 @@
+/**
+ * What a face needs to turn its objects into pods and to run them: informers, work queues, retries and admission.
+ *
+ * @packageDocumentation
+ */
+export {
+  admissionSelectors,
+  admitFacePod,
+  cachedLister,
+  exemptFacesAnnotation,
+  type FacePodVerdict,
+  isRefusedPod,
+  refusedPod,
+} from "./core/admission/face-pods.ts";
+export { admissionGate, admissionRefusalOf, hasAdmissionGate, refusalAnnotation } from "./core/admission/gate.ts";
+export { type Findings, type Shape, shapeFault, shapes, withoutNulls } from "./core/engine/shape.ts";
+export { derivedUid } from "./driver/derived-uid.ts";
+export type { FaceControllerContext, FaceControllerModule } from "./faces/controller.ts";
+export { changedRef, Informer, type InformerContext, type InformerListener } from "./faces/informer.ts";
+export { InvalidObjects, isDecodable, storedFault, usableObject } from "./faces/invalid-objects.ts";
+export { keepInMemory } from "./faces/memory-directory.ts";
+export { type Reconcile, WorkQueue } from "./faces/work-queue.ts";
+export type { FaceWorker, FaceWorkerContext, FaceWorkerModule, PodDirectory, ProgramSpec } from "./faces/worker.ts";
+export { keepWatching, retry, sleep, type TaskContext } from "./helpers/retry.ts";
+export { uuidOf } from "./helpers/uuid.ts";

@@ -1,0 +1,49 @@
+/**
+ * Rules that the built-in faces share with the controllers and the agent. Not meant for other packages.
+ *
+ * @packageDocumentation
+ */
+export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
+export {
+  isReclaimable, localClass, localProvisioner, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume,
+  type PersistentVolume, selectedNodeAnnotation, type StorageClass, storageClassRef,
+} from "./contract/local-volume.ts";
+export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";
+export {
+  firstIdOf, isMemberNode, type NodeRegistration, providerPrefix, registeredNode, runtimeProblemOf,
+  withExtendedResources, withRuntimeProblem,
+} from "./contract/registered-node.ts";
+export {
+  claimKey, claimRange, encodeClaim, encodeSession, epochKey, epochNumber, fencingToken, type NodeSession, parseClaim,
+  parseSession, type PodClaim, sessionKey, sessionKillMs, sessionRange, sessionRenewMs, sessionRestartTtlMs,
+  sessionStopMs, sessionTtlMs, sessionVersion, subjectOfKey,
+} from "./contract/session.ts";
+export {
+  admitPod, completePod, defaultAccount, type ObjectLister, type PodDefaults, serviceAccountNameOf,
+} from "./core/admission/admit-pod.ts";
+export { faceMarksOf, faceOfName, faceOfPod, userPodRefusals } from "./core/admission/face-objects.ts";
+export {
+  type LimitRange, type LimitRangeItem, limitRangeRefusal, mapContainers, withDefaultResources,
+} from "./core/admission/limit-range.ts";
+export { podSecurityViolation } from "./core/admission/pod-security.ts";
+export {
+  chargeQuotas, isCountedOnly, quotaResource, type QuotaScope, quotaStatus, type Refusal, type ResourceQuota,
+  withLaterCharges,
+} from "./core/admission/quota.ts";
+export type { RuntimeChoice } from "./core/admission/runtime-class.ts";
+export { capabilityName, capabilityNames, harmlessCapability } from "./core/agent/capabilities.ts";
+export { isolationAnnotation, type UnenforcedField, unenforcedFields } from "./core/agent/isolation.ts";
+export { scratchDirectoryOf, userDirectories, type UserPlaces } from "./core/agent/user-directories.ts";
+export { referencedSources } from "./core/agent/volume-files.ts";
+export {
+  autoscale, type AutoscalerDecision, type AutoscalerMemory, type AutoscalerView, type ScalingNote,
+} from "./core/autoscaling/autoscale.ts";
+export type { MetricReading } from "./core/autoscaling/custom-metrics.ts";
+export type { PodLoad } from "./core/autoscaling/metric-replicas.ts";
+export { type EvictionVerdict, judgeEviction } from "./core/controllers/disruption-budget.ts";
+export { withJobSelector } from "./core/controllers/job/job-pod.ts";
+export { faultOf, unknownFields } from "./core/engine/check-object.ts";
+export { demandOf } from "./core/scheduler/demand.ts";
+export { tokenLifetime } from "./helpers/token-lifetime.ts";
+export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
+export { kindsOpenToNodes } from "./node-rights/reads.ts";
