@@ -4,7 +4,6 @@ import {
   type FacePlugin,
   type FacePluginModule,
   isFabricError,
-  type ServedFace,
   type ServedFacePackage,
   type ServedFaceSettings,
 } from "@revoada/fabric";
@@ -44,15 +43,27 @@ export async function facePlugin(setting: FaceSetting): Promise<FacePlugin> {
   const { package: name, serve: _serve, ...settings } = setting;
   if (!isPackageName(name)) throw new FacePackageError(name, "it is not a package name");
   const builtin = builtinFaces.find((face) => face.package === name)?.source?.module;
-  try {
-    const plugin = await (builtin === undefined
-      ? withDeadline(installedPlugin(name, settings))
-      : builtinPlugin(builtin, settings));
-    if (typeof plugin?.name !== "string") throw new Error("its plugin has no name");
-    return { ...plugin, package: name, source: { module: import.meta.url, settings: setting } };
-  } catch (error) {
-    throw isFabricError(error) ? error : packageError(name, error);
-  }
+  const plugin =
+    builtin === undefined
+      ? ((await exportedPlugin(name, process.cwd(), settings)) ?? (await guarded(name, () => adapted(name, settings))))
+      : await builtinPlugin(builtin, settings);
+  return { ...plugin, package: name, source: { module: import.meta.url, settings: setting } };
+}
+
+/** The plugin of a package's `./plugin` export, resolved from `directory`; undefined if there is none. Rejects as {@link facePlugin} does. */
+export function exportedPlugin(
+  name: string,
+  directory: string,
+  settings: ServedFaceSettings = {},
+): Promise<FacePlugin | undefined> {
+  return guarded(name, async () => {
+    const path = isPackageName(name) ? locatePackage(`${name}/plugin`, directory) : undefined;
+    const module: Partial<FacePluginModule> = path === undefined ? {} : await importPackage(path);
+    if (module.facePlugin === undefined) return undefined;
+    const plugin = await module.facePlugin(settings);
+    if (typeof plugin?.name !== "string") throw new FacePackageError(name, "its plugin has no name");
+    return plugin;
+  });
 }
 
 async function builtinPlugin(url: string, settings: ServedFaceSettings): Promise<FacePlugin> {
@@ -61,19 +72,9 @@ async function builtinPlugin(url: string, settings: ServedFaceSettings): Promise
   return { ...plugin, serve: fast(plugin.serve), controller: fast(plugin.controller), worker: fast(plugin.worker) };
 }
 
-async function installedPlugin(name: string, settings: ServedFaceSettings): Promise<FacePlugin> {
-  if (locatePackage(`${name}/plugin`) !== undefined) {
-    const module = await importModule<Partial<FacePluginModule>>(`${name}/plugin`);
-    if (module.facePlugin !== undefined) return module.facePlugin(settings);
-  }
-  const main = await importModule<Partial<FacePluginModule & ServedFacePackage>>(name);
-  if (main.facePlugin !== undefined) return main.facePlugin(settings);
-  if (main.servedFace !== undefined) return servedFacePlugin(name, main.servedFace(settings));
-  throw new FacePackageError(name, "it exports no function `servedFace` or `facePlugin`");
-}
-
 /** Adapts a package that exports `servedFace`, and perhaps `./controller` and `./worker`. */
-function servedFacePlugin(name: string, face: ServedFace): FacePlugin {
+async function adapted(name: string, settings: ServedFaceSettings): Promise<FacePlugin> {
+  const face = (await importModule<ServedFacePackage>(name, "servedFace")).servedFace(settings);
   const { group } = face.manifest;
   return {
     name: face.manifest.name,
@@ -101,24 +102,25 @@ function latePlugin(name: string, load: () => Promise<FacePlugin>): FacePlugin {
   return late;
 }
 
-/** A top-level `await` can keep an import from ever finishing. */
-function withDeadline(loading: Promise<FacePlugin>): Promise<FacePlugin> {
+/** Runs code of a package, and names the package in its errors. It gets a deadline, since a top-level `await` may never finish. */
+async function guarded<Result>(name: string, run: () => Promise<Result>): Promise<Result> {
   const { promise, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => reject(new Error(`it has not loaded after ${importTimeoutMs} ms`)), importTimeoutMs);
-  return Promise.race([loading, promise]).finally(() => clearTimeout(timer));
+  try {
+    return await Promise.race([run(), promise]);
+  } catch (error) {
+    if (isFabricError(error)) throw error;
+    throw new FacePackageError(name, error instanceof Error ? error.message : String(error), error);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 /** Imports a module of a package and checks that it exports the function `required`. */
-async function importModule<Module>(specifier: string, required?: keyof Module & string): Promise<Module> {
+async function importModule<Module>(specifier: string, required: keyof Module & string): Promise<Module> {
   const path = locatePackage(specifier);
   if (path === undefined) throw new FacePackageError(specifier, "it is not installed here");
-  const loaded = await importPackage(path).catch((error: unknown) => {
-    throw packageError(specifier, error);
-  });
-  if (required === undefined || typeof loaded[required] === "function") return loaded as Module;
+  const loaded = await guarded(specifier, () => importPackage(path));
+  if (typeof loaded[required] === "function") return loaded as Module;
   throw new FacePackageError(specifier, `it exports no function \`${required}\``);
-}
-
-function packageError(name: string, cause: unknown): FacePackageError {
-  return new FacePackageError(name, cause instanceof Error ? cause.message : String(cause), cause);
 }

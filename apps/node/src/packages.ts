@@ -9,9 +9,9 @@ export function isPackageName(name: string): boolean {
   return packageName.test(name) && !isBuiltin(name);
 }
 
-/** Resolves a package from the working directory, then from the node's installation. */
-export function locatePackage(name: string): string | undefined {
-  for (const base of [join(process.cwd(), "noop.js"), import.meta.filename]) {
+/** Resolves a package from `directory`, then from the node's installation. */
+export function locatePackage(name: string, directory: string = process.cwd()): string | undefined {
+  for (const base of [join(directory, "noop.js"), import.meta.filename]) {
     try {
       return createRequire(base).resolve(name);
     } catch {

@@ -67,6 +67,8 @@ export {
 export type {
   FaceBootFiles, FaceControllerContext, FaceControllerModule, FacePlugin, FacePluginModule,
 } from "./seams/face-plugin.ts";
+export type { FaceFile, FaceFileContent, FaceFileFormat, FaceFileReader, FileResources } from "./seams/face-files.ts";
+export type { FaceKinds, FaceKindsContext, ListedKind, ResourceReader, ResourceReview } from "./seams/face-kinds.ts";
 export type { FormatAdapter, FormatRegistry, PlainValue, ResourceDocument } from "./seams/format-adapter.ts";
 export type { Identity, SignatureVerifier } from "./seams/identity.ts";
 export {

@@ -5,6 +5,8 @@
  */
 import type { FacePlugin, ServedFaceSettings } from "@revoada/fabric";
 
+const group = "supervisor.revoada.dev";
+
 /** The settings of the supervisor face. They are checked when it is served. */
 export interface SupervisorOptions {
   /** The path of a `supervisord.conf`, whose programs are added at the start. */
@@ -30,8 +32,23 @@ export function facePlugin(settings: ServedFaceSettings): FacePlugin {
     protocol: "bare-metal-supervisor",
     source: { module: import.meta.url, settings },
     serve: async () => (await import("./face.ts")).servedFace(settings),
-    triggers: [{ group: "supervisor.revoada.dev" }],
+    triggers: [{ group }],
     controller: () => import("./controller.ts"),
     worker: () => import("./worker.ts"),
+    kinds: { group, load: () => import("./command-line.ts") },
+    files: [
+      {
+        name: "supervisor",
+        pattern: /\.(?:conf|ini)$/i,
+        content: /^[ \t]*\[(?:supervisord\]|include\]|(?:program|group|eventlistener|fcgi-program):)/m,
+        load: () => import("./command-line.ts"),
+      },
+      {
+        name: "procfile",
+        pattern: /\/Procfile(?:\.[^/]+)?(?<!\.(?:ya?ml|json|rvd))$/i,
+        certainPaths: /\/Procfile$/i,
+        load: async () => (await import("./command-line.ts")).procfiles,
+      },
+    ],
   };
 }

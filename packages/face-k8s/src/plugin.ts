@@ -36,5 +36,6 @@ export function facePlugin(settings: ServedFaceSettings): FacePlugin {
     serve: async () => (await import("./face.ts")).servedFace(settings),
     triggers: [{ group: "autoscaling" }, { group: "", kind: "ResourceQuota" }],
     controller: () => import("./controller.ts"),
+    kinds: { load: async (context) => (await import("./command-line.ts")).faceKinds(context) },
   };
 }

@@ -5,6 +5,8 @@
  */
 import type { FacePlugin, ServedFaceSettings } from "@revoada/fabric";
 
+const group = "nomad.revoada.dev";
+
 /** The settings of the Nomad face. They are checked when it is served. */
 export interface NomadOptions {
   /** `host:port`; port 0 takes a free one. Default: `127.0.0.1:4646`. */
@@ -30,8 +32,18 @@ export function facePlugin(settings: ServedFaceSettings): FacePlugin {
     protocol: "nomad",
     source: { module: import.meta.url, settings },
     serve: async () => (await import("./face.ts")).servedFace(settings),
-    triggers: [{ group: "nomad.revoada.dev" }],
+    triggers: [{ group }],
     controller: () => import("./controller.ts"),
     worker: () => import("./worker.ts"),
+    kinds: { group, load: async (context) => (await import("./kinds.ts")).faceKinds(context) },
+    files: [
+      {
+        name: "hcl",
+        pattern: /\.(?:hcl|nomad)$/i,
+        content: /^[ \t]*(?:job\s+"?[^\n:={]+\{|kind\s*=)/m,
+        certainPaths: /\.nomad(?:\.hcl)?$/i,
+        load: () => import("./hcl-files.ts"),
+      },
+    ],
   };
 }

@@ -5,6 +5,8 @@
  */
 import type { FacePlugin, ServedFaceSettings } from "@revoada/fabric";
 
+const group = "systemd.revoada.dev";
+
 /** The settings of the systemd face. They are checked when it is served. */
 export interface SystemdOptions {
   /** An absolute path for the socket `bus` and a copy of the unit files. Default: in the node's data directory. */
@@ -24,12 +26,23 @@ export function facePlugin(settings: ServedFaceSettings): FacePlugin {
     protocol: "systemd",
     source: { module: import.meta.url, settings },
     serve: async () => (await import("./face.ts")).servedFace(settings),
-    triggers: [{ group: "systemd.revoada.dev" }],
+    triggers: [{ group }],
     controller: () => import("./controller.ts"),
     worker: () => import("./worker.ts"),
     boot: {
       pattern: /\.(?:service|timer|target|socket|path|d\/[^/]+\.conf)$/,
       load: async () => ({ podsOfFiles: (await import("./boot.ts")).podsOfUnitFiles }),
     },
+    kinds: { group, load: () => import("./command-line.ts") },
+    files: [
+      {
+        name: "systemd",
+        pattern: /\.(?:service|timer|target|socket|path)$|[./](?:service|timer|target|socket|path)\.d\/[^/]+\.conf$/,
+        directories: /[./](?:service|timer|target|socket|path)\.d$/,
+        // systemd tolerates any bytes in comments.
+        isLossy: true,
+        load: () => import("./command-line.ts"),
+      },
+    ],
   };
 }

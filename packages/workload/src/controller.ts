@@ -15,7 +15,7 @@ export {
 export { admissionGate, admissionRefusalOf, hasAdmissionGate, refusalAnnotation } from "./core/admission/gate.ts";
 export { type Findings, type Shape, shapeFault, shapes, withoutNulls } from "./core/engine/shape.ts";
 export { derivedUid } from "./driver/derived-uid.ts";
-export type { FaceControllerContext, FaceControllerModule } from "./faces/controller.ts";
+export type { FaceControllerContext, FaceControllerModule } from "@revoada/fabric";
 export { changedRef, Informer, type InformerContext, type InformerListener } from "./faces/informer.ts";
 export { InvalidObjects, isDecodable, storedFault, usableObject } from "./faces/invalid-objects.ts";
 export { keepInMemory } from "./faces/memory-directory.ts";

@@ -9,6 +9,8 @@ export interface FlagSpec {
   readonly value?: string;
   readonly summary: string;
   readonly choices?: readonly string[];
+  /** Plugins add to `choices`, so the command checks the value itself. */
+  readonly hasMoreChoices?: boolean;
   /** The kind of shell completion for the value. */
   readonly completes?: "file" | "directory";
   /** May be given several times; the values are kept in order. */

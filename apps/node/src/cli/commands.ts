@@ -50,6 +50,10 @@ import { tokenCreateCommand, tokenListCommand, tokenRevokeCommand } from "./comm
 import { upCommand } from "./commands/up.ts";
 import { walInspectCommand, walRepairCommand, walVerifyCommand } from "./commands/wal.ts";
 import { exitCodes } from "./exit-codes.ts";
+import { formatNames } from "./file-formats.ts";
+import { kindNames } from "./kinds.ts";
+import { formatFlag } from "./manifests.ts";
+import { pluginsOf } from "./plugins.ts";
 
 const completionCommand: CommandSpec = {
   path: ["completion"],
@@ -60,10 +64,16 @@ const completionCommand: CommandSpec = {
     { command: "source <(revoada completion bash)", meaning: "for this session" },
     { command: "revoada completion fish > ~/.config/fish/completions/revoada.fish", meaning: "for good" },
   ],
-  run: async ({ io, arguments: [shell] }) => {
-    const { builtinKinds } = await import("@revoada/face-k8s/kinds");
-    const kinds = [...new Set(builtinKinds.map(({ plural }) => plural))].toSorted();
-    io.stdout.write(renderCompletion(shell as Shell, commands, kinds));
+  run: async (invocation) => {
+    // A shell waits for this when it starts.
+    const plugins = await pluginsOf(invocation, AbortSignal.timeout(1000));
+    const kinds = await kindNames(plugins);
+    const format = { ...formatFlag, choices: formatNames(plugins) };
+    const all = commands.map((one) => ({
+      ...one,
+      flags: one.flags.map((flag) => (flag === formatFlag ? format : flag)),
+    }));
+    invocation.io.stdout.write(renderCompletion(invocation.arguments[0] as Shell, all, kinds));
     return exitCodes.ok;
   },
 };

@@ -1,44 +1,40 @@
 import {
   type Face,
+  type FaceKinds,
+  type FaceKindsContext,
+  type FacePlugin,
   isFabricError,
+  type ListedKind,
   type PlainValue,
-  type ResourceDocument,
   type ResourceRef,
-  type ResourceSelector,
 } from "@revoada/fabric";
-import type { Kind, KubeObject, Printer } from "@revoada/face-k8s/kinds";
-import type { ListedKind } from "@revoada/face-systemd/files";
-import { defaultFormats } from "@revoada/format";
 import { CliUsageError } from "../errors.ts";
+import type { Invocation } from "./command.ts";
+import { pluginsOf } from "./plugins.ts";
+import { resourceReader } from "./stored-resources.ts";
 import { hint } from "./suggest.ts";
 
 /** The part of a face that kind discovery needs. */
-type Lists = Pick<Face, "list">;
+type Lists = Pick<Face, "get" | "list">;
 
 /** A kind as a command names it: `Deployment.apps`, `deployments`, `deploy`. */
 export interface KnownKind {
   readonly kind: string;
   /** The group that was named, if any: lists then hold no other. */
   readonly group?: string;
-  /** A group that lists leave out although it has a kind of this name. */
-  readonly hiddenGroup?: string;
+  /** Groups that lists leave out even if they have a kind of this name. */
+  readonly hiddenGroups?: readonly string[];
   /** Groups in which a resource of this name is looked for, in this order. */
   readonly groups: readonly string[];
-  /** True for kinds of Kubernetes whose resources belong to a namespace; undefined for kinds that only this cluster knows. */
+  /** This and `columns` are absent for kinds that no face knows. */
   readonly isNamespaced?: boolean;
-  /** The columns of kubectl; absent for kinds that it does not know. */
-  readonly printer?: Printer;
+  readonly columns?: ListedKind["columns"];
 }
 
 const kindPattern = /^[A-Za-z](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
-const definitions: ResourceSelector = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
 
 /** Matches the kind, its plural, its singular and its short names, in any case. */
-function matches(
-  kind: Pick<Kind, "group" | "kind" | "plural" | "shortNames"> & Partial<Pick<Kind, "singular">>,
-  name: string,
-  group: string | undefined,
-): boolean {
+function matches(kind: ListedKind, name: string, group: string | undefined): boolean {
   if (group !== undefined && kind.group !== group) return false;
   return [kind.kind.toLowerCase(), kind.plural, kind.singular, ...kind.shortNames].includes(name.toLowerCase());
 }
@@ -64,47 +60,44 @@ async function lookUp(
   }
 }
 
-/** The kinds that definitions of custom resources add. */
-async function definedKinds(face: Lists, signal: AbortSignal): Promise<readonly Kind[]> {
-  const { customKinds } = await import("@revoada/face-k8s/kinds");
-  const items = await lookUp(face, definitions, { consistency: "stale", format: "json", signal });
-  const json = defaultFormats().get("json");
-  return items
-    .flatMap(({ format, body }) => (format === "json" ? json.decode(body, "definition") : []))
-    .flatMap(({ value }) => customKinds(value as unknown as KubeObject));
+/** Loads the kinds of the faces whose group `isWanted`. */
+export function loadKinds(
+  plugins: readonly FacePlugin[],
+  context: FaceKindsContext,
+  isWanted: (group: string | undefined) => boolean,
+): Promise<readonly FaceKinds[]> {
+  return Promise.all(plugins.flatMap(({ kinds }) => (kinds && isWanted(kinds.group) ? [kinds.load(context)] : [])));
 }
 
-/** Plain `jobs` means those of Kubernetes, so Nomad's have short names. */
-const nomadJobs: ListedKind = {
-  group: "nomad.revoada.dev",
-  kind: "Job",
-  plural: "jobs",
-  shortNames: ["nomadjob", "nomadjobs"],
-  isNamespaced: true,
-  columns: ["type", "phase", "version", "message"].map((name) => ({
-    name,
-    cell: ({ status }: { status?: Record<string, string | number> }) => String(status?.[name] ?? ""),
-  })),
-};
-
-/** The kinds of the Nomad, systemd and supervisor faces. */
-async function faceKinds(): Promise<readonly ListedKind[]> {
-  const faces = await Promise.all([import("@revoada/face-systemd/files"), import("@revoada/face-bare-metal/files")]);
-  return [nomadJobs, ...faces.flatMap(({ kinds }) => kinds)];
+/** The first kind that passes the test. Definitions are read only if they are needed. */
+export async function firstKind(
+  faces: readonly FaceKinds[],
+  test: (kind: ListedKind) => boolean,
+): Promise<ListedKind | undefined> {
+  for (const face of faces) {
+    const found = face.kinds.find(test) ?? (await face.definedKinds?.())?.find(test);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
-function knownFaceKind({ group, kind, isNamespaced, columns }: ListedKind): KnownKind {
-  const printer: Printer = {
-    columns: [{ name: "Name" }, ...columns].map(({ name }) => ({
-      name,
-      type: "string",
-      format: "",
-      description: "",
-      priority: 0,
-    })),
-    cells: (object) => [object.metadata?.name, ...columns.map(({ cell }) => cell(object))],
-  };
-  return { kind, group, groups: [group], isNamespaced, printer };
+/** The plurals of all kinds that need no definition, for completion. */
+export async function kindNames(plugins: readonly FacePlugin[]): Promise<readonly string[]> {
+  const faces = await loadKinds(plugins, { documents: [], read: () => Promise.resolve([]) }, () => true);
+  return [...new Set(faces.flatMap(({ kinds }) => kinds.map(({ plural }) => plural)))].toSorted();
+}
+
+const nameColumn = { name: "Name", cell: ({ metadata }: { metadata: { name: string } }) => metadata.name };
+
+function knownKind({
+  kind,
+  group,
+  storageGroup = group,
+  isNamespaced,
+  columns,
+}: ListedKind): KnownKind & { group: string } {
+  const all = columns.some(({ name }) => name === nameColumn.name) ? columns : [nameColumn, ...columns];
+  return { kind, group: storageGroup, groups: [...new Set([storageGroup, group])], isNamespaced, columns: all };
 }
 
 /** True if a resource without a group has exactly this kind, such as `Deploy` or `Unit`. It goes before other meanings of the word. */
@@ -132,56 +125,43 @@ async function storedKind(
 }
 
 /**
- * Finds the kind that a word means, whether it is the kind itself, in lower case, a plural or a short name. Rejects with `CLI_UNKNOWN_KIND` for a word in lower case where neither
- * Kubernetes nor a custom resource definition has such a kind and no resource of it is stored.
+ * Finds the kind that a word means, whether it is the kind itself, in lower case, a plural or a short name. Rejects with `CLI_UNKNOWN_KIND` for a word in lower case where no
+ * face has such a kind and no resource of it is stored.
  */
-export async function findKind(face: Lists, word: string, signal: AbortSignal): Promise<KnownKind> {
-  const { builtinKinds, printerOf } = await import("@revoada/face-k8s/kinds");
+export async function findKind(invocation: Invocation, face: Lists, word: string): Promise<KnownKind> {
+  const { signal } = invocation.io;
+  const plugins = await pluginsOf(invocation);
+  const context = { documents: [], read: resourceReader(face, { consistency: "stale", signal }) };
   const { name, group } = splitKind(word);
-  const served =
-    builtinKinds.find((kind) => matches(kind, name, group)) ??
-    (await definedKinds(face, signal)).find((kind) => matches(kind, name, group));
-  if (served !== undefined && !(served.kind !== name && group === undefined && (await isOwnKind(face, name, signal)))) {
-    const { kind, storageGroup, isNamespaced } = served;
-    const listed = group === undefined ? { hiddenGroup: nomadJobs.group } : { group: storageGroup };
-    const groups = [...new Set([storageGroup, group ?? ""])];
-    return { kind, ...listed, groups, isNamespaced, printer: printerOf(served) };
+  const general = await loadKinds(plugins, context, (own) => own === undefined);
+  const served = await firstKind(general, (kind) => matches(kind, name, group));
+  if (served !== undefined && group !== undefined) return knownKind(served);
+  if (served !== undefined && (served.kind === name || !(await isOwnKind(face, name, signal)))) {
+    const { group: storageGroup, ...known } = knownKind(served);
+    const hiddenGroups = plugins.flatMap(({ kinds }) => kinds?.group ?? []).filter((own) => own !== storageGroup);
+    return { ...known, hiddenGroups, groups: [...new Set([storageGroup, ""])] };
   }
   const stored = await storedKind(face, { name, ...(group === undefined ? {} : { group }) }, signal);
-  const ofFace = (await faceKinds()).find((kind) => matches(kind, name, group ?? stored?.groups[0]));
-  if (ofFace !== undefined && !(group === undefined && (await isOwnKind(face, name, signal))))
-    return knownFaceKind(ofFace);
+  const likelyGroup = group ?? stored?.groups[0];
+  const others = await loadKinds(plugins, context, (own) => own !== undefined && own === (likelyGroup ?? own));
+  const ofFace = await firstKind(others, (kind) => matches(kind, name, likelyGroup));
+  if (ofFace !== undefined && !(group === undefined && (await isOwnKind(face, name, signal)))) return knownKind(ofFace);
   if (stored !== undefined) return stored;
   // A user's own kind exists before its first resource, and after its last.
   if (/^[A-Z]/.test(name) && kindPattern.test(name))
     return { kind: name, ...(group === undefined ? {} : { group }), groups: [group ?? ""] };
-  const known = builtinKinds.flatMap(({ plural, singular }) => [plural, singular]);
+  const all = [...general, ...others].flatMap(({ kinds }) => kinds);
+  const known = all.flatMap(({ kind, plural, singular = kind.toLowerCase() }) => [plural, singular]);
   throw new CliUsageError("CLI_UNKNOWN_KIND", `unknown kind ${JSON.stringify(word.slice(0, 100))}${hint(name, known)}`);
 }
 
-/** The kinds of Kubernetes, and those of definitions that are stored or are among `documents`. */
-export async function servedKinds(
-  face: Lists,
-  documents: readonly ResourceDocument[],
-  signal: AbortSignal,
-): Promise<readonly Kind[]> {
-  const { builtinKinds, customKinds } = await import("@revoada/face-k8s/kinds");
-  const added = documents
-    .filter(({ ref }) => ref.group === definitions.group && ref.kind === definitions.kind)
-    .flatMap(({ value }) => {
-      const definition = value as KubeObject & { readonly spec?: { readonly names?: unknown } };
-      return customKinds({ ...definition, status: { acceptedNames: definition.spec?.names } });
-    });
-  return [...builtinKinds, ...added, ...(await definedKinds(face, signal))];
-}
-
 /** False for a resource that a selector of the kind matches, but that the word does not mean. */
-export function isListed({ hiddenGroup }: Pick<KnownKind, "hiddenGroup">, { group }: ResourceRef): boolean {
-  return hiddenGroup === undefined || group !== hiddenGroup;
+export function isListed({ hiddenGroups = [] }: Partial<KnownKind>, { group = "" }: ResourceRef): boolean {
+  return !hiddenGroups.includes(group);
 }
 
-/** A resource as the printers of Kubernetes take it. */
-export function objectOf(ref: ResourceRef, value: PlainValue): KubeObject {
+/** A resource as columns take it. */
+export function objectOf(ref: ResourceRef, value: PlainValue): object {
   const fields = (typeof value === "object" && value !== null ? value : {}) as Readonly<Record<string, unknown>>;
   const metadata = { ...(fields["metadata"] as object | undefined), name: ref.name };
   return { ...fields, metadata: ref.namespace === undefined ? metadata : { ...metadata, namespace: ref.namespace } };

@@ -1,7 +1,7 @@
 import type { PlainValue, StoredResource } from "@revoada/fabric";
 import type { CliOutput } from "./io.ts";
 import { type OutputFormat, renderValue } from "./output.ts";
-import { valueOf } from "./resource-access.ts";
+import { valueOf } from "./stored-resources.ts";
 
 /** Prints a list in one format. Each resource is reduced to a row as it arrives, so that a long list is never held decoded or as one string. */
 export interface ListPrinter<Row> {

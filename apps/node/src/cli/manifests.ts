@@ -1,13 +1,23 @@
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { formatResourceRef } from "@revoada/fabric";
+import { formatResourceRef, type ResourceReader } from "@revoada/fabric";
 import { maxDocumentBytes, maxDocuments } from "@revoada/format";
+import { builtinFaces } from "../builtins.ts";
 import { CliFileError, CliFileTooLargeError, CliUsageError } from "../errors.ts";
 import { readBounded } from "../files.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
-import { decodeFile, fileFormats, formatOfName, type InputFile, isUnrelated, type Manifest } from "./file-formats.ts";
+import { FileFormats, formatNames, type InputFile, type Manifest } from "./file-formats.ts";
+import { pluginsOf } from "./plugins.ts";
 
 const maxFiles = 10_000;
+
+export const formatFlag: FlagSpec = {
+  name: "format",
+  value: "FORMAT",
+  summary: "the format, if the file name does not show it",
+  choices: formatNames(builtinFaces),
+  hasMoreChoices: true,
+};
 
 /** The flags that select and parse files. */
 export const manifestFlags: readonly FlagSpec[] = [
@@ -20,7 +30,7 @@ export const manifestFlags: readonly FlagSpec[] = [
     repeatable: true,
   },
   { name: "recursive", short: "R", summary: "include subdirectories" },
-  { name: "format", value: "FORMAT", summary: "the format, if the file name does not show it", choices: fileFormats },
+  formatFlag,
   { name: "var", value: "NAME=VALUE", summary: "set a variable of HCL files", repeatable: true },
   {
     name: "var-file",
@@ -37,9 +47,10 @@ export const manifestFlags: readonly FlagSpec[] = [
  * Rejects with `FORMAT_INVALID`, or with `CLI_NOTHING_TO_APPLY` if there is no resource at all.
  */
 export async function readManifests(invocation: Invocation): Promise<readonly Manifest[]> {
+  const formats = new FileFormats(invocation, await pluginsOf(invocation));
   const manifests: Manifest[] = [];
   for (const source of invocation.values("file"))
-    for await (const file of filesOf(invocation, source)) manifests.push(await decodeFile(invocation, file));
+    for await (const file of filesOf(invocation, formats, source)) manifests.push(await formats.decode(file));
   const count = manifests.reduce((sum, { documents }) => sum + documents.length, 0);
   if (count === 0)
     throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${invocation.values("file").join(", ")}: there is no resource`);
@@ -48,7 +59,19 @@ export async function readManifests(invocation: Invocation): Promise<readonly Ma
   return withoutRepeated(manifests).filter(({ documents }) => documents.length > 0);
 }
 
-async function* filesOf(invocation: Invocation, given: string): AsyncGenerator<InputFile> {
+/** Lets the formats whose files do not name their resources choose the names. */
+export async function withNames(manifests: readonly Manifest[], read: ResourceReader): Promise<readonly Manifest[]> {
+  const groups = Map.groupBy(manifests, ({ chooseNames }) => chooseNames);
+  const others = (groups.get(undefined) ?? []).flatMap(({ documents }) => documents);
+  const named = new Map<Manifest, Manifest>();
+  for (const [chooseNames, files] of groups) {
+    const chosen = await chooseNames?.(files, others, read);
+    for (const [index, file] of files.entries()) named.set(file, { ...file, ...chosen?.[index] });
+  }
+  return manifests.flatMap((file) => named.get(file) ?? []).filter(({ documents }) => documents.length > 0);
+}
+
+async function* filesOf(invocation: Invocation, formats: FileFormats, given: string): AsyncGenerator<InputFile> {
   const locate = (source: string): string => resolve(invocation.io.workingDirectory, source);
   const read = async (source: string): Promise<InputFile> => ({
     source,
@@ -56,34 +79,35 @@ async function* filesOf(invocation: Invocation, given: string): AsyncGenerator<I
     bytes: await readBounded(locate(source), maxDocumentBytes, source),
   });
   if (given === "-") return yield { source: "stdin", path: locate("stdin"), bytes: await readStdin(invocation) };
-  const names = await listDirectory(locate(given), invocation.has("recursive")).catch((error: unknown) => {
+  const names = await listDirectory(formats, locate(given), invocation.has("recursive")).catch((error: unknown) => {
     throw new CliFileError("read", given, error);
   });
   if (names === undefined) return yield await read(given);
   if (names.length > maxFiles) throw new CliUsageError("CLI_NOTHING_TO_APPLY", `${given}: more than ${maxFiles} files`);
+  const isManifest = (name: string): boolean => typeof formats.ofPath(locate(join(given, name))) === "string";
   // Beside manifests, other files are usually their inputs, such as the supervisord.conf of an image.
   const hasManifests = names.some(isManifest);
   for (const name of names) {
     const file = await read(join(given, name));
-    if (isUnrelated(file)) continue;
+    if (formats.isUnrelated(file)) continue;
     if (isManifest(name) || !hasManifests) yield file;
     else invocation.io.stderr.write(`warning: skipped ${file.source}, which is beside manifests: name it with -f\n`);
   }
 }
 
-function isManifest(name: string): boolean {
-  return ["yaml", "json", "native"].includes(formatOfName(name) ?? "");
-}
-
-/** The sorted files of a known format, with the drop-ins of units. Undefined if `path` is not a directory. */
-async function listDirectory(path: string, recursive: boolean): Promise<readonly string[] | undefined> {
+/** The sorted files of a known format. Undefined if `path` is not a directory. */
+async function listDirectory(
+  formats: FileFormats,
+  path: string,
+  recursive: boolean,
+): Promise<readonly string[] | undefined> {
   if (!(await stat(path)).isDirectory()) return undefined;
   const names = await readdir(path, { recursive });
-  const dropInDirectories = recursive ? [] : names.filter((name) => formatOfName(`/${name}/any.conf`) === "systemd");
-  for (const directory of dropInDirectories)
+  const subdirectories = recursive ? [] : names.filter((name) => formats.isReadWithParent(join(path, name)));
+  for (const directory of subdirectories)
     names.push(...(await readdir(join(path, directory))).map((name) => join(directory, name)));
   const files: string[] = [];
-  for (const name of names.filter((one) => formatOfName(join(path, one)) !== undefined).toSorted())
+  for (const name of names.filter((one) => formats.ofPath(join(path, one)) !== undefined).toSorted())
     if (!(await stat(join(path, name))).isDirectory()) files.push(name);
   return files;
 }
@@ -91,8 +115,7 @@ async function listDirectory(path: string, recursive: boolean): Promise<readonly
 /** If several files hold a resource, the last one wins, as with kubectl. Twice in one file is an error. */
 function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
   const sources = new Map<string, string>();
-  // Procfiles get their names later.
-  for (const { source, documents } of manifests.filter(({ namings }) => namings === undefined)) {
+  for (const { source, documents } of manifests.filter(({ chooseNames }) => chooseNames === undefined)) {
     for (const { ref } of documents) {
       const name = formatResourceRef(ref);
       if (sources.get(name) === source)
@@ -103,7 +126,7 @@ function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
   return manifests.map((one) => ({
     ...one,
     documents: one.documents.filter(
-      ({ ref }) => one.namings !== undefined || sources.get(formatResourceRef(ref)) === one.source,
+      ({ ref }) => one.chooseNames !== undefined || sources.get(formatResourceRef(ref)) === one.source,
     ),
   }));
 }

@@ -142,7 +142,7 @@ function flagValue(
   if (value === undefined || value === "" || swallowed) {
     throw new CliUsageError("CLI_MISSING_VALUE", `${rawName} needs a value: ${spec.value}`);
   }
-  if (spec.choices !== undefined && !spec.choices.includes(value)) {
+  if (spec.choices !== undefined && !spec.hasMoreChoices && !spec.choices.includes(value)) {
     throw new CliUsageError(
       "CLI_INVALID_VALUE",
       `${rawName}: expected one of ${spec.choices.join(", ")}, got ${describeValue(value)}`,

@@ -3,7 +3,8 @@ import { matchesLabels, objectOf, type Container, type LabelSelector, type Pod }
 import type { NodeClient } from "../client.ts";
 import { CliUsageError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";
-import { atItsPlace, listAll, targetsOf, valueOf } from "./resource-access.ts";
+import { atItsPlace, targetsOf } from "./resource-access.ts";
+import { listAll, valueOf } from "./stored-resources.ts";
 
 export const podArgument: ArgumentSpec = { name: "POD", required: true, completes: "pod" };
 export const containerFlag: FlagSpec = {

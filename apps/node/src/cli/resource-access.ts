@@ -1,23 +1,16 @@
 import {
   isFabricError,
-  type Face,
   type FaceReadOptions,
-  formatResourceRef,
   parseResourceRef,
   parseResourceSelector,
-  type PlainValue,
-  type ResourceFormat,
   type ResourceRef,
   type ResourceSelector,
-  type Revision,
-  type StoredResource,
 } from "@revoada/fabric";
-import { defaultFormats } from "@revoada/format";
 import type { NodeClient } from "../client.ts";
 import { CliUsageError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { defaultNamespace } from "./commands/common.ts";
-import { findKind, isListed, type KnownKind } from "./kinds.ts";
+import { findKind, type KnownKind } from "./kinds.ts";
 
 export const staleFlag: FlagSpec = {
   name: "stale",
@@ -28,8 +21,6 @@ export const allNamespacesFlag: FlagSpec = {
   short: "A",
   summary: "resources of all namespaces",
 };
-
-const pageSize = 500;
 
 /** `KIND`, `KIND NAME…` or `KIND/NAME…` as a command was given them. */
 export interface Target {
@@ -72,7 +63,7 @@ export async function atItsPlace<T>(
   target: Target,
   ask: (ref: ResourceRef, known: KnownKind) => Promise<T>,
 ): Promise<T> {
-  const known = await findKind(node.face, target.kind, invocation.io.signal);
+  const known = await findKind(invocation, node.face, target.kind);
   let missing: unknown;
   for (const ref of placesOf(invocation, known, target.name ?? "")) {
     try {
@@ -83,48 +74,6 @@ export async function atItsPlace<T>(
     }
   }
   throw missing;
-}
-
-/** The result of a list. */
-export interface Listing<Item> {
-  readonly revision: Revision;
-  /** The maximum staleness of a stale read. */
-  readonly ageMs?: number;
-  readonly items: readonly Item[];
-}
-
-/** Lists all resources that a selector matches, page by page, and returns what `keep` makes of each, sorted by kind, namespace and name. */
-export async function listAll<Item>(
-  face: Pick<Face, "list">,
-  selector: ResourceSelector,
-  options: FaceReadOptions,
-  keep: (resource: StoredResource) => Item,
-  known: Pick<KnownKind, "hiddenGroup"> = {},
-): Promise<Listing<Item>> {
-  const found: { readonly ref: ResourceRef; readonly item: Item }[] = [];
-  let page = await face.list(selector, { limit: pageSize, ...options });
-  const { revision, ageMs } = page;
-  for (;;) {
-    for (const resource of page.items)
-      if (isListed(known, resource.ref)) found.push({ ref: resource.ref, item: keep(resource) });
-    if (page.next === undefined) break;
-    page = await face.list(selector, { limit: pageSize, ...options, next: page.next });
-  }
-  const items = found.toSorted((one, other) => compareRefs(one.ref, other.ref)).map(({ item }) => item);
-  return { revision, ...(ageMs === undefined ? {} : { ageMs }), items };
-}
-
-function compareRefs(one: ResourceRef, other: ResourceRef): number {
-  return (
-    compareText(one.kind, other.kind) ||
-    compareText(one.group, other.group) ||
-    compareText(one.namespace, other.namespace) ||
-    compareText(one.name, other.name)
-  );
-}
-
-function compareText(one = "", other = ""): number {
-  return one === other ? 0 : one < other ? -1 : 1;
 }
 
 /** The selectors of what `KIND` means in the namespaces that the flags name. */
@@ -138,19 +87,6 @@ export function selectorsOf(
   if (asked !== undefined) return [parseResourceSelector({ ...selector, namespace: asked })];
   // Older releases stored resources without a namespace that kubectl would have put into the default one.
   return isNamespaced === true ? ["", defaultNamespace].map((namespace) => ({ ...selector, namespace })) : [selector];
-}
-
-/** The value of a body, whole numbers of 64 bits included. */
-export function valueOf({
-  ref,
-  format,
-  body,
-}: {
-  readonly ref: ResourceRef;
-  readonly format: ResourceFormat;
-  readonly body: Uint8Array;
-}): PlainValue {
-  return defaultFormats().get(format).decode(body, formatResourceRef(ref))[0]?.value ?? null;
 }
 
 /** Describes the staleness of a stale read. */

@@ -1,10 +1,9 @@
 import type { PlainValue, ResourceRef, Revision, StoredResource } from "@revoada/fabric";
-import type { Column } from "@revoada/face-k8s/kinds";
 import type { Pod } from "@revoada/workload";
 import { objectOf, type KnownKind } from "./kinds.ts";
 import type { ListPrinter } from "./list-printers.ts";
 import { oneLine } from "./output.ts";
-import { valueOf } from "./resource-access.ts";
+import { valueOf } from "./stored-resources.ts";
 
 /** A resource as a row shows it. */
 interface ShownResource {
@@ -39,13 +38,15 @@ function waitNotes({ ref, value }: ShownResource): string {
     .join("");
 }
 
-/** Resources of one kind in the columns of kubectl, one row after another. The first rows set the widths. */
+/** Resources of one kind in the columns of their face, one row after another. The first rows set the widths. */
 export class ResourceTable implements ListPrinter<TableRow> {
   readonly #options: ResourceTableOptions;
+  readonly #columns: KnownKind["columns"];
   #widths: readonly number[] | undefined;
 
   constructor(options: ResourceTableOptions) {
     this.#options = options;
+    this.#columns = options.known.columns?.filter(({ isWide }) => options.isWide || !isWide);
   }
 
   rowOf(resource: StoredResource): TableRow {
@@ -53,7 +54,7 @@ export class ResourceTable implements ListPrinter<TableRow> {
     try {
       return { cells: this.#cells(shown), notes: waitNotes(shown) };
     } catch {
-      // Printers rely on the types of fields, which the raw log does not check.
+      // Columns rely on the types of fields, which the raw log does not check.
       const place = this.#options.withNamespace ? [shown.ref.namespace ?? "-"] : [];
       return { cells: [...place, shown.ref.name, "<invalid>"], notes: "" };
     }
@@ -78,30 +79,21 @@ export class ResourceTable implements ListPrinter<TableRow> {
     return `${padded.join("   ").trimEnd()}\n`;
   }
 
-  /** Unlike kubectl, always shows a pod's node. */
-  #isShown({ name, priority }: Column): boolean {
-    return priority === 0 || this.#options.isWide || (name === "Node" && this.#options.known.kind === "Pod");
-  }
-
   #headings(): readonly string[] {
-    const { known, withNamespace } = this.#options;
-    const own = known.printer?.columns.filter((column) => this.#isShown(column)).map(({ name }) => name.toUpperCase());
-    return [...(withNamespace ? ["NAMESPACE"] : []), ...(own ?? ["NAME", "REVISION"])];
+    const own = this.#columns?.map(({ name }) => name.toUpperCase());
+    return [...(this.#options.withNamespace ? ["NAMESPACE"] : []), ...(own ?? ["NAME", "REVISION"])];
   }
 
   #cells({ ref, revision, value }: ShownResource): readonly string[] {
-    const { known, withNamespace, nowMs } = this.#options;
-    const { printer } = known;
+    const { withNamespace, nowMs } = this.#options;
     const place = withNamespace ? [ref.namespace ?? "-"] : [];
-    if (printer === undefined) return [...place, ref.name, String(revision)];
-    const cells = printer
-      .cells(objectOf(ref, value), nowMs())
-      .filter((_, index) => this.#isShown(printer.columns[index] as Column));
-    return [...place, ...cells.map((cell) => oneLine(textOf(cell)))];
+    if (this.#columns === undefined) return [...place, ref.name, String(revision)];
+    const object = objectOf(ref, value);
+    return [...place, ...this.#columns.map((column) => oneLine(textOf(column.cell(object, nowMs()))))];
   }
 }
 
-/** A cell of a printer as text. */
+/** A cell as text. */
 export function textOf(cell: unknown): string {
   if (cell === undefined || cell === null) return "";
   return typeof cell === "string" ? cell : JSON.stringify(cell);

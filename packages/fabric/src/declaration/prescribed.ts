@@ -39,7 +39,11 @@ export function prescribedDatacenter(): FabricStrategy {
   });
 }
 
-/** The certified Kubernetes face of a version such as `"1.34"`. Throws `FABRIC_INVALID_VALUE` for anything else. */
+/**
+ * Declares the Kubernetes face under a version such as `"1.34"`. Throws `FABRIC_INVALID_VALUE` for anything else.
+ *
+ * `version` and `certifiedCncf` are labels that go into the cluster's id. They select nothing: `@revoada/face-k8s` serves 1.36, and is not certified.
+ */
 export function prescribedKubernetes(version: string): FabricFace {
   return parseFace(
     { name: `kubernetes-${version}`, kind: { protocol: "kubernetes", version, certifiedCncf: true } },

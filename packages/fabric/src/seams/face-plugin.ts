@@ -1,4 +1,6 @@
 import type { ResourceSelector } from "../objects/resource.ts";
+import type { FaceFileFormat } from "./face-files.ts";
+import type { FaceKinds, FaceKindsContext } from "./face-kinds.ts";
 import type { ObjectCatalog } from "./objects.ts";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings } from "./served-face.ts";
 
@@ -23,6 +25,13 @@ export interface FacePlugin {
   /** Loads a `FaceWorkerModule` of `@revoada/workload`, which has the types of pods, once a pod on this node names the face. */
   readonly worker?: (() => Promise<{ podWorker(context: object): object }>) | undefined;
   readonly boot?: FaceBootFiles | undefined;
+  /** Its file formats. Commands make the plugin without settings, for these and for `kinds`. */
+  readonly files?: readonly FaceFileFormat[];
+  readonly kinds?: {
+    /** The API group of all of them. A face without one, such as Kubernetes, has the first claim on a kind's name, and reviews all other groups. */
+    readonly group?: string;
+    load(context: FaceKindsContext): Promise<FaceKinds>;
+  };
   /**
    * Lets another thread make the same plugin, with `(await import(module)).facePlugin(settings)`. `module` is a file URL.
    * A plugin without it runs in the caller's thread.

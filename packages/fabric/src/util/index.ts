@@ -11,3 +11,4 @@ export { mapAsync } from "./map-async.ts";
 export { pacedChunks } from "./paced-chunks.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { SerialMap } from "./serial-map.ts";
+export { hint, suggest } from "./suggest.ts";

@@ -11,19 +11,18 @@ import {
   type ResourceFormat,
   type ResourceRef,
 } from "@revoada/fabric";
-import type { Kind } from "@revoada/face-k8s/kinds";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Manifest } from "../file-formats.ts";
-import { servedKinds } from "../kinds.ts";
-import { manifestFlags, readManifests } from "../manifests.ts";
+import { firstKind } from "../kinds.ts";
+import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { oneLine, renderTable, type Style } from "../output.ts";
-import { withProcfileNames } from "../procfile-names.ts";
-import { valueOf } from "../resource-access.ts";
-import { apiVersionOf, type Findings, reviewManifests } from "../review.ts";
+import { pluginsOf } from "../plugins.ts";
+import { resourceReader, valueOf } from "../stored-resources.ts";
+import { facesByGroup, type FacesOf, type Findings, reviewManifests } from "../review.ts";
 import {
   clientFlags,
   defaultNamespace,
@@ -78,19 +77,20 @@ function strayTest(node: NodeClient, signal: AbortSignal): (ref: ResourceRef) =>
 async function withNamespaces(
   invocation: Invocation,
   node: NodeClient,
-  kinds: readonly Kind[],
+  facesOf: FacesOf,
   manifests: readonly Manifest[],
 ): Promise<readonly Manifest[]> {
   const asked = invocation.value("namespace");
-  const namespaced = new Set(kinds.filter((one) => one.isNamespaced).map(({ group, kind }) => `${group}/${kind}`));
   const isStray = strayTest(node, invocation.io.signal);
   const place = async (source: string, document: ResourceDocument): Promise<ResourceDocument> => {
     const { ref } = document;
     const name = `${source}: ${formatResourceRef(ref)}`;
     if (asked !== undefined && ref.namespace !== undefined && ref.namespace !== asked)
       throw new CliUsageError("CLI_INVALID_VALUE", `${name} belongs to another namespace than --namespace ${asked}`);
-    const isNamespaced = apiVersionOf(document) !== undefined && namespaced.has(`${ref.group ?? ""}/${ref.kind}`);
-    if (ref.namespace !== undefined || !isNamespaced) return document;
+    if (ref.namespace !== undefined) return document;
+    const faces = await facesOf(document);
+    const known = await firstKind(faces, ({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
+    if (!known?.isNamespaced || known.isNamespaceOptional) return document;
     if (asked !== undefined || !(await isStray(ref))) return inNamespace(document, asked ?? defaultNamespace);
     warn(
       invocation,
@@ -172,16 +172,15 @@ async function apply(invocation: Invocation): Promise<number> {
   return withNode(invocation, async (node) => {
     const manifests: Manifest[] = [];
     const { signal } = invocation.io;
-    const read = await withProcfileNames(node, files, signal);
+    const read = await withNames(files, resourceReader(node.face, { signal }));
     for (const warning of read.flatMap(({ warnings = [] }) => warnings))
       invocation.io.stderr.write(`warning: ${warning}\n`);
-    const kinds = await servedKinds(
-      node.face,
-      read.flatMap(({ documents }) => documents),
-      signal,
-    );
-    const placed = await withNamespaces(invocation, node, kinds, read);
-    report(invocation, await reviewManifests(node.face, kinds, placed, signal));
+    const facesOf = facesByGroup(await pluginsOf(invocation), {
+      documents: read.flatMap(({ documents }) => documents),
+      read: resourceReader(node.face, { consistency: "stale", signal }),
+    });
+    const placed = await withNamespaces(invocation, node, facesOf, read);
+    report(invocation, await reviewManifests(facesOf, placed));
     for (const manifest of placed)
       manifests.push(manifest.isConverted ? await withStoredFields(node, manifest, signal) : manifest);
     checkSizes(manifests);

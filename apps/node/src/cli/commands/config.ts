@@ -12,7 +12,7 @@ import { settings } from "../../config/settings.ts";
 import { declare, foundingOperators } from "../../daemon/declare.ts";
 import { toPlain } from "../../daemon/status.ts";
 import { ConfigInvalidError, FaceDoesNotListenError } from "../../errors.ts";
-import { loadFace } from "../../faces/load.ts";
+import { facePlugin } from "../../face-packages.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { outputFlag, renderTable, type Cell } from "../output.ts";
@@ -108,9 +108,9 @@ async function checkFaces(sources: ConfigSources): Promise<void> {
   const { faces = [] } = await loadConfig(sources);
   for (const face of faces) {
     try {
-      await loadFace(face);
+      await (await facePlugin(face)).serve?.();
     } catch (error) {
-      if (!isFabricError(error)) throw error;
+      if (!(error instanceof Error)) throw error;
       const source = (await explainConfig(sources)).find(({ name }) => name === "faces")?.source;
       throw new ConfigInvalidError(source ?? "--face", error.message);
     }

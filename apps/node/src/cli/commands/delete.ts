@@ -3,10 +3,10 @@ import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { manifestFlags, readManifests } from "../manifests.ts";
+import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { renderError } from "../output.ts";
-import { withProcfileNames } from "../procfile-names.ts";
 import { atItsPlace, targetsOf, type Target } from "../resource-access.ts";
+import { resourceReader } from "../stored-resources.ts";
 import {
   clientFlags,
   defaultNamespace,
@@ -36,10 +36,14 @@ type Delete = (ref: ResourceRef) => Promise<Deleted>;
 
 /** For each resource of the files, the references under which `apply` may have stored it. */
 async function fromFiles(invocation: Invocation, node: NodeClient): Promise<readonly (readonly ResourceRef[])[]> {
-  const manifests = await withProcfileNames(node, await readManifests(invocation), invocation.io.signal);
+  const read = resourceReader(node.face, { signal: invocation.io.signal });
+  const manifests = await withNames(await readManifests(invocation), read);
   const namespace = invocation.value("namespace") ?? defaultNamespace;
   return manifests.flatMap(({ documents, isConverted }) =>
-    documents.map(({ ref }) => (ref.namespace === undefined && !isConverted ? [{ ...ref, namespace }, ref] : [ref])),
+    documents.map(({ ref }) => {
+      if (ref.namespace !== undefined) return [ref];
+      return isConverted ? [ref, { ...ref, namespace }] : [{ ...ref, namespace }, ref];
+    }),
   );
 }
 

@@ -9,7 +9,8 @@ import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { KnownKind } from "../kinds.ts";
 import { ageOf, painter, renderFacts, renderTable, type Cell } from "../output.ts";
-import { atItsPlace, listAll, targetsOf, valueOf } from "../resource-access.ts";
+import { atItsPlace, targetsOf } from "../resource-access.ts";
+import { listAll, valueOf } from "../stored-resources.ts";
 import { textOf } from "../resource-table.ts";
 import { defaultNamespace, kindArgument, namespaceFlag, withNode, type Paint } from "./common.ts";
 
@@ -25,16 +26,15 @@ function pairs(value: unknown): string {
 }
 
 function factsOf(
-  { printer }: KnownKind,
+  { columns = [] }: KnownKind,
   ref: ResourceRef,
   value: Fields,
   nowMs: number,
 ): readonly (readonly [string, Cell])[] {
   const metadata = (value["metadata"] ?? {}) as Fields;
   const object = { ...value, metadata: { ...metadata, name: ref.name } };
-  const cells = printer?.cells(object, nowMs) ?? [];
-  const own = (printer?.columns ?? []).flatMap(({ name }, index) => {
-    const text = textOf(cells[index]);
+  const own = columns.flatMap((column) => {
+    const [name, text] = [column.name, textOf(column.cell(object, nowMs))];
     return name === "Name" || text === "" || text === "<none>" ? [] : [[name.toLowerCase(), text] as const];
   });
   return [

@@ -9,7 +9,6 @@ import { documentPrinter, type ListPrinter, namePrinter, nativePrinter, writePie
 import {
   allNamespacesFlag,
   atItsPlace,
-  listAll,
   readOptions,
   renderAge,
   selectorsOf,
@@ -17,6 +16,7 @@ import {
   targetsOf,
   type Target,
 } from "../resource-access.ts";
+import { listAll } from "../stored-resources.ts";
 import { ResourceTable } from "../resource-table.ts";
 import { kindArgument, namespaceFlag, withNode } from "./common.ts";
 
@@ -66,7 +66,7 @@ function tableOf(invocation: Invocation, known: KnownKind): ResourceTable {
 
 async function getList(invocation: Invocation, node: NodeClient, { kind }: Target): Promise<void> {
   const { io } = invocation;
-  const known = await findKind(node.face, kind, io.signal);
+  const known = await findKind(invocation, node.face, kind);
   const format: ResourceFormat = formatOf(invocation) === "native" ? "native" : "json";
   const selectors = selectorsOf(invocation, known);
   const options = { format, ...readOptions(invocation) };

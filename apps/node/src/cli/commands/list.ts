@@ -16,13 +16,15 @@ import { exitCodes } from "../exit-codes.ts";
 import { findKind, isListed, type KnownKind } from "../kinds.ts";
 import { renderDocument, renderItem, writePieces } from "../list-printers.ts";
 import { oneLine, painter, tableLines, type Cell } from "../output.ts";
-import { listAll, readOptions, renderAge, staleFlag, valueOf } from "../resource-access.ts";
+import { readOptions, renderAge, staleFlag } from "../resource-access.ts";
+import { listAll, valueOf } from "../stored-resources.ts";
 import { clientFlags, kindArgument, namespaceFlag, numberFlag, outputOf, withNode } from "./common.ts";
 
 const selectorFlag = { ...namespaceFlag, summary: 'only this namespace ("" for none)' };
 
-async function kindOf({ arguments: [word], io }: Invocation, node: NodeClient): Promise<Partial<KnownKind>> {
-  return word === undefined ? {} : findKind(node.face, word, io.signal);
+async function kindOf(invocation: Invocation, node: NodeClient): Promise<Partial<KnownKind>> {
+  const [word] = invocation.arguments;
+  return word === undefined ? {} : findKind(invocation, node.face, word);
 }
 
 function selectorOf(invocation: Invocation, { kind, group }: Partial<KnownKind>): ResourceSelector {
