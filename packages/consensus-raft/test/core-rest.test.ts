@@ -1,7 +1,7 @@
 /** When a core quiesces and wakes, and which state it takes from its host. */
 import { expect, test } from "vitest";
 import { configurationOf } from "../src/core/configuration.ts";
-import type { Presence } from "../src/core/quiescence.ts";
+import type { Presence } from "../src/core/types.ts";
 import { electionTimeoutMs as T, entry, nodeId, replicas, TestCluster, TestNode } from "./support/cluster.ts";
 
 /** The host's state, controlled by the test. */

@@ -7,7 +7,7 @@
  * @packageDocumentation
  */
 export { clusterBugs, type ClusterBug } from "./cluster/bugs.ts";
-export { checkFencedWrites, fencedValue, parseFencedWrite, type FencedWrite } from "./cluster/duty-workload.ts";
+export { checkFencedWrites, fencedValue, type FencedWrite, parseFencedWrite } from "./cluster/fenced-writes.ts";
 export { describeFault, scheduleFaults, type Fault, type TimedFault } from "./cluster/faults.ts";
 export { checkWrites, readHistory, type WriteRecord, type WrittenHistory } from "./cluster/history.ts";
 export { Monitor } from "./cluster/monitor.ts";

@@ -1,9 +1,15 @@
+import type { Clock } from "@revoada/fabric";
 import { ProtocolViolationError } from "./errors.ts";
-import type { ConnectionHost } from "./connection.ts";
 import type { Frame } from "./core/frame.ts";
+import type { TransportLimits } from "./limits.ts";
 import type { Wire } from "./wire.ts";
 
 type Sign = Extract<Frame, { readonly kind: "ping" | "pong" | "retire" | "stay" }>;
+
+interface LivenessHost {
+  readonly clock: Clock;
+  readonly limits: TransportLimits;
+}
 
 /** The connection's callbacks for its liveness checks. */
 export interface LivenessOwner {
@@ -36,7 +42,7 @@ export function smoothed(previousMs: number | undefined, sampleMs: number): numb
  */
 export class Liveness {
   readonly #wire: Wire;
-  readonly #host: ConnectionHost;
+  readonly #host: LivenessHost;
   readonly #owner: LivenessOwner;
   #pingToken = 0;
   #pingAtMs = 0;
@@ -56,7 +62,7 @@ export class Liveness {
   #usedMs: number;
   #retiring = false;
 
-  constructor(wire: Wire, host: ConnectionHost, owner: LivenessOwner) {
+  constructor(wire: Wire, host: LivenessHost, owner: LivenessOwner) {
     this.#wire = wire;
     this.#host = host;
     this.#owner = owner;

@@ -8,7 +8,8 @@
 export { workloadKeys } from "./contract/session.ts";
 export { foundWorkloads } from "./driver/activation.ts";
 export { WitnessedNodes, type WitnessedNodesOptions } from "./driver/witnessed-nodes.ts";
-export { workloadDuty, type WorkloadDutyOptions } from "./driver/workload-duty.ts";
+export { workloadDuty } from "./driver/workload-duty.ts";
+export type { WorkloadDutyOptions } from "./driver/options.ts";
 export { nodeAuthorizer } from "./node-rights/authorizer.ts";
 export type { KeyRange, NodeAuthorizerOptions } from "./node-rights/scope.ts";
 

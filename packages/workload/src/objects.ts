@@ -14,7 +14,7 @@ export {
 export type { PodUsage } from "./contract/pod-usage.ts";
 export { compareQuantities, type ExactQuantity, readQuantity, writeQuantity } from "./core/admission/exact-quantity.ts";
 export { afterDeletion } from "./core/controllers/lifecycle.ts";
-export { pendingPod, qosClassOf } from "./core/controllers/new-pod.ts";
+export { pendingPod } from "./core/controllers/new-pod.ts";
 export { withDefaults } from "./defaults/with-defaults.ts";
 export { countedEvent, eventName, eventNamespace, type EventRecord } from "./events/event-record.ts";
 export { conditionOf, isConditionTrue, withCondition } from "./helpers/conditions.ts";
@@ -26,6 +26,7 @@ export {
 export {
   availableFromMs, containersOf, containerStatusOf, isPodActive, isPodAvailable, isPodFinished, isPodReady,
 } from "./helpers/pods.ts";
+export { qosClassOf } from "./helpers/qos-class.ts";
 export { parseQuantity } from "./helpers/quantity.ts";
 export { formatSelector, hasLabels, type Labels, matchesLabels } from "./helpers/selectors.ts";
 export { timeOf, timestamp } from "./helpers/time.ts";

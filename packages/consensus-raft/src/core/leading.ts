@@ -1,9 +1,8 @@
 import type { NodeId } from "@revoada/fabric";
 import { quorumValue } from "./configuration.ts";
-import { voidLease } from "./lease.ts";
 import { handOver, hasDeparted, syncProgress } from "./membership.ts";
 import type { Progress } from "./progress.ts";
-import { advanceRepairs, broadcastHeartbeat, finishRound } from "./reads.ts";
+import { advanceRepairs, broadcastHeartbeat, finishRound, voidLease } from "./reads.ts";
 import { appendOwn, broadcastAppend, maybeApply, maybeCommit, sendAppend, sendEntries } from "./replication.ts";
 import { quiesceInstead } from "./quiescence.ts";
 import { becomeFollower, longestGapMs, patienceMs, syncAllowanceMs } from "./roles.ts";

@@ -4,37 +4,6 @@ import { beginRound, broadcastHeartbeat } from "./reads.ts";
 import { restartElectionTimer } from "./roles.ts";
 import type { CoreState } from "./state.ts";
 
-/*
- * An idle group is quiescent: its leader sends no heartbeats and its followers run no election timers. Their hosts exchange one beat for all
- * quiescent groups instead. See docs/groups.md.
- *
- * A beat only updates the time at which a leader or a follower was last heard, as a heartbeat or its answer would. Terms, votes, commits and
- * configurations change by messages of the group alone.
- */
-
-/** Liveness of other replicas, derived from their hosts' beats. */
-export interface Presence {
-  /** When the host of `peer` last confirmed this group's leader and term, or -Infinity. */
-  heardMs(peer: NodeId): number;
-  /** True if the host of `peer` is alive and accepts beats in place of this group's heartbeats. */
-  covers(peer: NodeId): boolean;
-  /** True if the host of `peer` has been silent for so long that waiting for its replica is of no use. */
-  isGone(peer: NodeId): boolean;
-}
-
-/** The leader and term under which a group became quiescent. A change of either ends that. */
-export interface Quiescence {
-  readonly leader: NodeId;
-  readonly term: number;
-}
-
-/** The heartbeat round that all followers must answer first: it proves that they have the whole log and know the commit index. */
-export interface QuiesceRound {
-  readonly term: number;
-  readonly lastIndex: number;
-  readonly round: number;
-}
-
 /** Election timeouts after which a follower on a silent host is no longer waited for. */
 const goneTimeouts = 2;
 

@@ -1,13 +1,14 @@
-import type {
-  Configuration,
-  ConsensusRole,
-  LogBase,
-  NodeId,
-  ReplicaId,
-  ReplicaProgress,
-  StoreId,
+import {
+  type Configuration,
+  type ConsensusRole,
+  InvariantError,
+  type LogBase,
+  type NodeId,
+  type ReplicaId,
+  type ReplicaProgress,
+  shortId,
+  type StoreId,
 } from "@revoada/fabric";
-import { InvariantError, shortId } from "@revoada/fabric";
 import { isLearner } from "./configuration.ts";
 import { handleVoteRequest, handleVoteResponse, mayCampaign, ownVoteDurable, preCampaign } from "./election.ts";
 import {
@@ -32,9 +33,8 @@ import {
   tickLeader,
   transferAllowanceMs,
 } from "./leading.ts";
-import { holdsLease } from "./lease.ts";
 import { afterCommit, handleChange } from "./membership.ts";
-import { handleRead } from "./reads.ts";
+import { handleRead, holdsLease } from "./reads.ts";
 import { handleApplied, handleLogRead, handlePersisted, maybeApply } from "./replication.ts";
 import { endQuiescence, refreshPresence, quiesceFollower, isQuiescent, wake, wasHeard } from "./quiescence.ts";
 import {

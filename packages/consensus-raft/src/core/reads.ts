@@ -1,5 +1,4 @@
 import { quorumValue } from "./configuration.ts";
-import { holdsLease } from "./lease.ts";
 import type { Progress } from "./progress.ts";
 import type { CoreState } from "./state.ts";
 
@@ -112,4 +111,25 @@ function othersConfirmed(core: CoreState, repaired: Progress): boolean {
     if (peer === undefined || peer.storeId !== voter.storeId || peer.round < repaired.repairRound) return false;
   }
   return true;
+}
+
+/** True while no other leader can exist, so that reads need no round. */
+export function holdsLease(core: CoreState): boolean {
+  const { lease, configuration, nowMs } = core;
+  if (lease === undefined || configuration === undefined || !core.isLeader) return false;
+  // Before an entry of the own term has committed, the commit index may lag (etcd#7331).
+  if (lease.isTransferred || core.transfer !== undefined || core.commitIndex < core.termStartIndex) return false;
+  const sinceMs = quorumValue(configuration, (voter) => {
+    if (voter.id === core.self.id) return voter.storeId === core.self.storeId ? nowMs : -Infinity;
+    const peer = core.progress.get(voter.id);
+    return peer === undefined || peer.storeId !== voter.storeId || peer.corrupt ? -Infinity : peer.confirmedMs;
+  });
+  return nowMs - sinceMs < lease.durationMs;
+}
+
+/** Invalidates the lease until a new round is confirmed. */
+export function voidLease(core: CoreState): void {
+  if (core.lease === undefined) return;
+  core.lease.voidUpTo(core.round);
+  for (const peer of core.progress.values()) peer.confirmedMs = -Infinity;
 }

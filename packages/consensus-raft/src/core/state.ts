@@ -1,20 +1,28 @@
-import type { Configuration, LogBase, LogEntry, NodeId, ReplicaId } from "@revoada/fabric";
-import { InvariantError } from "@revoada/fabric";
+import {
+  type Configuration,
+  InvariantError,
+  type LogBase,
+  type LogEntry,
+  type NodeId,
+  type ReplicaId,
+} from "@revoada/fabric";
 import { ConfigurationHistory, isVoter } from "./configuration.ts";
 import { Lease } from "./lease.ts";
 import { CoreLog, entryBytes } from "./log.ts";
 import type { Progress } from "./progress.ts";
-import type { Presence, Quiescence, QuiesceRound } from "./quiescence.ts";
 import {
   asIndex,
   asTerm,
-  defaultCoreLimits,
   type CoreLimits,
   type CoreOptions,
   type CoreRole,
+  defaultCoreLimits,
   type Effect,
   type Message,
   type MessageBody,
+  type Presence,
+  type Quiescence,
+  type QuiesceRound,
   type RejectReason,
 } from "./types.ts";
 

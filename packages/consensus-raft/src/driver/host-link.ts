@@ -1,5 +1,5 @@
 import type { NodeId, ReplicaId, StoreId } from "@revoada/fabric";
-import type { Presence } from "../core/quiescence.ts";
+import type { Presence } from "../core/types.ts";
 import type { TickerTarget } from "./ticker.ts";
 
 /** A replica's timer. */

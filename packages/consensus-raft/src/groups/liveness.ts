@@ -1,5 +1,5 @@
 import type { Clock, Metrics, NodeId, ReplicaId } from "@revoada/fabric";
-import type { Presence } from "../core/quiescence.ts";
+import type { Presence } from "../core/types.ts";
 import type { HostedReplica } from "../driver/host-link.ts";
 import { maxClaims, type Claim } from "./claims.ts";
 import type { Beat, BeatAnswer, HostMessage } from "./host-frame.ts";

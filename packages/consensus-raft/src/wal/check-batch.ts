@@ -1,29 +1,6 @@
-import { InvalidValueError, type HardState, type LogBase, type LogEntry } from "@revoada/fabric";
+import type { HardState, LogBase, LogEntry } from "@revoada/fabric";
 import { LogInvalidBatchError } from "./errors.ts";
-import { maxGroupIdBytes, maxIdBytes, maxMembers, maxSegmentBytes } from "./format.ts";
-import type { WalOptions } from "./wal-log-store.ts";
-
-const minSegmentBytes = 4096;
-
-/** Throws `FABRIC_INVALID_VALUE` where an option is out of range. */
-export function checkOptions(options: WalOptions): WalOptions {
-  if (options.directory === "" || options.directory === ".") {
-    throw new InvalidValueError("directory", options.directory, "a directory of the log's own");
-  }
-  checkBytes("segmentBytes", options.segmentBytes, minSegmentBytes, maxSegmentBytes / 4);
-  checkBytes("allocateBytes", options.allocateBytes, minSegmentBytes, options.segmentBytes ?? 64 << 20);
-  checkBytes("cacheBytes", options.cacheBytes, 0, Number.MAX_SAFE_INTEGER);
-  checkBytes("flushBytes", options.flushBytes, 1, maxSegmentBytes / 4);
-  if ((options.groupId?.length ?? 0) > maxGroupIdBytes) {
-    throw new InvalidValueError("groupId", options.groupId, `at most ${maxGroupIdBytes} bytes`);
-  }
-  return options;
-}
-
-function checkBytes(path: string, value: number | undefined, from: number, to: number): void {
-  if (value === undefined || (Number.isSafeInteger(value) && value >= from && value <= to)) return;
-  throw new InvalidValueError(path, value, `an integer from ${from} to ${to}`);
-}
+import { maxIdBytes, maxMembers } from "./format.ts";
 
 function isCounter(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;

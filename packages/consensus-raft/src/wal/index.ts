@@ -13,7 +13,8 @@ export {
 } from "./errors.ts";
 export { walFormatVersion } from "./format.ts";
 export type { WalFault } from "./recovery.ts";
-export { walLogStore, type WalOptions } from "./wal-log-store.ts";
+export { walLogStore } from "./wal-log-store.ts";
+export type { WalOptions } from "./options.ts";
 export type { WalLogStore } from "./store.ts";
 export {
   sharedWal,

@@ -1,13 +1,13 @@
 import { InvalidValueError, type RecoveredLog, type StoreId } from "@revoada/fabric";
-import { checkOptions } from "./check-batch.ts";
 import { LogClosedError, LogForgottenError, LogTooManyGroupsError } from "./errors.ts";
 import { maxGroupIdBytes } from "./format.ts";
 import { GroupLog } from "./group-log.ts";
 import type { LogImage } from "./log-image.ts";
+import { checkOptions, type WalOptions } from "./options.ts";
 import type { WalFault } from "./recovery.ts";
 import { WalStore, type WalLogStore } from "./store.ts";
 import { WalEngine, type EngineOptions } from "./wal-engine.ts";
-import { engineOptions, type WalOptions } from "./wal-log-store.ts";
+import { engineOptions } from "./wal-log-store.ts";
 
 /** Options of {@link sharedWal}. Sizes cover all groups together. */
 export interface SharedWalOptions extends Omit<WalOptions, "groupId"> {

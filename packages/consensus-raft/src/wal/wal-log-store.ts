@@ -1,38 +1,8 @@
-import {
-  silentLogger,
-  silentMetrics,
-  type Clock,
-  type Disk,
-  type Logger,
-  type Metrics,
-  type Random,
-} from "@revoada/fabric";
-import { checkOptions } from "./check-batch.ts";
+import { silentLogger, silentMetrics } from "@revoada/fabric";
 import { GroupLog } from "./group-log.ts";
+import { checkOptions, type WalOptions } from "./options.ts";
 import { WalStore, type WalLogStore } from "./store.ts";
 import { WalEngine, type EngineOptions } from "./wal-engine.ts";
-
-/** Options of {@link walLogStore}. */
-export interface WalOptions {
-  readonly disk: Disk;
-  /** Where on the disk; made if it is missing. `wal` by default. */
-  readonly directory?: string;
-  readonly random: Random;
-  /** The cluster or group id, at most 32 bytes. A log with another id is rejected. */
-  readonly groupId?: Uint8Array;
-  /** When a new segment is begun; 64 MiB by default. */
-  readonly segmentBytes?: number;
-  /** By how much a segment is filled with zeros ahead of need; 4 MiB by default, at most a segment. */
-  readonly allocateBytes?: number;
-  /** Memory for the newest durable entries. Default: 256 KiB; a replica has its own cache in front of this one. */
-  readonly cacheBytes?: number;
-  /** Maximum size of a flush, unless a single batch is larger. Default: 8 MiB. */
-  readonly flushBytes?: number;
-  readonly logger?: Logger;
-  readonly metrics?: Metrics;
-  /** Lets the log measure its syncs. */
-  readonly clock?: Clock;
-}
 
 /** Options with every default filled in. */
 export function engineOptions(

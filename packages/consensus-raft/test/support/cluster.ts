@@ -12,8 +12,7 @@ import type {
 import { decodeConfiguration, encodeConfiguration } from "../../src/core/configuration-codec.ts";
 import { configurationOf } from "../../src/core/configuration.ts";
 import { RaftCore } from "../../src/core/raft-core.ts";
-import type { Presence } from "../../src/core/quiescence.ts";
-import type { CoreLimits, Effect, Event, Message, MessageBody } from "../../src/core/types.ts";
+import type { CoreLimits, Effect, Event, Message, MessageBody, Presence } from "../../src/core/types.ts";
 
 export const electionTimeoutMs = 100;
 

@@ -8,8 +8,8 @@
  *
  * @packageDocumentation
  */
-import type { Catalog } from "../seams/catalog.ts";
-import { type ContractCase, contractCases, type ContractTime } from "./case.ts";
+import { type ContractCase, contractCases } from "./case.ts";
+import type { CatalogFixture } from "./catalog/kit.ts";
 import { leaseCases } from "./catalog/leases.ts";
 import { lifeCases } from "./catalog/life.ts";
 import { rangeCases } from "./catalog/ranges.ts";
@@ -17,12 +17,7 @@ import { transactionCases } from "./catalog/transactions.ts";
 import { watchCases } from "./catalog/watches.ts";
 
 export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
-
-/** An empty catalog that takes writes. */
-export interface CatalogFixture extends AsyncDisposable {
-  readonly time: ContractTime;
-  readonly catalog: Catalog;
-}
+export type { CatalogFixture } from "./catalog/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */
 export function catalogContract(create: () => Promise<CatalogFixture>): readonly ContractCase[] {

@@ -5,7 +5,7 @@ import type { WriteOptions } from "../api/options.ts";
 import { revisionOfVersion } from "../api/resource-version.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Freshness, Precondition } from "../store/store.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 
 /** A request under admission. */
 export interface AdmissionRequest {

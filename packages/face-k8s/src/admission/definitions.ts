@@ -1,7 +1,7 @@
 import type { KubeObject } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";
 import type { Freshness } from "../store/store.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin, FindParent } from "./admission.ts";
 
 /** Refuses new custom resources while their definition is terminating. */

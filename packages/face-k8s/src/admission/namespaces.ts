@@ -2,7 +2,7 @@ import { textAt, type KubeObject } from "../api/object.ts";
 import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { Freshness } from "../store/store.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin, FindParent } from "./admission.ts";
 
 const protectedNamespaces = new Set(["default", "kube-system", "kube-public"]);

@@ -7,7 +7,7 @@ import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
 import { KeyedLock } from "../write/keyed-lock.ts";
 import { type Commit, commitWithShared } from "../write/shared-state.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { isExposed, writesService } from "./service-addresses.ts";
 

@@ -1,7 +1,7 @@
 import { admissionGate, type Pod, podSecurityViolation, type PodSpec } from "@revoada/workload";
 import { at, equal, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { awaitsAdmission, podType, refuse } from "./pods.ts";
 

@@ -12,7 +12,7 @@ import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";
 import { resourceName } from "../kinds/kind.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 
 export const podType = "core.v1.Pod";

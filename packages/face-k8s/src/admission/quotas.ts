@@ -6,8 +6,8 @@ import { qualifiedPlural, resourceName } from "../kinds/kind.ts";
 import type { Informer } from "../store/informer.ts";
 import type { Freshness, Store } from "../store/store.ts";
 import { type Commit, commitWithShared } from "../write/shared-state.ts";
+import type { WriteTarget } from "../write/target.ts";
 import { Turns } from "../write/turns.ts";
-import type { WriteTarget } from "../write/writer.ts";
 
 /** How long a write waits for the quota controller to compute the usage of a new quota. */
 const maxStatusWaitMs = 5_000;

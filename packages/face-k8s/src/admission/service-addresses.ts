@@ -4,7 +4,7 @@ import { invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionRequest, AdmissionPlugin, Companion } from "./admission.ts";
 
 const dnsOffset = 10;

@@ -3,7 +3,7 @@ import { faceMarksOf, type Pod, processAnnotation, refusalAnnotation } from "@re
 import type { Admission } from "../admission/admission.ts";
 import { copy, type KubeObject, typed } from "../api/object.ts";
 import type { Found, Store } from "../store/store.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 
 /** A face runs its own definition of a program, whatever the pod's spec says. So mutations may only add labels and annotations of their own. */
 function withAddedMetadata(pod: KubeObject, { metadata: mutated }: KubeObject): KubeObject {

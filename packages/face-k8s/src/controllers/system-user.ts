@@ -1,7 +1,7 @@
 import type { User } from "../access/user.ts";
 import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
-import type { WriteTarget } from "../write/writer.ts";
+import type { WriteTarget } from "../write/target.ts";
 
 /** The user that a controller writes as. */
 function systemUser(controller: string): User {

@@ -2,8 +2,8 @@ import type { Clock } from "@revoada/fabric";
 import { conflict, isRefusal } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { Found, Store } from "../store/store.ts";
+import type { WriteTarget } from "./target.ts";
 import { Turns } from "./turns.ts";
-import type { WriteTarget } from "./writer.ts";
 
 /** Resolves with false if the object that an attempt was given is a stale copy. */
 export type IsCurrent = () => Promise<boolean>;

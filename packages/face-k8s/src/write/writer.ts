@@ -1,12 +1,11 @@
 import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
 import { invalid } from "../api/field-error.ts";
-import { copy, equal, type Json, type KubeObject } from "../api/object.ts";
+import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
 import { revisionOfVersion } from "../api/resource-version.ts";
 import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
 import { type Authorizer, requirePermission } from "../access/authorizer.ts";
-import type { User } from "../access/user.ts";
 import type { Admission } from "../admission/admission.ts";
 import type { NodePorts } from "../admission/node-ports.ts";
 import type { Quotas } from "../admission/quotas.ts";
@@ -20,24 +19,7 @@ import { randomName, randomUid } from "./random-names.ts";
 import { type Commit, commitWithShared } from "./shared-state.ts";
 import { isStatus, restrictToSubresource } from "./subresources.ts";
 import { isReleased, startDeletion } from "./deletion.ts";
-
-/** The target and user of a write. */
-export interface WriteTarget {
-  readonly kind: Kind;
-  readonly namespace: string;
-  readonly name: string;
-  /** Empty for the object itself. */
-  readonly subresource: string;
-  readonly user: User;
-  readonly signal: AbortSignal;
-  readonly warn: (text: string) => void;
-  /** Adds an annotation to the request's audit event. */
-  readonly annotate?: (key: string, value: string) => void;
-  /** The fields of the request's options, for admission. */
-  readonly options?: Json;
-  /** True if the name was made of `generateName`. */
-  readonly isNameGenerated?: boolean;
-}
+import type { WriteTarget } from "./target.ts";
 
 export interface Written {
   readonly object: KubeObject;

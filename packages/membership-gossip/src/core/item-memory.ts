@@ -1,25 +1,6 @@
 import type { Item, SignedItem } from "./items.ts";
-import type { Subject } from "./subject.ts";
+import { KnownItem } from "./subject.ts";
 import { tagHighOf, wordAt } from "./tags.ts";
-
-/** A signed item with its decoded content, so that it is decoded once. */
-export class KnownItem implements SignedItem {
-  readonly payload: Uint8Array;
-  readonly signature: Uint8Array;
-  readonly item: Item;
-  /** For a head: the shared subject that represents a healthy member. */
-  calm: Subject | undefined = undefined;
-
-  constructor({ payload, signature }: SignedItem, item: Item) {
-    this.payload = payload;
-    this.signature = signature;
-    this.item = item;
-  }
-
-  get signed(): SignedItem {
-    return this;
-  }
-}
 
 /** An item's position in a frame: the payload up to `payloadEnd`, then a 64-byte signature. */
 export interface ItemSpan {

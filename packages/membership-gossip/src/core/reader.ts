@@ -1,8 +1,9 @@
 import type { ClusterId } from "@revoada/fabric";
 import { decodeFrame, type Frame } from "./frames.ts";
-import { ItemMemory, KnownItem } from "./item-memory.ts";
+import { ItemMemory } from "./item-memory.ts";
 import { decodeItem, type Item, type SignedItem } from "./items.ts";
 import { limits } from "./limits.ts";
+import { KnownItem } from "./subject.ts";
 
 /** A decoded item and its retained bytes. */
 export interface ReadItem {

@@ -1,6 +1,5 @@
 import type { DeathEvidence, MemberStatus, NodeId } from "@revoada/fabric";
-import { KnownItem } from "./item-memory.ts";
-import type { GossipRecord, Page, SignedItem, Verdict } from "./items.ts";
+import type { GossipRecord, Item, Page, SignedItem, Verdict } from "./items.ts";
 import { idHash } from "./observers.ts";
 import { tagHighOf, tagLowOf } from "./tags.ts";
 
@@ -191,4 +190,23 @@ export function sharedSubjectOf(own: MutableSubject): Subject | undefined {
 /** The 8-byte id prefix used in digests. */
 export function prefixOf(id: NodeId): string {
   return id.slice(0, 16);
+}
+
+/** A signed item with its decoded content, so that it is decoded once. */
+export class KnownItem implements SignedItem {
+  readonly payload: Uint8Array;
+  readonly signature: Uint8Array;
+  readonly item: Item;
+  /** For a head: the shared subject that represents a healthy member. */
+  calm: Subject | undefined = undefined;
+
+  constructor({ payload, signature }: SignedItem, item: Item) {
+    this.payload = payload;
+    this.signature = signature;
+    this.item = item;
+  }
+
+  get signed(): SignedItem {
+    return this;
+  }
 }

@@ -10,7 +10,7 @@ import {
   type NodeId,
   type StoreReader,
 } from "@revoada/fabric";
-import { parseFencedWrite } from "./duty-workload.ts";
+import { parseFencedWrite } from "./fenced-writes.ts";
 import type { Totals } from "./totals.ts";
 import type { Trace } from "../trace.ts";
 import { require } from "../violation.ts";

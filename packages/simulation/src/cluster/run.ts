@@ -9,8 +9,9 @@ import {
   type VirtualClock,
 } from "@revoada/fabric/memory";
 import { cluster3mnw } from "@revoada/topology";
-import { checkFencedWrites, DutyWorkload } from "./duty-workload.ts";
+import { DutyWorkload } from "./duty-workload.ts";
 import { describeFault, scheduleFaults, type Fault } from "./faults.ts";
+import { checkFencedWrites } from "./fenced-writes.ts";
 import { checkWrites, readHistory } from "./history.ts";
 import { Monitor } from "./monitor.ts";
 import { SimulatedNode, type SimulatedWorld } from "./node.ts";

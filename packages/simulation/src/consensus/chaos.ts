@@ -2,12 +2,14 @@ import type { NodeId } from "@revoada/fabric";
 import type { FramePassport, FrameVerdict, MemoryNetwork, SeededRandom, VirtualClock } from "@revoada/fabric/memory";
 import type { Clients } from "./clients.ts";
 import type { Fault } from "./faults.ts";
-import { claimWithin } from "./healing.ts";
 import type { ConsensusMonitor } from "./monitor.ts";
 import type { Operator } from "./operator.ts";
 import type { SimulatedReplica } from "./replica.ts";
 import type { Setup } from "./setup.ts";
 import type { ConsensusTotals } from "./totals.ts";
+
+/** Replicas repeat their run claim every 20 election timeouts, and wait four for the answer. */
+export const claimWithin = 24;
 
 export interface ChaosDependencies {
   readonly clock: VirtualClock;

@@ -2,7 +2,7 @@ import type { Configuration, ConsensusStatus, NodeId } from "@revoada/fabric";
 import type { MemoryNetwork, SeededRandom, VirtualClock } from "@revoada/fabric/memory";
 import type { Trace } from "../trace.ts";
 import { require } from "../violation.ts";
-import type { Chaos } from "./chaos.ts";
+import { type Chaos, claimWithin } from "./chaos.ts";
 import type { CallRecord, Clients } from "./clients.ts";
 import { describeConfiguration, type ConsensusMonitor } from "./monitor.ts";
 import type { Operator } from "./operator.ts";
@@ -29,8 +29,6 @@ export interface HealingDependencies {
 /** Recovery deadlines for a healed group, in election timeouts. */
 const serveWithin = 40;
 const convergeWithin = 80;
-/** Replicas repeat their run claim every 20 election timeouts, and wait four for the answer. */
-export const claimWithin = 24;
 
 /** How a replica is isolated. "Half heard" means that it reaches only one peer. */
 type Silence = "deaf" | "mute" | "gone" | "cut off" | "half heard";

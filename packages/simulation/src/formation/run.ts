@@ -1,6 +1,7 @@
 import type { ChainVerdict } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
 import { BrokenPromiseError } from "@revoada/topology/testing";
+import { Chaos } from "./chaos.ts";
 import { noFormationTotals, type FormationTotals } from "./totals.ts";
 import { FormationWorld } from "./world.ts";
 import { InvariantViolation, require } from "../violation.ts";
@@ -28,7 +29,9 @@ export interface FormationRunResult {
  */
 export function runFormationSeed({ seed, chaosMs = 60_000 }: FormationRunOptions): FormationRunResult {
   const totals = noFormationTotals();
-  const world = new FormationWorld(seed, seededRandom(seed), totals);
+  const random = seededRandom(seed);
+  const world = new FormationWorld(seed, random, totals);
+  const chaos = new Chaos(world, random.fork("chaos"));
   const result = () => ({
     seed,
     scenario: world.scenario,
@@ -38,7 +41,8 @@ export function runFormationSeed({ seed, chaosMs = 60_000 }: FormationRunOptions
   });
   try {
     world.found();
-    world.chaos(chaosMs);
+    world.chaos(chaosMs, () => chaos.strike());
+    chaos.end();
     world.heal();
     verify(world.verifyChain());
     totals.chainsVerified += 1;

@@ -14,7 +14,6 @@ import {
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { Trace } from "../trace.ts";
 import { require } from "../violation.ts";
-import { Chaos } from "./chaos.ts";
 import { Judge } from "./judge.ts";
 import { LeaderLoop } from "./leader-loop.ts";
 import { SimulatedMachine, type Detection } from "./machine.ts";
@@ -52,7 +51,6 @@ export class FormationWorld {
   readonly #switches: Switches;
   readonly #judge: Judge;
   readonly #loop: LeaderLoop;
-  readonly #chaos: Chaos;
   readonly #detection: Detection;
   nowMs: number = 0;
   leader: SimulatedMachine | undefined;
@@ -102,7 +100,6 @@ export class FormationWorld {
       handOver: (heir) => this.#lead(heir, "is handed leadership"),
       note: (node, event) => this.note(node, event),
     });
-    this.#chaos = new Chaos(this, random.fork("chaos"));
   }
 
   /** Joins all nodes, sequentially or all at once. */
@@ -116,18 +113,17 @@ export class FormationWorld {
   }
 
   /** Injects faults for the given time. */
-  chaos(forMs: number): void {
+  chaos(forMs: number, strike: () => void): void {
     const endMs = this.nowMs + forMs;
     while (this.nowMs < endMs) {
-      this.#chaos.strike();
+      strike();
       if (this.#switching?.chance(0.01) === true) this.#declare();
       this.pass(stepMs);
     }
   }
 
-  /** Stops the faults and checks that the formation converges in time and stays stable. */
+  /** After the faults have ended, checks that the formation converges in time and stays stable. */
   heal(): void {
-    this.#chaos.end();
     const endMs = this.nowMs + healWithinMs;
     let quietSinceMs = this.nowMs;
     let seen = this.log.state.formation;

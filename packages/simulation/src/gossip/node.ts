@@ -1,23 +1,44 @@
-import type { Identity, MemberStatus, NodeId } from "@revoada/fabric";
+import type { Identity, MembershipStrategy, MemberStatus, NodeId } from "@revoada/fabric";
+import type { SeededRandom } from "@revoada/fabric/memory";
 import {
   type Effect,
   GossipCore,
+  type GossipCoreOptions,
+  type Now,
   openRequestsMax,
   Refusal,
   requestTimeoutMs,
-  type Now,
 } from "@revoada/membership-gossip/unstable/core";
-import type { GossipWorld } from "./world.ts";
+import type { Calendar } from "./calendar.ts";
+import type { GossipTotals } from "./totals.ts";
 
 /** The duration of the two port probes. */
 const knocksMs = 60;
+
+/** A node's time, settings and network, and where it reports what it sees. */
+interface Surroundings {
+  readonly calendar: Calendar;
+  readonly wallMs: number;
+  readonly random: SeededRandom;
+  readonly strategy: MembershipStrategy;
+  readonly zones: number;
+  readonly common: Pick<GossipCoreOptions, "verifier" | "clusterId" | "strategy" | "isKnown" | "reader">;
+  readonly totals: GossipTotals;
+  isUp(id: NodeId): boolean;
+  refuses(id: NodeId): boolean;
+  send(from: GossipNode, peer: NodeId, frame: Uint8Array): void;
+  request(from: GossipNode, peer: NodeId, frame: Uint8Array, answered: (answer: Uint8Array) => void): void;
+  statusSeen(observer: GossipNode, id: NodeId, status: MemberStatus): void;
+  suspected(observer: GossipNode, id: NodeId): void;
+  refused(node: GossipNode, reason: string): void;
+}
 
 /** A simulated node: the production core with a model of the production driver, on virtual time. */
 export class GossipNode {
   readonly number: number;
   readonly id: NodeId;
   readonly core: GossipCore;
-  readonly #world: GossipWorld;
+  readonly #world: Surroundings;
   /** Outstanding requests and their deadlines. */
   readonly #asking = new Map<NodeId, number>();
   readonly #seeds: readonly NodeId[];
@@ -28,7 +49,7 @@ export class GossipNode {
   #wallOffsetMs = 0;
   isUp = true;
 
-  constructor(world: GossipWorld, number: number, identity: Identity, generation: number, seeds: readonly NodeId[]) {
+  constructor(world: Surroundings, number: number, identity: Identity, generation: number, seeds: readonly NodeId[]) {
     this.#world = world;
     this.number = number;
     this.id = identity.id;

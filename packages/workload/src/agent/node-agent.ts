@@ -18,7 +18,7 @@ import {
   updateObject,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { isSingletonPod } from "../contract/pod-marks.ts";
+import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
@@ -39,7 +39,7 @@ import { SourceReader } from "./pods/pod-sources.ts";
 import type { VolumeDependencies } from "./volumes/pod-volumes.ts";
 import { PodWorkers } from "./pods/pod-workers.ts";
 import { KubernetesPod } from "./pods/kubernetes-pod.ts";
-import { isStaticUid, StaticPods } from "./pods/static-pods.ts";
+import { StaticPods } from "./pods/static-pods.ts";
 import { StatusWriter } from "./pods/status-writer.ts";
 
 /** Options of {@link nodeAgent}. */

@@ -66,3 +66,10 @@ export function formatPorts(
     ),
   );
 }
+
+/** Begins the uid of a pod that comes from a file on its node. */
+export const staticUidPrefix = "static-";
+
+export function isStaticUid(uid: string): boolean {
+  return uid.startsWith(staticUidPrefix);
+}

@@ -26,9 +26,9 @@ import { InitialList } from "./initial-list.ts";
 import { isNewRegistration, Members } from "./members.ts";
 import { nextTime } from "./next-time.ts";
 import { Mirror } from "./mirror.ts";
+import type { WorkloadDutyOptions } from "./options.ts";
 import { RestoreWait } from "./restore-wait.ts";
 import { ownKey, toTransaction } from "./transaction.ts";
-import type { WorkloadDutyOptions } from "./workload-duty.ts";
 
 /** The most writes in one transaction. Halved after a conflict. */
 const maxWrites = 400;

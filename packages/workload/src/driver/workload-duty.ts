@@ -1,32 +1,6 @@
-import type {
-  ClusterNodes,
-  Duty,
-  Leases,
-  ObjectCodec,
-  PlacementStrategy,
-  Random,
-  SessionStrategy,
-} from "@revoada/fabric";
+import type { Duty } from "@revoada/fabric";
 import { WorkloadDriver } from "./driver.ts";
-
-/** Options of {@link workloadDuty}. */
-export interface WorkloadDutyOptions {
-  /** The encoding of objects in the catalog. */
-  readonly codec: ObjectCodec;
-  /** The members. With a `WitnessedNodes`, a crashed daemon or an outage of the whole network moves no pods. */
-  readonly nodes: () => ClusterNodes;
-  readonly random: Random;
-  /** The placement policy of the active strategy. */
-  readonly placement: () => PlacementStrategy;
-  /** The session settings of the active strategy. */
-  readonly sessions?: () => SessionStrategy | undefined;
-  /** The catalog's leases. Without them, a restore does not wait for the singletons of a node that was removed during a planned restart. */
-  readonly leases?: Pick<Leases, "list">;
-  /** The certificate of the cluster's authority, as PEM: each namespace gets a copy in the ConfigMap `kube-root-ca.crt`. */
-  readonly certificateAuthority?: () => Promise<string>;
-  /** Calls `listener` when that certificate may have changed, until the returned function is called. */
-  readonly onAuthorityChange?: (listener: () => void) => () => void;
-}
+import type { WorkloadDutyOptions } from "./options.ts";
 
 /**
  * Makes the duty `workloads`: controllers and scheduler for everything that runs on the cluster, on one master at a time.

@@ -4,7 +4,7 @@ import { isSame } from "../helpers/canonical.ts";
 import { objectOf } from "../helpers/objects.ts";
 import type { Node } from "../types/core.ts";
 import type { KubernetesObject } from "../types/meta.ts";
-import type { ObjectChange, RuleContext, Verdict } from "./object-rules.ts";
+import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 
 /** What the agent and the pod network note on their Node. */
 const ownAnnotations = new Set(["first-id", "pod-network", "underlay"].map((name) => `revoada.dev/${name}`));

@@ -1,4 +1,4 @@
-import type { ObjectCatalog, ResourceRef } from "@revoada/fabric";
+import type { ResourceRef } from "@revoada/fabric";
 import {
   isReclaimable,
   localVolume,
@@ -12,29 +12,10 @@ import {
 import { isSame } from "../helpers/canonical.ts";
 import { objectOf } from "../helpers/objects.ts";
 import type { Event } from "../types/core.ts";
-import type { KubernetesObject } from "../types/meta.ts";
 import type { PersistentVolumeClaim } from "../types/volume.ts";
 import { gatewayRule, nodeRule } from "./node-rules.ts";
 import { podRule } from "./pod-rules.ts";
-import type { Caller } from "./scope.ts";
-
-/** One write of a transaction. `before` is undefined for a creation, `after` for a deletion. */
-export interface ObjectChange<Type extends KubernetesObject = KubernetesObject> {
-  readonly ref: ResourceRef;
-  readonly before: Type | undefined;
-  readonly after: Type | undefined;
-}
-
-export interface RuleContext {
-  readonly node: Caller;
-  readonly podRange: string;
-  readonly objects: Pick<ObjectCatalog, "get" | "list">;
-  /** All changes of the transaction. */
-  readonly all: readonly ObjectChange[];
-}
-
-/** Why a node may not make a change; undefined if it may. */
-export type Verdict = string | undefined;
+import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 
 type Rule = (change: ObjectChange<never>, context: RuleContext) => Verdict | Promise<Verdict>;
 

@@ -3,8 +3,8 @@ import { fencingTokenAnnotation, isSingletonPod, mirrorAnnotation, portsAnnotati
 import { claimRefsOf } from "../core/engine/pod-claims.ts";
 import { workerAnnotation } from "../faces/worker.ts";
 import type { Pod } from "../types/pod.ts";
-import type { ObjectChange, RuleContext, Verdict } from "./object-rules.ts";
 import { isMirrorPod } from "./pod-uses.ts";
+import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 
 /** The keys of labels and annotations that controllers act on. */
 const reservedKey = /^(?:[^/]+\.)?(?:revoada\.dev|kubernetes\.io|k8s\.io)\//;

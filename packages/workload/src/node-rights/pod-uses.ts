@@ -1,5 +1,5 @@
 import type { CatalogObject, ObjectCatalog, ResourceRef } from "@revoada/fabric";
-import { isStaticUid } from "../agent/pods/static-pods.ts";
+import { isStaticUid } from "../contract/pod-marks.ts";
 import { referencedSources } from "../core/agent/volume-files.ts";
 import { claimRefsOf } from "../core/engine/pod-claims.ts";
 import { Informer } from "../faces/informer.ts";

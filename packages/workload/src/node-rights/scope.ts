@@ -3,6 +3,7 @@ import {
   findResourceRef,
   formatResourceRef,
   type NodeId,
+  type ObjectCatalog,
   type ObjectCodec,
   type ResourceRef,
   type ResourceSelector,
@@ -65,3 +66,21 @@ export function decodeEntry<Type extends KubernetesObject>(
     return undefined;
   }
 }
+
+/** One write of a transaction. `before` is undefined for a creation, `after` for a deletion. */
+export interface ObjectChange<Type extends KubernetesObject = KubernetesObject> {
+  readonly ref: ResourceRef;
+  readonly before: Type | undefined;
+  readonly after: Type | undefined;
+}
+
+export interface RuleContext {
+  readonly node: Caller;
+  readonly podRange: string;
+  readonly objects: Pick<ObjectCatalog, "get" | "list">;
+  /** All changes of the transaction. */
+  readonly all: readonly ObjectChange[];
+}
+
+/** Why a node may not make a change; undefined if it may. */
+export type Verdict = string | undefined;

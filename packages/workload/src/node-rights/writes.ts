@@ -18,8 +18,15 @@ import { faultOf } from "../core/engine/check-object.ts";
 import { objectOf, refOf, refText, valueOf } from "../helpers/objects.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { NodeLeases } from "./leases.ts";
-import { type ObjectChange, ruleFor } from "./object-rules.ts";
-import { type Caller, contains, decodeEntry, describeKey, type NodeAuthorizerOptions } from "./scope.ts";
+import { ruleFor } from "./object-rules.ts";
+import {
+  type Caller,
+  contains,
+  decodeEntry,
+  describeKey,
+  type NodeAuthorizerOptions,
+  type ObjectChange,
+} from "./scope.ts";
 
 type Write = Exclude<CatalogOperation, { readonly type: "get" }>;
 

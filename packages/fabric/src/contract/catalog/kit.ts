@@ -9,7 +9,12 @@ import type {
   WatchBatch,
 } from "../../seams/catalog.ts";
 import { bytesOf, type ContractTime, textOf } from "../case.ts";
-import type { CatalogFixture } from "../catalog.ts";
+
+/** An empty catalog that takes writes. */
+export interface CatalogFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  readonly catalog: Catalog;
+}
 
 /** A test body over a fixture. */
 export type Body = (fixture: CatalogFixture) => Promise<void>;

@@ -1,8 +1,7 @@
 import type { CatalogOperation, CatalogTransaction } from "../../seams/catalog.ts";
 import { compareTokens, type Fence, type Lease, type LeaseId, type LeaseRequest } from "../../seams/lease.ts";
 import { bytesOf, check, equal, rejects, textOf } from "../case.ts";
-import type { CatalogFixture } from "../catalog.ts";
-import { type Body, find, put, remove, Watcher, write } from "./kit.ts";
+import { type Body, type CatalogFixture, find, put, remove, Watcher, write } from "./kit.ts";
 
 /** Longer than any case takes. */
 const longMs = 600_000;

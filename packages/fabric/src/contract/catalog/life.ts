@@ -1,7 +1,6 @@
 import type { Revision } from "../../ids.ts";
 import { check, collect, equal, rejects, streamOf } from "../case.ts";
-import type { CatalogFixture } from "../catalog.ts";
-import { type Body, brief, everything, find, put, remove, Watcher, write } from "./kit.ts";
+import { type Body, brief, type CatalogFixture, everything, find, put, remove, Watcher, write } from "./kit.ts";
 
 async function contents({ catalog, time }: CatalogFixture): Promise<readonly string[]> {
   return brief((await time.run(catalog.range(everything))).entries);

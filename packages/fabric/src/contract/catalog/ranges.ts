@@ -1,8 +1,7 @@
 import type { Revision } from "../../ids.ts";
 import type { RangeRequest, RangeResult } from "../../seams/catalog.ts";
 import { bytesOf, check, equal, rejects } from "../case.ts";
-import type { CatalogFixture } from "../catalog.ts";
-import { type Body, brief, everything, find, put, remove, write } from "./kit.ts";
+import { type Body, brief, type CatalogFixture, everything, find, put, remove, write } from "./kit.ts";
 
 function range({ catalog, time }: CatalogFixture, request: RangeRequest): Promise<RangeResult> {
   return time.run(catalog.range(request));

@@ -1,8 +1,24 @@
 import type { NodeId, Term } from "../../ids.ts";
 import type { Committed, Consensus, ConsensusStatus, ReplicaId } from "../../seams/consensus.ts";
 import { bytesOf, check, type ContractTime, ContractViolation, equal } from "../case.ts";
-import type { ConsensusFixture } from "../consensus.ts";
 import { ListMachine } from "./list-machine.ts";
+
+/** Three voters and a spare, none of them started. Commands and results are bytes. */
+export interface ConsensusFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  /** The three voters of the initial configuration. */
+  readonly voters: readonly ReplicaId[];
+  /** A reachable node that is in no configuration. */
+  readonly spare: ReplicaId;
+  /** Creates an unstarted replica on the node's disk. Called again for a node only after a crash. */
+  replica(id: NodeId): Consensus<Uint8Array, Uint8Array>;
+  /** Simulates a power cut: the node stops sending, and only durable data survives. */
+  crash(id: NodeId): Promise<void>;
+  /** Cuts a node off from every other, both ways. */
+  isolate(id: NodeId): void;
+  /** Removes all partitions. */
+  heal(): void;
+}
 
 /** A node's currently running replica. */
 export interface Running {

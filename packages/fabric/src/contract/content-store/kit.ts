@@ -1,7 +1,16 @@
 import type { ContentHash } from "../../ids.ts";
 import type { ContentStore } from "../../seams/content-store.ts";
-import { collect, concatenated, streamOf } from "../case.ts";
-import type { ContentStoreFixture } from "../content-store.ts";
+import { collect, concatenated, type ContractTime, streamOf } from "../case.ts";
+
+/** Three empty stores on three nodes that find each other's blobs. */
+export interface ContentStoreFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  readonly left: ContentStore;
+  readonly right: ContentStore;
+  readonly third: ContentStore;
+  /** Corrupts every blob that `right` has now. */
+  corruptRight(): Promise<void>;
+}
 
 /** A test body over a fixture. */
 export type Body = (fixture: ContentStoreFixture) => Promise<void>;

@@ -1,9 +1,30 @@
 import type { Revision } from "../../ids.ts";
-import type { ResourceFormat, ResourceRef, ResourceWatchEvent } from "../../objects/resource.ts";
+import type { ResourceFormat, ResourceRef, ResourceSelector, ResourceWatchEvent } from "../../objects/resource.ts";
 import { formatResourceRef } from "../../objects/resource-key.ts";
-import type { AppliedResource, ResourceList, StoredResource } from "../../seams/face.ts";
+import type { AppliedResource, Face, ResourceList, StoredResource } from "../../seams/face.ts";
 import { type ContractTime, ContractViolation } from "../case.ts";
-import type { FaceFixture, SampleResource } from "../face.ts";
+
+/** A resource in the default format of a face. */
+export interface SampleResource {
+  readonly ref: ResourceRef;
+  readonly body: Uint8Array;
+}
+
+/** A face that has not been started, over an empty catalog, and resources that it understands. */
+export interface FaceFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  readonly face: Face;
+  /** A resource of this name; another `variant` is the same resource with another content. Names are DNS labels. */
+  sample(name: string, variant: number): SampleResource;
+  /** One body that holds several resources, in order. Absent if the default format holds one only. */
+  readonly bundle?: (samples: readonly SampleResource[]) => Uint8Array;
+  /** Matches every sample. */
+  readonly selector: ResourceSelector;
+  /** Bytes that the default format cannot read. */
+  readonly malformed: Uint8Array;
+  /** Compacts the catalog at its newest revision. Absent if the fixture cannot. */
+  readonly compact?: () => Promise<void>;
+}
 
 /** A test body over a fixture. */
 export type Body = (fixture: FaceFixture) => Promise<void>;

@@ -2,8 +2,7 @@ import type { ResourceRef } from "../../objects/resource.ts";
 import type { AppliedResource } from "../../seams/face.ts";
 import type { Fence, Lease, LeaseId, LeaseRequest } from "../../seams/lease.ts";
 import { check, equal, rejects } from "../case.ts";
-import type { FaceFixture } from "../face.ts";
-import { type Body, defaultFormat, FaceWatcher, get, running } from "./kit.ts";
+import { type Body, defaultFormat, type FaceFixture, FaceWatcher, get, running } from "./kit.ts";
 
 /** Longer than any case takes. */
 const longMs = 600_000;

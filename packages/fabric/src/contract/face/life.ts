@@ -1,6 +1,5 @@
 import { check, collect, equal, rejects, started, streamOf } from "../case.ts";
-import type { FaceFixture } from "../face.ts";
-import { apply, type Body, defaultFormat, FaceWatcher, get, namesOf, running } from "./kit.ts";
+import { apply, type Body, defaultFormat, type FaceFixture, FaceWatcher, get, namesOf, running } from "./kit.ts";
 
 /** Expects every verb to be refused because the face is not running. */
 async function expectNotRunning(fixture: FaceFixture): Promise<void> {

@@ -1,8 +1,7 @@
 import type { Revision } from "../../ids.ts";
 import { formatResourceRef } from "../../objects/resource-key.ts";
 import { check, equal } from "../case.ts";
-import type { FaceFixture } from "../face.ts";
-import { apply, type Body, FaceWatcher, get, running } from "./kit.ts";
+import { apply, type Body, type FaceFixture, FaceWatcher, get, running } from "./kit.ts";
 
 const label = (fixture: FaceFixture, name: string): string => formatResourceRef(fixture.sample(name, 1).ref);
 

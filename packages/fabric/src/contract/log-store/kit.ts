@@ -1,7 +1,17 @@
 import type { LogIndex, Term } from "../../ids.ts";
 import type { LogEntry, LogStore, RecoveredLog } from "../../seams/log-store.ts";
-import { bytesOf, check, equal, textOf } from "../case.ts";
-import type { LogStoreFixture } from "../log-store.ts";
+import { bytesOf, check, type ContractTime, equal, textOf } from "../case.ts";
+
+/** An initially empty medium and stores over it. Disposal closes open stores and frees the medium. */
+export interface LogStoreFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  /** A store over the medium that has not been opened. One at a time is used. */
+  store(): LogStore;
+  /** Simulates a power cut: the current store stops working, and non-durable data is lost. */
+  crash(): Promise<void>;
+  /** Makes the next sync fail. Absent if the medium does not support fault injection. */
+  readonly failNextSync?: () => void;
+}
 
 /** A test body over a fixture. */
 export type Body = (fixture: LogStoreFixture) => Promise<void>;

@@ -1,7 +1,23 @@
 import type { NodeId } from "../../ids.ts";
 import type { Member, Membership, MembershipChange, MemberStatus } from "../../seams/membership.ts";
 import { type ContractTime, ContractViolation } from "../case.ts";
-import type { MembershipFixture } from "../membership.ts";
+
+/** Five nodes, started and able to find each other. */
+export interface MembershipFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  /** The ids of the five nodes. */
+  readonly ids: readonly NodeId[];
+  /** A node's current membership instance. */
+  member(id: NodeId): Membership;
+  /** Ends a node's process as SIGKILL does: its host stays, closes its connections and refuses new ones. */
+  kill(id: NodeId): Promise<void>;
+  /** Silently drops all traffic to and from a node. */
+  silence(id: NodeId): void;
+  /** Reconnects all silenced nodes. */
+  heal(): void;
+  /** Starts a killed node, or one that has left, in a newer generation. */
+  restart(id: NodeId): Promise<void>;
+}
 
 /** A test body over a fixture. */
 export type Body = (fixture: MembershipFixture) => Promise<void>;

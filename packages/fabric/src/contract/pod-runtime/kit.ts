@@ -1,7 +1,20 @@
 import type { AgentFrame, AgentStream } from "../../seams/agent.ts";
 import type { PodRuntime, RunPod, RunSpec, RunStatus } from "../../seams/pod-runtime.ts";
-import { check, concatenated, textOf } from "../case.ts";
-import type { PodRuntimeFixture } from "../pod-runtime.ts";
+import { check, concatenated, type ContractTime, textOf } from "../case.ts";
+
+/** A runtime that holds no pods, on a machine with a POSIX shell. */
+export interface PodRuntimeFixture extends AsyncDisposable {
+  readonly time: ContractTime;
+  readonly runtime: PodRuntime;
+  /** A program that runs `script` with `sh -c`, as the runtime's default user. */
+  shell(name: string, script: string): RunSpec;
+  /** An echo server that listens on the port in `PORT`. */
+  echo(name: string): RunSpec;
+  /** Disposes of `runtime` and opens another one over the same programs, as a restart of the node does. */
+  reopen(): Promise<PodRuntime>;
+  /** How many processes of the machine have `text` in their command line, those in containers included. */
+  processes(text: string): number;
+}
 
 export type Body = (fixture: PodRuntimeFixture) => Promise<void>;
 

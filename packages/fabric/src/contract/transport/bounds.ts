@@ -1,7 +1,6 @@
 import { isFabricError } from "../../errors.ts";
 import { bytesOf, check, equal, rejects, started, textOf } from "../case.ts";
-import type { TransportFixture } from "../transport.ts";
-import { kitProtocol, untilAborted } from "./requests.ts";
+import { kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
 
 type Body = (fixture: TransportFixture) => Promise<void>;
 

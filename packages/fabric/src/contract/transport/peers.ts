@@ -1,8 +1,7 @@
 import type { NodeId } from "../../ids.ts";
 import type { TransportChannel, TransportEvent } from "../../seams/transport.ts";
 import { bytesOf, check, equal, rejects, started, textOf } from "../case.ts";
-import type { TransportFixture } from "../transport.ts";
-import { kitProtocol, untilAborted } from "./requests.ts";
+import { kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
 
 type Body = (fixture: TransportFixture) => Promise<void>;
 

@@ -1,24 +1,11 @@
 import { FabricError } from "../../errors.ts";
 import type { NodeId } from "../../ids.ts";
-import type { PeerContext, Protocol } from "../../seams/transport.ts";
 import { bytesOf, check, ContractViolation, equal, rejects, started, textOf, throws } from "../case.ts";
-import type { TransportFixture } from "../transport.ts";
-
-/** A test protocol. */
-export function kitProtocol(channel: Protocol["channel"] = "consensus", name = `/contract/${channel}/1`): Protocol {
-  return { name, channel };
-}
+import { kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
 
 type Body = (fixture: TransportFixture) => Promise<void>;
 
 const echo = async (payload: Uint8Array): Promise<Uint8Array> => payload;
-
-/** Resolves when its signal aborts: a handler that never answers by itself. */
-export function untilAborted({ signal }: PeerContext): Promise<Uint8Array> {
-  return new Promise((resolve) => {
-    signal.addEventListener("abort", () => resolve(new Uint8Array()), { once: true });
-  });
-}
 
 /** Requests and one-way messages. */
 export const requestCases: Readonly<Record<string, Body>> = {

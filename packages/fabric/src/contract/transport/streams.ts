@@ -1,7 +1,6 @@
 import type { Duplex } from "../../seams/transport.ts";
 import { bytesOf, check, collect, equal, rejects, started, textOf } from "../case.ts";
-import type { TransportFixture } from "../transport.ts";
-import { kitProtocol } from "./requests.ts";
+import { kitProtocol, type TransportFixture } from "./kit.ts";
 
 type Body = (fixture: TransportFixture) => Promise<void>;
 

@@ -6,6 +6,7 @@ import {
   type Revision,
   updateObject,
 } from "@revoada/fabric";
+import { isStaticUid } from "../../contract/pod-marks.ts";
 import { readObject } from "../../core/engine/indexed.ts";
 import { objectOf, refText, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
@@ -15,7 +16,7 @@ import type { NodeSession } from "../node-session.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
 import type { PodWorker } from "./pod-worker.ts";
 import type { PodWorkers } from "./pod-workers.ts";
-import { isStaticUid, type StaticPods } from "./static-pods.ts";
+import type { StaticPods } from "./static-pods.ts";
 import type { StatusSource } from "./status-writer.ts";
 
 export interface BoundPodsOptions extends TaskContext {

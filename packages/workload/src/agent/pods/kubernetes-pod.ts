@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import { isStaticUid } from "../../contract/pod-marks.ts";
 import { containerOf } from "../../core/agent/container-spec.ts";
 import { environmentOf, type PodSources } from "../../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
@@ -27,7 +28,6 @@ import type { RecoveredPod } from "./pod-runs.ts";
 import { PodSizes } from "./pod-sizes.ts";
 import { PodVolumes, removeDirectory } from "../volumes/pod-volumes.ts";
 import { PodWorker, retryMs } from "./pod-worker.ts";
-import { isStaticUid } from "./static-pods.ts";
 
 /** How often volumes with service account tokens are rewritten. */
 const tokenRefreshMs = 60_000;

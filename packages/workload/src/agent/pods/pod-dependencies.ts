@@ -1,11 +1,10 @@
-import type { Clock, Logger, ObjectCatalog, PodRuntime } from "@revoada/fabric";
+import type { Clock, Logger, ObjectCatalog, PodNetwork, PodRuntime } from "@revoada/fabric";
 import type { BackOffLimits } from "../../core/agent/back-off.ts";
 import type { EventRecord } from "../../events/event-record.ts";
 import type { FaceWorkerModule } from "../../faces/worker.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "../volumes/pod-volumes.ts";
-import type { PodWorker } from "./pod-worker.ts";
 
 /** Permission to start a singleton pod, or the reason why it must wait. */
 export type SingletonVerdict = Admission | { readonly obstacle: string };
@@ -31,6 +30,16 @@ export interface SingletonGuard {
   isReturning(): boolean;
 }
 
+/** What a pod's worker may know of the others, with which it shares the node's ports and resources. */
+export interface Neighbour {
+  readonly pod: Pod;
+  readonly grantedPod: Pod;
+  readonly network: PodNetwork | undefined;
+  readonly deleted: AbortSignal;
+  readonly isFinished: boolean;
+  readonly isRemoved: boolean;
+}
+
 /** The node agent's services, shared by all pod workers. */
 export interface PodDependencies {
   readonly nodeName: string;
@@ -50,7 +59,7 @@ export interface PodDependencies {
   /** True while programs of a deleted pod may still use one of this pod's volume claims. */
   readonly hasPredecessor: (pod: Pod) => boolean;
   /** The workers of all pods on this node. */
-  readonly workers: () => readonly PodWorker[];
+  readonly workers: () => readonly Neighbour[];
   readonly backOff: BackOffLimits;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type Logger, type ObjectCatalog, type ResourceRef, updateObject } from "@revoada/fabric";
-import { isSingletonPod, mirrorAnnotation } from "../../contract/pod-marks.ts";
+import { isSingletonPod, isStaticUid, mirrorAnnotation, staticUidPrefix } from "../../contract/pod-marks.ts";
 import { pendingPod } from "../../core/controllers/new-pod.ts";
 import { faultOf } from "../../core/engine/check-object.ts";
 import { withoutNulls } from "../../core/engine/shape.ts";
@@ -14,11 +14,6 @@ import type { PodWorker } from "./pod-worker.ts";
 import type { PodWorkers } from "./pod-workers.ts";
 
 const pollMs = 2_000;
-const uidPrefix = "static-";
-
-export function isStaticUid(uid: string): boolean {
-  return uid.startsWith(uidPrefix);
-}
 
 /** Explains why an object cannot run as a static pod. Returns undefined if it can. */
 export function staticPodProblem(pod: Pod): string | undefined {
@@ -86,7 +81,7 @@ export class StaticPods {
     const metadata = {
       name: `${name}-${nodeName}`,
       namespace,
-      uid: uidPrefix + hash,
+      uid: staticUidPrefix + hash,
       creationTimestamp: timestamp(clock.wallMs()),
       labels,
       annotations: { ...annotations, [mirrorAnnotation]: hash },

@@ -2,9 +2,9 @@
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
 import { messageOf } from "../../helpers/errors.ts";
 import { objectOf } from "../../helpers/objects.ts";
+import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
-import { qosClassOf } from "../controllers/new-pod.ts";
 import { withoutNulls } from "../engine/shape.ts";
 import { dynamicAdmissionKinds, hasPodAdmission, namespaceOf, type ObjectLister } from "./admit-pod.ts";
 import { faceOfPod } from "./face-objects.ts";

@@ -1,10 +1,10 @@
 import { isSame } from "../../helpers/canonical.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
+import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { Service } from "../../types/service.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
-import { qosClassOf } from "../controllers/new-pod.ts";
 import { add, type Amounts, parseAmounts, podAmounts, type ResourceList, sum, zero } from "./amounts.ts";
 import { writeQuantity } from "./exact-quantity.ts";
 import { hasAdmissionGate } from "./gate.ts";

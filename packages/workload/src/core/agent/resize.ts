@@ -1,7 +1,7 @@
+import { qosClassOf } from "../../helpers/qos-class.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import type { Container, ResourceRequirements } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
-import { qosClassOf } from "../controllers/new-pod.ts";
 import { demandOf, exceeds } from "../scheduler/demand.ts";
 
 const resizable = ["cpu", "memory"] as const;

@@ -15,10 +15,8 @@ import type {
   Service,
   ServicePort,
 } from "../../types/service.ts";
+import { serviceLabel } from "../engine/lookups.ts";
 import { Plan, type Moment } from "./plan.ts";
-
-/** The label by which slices are found. */
-export const serviceLabel = "kubernetes.io/service-name";
 const managerLabel = "endpointslice.kubernetes.io/managed-by";
 const manager = "endpointslice-controller.k8s.io";
 const mirroringManager = "endpointslicemirroring-controller.k8s.io";

@@ -1,33 +1,10 @@
 import { withDefaults } from "../../defaults/with-defaults.ts";
 import { controllerReference } from "../../helpers/objects.ts";
+import { qosClassOf } from "../../helpers/qos-class.ts";
 import { timestamp } from "../../helpers/time.ts";
-import { parseQuantity } from "../../helpers/quantity.ts";
-import type { Container } from "../../types/container.ts";
 import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
-import type { Pod, PodStatus, PodTemplateSpec } from "../../types/pod.ts";
+import type { Pod, PodTemplateSpec } from "../../types/pod.ts";
 import type { Moment } from "./plan.ts";
-
-const computeResources = ["cpu", "memory"] as const;
-
-function hasEqualLimits({ resources = {} }: Container): boolean {
-  return computeResources.every((name) => {
-    const limit = parseQuantity(resources.limits?.[name]);
-    return limit !== undefined && limit === parseQuantity(resources.requests?.[name] ?? resources.limits?.[name]);
-  });
-}
-
-function hasNoResources({ resources = {} }: Container): boolean {
-  return computeResources.every(
-    (name) => !parseQuantity(resources.limits?.[name]) && !parseQuantity(resources.requests?.[name]),
-  );
-}
-
-/** `Guaranteed` if all limits equal their requests, `BestEffort` if there are none, else `Burstable`. */
-export function qosClassOf({ spec }: Pick<Pod, "spec">): NonNullable<PodStatus["qosClass"]> {
-  const containers = [...spec.containers, ...(spec.initContainers ?? [])];
-  if (containers.every(hasNoResources)) return "BestEffort";
-  return containers.every(hasEqualLimits) ? "Guaranteed" : "Burstable";
-}
 
 /** A new pod with its defaults, its service account and the phase `Pending`. */
 export function pendingPod(pod: Pod): Pod {

@@ -17,12 +17,12 @@ import {
   loadBalancers,
   loadBalancersByPort,
   nameKey,
+  serviceLabel,
   servicesByNodePort,
   slicesByService,
 } from "../engine/lookups.ts";
 import { type IndexChange, type Indexed, kindKey, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
-import { serviceLabel } from "./endpoints.ts";
 import { conflictCondition, hasIngress, isLoadBalancer, portsOf } from "./load-balancer.ts";
 import { Plan } from "./plan.ts";
 import {

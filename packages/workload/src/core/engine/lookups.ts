@@ -5,10 +5,12 @@ import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { EndpointSlice, Service } from "../../types/service.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
-import { serviceLabel } from "../controllers/endpoints.ts";
 import { hasIngress, hasPortConflict, isLoadBalancer, portsOf } from "../controllers/load-balancer.ts";
 import { isExposed } from "../controllers/used-ports.ts";
 import { claimRefsOf } from "./pod-claims.ts";
+
+/** The label by which slices are found. */
+export const serviceLabel = "kubernetes.io/service-name";
 
 /** Reserves a cluster IP. The Kubernetes API writes the same objects, so the two never assign one address twice. */
 export interface IpAddress extends KubernetesObject {

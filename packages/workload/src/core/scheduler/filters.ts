@@ -1,9 +1,9 @@
 import { memoryPressureTaint } from "../../contract/node-problems.ts";
 import { runtimeOfPod } from "../../contract/pod-marks.ts";
+import { qosClassOf } from "../../helpers/qos-class.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Node, Taint } from "../../types/core.ts";
 import type { Pod, PodAffinityTerm, PodSpec, Toleration, TopologySpreadConstraint } from "../../types/pod.ts";
-import { qosClassOf } from "../controllers/new-pod.ts";
 import { domainOf, matchesNode, matchesPod, podsInDomain } from "./affinity.ts";
 import { demandOf, doPortsClash, exceeds } from "./demand.ts";
 import type { Census } from "./census.ts";

@@ -1,0 +1,21 @@
+import type { User } from "../access/user.ts";
+import type { Json } from "../api/object.ts";
+import type { Kind } from "../kinds/kind.ts";
+
+/** The target and user of a write. */
+export interface WriteTarget {
+  readonly kind: Kind;
+  readonly namespace: string;
+  readonly name: string;
+  /** Empty for the object itself. */
+  readonly subresource: string;
+  readonly user: User;
+  readonly signal: AbortSignal;
+  readonly warn: (text: string) => void;
+  /** Adds an annotation to the request's audit event. */
+  readonly annotate?: (key: string, value: string) => void;
+  /** The fields of the request's options, for admission. */
+  readonly options?: Json;
+  /** True if the name was made of `generateName`. */
+  readonly isNameGenerated?: boolean;
+}
