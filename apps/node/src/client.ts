@@ -8,18 +8,18 @@ import {
   type PlainValue,
 } from "@revoada/fabric";
 import { controlClient, type ControlClient } from "@revoada/face-pure-raft";
-import type { OperatorReport, PendingReport } from "./daemon/approval-control.ts";
-import type { ChainReport, ExplainReport } from "./daemon/chain-report.ts";
-import type { ArchiveReport, HealthReport } from "./daemon/control.ts";
-import type { ShiftReport, TokenLine } from "./daemon/operator-control.ts";
-import { frameOf, type PodOrder } from "./daemon/pod-control.ts";
+import type { OperatorReport, PendingReport } from "../../../packages/host/src/control/approval-control.ts";
+import type { ChainReport, ExplainReport } from "../../../packages/host/src/control/chain-report.ts";
+import type { ArchiveReport, HealthReport } from "../../../packages/host/src/control/control.ts";
+import type { ShiftReport, TokenLine } from "../../../packages/host/src/control/operator-control.ts";
+import { frameOf, type PodOrder } from "../../../packages/host/src/control/pod-control.ts";
 import type { ReloadReport } from "./daemon/reload.ts";
-import { toPlain, type FormationReport, type NodeStatus } from "./daemon/status.ts";
-import type { DeclarationReport, ProgressReport, SwitchReport } from "./daemon/switch-control.ts";
-import { findSocket } from "./data-directory/data-directory.ts";
+import { toPlain, type FormationReport, type NodeStatus } from "../../../packages/host/src/monitoring/status.ts";
+import type { DeclarationReport, ProgressReport, SwitchReport } from "../../../packages/host/src/control/switch-control.ts";
+import { findSocket } from "../../../packages/host/src/data-directory/data-directory.ts";
 import { unsignedAttestor } from "./operator/keys.ts";
 import type { WaitingLine } from "./operator/request.ts";
-import { NodeUnreachableError } from "./errors.ts";
+import { NodeUnreachableError } from "../../../packages/host/src/errors.ts";
 
 const connectTimeoutMs = 5_000;
 /** Default timeout of a call. */

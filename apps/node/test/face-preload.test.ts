@@ -8,7 +8,7 @@ const script = `
 import { registerHooks } from "node:module";
 import { Cluster } from "@revoada/cluster";
 import { silentLogger } from "@revoada/fabric";
-import { startNode } from "../src/daemon/daemon.ts";
+import { startNode } from "../../../packages/host/src/start/host-node.ts";
 
 const steps = new Set();
 const { start } = Cluster.prototype;

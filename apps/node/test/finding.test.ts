@@ -7,8 +7,8 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { tlsTransport } from "@revoada/transport-tls";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
-import { Finding } from "../src/daemon/finding.ts";
+import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
+import { Finding } from "../../../packages/host/src/peers/peer-discovery.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 const group = new Uint8Array(32).fill(7);

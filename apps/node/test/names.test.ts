@@ -4,8 +4,8 @@ import { silentLogger, type Formation, type MembershipView, type NodeId } from "
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
-import { listNodes } from "../src/faces/cluster-nodes.ts";
+import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
+import { listNodes } from "../../../packages/host/src/faces/cluster-nodes.ts";
 import { temporaryDirectory } from "./helpers.ts";
 import { revoada, until } from "./processes/revoada.ts";
 

@@ -1,8 +1,8 @@
 import { silentMetrics } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { startAdminServer } from "../src/daemon/admin-server.ts";
+import { startAdminServer } from "../../../packages/host/src/monitoring/admin-server.ts";
 import { createLogger } from "../src/daemon/logger.ts";
-import { createMetrics } from "../src/daemon/metrics.ts";
+import { createMetrics } from "../../../packages/host/src/monitoring/metrics.ts";
 import { captureIo } from "./helpers.ts";
 
 describe("metrics", () => {

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
 import { maxDocumentBytes } from "@revoada/format";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startFormingControl } from "../src/daemon/forming-control.ts";
+import { startFormingControl } from "../../../packages/host/src/control/forming-control.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
 
 const releases: (() => void | Promise<void>)[] = [];

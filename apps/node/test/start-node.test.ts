@@ -7,7 +7,7 @@ import { nodeDisk, systemRandom } from "@revoada/fabric/node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
+import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 const solo = { topology: "solo", strategy: "solo", listen: "127.0.0.1:0" } as const;

@@ -5,7 +5,7 @@ import { joinCluster } from "@revoada/cluster";
 import { privateKey, resourceKey, silentLogger, type StoreId } from "@revoada/fabric";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode } from "../src/daemon/daemon.ts";
+import { startNode } from "../../../packages/host/src/start/host-node.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
 import { until } from "./processes/revoada.ts";
 import { Stranger } from "./processes/stranger.ts";

@@ -1,8 +1,8 @@
 import { prescribedKubernetes, type FabricFace, type FabricStrategy, type TopologyStrategy } from "@revoada/fabric";
-import type { Cluster } from "./cluster.ts";
-import { ClusterDeclaration } from "./declaration.ts";
-import { ClusterIncompleteError } from "./errors.ts";
-import type { ClusterLayers } from "./parts.ts";
+import type { Cluster } from "../../formation/src/operations.ts";
+import { ClusterDeclaration } from "../../formation/src/declaration.ts";
+import { ClusterIncompleteError } from "../../formation/src/errors.ts";
+import type { ClusterLayers } from "../../formation/src/parts.ts";
 
 /** Puts a cluster together step by step. Nothing is taken or started before {@link start}. */
 export class ClusterBuilder {

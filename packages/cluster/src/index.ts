@@ -6,26 +6,26 @@
  *
  * @packageDocumentation
  */
-export { ChainArchiver, type ArchiverOptions, type PlannedSegment } from "./chain/archiver.ts";
-export { fileArchive } from "./chain/file-archive.ts";
+export { ChainArchiver, type ArchiverOptions, type PlannedSegment } from "../../formation/src/chain/archiver.ts";
+export { fileArchive } from "../../formation/src/chain/file-archive.ts";
 export { ClusterBuilder } from "./builder.ts";
-export { Cluster } from "./cluster.ts";
-export { ClusterDeclaration, type TopologyResolver } from "./declaration.ts";
-export { joinCluster, type Joined, type JoinOptions } from "./join/join.ts";
-export { nameKey, takeoverAfterMs } from "./join/name-rules.ts";
-export type { NodeNames } from "./join/node-names.ts";
-export type { NodeRights } from "./join/node-rights.ts";
-export type { FullRights, FullRightsReason } from "./machine/full-rights.ts";
-export type { Names } from "./machine/names.ts";
+export { Cluster } from "../../formation/src/operations.ts";
+export { ClusterDeclaration, type TopologyResolver } from "../../formation/src/declaration.ts";
+export { joinCluster, type Joined, type JoinOptions } from "../../formation/src/join/join.ts";
+export { nameKey, takeoverAfterMs } from "../../formation/src/join/name-rules.ts";
+export type { NodeNames } from "../../formation/src/join/node-names.ts";
+export type { NodeRights } from "../../formation/src/join/node-rights.ts";
+export type { FullRights, FullRightsReason } from "../../formation/src/machine/full-rights.ts";
+export type { Names } from "../../formation/src/machine/names.ts";
 export {
   controllersDuty,
   defaultHistoryLimits,
   defaultKeepBlocks,
   type ChainLimits,
   type HistoryLimits,
-} from "./duties/controllers.ts";
-export type { DutyReport } from "./duties/duties.ts";
-export type { DutyState } from "./duties/duty-runner.ts";
+} from "../../formation/src/duties/controllers.ts";
+export type { DutyReport } from "../../formation/src/duties/duties.ts";
+export type { DutyState } from "../../formation/src/duties/duty-runner.ts";
 export {
   ArchiveBrokenError,
   ArchiveExistsError,
@@ -47,24 +47,24 @@ export {
   StandaloneTopologyError,
   TopologyTooSmallError,
   UnknownFaceError,
-} from "./errors.ts";
-export { withheldReasons, type BrokenInvariant, type ClusterCondition, type ClusterHealth } from "./health.ts";
-export { declarationId } from "./active-declaration.ts";
-export type { Decision } from "./machine/decision.ts";
-export { commandCodec, commandKinds, openEnvelope, sealEnvelope, type CommandKind } from "./machine/envelope.ts";
-export type { FormationState, SealingVoters } from "./machine/formation-state.ts";
-export type { CommittedShift } from "./machine/recent-shifts.ts";
-export { chainParts } from "./machine/kept-chain.ts";
-export { ClusterMachine, type ClusterMachineOptions, type StateHash } from "./machine/machine.ts";
-export { encodeTokenCommand, TokenRefusedError } from "./machine/token-machine.ts";
-export type { OfflineOptions } from "./offline/offline-log.ts";
-export { planRecovery, type RecoveryPlan } from "./offline/recover.ts";
-export { planLoneRotation } from "./offline/rotate.ts";
-export { SwitchWatch, type SwitchEnd } from "./loop/switch-watch.ts";
-export type { ClockVerdict } from "./loop/clock-check.ts";
-export type { DroppedShift, WaitingShift } from "./loop/waiting-shifts.ts";
-export type { PendingApprovals } from "./operator/approval-server.ts";
-export { shiftRoles, shiftVerbs, type ShiftOrder, type ShiftOutcome, type ShiftVerb } from "./operator/shift.ts";
+} from "../../formation/src/errors.ts";
+export { withheldReasons, type BrokenInvariant, type ClusterCondition, type ClusterHealth } from "../../formation/src/health.ts";
+export { declarationId } from "../../formation/src/active-declaration.ts";
+export type { Decision } from "../../formation/src/machine/decision.ts";
+export { commandCodec, commandKinds, openEnvelope, sealEnvelope, type CommandKind } from "../../formation/src/machine/envelope.ts";
+export type { FormationState, SealingVoters } from "../../formation/src/machine/formation-state.ts";
+export type { CommittedShift } from "../../formation/src/machine/recent-shifts.ts";
+export { chainParts } from "../../formation/src/machine/kept-chain.ts";
+export { ClusterMachine, type ClusterMachineOptions, type StateHash } from "../../formation/src/machine/machine.ts";
+export { encodeTokenCommand, TokenRefusedError } from "../../formation/src/machine/token-machine.ts";
+export type { OfflineOptions } from "../../formation/src/offline/offline-log.ts";
+export { planRecovery, type RecoveryPlan } from "../../formation/src/offline/recover.ts";
+export { planLoneRotation } from "../../formation/src/offline/rotate.ts";
+export { SwitchWatch, type SwitchEnd } from "../../formation/src/loop/switch-watch.ts";
+export type { ClockVerdict } from "../../formation/src/loop/clock-check.ts";
+export type { DroppedShift, WaitingShift } from "../../formation/src/loop/waiting-shifts.ts";
+export type { PendingApprovals } from "../../formation/src/operator/approval-server.ts";
+export { shiftRoles, shiftVerbs, type ShiftOrder, type ShiftOutcome, type ShiftVerb } from "../../formation/src/operator/shift.ts";
 export type {
   CatalogLayer,
   CatalogParts,
@@ -77,6 +77,6 @@ export type {
   ServedCatalog,
   ServeFaceParts,
   StateCheckSettings,
-} from "./parts.ts";
-export type { RunningCluster } from "./running.ts";
-export type { Findings, HealthWatch, HealthWatchOptions, SlowDisk } from "./health-watch.ts";
+} from "../../formation/src/parts.ts";
+export type { RunningCluster } from "../../formation/src/running.ts";
+export type { Findings, HealthWatch, HealthWatchOptions, SlowDisk } from "../../formation/src/health-watch.ts";

@@ -4,7 +4,7 @@ import { processIo } from "./io.ts";
 import { loadCommands } from "./load-commands.ts";
 import { renderError } from "./output.ts";
 import { runCli } from "./run.ts";
-import { CliFileError } from "../errors.ts";
+import { CliFileError } from "../../../../packages/host/src/errors.ts";
 
 const exitGraceMs = 2000;
 const stopSignals = ["SIGINT", "SIGTERM"] as const;

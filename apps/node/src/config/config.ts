@@ -1,7 +1,7 @@
 import { dirname, resolve } from "node:path";
 import type { AutopilotStrategy } from "@revoada/fabric";
 import { suggest } from "../cli/suggest.ts";
-import { ConfigInvalidError } from "../errors.ts";
+import { ConfigInvalidError } from "../../../../packages/host/src/errors.ts";
 import type { FaceSetting } from "../faces/load.ts";
 import type { FileValue } from "./config-file.ts";
 import {

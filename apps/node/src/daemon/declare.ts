@@ -13,7 +13,7 @@ import { hint } from "../cli/suggest.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { FileValue } from "../config/config-file.ts";
 import { looksLikeFile } from "../config/settings.ts";
-import { ConfigInvalidError } from "../errors.ts";
+import { ConfigInvalidError } from "../../../../packages/host/src/errors.ts";
 import { readOperatorKey } from "../operator/keys.ts";
 import { knownTopologies, type FindTopology } from "./topologies.ts";
 

@@ -5,8 +5,8 @@ import { dirname, join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { processRuntime, type ProcessRuntime } from "@revoada/workload/agent";
 import { connectNode, type NodeClient } from "../client.ts";
-import type { NodeStatus } from "../daemon/status.ts";
-import { processDirectory } from "../workloads/pod-runner.ts";
+import type { NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
+import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
 import { DemonstrationError } from "./failure.ts";
 
 const entry = new URL("../main.ts", import.meta.url).pathname;

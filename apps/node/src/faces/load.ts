@@ -1,6 +1,6 @@
 import { pathToFileURL } from "node:url";
 import { isFabricError, type ServedFace, type ServedFacePackage } from "@revoada/fabric";
-import { FacePackageError } from "../errors.ts";
+import { FacePackageError } from "../../../../packages/host/src/errors.ts";
 import { ownScope, withFastResolution } from "../module-resolution.ts";
 import { importPackage, isPackageName, locatePackage } from "../packages.ts";
 

@@ -4,7 +4,7 @@ import { planLoneRotation } from "@revoada/cluster";
 import { isFabricError, objectCatalog, type MachineStore, type NodeId } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
 import { objectOf, providerPrefix, type Node } from "@revoada/workload";
-import { storedObjectCodec } from "../faces/object-codec.ts";
+import { storedObjectCodec } from "../../../../packages/host/src/faces/object-codec.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
 /**

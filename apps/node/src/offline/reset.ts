@@ -3,13 +3,13 @@ import { readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
-import { DataDirectory, resetMark } from "../data-directory/data-directory.ts";
-import { DataUnavailableError, ResetRefusedError } from "../errors.ts";
-import { writeDurably } from "../files.ts";
-import { containerDirectory, removeContainers, removePodNetwork } from "../workloads/container-runtime.ts";
-import { keepVolumes } from "../workloads/local-volumes.ts";
-import { processDirectory } from "../workloads/pod-runner.ts";
-import { stopProcesses } from "./programs.ts";
+import { DataDirectory, resetMark } from "../../../../packages/host/src/data-directory/data-directory.ts";
+import { DataUnavailableError, ResetRefusedError } from "../../../../packages/host/src/errors.ts";
+import { writeDurably } from "../../../../packages/host/src/files.ts";
+import { containerDirectory, removeContainers, removePodNetwork } from "../../../../packages/host/src/workloads/container-runtime.ts";
+import { keepVolumes } from "../../../../packages/host/src/workloads/local-volumes.ts";
+import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
+import { stopProcesses } from "../../../../packages/host/src/workloads/process-runtime.ts";
 
 export interface ResetOptions {
   readonly dryRun: boolean;

@@ -7,11 +7,11 @@ import type { OfflineOptions } from "@revoada/cluster";
 import { decodeConfiguration, encodeConfiguration, walLogStore } from "@revoada/consensus-raft";
 import { shortId, type LogStore } from "@revoada/fabric";
 import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { DataDirectory, dataPaths, readNodeFile } from "../data-directory/data-directory.ts";
-import type { NodeFile } from "../data-directory/node-file.ts";
-import { NodeLeftError, NotInitialisedError, OtherStoreError } from "../errors.ts";
-import { groupIdOf, openIdentity } from "../daemon/prepare.ts";
-import { ReleaseStack } from "../daemon/release-stack.ts";
+import { DataDirectory, dataPaths, readNodeFile } from "../../../../packages/host/src/data-directory/data-directory.ts";
+import type { NodeFile } from "../../../../packages/host/src/data-directory/node-file.ts";
+import { NodeLeftError, NotInitialisedError, OtherStoreError } from "../../../../packages/host/src/errors.ts";
+import { groupIdOf, openIdentity } from "../../../../packages/host/src/start/prepare.ts";
+import { ReleaseStack } from "../../../../packages/fabric/src/util/release-stack.ts";
 
 /** Whether a file is a lock. */
 const isLock = /^lock(\.|$)|-lock$/;

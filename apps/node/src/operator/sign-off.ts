@@ -7,7 +7,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import type { DroppedLine, NodeClient } from "../client.ts";
-import { NodeFailedError } from "../errors.ts";
+import { NodeFailedError } from "../../../../packages/host/src/errors.ts";
 import {
   requireInForce,
   reviewRequest,

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } 
 import { dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
 import type { NodeConfig } from "../config/config.ts";
-import { ServiceError } from "../errors.ts";
-import { stopProcesses } from "../offline/programs.ts";
-import { removeContainers, removePodNetwork } from "../workloads/container-runtime.ts";
+import { ServiceError } from "../../../../packages/host/src/errors.ts";
+import { stopProcesses } from "../../../../packages/host/src/workloads/process-runtime.ts";
+import { removeContainers, removePodNetwork } from "../../../../packages/host/src/workloads/container-runtime.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
 const unitName = "revoada.service";

@@ -5,8 +5,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import type { KeyReport } from "../../src/access/credentials.ts";
-import { Pkcs10CertificateRequestGenerator } from "../../src/access/x509.ts";
+import type { KeyReport } from "../../../../packages/access/src/credentials.ts";
+import { Pkcs10CertificateRequestGenerator } from "../../../../packages/access/src/x509.ts";
 import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
 
 /** A process gets its token through a mount. */

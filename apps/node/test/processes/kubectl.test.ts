@@ -7,7 +7,7 @@ import { stablePort } from "../../src/demo/ports.ts";
 import { processRuntime } from "@revoada/workload/agent";
 import { PodWatch } from "../../src/demo/pod-watch.ts";
 import { Visitors } from "../../src/demo/visitors.ts";
-import { processDirectory } from "../../src/workloads/pod-runner.ts";
+import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
 import { Daemon, patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
 
 const program = `

@@ -10,7 +10,7 @@ import { onTestFinished } from "vitest";
 import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
 import { connectNode, type NodeClient } from "../../src/client.ts";
-import type { NodeStatus } from "../../src/daemon/status.ts";
+import type { NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
 import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
 import { captureIo } from "../helpers.ts";

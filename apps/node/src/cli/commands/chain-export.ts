@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { exportForm, exportFromJson, exportToJson } from "@revoada/attest-blake3";
-import { CliFileError, CliUsageError } from "../../errors.ts";
-import { writeDurably } from "../../files.ts";
+import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { writeDurably } from "../../../../../packages/host/src/files.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { parseClusterId, shortId, type Attestor, type ClusterId, type Transition } from "@revoada/fabric";
 import type { DroppedLine } from "../../client.ts";
-import { CliFileError, CliUsageError } from "../../errors.ts";
-import { readBounded, writeDurably } from "../../files.ts";
+import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { readBounded, writeDurably } from "../../../../../packages/host/src/files.ts";
 import { operatorAttestor } from "../../operator/keys.ts";
 import {
   decodeAnswer,

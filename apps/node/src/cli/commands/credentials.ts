@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
-import type { CredentialLine, KeyReport, RevocationReport } from "../../access/credentials.ts";
-import { dayMs, keyKinds } from "../../access/signing-record.ts";
+import type { CredentialLine, KeyReport, RevocationReport } from "../../../../../packages/access/src/credentials.ts";
+import { dayMs, keyKinds } from "../../../../../packages/access/src/signing-record.ts";
 import type { NodeClient } from "../../client.ts";
-import { toPlain } from "../../daemon/status.ts";
-import { CliFileTooLargeError, CliUsageError } from "../../errors.ts";
-import { readBounded } from "../../files.ts";
+import { toPlain } from "../../../../../packages/host/src/monitoring/status.ts";
+import { CliFileTooLargeError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { readBounded } from "../../../../../packages/host/src/files.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, oneLine, renderFacts, renderTable } from "../output.ts";

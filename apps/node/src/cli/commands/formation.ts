@@ -1,7 +1,7 @@
 import { shortId, type Attestor } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
-import type { BlockLine } from "../../daemon/chain-report.ts";
-import type { ShiftReport } from "../../daemon/operator-control.ts";
+import type { BlockLine } from "../../../../../packages/host/src/control/chain-report.ts";
+import type { ShiftReport } from "../../../../../packages/host/src/control/operator-control.ts";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";

@@ -1,6 +1,6 @@
 import { blake3Attestor, loadIdentity } from "@revoada/attest-blake3";
-import { dataPaths, readNodeFile } from "../../data-directory/data-directory.ts";
-import { NotInitialisedError } from "../../errors.ts";
+import { dataPaths, readNodeFile } from "../../../../../packages/host/src/data-directory/data-directory.ts";
+import { NotInitialisedError } from "../../../../../packages/host/src/errors.ts";
 import { version } from "../../version.ts";
 import { committedDeclaration } from "../../daemon/declare.ts";
 import { namedOnly } from "../../daemon/topologies.ts";

@@ -1,7 +1,7 @@
 import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
-import type { HealthReport } from "../../daemon/control.ts";
-import type { FormationReport, NodeStatus } from "../../daemon/status.ts";
+import type { HealthReport } from "../../../../../packages/host/src/control/control.ts";
+import type { FormationReport, NodeStatus } from "../../../../../packages/host/src/monitoring/status.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { counted, formatSpan, painter, renderError, renderFacts, renderTable, type Cell } from "../output.ts";

@@ -10,8 +10,8 @@ import {
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { dataPaths, readNodeFile } from "../../data-directory/data-directory.ts";
-import { NotInitialisedError } from "../../errors.ts";
+import { dataPaths, readNodeFile } from "../../../../../packages/host/src/data-directory/data-directory.ts";
+import { NotInitialisedError } from "../../../../../packages/host/src/errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { outputFlag } from "../output.ts";

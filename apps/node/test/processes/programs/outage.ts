@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Cluster } from "@revoada/cluster";
 import { silentLogger } from "@revoada/fabric";
-import { startNode } from "../../../src/daemon/daemon.ts";
+import { startNode } from "../../../../../packages/host/src/start/host-node.ts";
 
 const [folder = "", ...outagesMs] = process.argv.slice(2);
 const clusters: Cluster[] = [];

@@ -1,0 +1,224 @@
+import { existsSync } from "node:fs";
+import { readFile, rm } from "node:fs/promises";
+import {
+  FabricError,
+  type Consistency,
+  type Formation,
+  type NodeId,
+  type PrivateCatalog,
+  type Random,
+} from "@revoada/fabric";
+import { writeDurably } from "../../host/src/files.ts";
+import { keyId, keyLength } from "./cipher.ts";
+import { KeysUnavailableError } from "./errors.ts";
+import { compareAndPut, decodeJson, encodeJson } from "./json-entry.ts";
+
+/** Encryption keys. The first one encrypts; all decrypt. */
+export type Keys = readonly [Uint8Array, ...Uint8Array[]];
+
+interface KeyringRecord {
+  readonly version: 1;
+  readonly keyIds: readonly string[];
+  /** The key file, sealed for each holder's node key, in base64. */
+  readonly holders: Readonly<Record<string, string>>;
+  /** The members that hold or once held the keys. Earlier releases do not keep it. */
+  readonly everHeldBy?: readonly string[];
+}
+
+interface KeyringState {
+  readonly revision: number;
+  readonly record?: KeyringRecord;
+  /** Undefined if this node cannot open the keyring. */
+  readonly keys?: Keys | undefined;
+}
+
+export interface KeyringOptions {
+  readonly node: NodeId;
+  /** The seed of the node's identity key. */
+  readonly seed: Uint8Array;
+  readonly catalog: PrivateCatalog;
+  /** The local copy of the keys. Operators back it up, and it carries the keys across a rotation of the node key. */
+  readonly file: string;
+  readonly formation: () => Formation;
+  readonly random: Random;
+}
+
+const recordKey = new TextEncoder().encode("keyring");
+const keyLine = /^revoada-key-1:([0-9a-f]{64})$/;
+
+function formatKeys(keys: Keys): Uint8Array {
+  return Buffer.from(keys.map((key) => `revoada-key-1:${Buffer.from(key).toString("hex")}\n`).join(""));
+}
+
+/** Parses a key file. The error does not quote the input, which may be secret. */
+export function parseKeys(text: string): Keys {
+  const parseLine = (line: string): Uint8Array => {
+    const hex = keyLine.exec(line)?.[1];
+    if (hex !== undefined) return Buffer.from(hex, "hex");
+    throw new FabricError("ACCESS_KEY_FILE_INVALID", "not a key file: expected a copy of a master's encryption.key");
+  };
+  const [first = "", ...rest] = text.trim().split(/\s+/);
+  return [parseLine(first), ...rest.map(parseLine)];
+}
+
+/** The nodes entitled to the keys: masters, and arbiters too, so that the keys survive every failure that the log survives. */
+export function keyHolders({ nodes }: Formation): readonly NodeId[] {
+  return [...nodes]
+    .filter(([, { role, replica }]) => replica === "voter" || role === "master" || role === "bootstrap")
+    .map(([id]) => id);
+}
+
+/** True for members whose join token did not limit their role. */
+export function mayBecomeMaster({ nodes }: Formation, node: NodeId): boolean {
+  const record = nodes.get(node);
+  return record !== undefined && record.limitedTo === undefined;
+}
+
+/** Without a history, any member that may become a master may have been one. */
+function hasHeldKeys(record: KeyringRecord, formation: Formation, node: NodeId): boolean {
+  return node in record.holders || (record.everHeldBy?.includes(node) ?? mayBecomeMaster(formation, node));
+}
+
+/** The cluster's encryption keys, replicated in one catalog entry that only {@link keyHolders} can open. */
+export class Keyring {
+  readonly #options: KeyringOptions;
+  #state: KeyringState = { revision: 0 };
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(options: KeyringOptions) {
+    this.#options = options;
+  }
+
+  get isEntitled(): boolean {
+    return keyHolders(this.#options.formation()).includes(this.#options.node);
+  }
+
+  /** Returns the keys, creating the first one on first use. Rejects with `ACCESS_NOT_HELD` if this node does not hold them. */
+  async keys(consistency: Consistency = "stale"): Promise<Keys> {
+    const { keys } = await this.#read(consistency);
+    return (
+      keys ??
+      this.#update(({ record, keys: held }) => (record === undefined && this.isEntitled ? [this.#newKey()] : held))
+    );
+  }
+
+  async describe(): Promise<{ readonly keyIds: readonly string[]; readonly holders: readonly string[] }> {
+    const { record } = await this.#read("linearizable");
+    return { keyIds: record?.keyIds ?? [], holders: Object.keys(record?.holders ?? {}) };
+  }
+
+  /** True if a member holds the keys or may have held them. */
+  async wasHeldBy(node: NodeId): Promise<boolean> {
+    const formation = this.#options.formation();
+    try {
+      const { record } = await this.#read("linearizable");
+      return record !== undefined && hasHeldKeys(record, formation, node);
+    } catch {
+      return mayBecomeMaster(formation, node);
+    }
+  }
+
+  /** Reseals the keys for the current holders, and deletes the local copy once this node is no longer one of them. */
+  async reconcile(): Promise<void> {
+    if (!this.isEntitled && !existsSync(this.#options.file)) return;
+    const { keys, record } = await this.#read("stale");
+    if (record === undefined) return;
+    if (keys !== undefined && !this.#isCurrent(record, keys)) await this.#update((state) => state.keys);
+    if (this.isEntitled) return;
+    // A replica that is replaying its log sees old keyrings, so only a linearizable read may cause the deletion.
+    const latest = await this.#read("linearizable");
+    if (this.isEntitled || latest.record?.holders[this.#options.node] !== undefined) return;
+    this.#state = { ...latest, keys: undefined };
+    await rm(this.#options.file, { force: true });
+  }
+
+  /** Makes a new key the primary one. */
+  rotate(): Promise<Keys> {
+    return this.#update((state) => [this.#newKey(), ...this.#keysToKeep(state)]);
+  }
+
+  /** Adds keys for decryption. They never become primary, so clusters do not end up sharing a key. */
+  import(added: Keys): Promise<Keys> {
+    return this.#update((state) => {
+      const [primary = this.#newKey(), ...kept] = this.#keysToKeep(state);
+      const others = new Map([...kept, ...added].map((key) => [keyId(key), key]));
+      others.delete(keyId(primary));
+      return [primary, ...others.values()];
+    });
+  }
+
+  /** A keyring that this node cannot open may be replaced only after all its holders are lost. */
+  #keysToKeep({ keys, record }: KeyringState): readonly Uint8Array[] {
+    if (keys !== undefined) return keys;
+    const { nodes } = this.#options.formation();
+    const isHeld = [...nodes].some(([id, { state }]) => state !== "failed" && record?.holders[id] !== undefined);
+    if (isHeld || !this.isEntitled) throw new KeysUnavailableError();
+    return [];
+  }
+
+  #newKey(): Uint8Array {
+    return this.#options.random.bytes(keyLength);
+  }
+
+  #isCurrent(record: KeyringRecord, keys: Keys): boolean {
+    const holders = keyHolders(this.#options.formation());
+    return (
+      keys.map(keyId).join() === record.keyIds.join() &&
+      holders.toSorted().join() === Object.keys(record.holders).toSorted().join()
+    );
+  }
+
+  async #update(change: (state: KeyringState) => Keys | undefined): Promise<Keys> {
+    const { catalog, formation, random } = this.#options;
+    const { sealFor } = await import("./sealed-box.ts");
+    for (;;) {
+      const state = await this.#read("linearizable");
+      const keys = change(state);
+      if (keys === undefined) throw new KeysUnavailableError();
+      if (state.record !== undefined && this.#isCurrent(state.record, keys)) return keys;
+      const holders = keyHolders(formation()).map(
+        (id) => [id, Buffer.from(sealFor(id, formatKeys(keys), random)).toString("base64")] as const,
+      );
+      const { record: before } = state;
+      const everHeldBy = [...formation().nodes.keys()].filter(
+        (id) =>
+          holders.some(([holder]) => holder === id) || (before !== undefined && hasHeldKeys(before, formation(), id)),
+      );
+      const record: KeyringRecord = {
+        version: 1,
+        keyIds: keys.map(keyId),
+        holders: Object.fromEntries(holders),
+        everHeldBy,
+      };
+      if (!(await compareAndPut(catalog, recordKey, state.revision, encodeJson(record)))) continue;
+      await this.#read("linearizable");
+      return keys;
+    }
+  }
+
+  async #read(consistency: Consistency): Promise<KeyringState> {
+    const entry = await this.#options.catalog.get(recordKey, { consistency });
+    // Serialized, so that an older keyring never overwrites the file.
+    const opened = this.#queue.then(async () => {
+      if (entry === undefined || entry.modRevision <= this.#state.revision) return this.#state;
+      const record = decodeJson(entry.value) as KeyringRecord;
+      this.#state = { revision: entry.modRevision, record, keys: await this.#open(record) };
+      return this.#state;
+    });
+    this.#queue = opened.catch(() => undefined);
+    return opened;
+  }
+
+  async #open(record: KeyringRecord): Promise<Keys | undefined> {
+    const { node, seed, file } = this.#options;
+    const sealed = record.holders[node];
+    if (sealed === undefined) {
+      const saved = existsSync(file) ? parseKeys(await readFile(file, "utf8")) : undefined;
+      return saved?.map(keyId).join() === record.keyIds.join() ? saved : undefined;
+    }
+    const { openSealed } = await import("./sealed-box.ts");
+    const plain = openSealed(node, seed, Buffer.from(sealed, "base64"));
+    await writeDurably(file, [plain], { mode: 0o600 });
+    return parseKeys(new TextDecoder().decode(plain));
+  }
+}

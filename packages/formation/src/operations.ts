@@ -1,0 +1,491 @@
+import {
+  shortId,
+  type AppliedResource,
+  type ApprovalStatement,
+  type ArchivedSegment,
+  type ArchiveOrder,
+  type Catalog,
+  type ChainHead,
+  type ChainRecord,
+  type FabricStrategy,
+  type Face,
+  type FaceFactory,
+  type Formation,
+  type FormationCommand,
+  type JoinToken,
+  type LimitedRole,
+  type NodeId,
+  type OperatorSignature,
+  type ResourceList,
+  type ResourceWatchEvent,
+  type Revision,
+  type StoredResource,
+  type TokenRecord,
+  type TopologyStrategy,
+} from "@revoada/fabric";
+import { ClusterBuilder } from "../../cluster/src/builder.ts";
+import { ClusterDeclaration } from "./declaration.ts";
+import { deadlineOf, unlessAborted } from "./deadline.ts";
+import { ClusterAlreadyStartedError, ClusterNotStartedError, CommandRefusedError, UnknownFaceError } from "./errors.ts";
+import type { DutyReport } from "./duties/duties.ts";
+import {
+  describeHealth,
+  findBrokenInvariant,
+  type BrokenInvariant,
+  type ClusterHealth,
+  type HealthInput,
+} from "./health.ts";
+import { createToken, readTokens, revokeToken } from "./join/tokens.ts";
+import { decisionOf, type Decision } from "./machine/decision.ts";
+import { sealEnvelope } from "./machine/envelope.ts";
+import { chainParts, keptRecords } from "./machine/kept-chain.ts";
+import type { StateHash } from "./machine/machine.ts";
+import type { CommittedShift } from "./machine/recent-shifts.ts";
+import { openResult } from "./machine/result.ts";
+import type { PendingApprovals } from "./operator/approval-server.ts";
+import type { ShiftOrder, ShiftOutcome } from "./operator/shift.ts";
+import type { ClusterLayers } from "./parts.ts";
+import { ReleaseStack } from "./release-stack.ts";
+import { RunningCluster } from "./running.ts";
+
+/** The default time for a new declaration to take effect. */
+const defaultSwitchMs = 60_000;
+
+/**
+ * Runs a declaration over the layers that it is given, on one node.
+ *
+ * Start and shutdown may alternate any number of times. The layers come up in order and the face last; the face goes down first. A
+ * start that fails gives back what it had taken.
+ *
+ * @example
+ * ```ts
+ * await using cluster = await Cluster.builder().strategy(s).facePureRaft("raw").topology(t).layers(l).start();
+ * await cluster.apply({ format: "yaml", body });
+ * ```
+ */
+export class Cluster implements AsyncDisposable {
+  #declaration: ClusterDeclaration;
+  readonly #layers: ClusterLayers;
+  #running: RunningCluster | undefined;
+  #stack: ReleaseStack | undefined;
+  #starting: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
+
+  constructor(declaration: ClusterDeclaration, layers: ClusterLayers) {
+    this.#declaration = declaration;
+    this.#layers = layers;
+  }
+
+  /** The declaration that this node follows: the one that it was started with, or one committed since. */
+  get declaration(): ClusterDeclaration {
+    return this.#running?.activeDeclaration.current ?? this.#declaration;
+  }
+
+  static builder(): ClusterBuilder {
+    return new ClusterBuilder((declaration, layers) => new Cluster(declaration, layers));
+  }
+
+  /** Constructs and starts in one step. */
+  static async startWith(declaration: ClusterDeclaration, layers: ClusterLayers): Promise<Cluster> {
+    const cluster = new Cluster(declaration, layers);
+    await cluster.start();
+    return cluster;
+  }
+
+  /** The declaration's id, before, during and after a run. */
+  id(): string {
+    return this.declaration.id();
+  }
+
+  isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /**
+   * Starts all layers and then the face, after a pending shutdown. Rejects with `CLUSTER_ALREADY_STARTED`, `FACE_UNKNOWN_PROTOCOL`, or the error of a
+   * layer; nothing is left running then.
+   */
+  async start(): Promise<void> {
+    if (this.#running !== undefined || this.#starting !== undefined) throw new ClusterAlreadyStartedError(this.id());
+    const { protocol } = this.declaration.face.kind;
+    const factory = this.#layers.faces.find((face) => face.protocol === protocol);
+    if (factory === undefined)
+      throw new UnknownFaceError(
+        protocol,
+        this.#layers.faces.map((face) => face.protocol),
+      );
+    this.#starting = this.#start(factory).finally(() => {
+      this.#starting = undefined;
+    });
+    await this.#starting;
+  }
+
+  async #start(factory: FaceFactory): Promise<void> {
+    await this.#stopping?.catch(() => undefined);
+    const stack = new ReleaseStack();
+    try {
+      this.#running = await RunningCluster.start(this.declaration, this.#layers, factory, stack);
+      this.#stack = stack;
+    } catch (error) {
+      // Report the original error rather than a cleanup failure.
+      await stack.release().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Stops the face and then the layers. Rejects with `CLUSTER_NOT_STARTED`. The node keeps its seat. */
+  async shutdown(): Promise<void> {
+    const stack = this.#stack;
+    if (this.#running === undefined || stack === undefined) throw new ClusterNotStartedError(this.id());
+    this.#declaration = this.declaration;
+    this.#running = undefined;
+    this.#stack = undefined;
+    this.#stopping = stack.release().finally(() => {
+      this.#stopping = undefined;
+    });
+    await this.#stopping;
+  }
+
+  /** Safe at any time: waits for a pending start or shutdown, and leaves nothing running. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#starting?.catch(() => undefined);
+    if (this.#running !== undefined) await this.shutdown();
+    else await this.#stopping;
+  }
+
+  /** The face that answers here. Throws `CLUSTER_NOT_STARTED`. */
+  face(): Face {
+    return this.#require().face();
+  }
+
+  /**
+   * A catalog that works on every node: over the local replica where there is one, else over that of another node. The object stays the same and
+   * switches by itself, open watches included. Throws `CLUSTER_NOT_STARTED`.
+   */
+  catalog(): Catalog {
+    return this.#require().sharedCatalog;
+  }
+
+  apply(...input: Parameters<Face["apply"]>): Promise<readonly AppliedResource[]> {
+    return this.#on((face) => face.apply(...input));
+  }
+
+  get(...input: Parameters<Face["get"]>): Promise<StoredResource> {
+    return this.#on((face) => face.get(...input));
+  }
+
+  list(...input: Parameters<Face["list"]>): Promise<ResourceList> {
+    return this.#on((face) => face.list(...input));
+  }
+
+  delete(...input: Parameters<Face["delete"]>): Promise<{ readonly revision: Revision }> {
+    return this.#on((face) => face.delete(...input));
+  }
+
+  watch(...input: Parameters<Face["watch"]>): AsyncIterable<ResourceWatchEvent> {
+    return this.face().watch(...input);
+  }
+
+  snapshot(...input: Parameters<Face["snapshot"]>): AsyncIterable<Uint8Array> {
+    return this.face().snapshot(...input);
+  }
+
+  restore(...input: Parameters<Face["restore"]>): Promise<Revision> {
+    return this.#on((face) => face.restore(...input));
+  }
+
+  /** The health of the cluster as this node sees it, and of this node. */
+  health(): ClusterHealth {
+    return describeHealth(this.#healthInput());
+  }
+
+  /** The first invariant that does not hold here, or undefined. */
+  check(): BrokenInvariant | undefined {
+    return findBrokenInvariant(this.#healthInput());
+  }
+
+  /** The latest formation that this node has verified. */
+  formation(): Formation {
+    return this.#require().formationView.formation();
+  }
+
+  /** This node's view of the masters' duties and their holders. Empty if none are configured. */
+  duties(): readonly DutyReport[] {
+    return this.#require().duties?.report() ?? [];
+  }
+
+  /** The layers of a running cluster. */
+  running(): RunningCluster {
+    return this.#require();
+  }
+
+  /** The hash of the replicated state and the index that it is of. */
+  stateHash(): Promise<StateHash> {
+    return this.#require().machine.stateHash();
+  }
+
+  /** Why a command of the chain was made, as far as this node keeps that: replicas do, for the last 4,096 generations. */
+  decisionOf(command: Pick<FormationCommand, "baseGeneration" | "decisionHash">): Decision | undefined {
+    const { store } = this.#view();
+    return decisionOf(store, command, (bytes) => this.#layers.attestor.hash(bytes));
+  }
+
+  /** The chain as a file that can be verified offline. */
+  exportChain(): Uint8Array {
+    return this.#layers.attestor.exportChain(this.chainParts());
+  }
+
+  /**
+   * The parts of the chain. A node with a replica has everything that is committed; others have the sealed part, without cosignatures. Where blocks
+   * were archived and dropped, hops and a checkpoint replace them.
+   */
+  chainParts(): {
+    readonly genesis: Uint8Array;
+    readonly base?: { readonly hops: readonly Uint8Array[]; readonly checkpoint: Uint8Array };
+    readonly blocks: readonly Uint8Array[];
+    readonly seals: readonly Uint8Array[];
+    readonly cosignatures?: readonly Uint8Array[];
+  } {
+    const { machine, store, origin, formationView, holdsReplica } = this.#view();
+    return holdsReplica && machine.formation.state !== undefined
+      ? { genesis: origin.genesis.bytes, ...chainParts(store) }
+      : formationView.parts();
+  }
+
+  /** The blocks above a height in this node's replica, each followed by its seal if it has one. */
+  chainRecords(aboveHeight: number): readonly ChainRecord[] {
+    const { machine, store } = this.#require();
+    return [...keptRecords(store, aboveHeight, machine.formation.state?.head.height ?? 0, { cosignatures: false })];
+  }
+
+  /**
+   * Creates a join token and commits its public half. `label` is shown by `tokens`. `limitedTo` is the only role that nodes admitted by it may get.
+   * They are restricted by the layers' `nodePolicy`, unless `fullRights` is set.
+   * `material`, 48 secret bytes, makes a token that others with the same bytes can make too; random by default.
+   */
+  async createToken(options: {
+    readonly ttlMs: number;
+    readonly uses: number;
+    readonly label?: string;
+    readonly limitedTo?: LimitedRole;
+    readonly fullRights?: boolean;
+    readonly material?: Uint8Array;
+    readonly signal?: AbortSignal;
+  }): Promise<JoinToken> {
+    return createToken(this.#require(), this.#layers, options);
+  }
+
+  /** The tokens that are kept, as of now: public halves, expiry, uses left. Needs a replica here. */
+  async tokens(options: { readonly signal?: AbortSignal } = {}): Promise<readonly TokenRecord[]> {
+    return readTokens(this.#require(), options);
+  }
+
+  /** Revokes a token, effective from the commit. Rejects with `TOKEN_REFUSED` if the id is unknown. */
+  async revokeToken(tokenId: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
+    await revokeToken(this.#require(), tokenId, options.signal);
+  }
+
+  /**
+   * Removes a node permanently: its seat goes to another node first, then its key is refused. Resolves once that is committed and sealed. Rejects with
+   * `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED`, or `CLUSTER_REMOVE_TIMEOUT`; the formation shows how far the removal got.
+   */
+  async remove(node: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
+    const { orders } = this.#require();
+    await this.#withinTime(options, (signal) => orders.remove(node, { signal }), {
+      code: "CLUSTER_REMOVE_TIMEOUT",
+      message: `${shortId(node)} was not removed`,
+    });
+  }
+
+  /**
+   * Commits `successor` as this node's next key, signed by the current one. The node must then be restarted under it, over the same store, and takes
+   * its old place. Safe to repeat. Rejects with `CLUSTER_ROTATE_REFUSED` if the other voters have no majority without this node, or
+   * `CLUSTER_ROTATE_TIMEOUT`.
+   */
+  async nameSuccessor(successor: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
+    const { successions } = this.#require();
+    await this.#withinTime(options, (signal) => successions.name(successor, signal), {
+      code: "CLUSTER_ROTATE_TIMEOUT",
+      message: `${shortId(successor)} was not committed as the next key`,
+    });
+  }
+
+  /**
+   * Leaves the cluster: transfers leadership and seat, and waits until the formation has released this node. The cluster still has to be shut down.
+   * Rejects with `CLUSTER_LEAVE_REFUSED` or `CLUSTER_LEAVE_TIMEOUT`.
+   */
+  async leave(options: { readonly timeoutMs: number }): Promise<void> {
+    const { departures, membership } = this.#require();
+    await this.#withinTime(options, (signal) => departures.leave(signal), {
+      code: "CLUSTER_LEAVE_TIMEOUT",
+      message: `${shortId(this.#layers.attestor.identity.id)} has not left the formation`,
+    });
+    await membership.leave({ timeoutMs: Math.min(options.timeoutMs, 1000) });
+  }
+
+  /**
+   * Changes the role or the flags of one node, or, with `dryRun`, returns what would change. Rejects with `CLUSTER_SHIFT_REFUSED` if no live node
+   * could take the seat of a voter, `CLUSTER_UNKNOWN_NODE`, `TOPOLOGY_ILLEGAL_TRANSITION`, or `RAFT_NO_QUORUM` after the timeout.
+   */
+  async shift(order: ShiftOrder, options: { readonly timeoutMs: number }): Promise<ShiftOutcome> {
+    const { orders } = this.#require();
+    return this.#withinTime(options, (signal) => orders.shift(order, { signal }));
+  }
+
+  /**
+   * Switches to another strategy or topology, or, with `dryRun`, checks whether that is possible. Resolves once the declaration is committed. {@link
+   * health} shows what is still missing. The leader reverts the switch if it is not complete `withinMs` later (1 minute by default; a new leader
+   * starts to count again).
+   *
+   * Throws what {@link ClusterDeclaration.create} throws. Rejects with `CLUSTER_SWITCH_REFUSED` if another switch is pending, there are too few
+   * nodes, or a setting would change that is fixed for the life of a cluster; with the leader's error where it does not know the topology; or with
+   * `RAFT_NO_QUORUM` after the timeout.
+   */
+  async switchTo(
+    wanted: { readonly strategy?: FabricStrategy; readonly topology?: TopologyStrategy },
+    options: { readonly withinMs?: number; readonly timeoutMs: number; readonly dryRun?: boolean },
+  ): Promise<ShiftOutcome> {
+    const { orders } = this.#require();
+    const { strategy, face, topology } = this.declaration;
+    const next = ClusterDeclaration.create(wanted.strategy ?? strategy, face, wanted.topology ?? topology);
+    const { withinMs = defaultSwitchMs, timeoutMs, dryRun = false } = options;
+    const order = { declaration: next.encode(), withinMs, dryRun };
+    return this.#withinTime({ timeoutMs }, (signal) => orders.switch(order, { signal }));
+  }
+
+  /**
+   * What awaits an operator's signature: changes that no failure forces, and sealed blocks that no operator has signed. Rejects with
+   * `CLUSTER_NO_OPERATORS` if the cluster was founded without operator keys, or `RAFT_NO_QUORUM`.
+   */
+  pending(options: { readonly timeoutMs: number }): Promise<PendingApprovals> {
+    return this.#withinTime(options, (signal) => this.#require().approvals.pending({ signal }));
+  }
+
+  /** How many changes await an operator's approval on this leader; undefined on other nodes and where there are no operator keys. */
+  waitingShifts(): number | undefined {
+    const { consensus, machine, loop } = this.#require();
+    const { state } = machine.formation;
+    if (state?.formation.operators === undefined || consensus.status().role !== "leader") return undefined;
+    return loop.waiting(state).length;
+  }
+
+  /**
+   * Commits a change that an operator has approved; resolves with the generation after it. Rejects with `TOPOLOGY_NOT_AN_OPERATOR`, with
+   * `CHAIN_OTHER_APPROVAL` if the signature is for something else or for an older head, or as {@link shift} does.
+   */
+  approve(
+    statement: ApprovalStatement,
+    approval: OperatorSignature,
+    options: { readonly timeoutMs: number },
+  ): Promise<number> {
+    return this.#withinTime(options, (signal) => this.#require().approvals.approve(statement, approval, { signal }));
+  }
+
+  /**
+   * Queues the enrolment or revocation of an operator key for approval, then rejects with `CLUSTER_AWAITS_OPERATOR`.
+   */
+  orderKey(verb: "enrol" | "revoke", key: NodeId, options: { readonly timeoutMs: number }): Promise<number> {
+    return this.#withinTime(options, (signal) => this.#require().approvals.order(verb, key, { signal }));
+  }
+
+  /**
+   * Commits an operator's signature under a sealed head: canonical bytes of a cosignature. Needs a replica here. Rejects with
+   * `TOPOLOGY_NOT_AN_OPERATOR`, `CHAIN_OTHER_HEAD`, `CHAIN_ALREADY_SIGNED` or `CHAIN_INVALID`.
+   */
+  async cosign(cosignature: Uint8Array, options: { readonly timeoutMs: number }): Promise<void> {
+    const { result } = await this.#require().consensus.propose(sealEnvelope("cosignature", cosignature), options);
+    openResult(result);
+  }
+
+  /**
+   * Archives the next segment of the sealed chain and has the cluster drop its blocks. Resolves with undefined if too few blocks may be archived.
+   * Needs a replica on this node. Rejects with the error of the sink, `CHAIN_ARCHIVE_BROKEN` or `CHAIN_DROP_REFUSED`; nothing was dropped then.
+   */
+  archive(order: ArchiveOrder, options: { readonly signal: AbortSignal }): Promise<ArchivedSegment | undefined> {
+    return this.#require().archiver.archive(order, options);
+  }
+
+  /** The shifts above a generation that were committed while this process ran, as far as they are remembered (1,024), in order. */
+  shiftsAbove(generation: number): readonly CommittedShift[] {
+    return this.#require().machine.formation.shiftsAbove(generation);
+  }
+
+  /** Transfers leadership to the most advanced voter if this node leads; resolves with that voter. */
+  async handOver(options: { readonly timeoutMs: number }): Promise<NodeId | undefined> {
+    const { consensus, formationView } = this.#require();
+    const status = consensus.status();
+    if (status.role !== "leader") return undefined;
+    const formation = formationView.formation();
+    const heirs = [...status.progress]
+      .filter(([id]) => formation.nodes.get(id)?.replica === "voter" && formation.nodes.get(id)?.state === "active")
+      .toSorted(([, a], [, b]) => b.matchIndex - a.matchIndex || a.silentMs - b.silentMs);
+    const heir = heirs[0]?.[0];
+    if (heir !== undefined) await consensus.transferLeadership(heir, options);
+    return heir;
+  }
+
+  /** The head of the chain, the highest sealed head, and, where there are operator keys, the highest head that an operator has signed. */
+  chainHeads():
+    | { readonly head: ChainHead; readonly sealed: ChainHead; readonly operatorSigned?: ChainHead }
+    | undefined {
+    const state = this.#require().machine.formation.state;
+    if (state === undefined) return undefined;
+    const { head, sealed, operatorSigned, formation } = state;
+    return formation.operators === undefined ? { head, sealed } : { head, sealed, operatorSigned };
+  }
+
+  #view() {
+    const running = this.#require();
+    const { machine, store, origin, formationView } = running;
+    return { machine, store, origin, formationView, holdsReplica: running.holdsReplica() };
+  }
+
+  #healthInput(): HealthInput {
+    const running = this.#require();
+    return {
+      declaration: this.declaration,
+      node: this.#layers.attestor.identity.id,
+      clusterId: running.origin.genesis.clusterId,
+      running: true,
+      face: running.face(),
+      status: running.consensus.status(),
+      view: running.membership.view(),
+      formation: running.formationView.formation(),
+      state: running.machine.formation.state,
+      activeDeclaration: running.activeDeclaration,
+      unadopted: running.unadopted(),
+      clock: running.time.verdict(),
+      disk: running.disk?.report,
+      isRemoved: running.removal.isRemoved(),
+      findings: running.healthWatch.findings(),
+    };
+  }
+
+  #require(): RunningCluster {
+    if (this.#running === undefined) throw new ClusterNotStartedError(this.id());
+    return this.#running;
+  }
+
+  /** Runs `work` with a deadline. Rejects with `late` after it, by default `RAFT_NO_QUORUM`. */
+  async #withinTime<T>(
+    { timeoutMs }: { readonly timeoutMs: number },
+    work: (signal: AbortSignal) => Promise<T>,
+    late: { readonly code: string; readonly message: string } = { code: "RAFT_NO_QUORUM", message: "nobody decided" },
+  ): Promise<T> {
+    const { signal, clear } = deadlineOf(
+      this.#layers.clock,
+      timeoutMs,
+      () => new CommandRefusedError(late.code, `${late.message} within ${timeoutMs} ms`, { retryable: true }),
+    );
+    try {
+      return await unlessAborted(work(signal), signal);
+    } finally {
+      clear();
+    }
+  }
+
+  /** Makes calls on a stopped cluster reject instead of throwing synchronously. */
+  async #on<T>(call: (face: Face) => Promise<T>): Promise<T> {
+    return call(this.face());
+  }
+}

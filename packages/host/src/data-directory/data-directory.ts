@@ -1,0 +1,233 @@
+import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { isFabricError, parseNodeId, type NodeId } from "@revoada/fabric";
+import { lockDirectory, makeDirectories, type DirectoryLock } from "@revoada/fabric/node";
+import { maxSocketPathBytes } from "@revoada/face-pure-raft";
+import { DataUnavailableError, ForeignDirectoryError, NodeFileCorruptError } from "../errors.ts";
+import { replaceDurably, writeDurably } from "../files.ts";
+import { isNodeName } from "../../../../apps/node/src/config/parsers.ts";
+import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
+
+/** The paths within a data directory. */
+export interface DataPaths {
+  readonly directory: string;
+  /** The node's identity and cluster. */
+  readonly node: string;
+  readonly key: string;
+  /** The new key, during a rotation. */
+  readonly nextKey: string;
+  /** The ids before the last rotations. Like the name, not in the node file, whose unknown fields older releases refuse. */
+  readonly formerIds: string;
+  readonly name: string;
+  readonly joinToken: string;
+  /** The genesis proposed or accepted during bootstrap. */
+  readonly expect: string;
+  readonly peers: string;
+  /** The log's folder, relative to the directory. */
+  readonly walName: string;
+  readonly store: string;
+  readonly socket: string;
+  /** Records the socket's location if the default path is too long. */
+  readonly socketRecord: string;
+}
+
+export function dataPaths(directory: string): DataPaths {
+  return {
+    directory,
+    node: join(directory, "node.rvd"),
+    key: join(directory, "identity.key"),
+    nextKey: join(directory, "identity.next.key"),
+    formerIds: join(directory, "former-ids"),
+    name: join(directory, "name"),
+    joinToken: join(directory, "join-token"),
+    expect: join(directory, "expect.rvd"),
+    peers: join(directory, "peers"),
+    walName: "wal",
+    store: join(directory, "store"),
+    socket: join(directory, "control.sock"),
+    socketRecord: join(directory, "control-socket"),
+  };
+}
+
+/** An empty file that `revoada reset` leaves. */
+export const resetMark = "was-reset";
+
+const ownNames = new Set([
+  "node.rvd",
+  "identity.key",
+  "identity.next.key",
+  "former-ids",
+  "name",
+  "encryption.key",
+  "join-token",
+  "expect.rvd",
+  "peers",
+  "wal",
+  "store",
+  "control.sock",
+  "control-socket",
+  "faces",
+  "forks",
+  "pods",
+  "content",
+  "manifests",
+  "lost+found",
+]);
+// Leftovers of an interrupted write, and the lock's own files.
+const ownPatterns = [/^lock(\.|$)/, /\.tmp$/];
+
+const maxFormerIds = 16;
+
+/** A data directory locked by this process. */
+export class DataDirectory implements AsyncDisposable {
+  readonly paths: DataPaths;
+  readonly #lock: DirectoryLock;
+  #socketFolder: string | undefined;
+
+  private constructor(paths: DataPaths, lock: DirectoryLock) {
+    this.paths = paths;
+    this.#lock = lock;
+  }
+
+  /**
+   * Creates the directory if needed, restricts it to its owner and locks it.
+   *
+   * Rejects with `DISK_LOCKED`, `NODE_FOREIGN_DIRECTORY` or `NODE_DATA_UNAVAILABLE`.
+   */
+  static async open(directory: string): Promise<DataDirectory> {
+    try {
+      await makeDirectories(directory);
+      const names = await readdir(directory);
+      const foreign = names.find((name) => !ownNames.has(name) && !ownPatterns.some((pattern) => pattern.test(name)));
+      // Unknown files are tolerated in a directory that is initialized, or was until a reset.
+      const isOwn = names.includes("node.rvd") || names.includes(resetMark);
+      if (foreign !== undefined && !isOwn) throw new ForeignDirectoryError(directory, foreign);
+      if (process.platform !== "win32" && ((await stat(directory)).mode & 0o077) !== 0) await chmod(directory, 0o700);
+      return new DataDirectory(dataPaths(directory), await lockDirectory(directory));
+    } catch (error) {
+      if (isFabricError(error)) throw error;
+      throw new DataUnavailableError(directory, "use", error);
+    }
+  }
+
+  /** The node file, or undefined where this directory has no node yet. */
+  readNode(): Promise<NodeFile | undefined> {
+    return readNodeFile(this.paths);
+  }
+
+  async writeNode(file: NodeFile): Promise<void> {
+    await this.#write(this.paths.node, encodeNodeFile(file));
+  }
+
+  /** Replaces the current key with the next one. */
+  async adoptNextKey(): Promise<void> {
+    try {
+      await replaceDurably(this.paths.nextKey, this.paths.key);
+    } catch (error) {
+      throw new DataUnavailableError(this.paths.key, "replace", error);
+    }
+  }
+
+  /** Deletes the next key. */
+  async dropNextKey(): Promise<void> {
+    await rm(this.paths.nextKey, { force: true });
+  }
+
+  /** What {@link writeExpect} wrote; undefined where nothing was. */
+  readExpect(): Promise<Uint8Array | undefined> {
+    return this.#read(this.paths.expect);
+  }
+
+  /** The node's name. Undefined if it has not been stored, as in a directory of an older release. */
+  async readName(): Promise<string | undefined> {
+    const name = (await this.#read(this.paths.name))?.toString().trim();
+    if (name === undefined || isNodeName(name)) return name;
+    throw new NodeFileCorruptError(this.paths.name, "it must hold the name of this node");
+  }
+
+  /** Stores the name, or with undefined deletes it. */
+  async writeName(name: string | undefined): Promise<void> {
+    if (name === undefined) await rm(this.paths.name, { force: true });
+    else await this.#write(this.paths.name, Buffer.from(`${name}\n`));
+  }
+
+  /** The ids that this node had before its last key rotations, oldest first. */
+  async readFormerIds(): Promise<readonly NodeId[]> {
+    const text = (await this.#read(this.paths.formerIds))?.toString() ?? "";
+    return text.split("\n").flatMap((line) => (line === "" ? [] : [parseNodeId(line, this.paths.formerIds)]));
+  }
+
+  async addFormerId(id: NodeId): Promise<void> {
+    const ids = [...new Set([...(await this.readFormerIds()), id])].slice(-maxFormerIds);
+    await this.#write(this.paths.formerIds, Buffer.from(`${ids.join("\n")}\n`));
+  }
+
+  async writeExpect(bytes: Uint8Array): Promise<void> {
+    await this.#write(this.paths.expect, bytes);
+  }
+
+  async writeJoinToken(token: string): Promise<void> {
+    await this.#write(this.paths.joinToken, Buffer.from(`${token}\n`));
+  }
+
+  /** Chooses the control socket's path: in the data directory, or in a private temporary one if that is too long. */
+  async chooseSocket(): Promise<string> {
+    const { socket, socketRecord } = this.paths;
+    await rm(socketRecord, { force: true });
+    if (Buffer.byteLength(socket) <= maxSocketPathBytes) return socket;
+    this.#socketFolder = await mkdtemp(join(tmpdir(), "revoada-"));
+    const chosen = join(this.#socketFolder, "control.sock");
+    await this.#write(socketRecord, Buffer.from(`${chosen}\n`));
+    return chosen;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#socketFolder !== undefined) {
+      await rm(this.paths.socketRecord, { force: true });
+      await rm(this.#socketFolder, { recursive: true, force: true });
+    }
+    await this.#lock.release();
+  }
+
+  async #read(path: string): Promise<Buffer | undefined> {
+    try {
+      return await readFile(path);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+      throw new DataUnavailableError(path, "read", error);
+    }
+  }
+
+  async #write(path: string, bytes: Uint8Array): Promise<void> {
+    try {
+      await writeDurably(path, [bytes], { mode: 0o600 });
+    } catch (error) {
+      throw new DataUnavailableError(path, "write", error);
+    }
+  }
+}
+
+/** Reads a node file without holding the directory. Rejects as {@link decodeNodeFile} throws, or `NODE_DATA_UNAVAILABLE`. */
+export async function readNodeFile(paths: DataPaths): Promise<NodeFile | undefined> {
+  try {
+    return decodeNodeFile(await readFile(paths.node), paths.node);
+  } catch (error) {
+    if (isFabricError(error)) throw error;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw new DataUnavailableError(paths.node, "read", error);
+  }
+}
+
+/** Where a daemon's socket is: in the data directory, or where its record says. */
+export async function findSocket(directory: string): Promise<string> {
+  const { socket, socketRecord } = dataPaths(directory);
+  try {
+    const recorded = (await readFile(socketRecord, "utf8")).trim();
+    // Only the owner can write the record and the directory it points to.
+    if (recorded !== "" && dirname(recorded) !== ".") return recorded;
+  } catch {
+    return socket;
+  }
+  return socket;
+}

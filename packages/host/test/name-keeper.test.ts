@@ -1,0 +1,48 @@
+import { NameLostError, type Cluster } from "@revoada/cluster";
+import { silentLogger, type Catalog, type NodeId } from "@revoada/fabric";
+import { memoryCatalog, virtualClock } from "@revoada/fabric/memory";
+import { expect, onTestFinished, test } from "vitest";
+import { NameKeeper } from "../src/node-name.ts";
+import type { DataDirectory } from "../src/data-directory/data-directory.ts";
+
+/** A keeper whose leader answers as `leader.answer` says. */
+function keeper(answer: "confirms" | "silent" | "displaced") {
+  const [clock, stop] = [virtualClock(), new AbortController()];
+  onTestFinished(() => stop.abort());
+  const leader = { answer };
+  const refusals: string[] = [];
+  const claim = async (): Promise<number> => {
+    if (leader.answer === "confirms") return clock.monotonicMs();
+    throw leader.answer === "silent" ? new Error("no leader") : new NameLostError("db");
+  };
+  const names = { claim, of: () => "db", refresh: async () => undefined };
+  const cluster = { running: () => ({ names, membership: { set: () => undefined } }) } as unknown as Cluster;
+  const catalog = new NameKeeper({
+    ...{ cluster, clock, logger: silentLogger, signal: stop.signal },
+    ...{ id: "a" as NodeId, name: { value: "db", isStored: true }, data: {} as DataDirectory },
+    onRefused: ({ code }) => refusals.push(code),
+  }).guard(memoryCatalog() as unknown as Catalog);
+  const readAfter = (waitMs: number): Promise<unknown> =>
+    clock.run(
+      new Promise<void>((resolve) => void clock.schedule(waitMs, resolve)).then(() => catalog.get(Uint8Array.of(1))),
+    );
+  return { leader, refusals, readAfter };
+}
+
+test("an agent reads nothing until the name is confirmed", async () => {
+  const { leader, readAfter } = keeper("silent");
+  await expect(readAfter(0)).rejects.toMatchObject({ code: "RAFT_NO_QUORUM", retryable: true });
+  leader.answer = "confirms";
+  await expect(readAfter(0)).resolves.toBeUndefined();
+});
+
+test("a confirmation outlasts a short outage, and ends before the name can be taken over", async () => {
+  const { leader, refusals, readAfter } = keeper("confirms");
+  await readAfter(60_000);
+  leader.answer = "silent";
+  await expect(readAfter(15_000)).resolves.toBeUndefined();
+  await expect(readAfter(11_000)).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
+  leader.answer = "displaced";
+  await expect(readAfter(0)).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
+  expect(refusals).toEqual(["CLUSTER_NAME_LOST"]);
+});
