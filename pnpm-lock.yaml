@@ -236,9 +236,6 @@ importers:
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../../packages/catalog
-      '@revoada/cluster':
-        specifier: workspace:^
-        version: link:../../packages/cluster
       '@revoada/consensus-raft':
         specifier: workspace:^
         version: link:../../packages/consensus-raft
@@ -251,6 +248,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../packages/format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../../packages/formation
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../../packages/membership-gossip
@@ -282,12 +282,9 @@ importers:
 
   apps/node:
     dependencies:
-      '@noble/curves':
-        specifier: 'catalog:'
-        version: 2.4.0
-      '@peculiar/x509':
-        specifier: 'catalog:'
-        version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+      '@revoada/access':
+        specifier: workspace:^
+        version: link:../../packages/access
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../../packages/attest-blake3
@@ -330,6 +327,12 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../../packages/format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../../packages/formation
+      '@revoada/host':
+        specifier: workspace:^
+        version: link:../../packages/host
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../../packages/membership-gossip
@@ -348,15 +351,9 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../../packages/workload
-      jose:
-        specifier: 'catalog:'
-        version: 6.3.1
       pino:
         specifier: 'catalog:'
         version: 10.4.0
-      reflect-metadata:
-        specifier: 'catalog:'
-        version: 0.2.2
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -370,6 +367,9 @@ importers:
       '@kubernetes/client-node':
         specifier: 'catalog:'
         version: 2.0.2(bare-buffer@3.7.4)(supports-color@10.2.2)
+      '@peculiar/x509':
+        specifier: 'catalog:'
+        version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
       '@types/dns-packet':
         specifier: 'catalog:'
         version: 5.6.5
@@ -385,6 +385,9 @@ importers:
       multiformats:
         specifier: 'catalog:'
         version: 14.0.5
+      reflect-metadata:
+        specifier: 'catalog:'
+        version: 0.2.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -460,6 +463,46 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/access:
+    dependencies:
+      '@noble/curves':
+        specifier: 'catalog:'
+        version: 2.4.0
+      '@peculiar/x509':
+        specifier: 'catalog:'
+        version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.1
+      reflect-metadata:
+        specifier: 'catalog:'
+        version: 0.2.2
+    devDependencies:
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../attest-blake3
+      '@revoada/catalog':
+        specifier: workspace:^
+        version: link:../catalog
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
+
   packages/attest-blake3:
     dependencies:
       '@noble/curves':
@@ -511,22 +554,55 @@ importers:
 
   packages/cluster:
     dependencies:
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../attest-blake3
+      '@revoada/catalog':
+        specifier: workspace:^
+        version: link:../catalog
+      '@revoada/consensus-raft':
+        specifier: workspace:^
+        version: link:../consensus-raft
+      '@revoada/face-pure-raft':
+        specifier: workspace:^
+        version: link:../face-pure-raft
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../formation
+      '@revoada/host':
+        specifier: workspace:^
+        version: link:../host
+      '@revoada/membership-gossip':
+        specifier: workspace:^
+        version: link:../membership-gossip
       '@revoada/topology':
         specifier: workspace:^
         version: link:../topology
+      '@revoada/transport-tls':
+        specifier: workspace:^
+        version: link:../transport-tls
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../fabric
+      '@revoada/face-bare-metal':
+        specifier: workspace:^
+        version: link:../face-bare-metal
+      '@revoada/face-k8s':
+        specifier: workspace:^
+        version: link:../face-k8s
+      '@revoada/face-nomad':
+        specifier: workspace:^
+        version: link:../face-nomad
+      '@revoada/face-systemd':
+        specifier: workspace:^
+        version: link:../face-systemd
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
-      fast-check:
-        specifier: 'catalog:'
-        version: 4.10.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -827,6 +903,80 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/formation:
+    dependencies:
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../topology
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      cborg:
+        specifier: 'catalog:'
+        version: 6.1.5
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/host:
+    dependencies:
+      '@revoada/access':
+        specifier: workspace:^
+        version: link:../access
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../attest-blake3
+      '@revoada/discovery':
+        specifier: workspace:^
+        version: link:../discovery
+      '@revoada/face-pure-raft':
+        specifier: workspace:^
+        version: link:../face-pure-raft
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../formation
+      '@revoada/topology':
+        specifier: workspace:^
+        version: link:../topology
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/content-p2p':
+        specifier: workspace:^
+        version: link:../content-p2p
+      '@revoada/discovery-libp2p':
+        specifier: workspace:^
+        version: link:../discovery-libp2p
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@revoada/pod-network':
+        specifier: workspace:^
+        version: link:../pod-network
+      '@revoada/runtime-cri':
+        specifier: workspace:^
+        version: link:../runtime-cri
+      '@revoada/transport-tls':
+        specifier: workspace:^
+        version: link:../transport-tls
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/membership-gossip:
     dependencies:
       cborg:
@@ -892,9 +1042,6 @@ importers:
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../catalog
-      '@revoada/cluster':
-        specifier: workspace:^
-        version: link:../cluster
       '@revoada/consensus-raft':
         specifier: workspace:^
         version: link:../consensus-raft
@@ -907,6 +1054,9 @@ importers:
       '@revoada/format':
         specifier: workspace:^
         version: link:../format
+      '@revoada/formation':
+        specifier: workspace:^
+        version: link:../formation
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../membership-gossip

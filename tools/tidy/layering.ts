@@ -4,7 +4,7 @@
 import type { WorkspacePackage } from "../workspace.ts";
 import type { ParsedSource } from "./source.ts";
 
-type Tag = "spec" | "pure" | "layer" | "face" | "composer" | "private" | "app";
+type Tag = "spec" | "pure" | "layer" | "face" | "composer" | "service" | "host" | "top" | "private" | "app";
 
 const scope = "@revoada/";
 
@@ -24,7 +24,10 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/content-p2p": "layer",
   "packages/runtime-cri": "layer",
   "packages/pod-network": "layer",
-  "packages/cluster": "composer",
+  "packages/formation": "composer",
+  "packages/access": "service",
+  "packages/host": "host",
+  "packages/cluster": "top",
   "packages/federation": "composer",
   "packages/simulation": "private",
   "apps/bench": "private",
@@ -38,6 +41,24 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
   layer: ["fabric"],
   face: ["fabric", "format", "workload"],
   composer: ["fabric", "topology"],
+  // Its tests use the real catalog and keys.
+  service: ["fabric", "format", "workload", "catalog", "attest-blake3"],
+  host: [
+    ...[
+      "fabric",
+      "topology",
+      "format",
+      "formation",
+      "access",
+      "attest-blake3",
+      "discovery",
+      "workload",
+      "face-pure-raft",
+    ],
+    // Optional peers, and a transport for its tests.
+    ...["content-p2p", "discovery-libp2p", "pod-network", "runtime-cri", "transport-tls"],
+  ],
+  top: undefined,
   private: undefined,
   app: undefined,
 };

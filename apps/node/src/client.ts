@@ -1,25 +1,38 @@
 import {
-  type AgentStream,
+  InvalidValueError,
   isFabricError,
+  type AgentFrame,
+  type AgentStream,
   type ApprovalStatement,
   type FabricStrategy,
   type Face,
   type OperatorSignature,
   type PlainValue,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { controlClient, type ControlClient } from "@revoada/face-pure-raft";
-import type { OperatorReport, PendingReport } from "../../../packages/host/src/control/approval-control.ts";
-import type { ChainReport, ExplainReport } from "../../../packages/host/src/control/chain-report.ts";
-import type { ArchiveReport, HealthReport } from "../../../packages/host/src/control/control.ts";
-import type { ShiftReport, TokenLine } from "../../../packages/host/src/control/operator-control.ts";
-import { frameOf, type PodOrder } from "../../../packages/host/src/control/pod-control.ts";
+import {
+  findSocket,
+  toPlain,
+  type ArchiveReport,
+  type ChainReport,
+  type DeclarationReport,
+  type ExplainReport,
+  type FormationReport,
+  type HealthReport,
+  type OperatorReport,
+  type PendingReport,
+  type PodOrder,
+  type ProgressReport,
+  type ShiftReport,
+  type SwitchReport,
+  type TokenLine,
+  type NodeStatus,
+} from "@revoada/host/client";
 import type { ReloadReport } from "./daemon/reload.ts";
-import { toPlain, type FormationReport, type NodeStatus } from "../../../packages/host/src/monitoring/status.ts";
-import type { DeclarationReport, ProgressReport, SwitchReport } from "../../../packages/host/src/control/switch-control.ts";
-import { findSocket } from "../../../packages/host/src/data-directory/data-directory.ts";
+import { NodeUnreachableError } from "./errors.ts";
 import { unsignedAttestor } from "./operator/keys.ts";
 import type { WaitingLine } from "./operator/request.ts";
-import { NodeUnreachableError } from "../../../packages/host/src/errors.ts";
 
 const connectTimeoutMs = 5_000;
 /** Default timeout of a call. */
@@ -275,4 +288,13 @@ async function openPod(
       await items.return?.();
     },
   };
+}
+
+/** A frame as `pod.open` gives it. */
+function frameOf(value: PlainValue): AgentFrame {
+  const fields = new FieldReader(value, "frame");
+  const channel = fields.oneOf("channel", ["stdin", "stdout", "stderr", "resize", "exit"]);
+  const bytes = fields.take("bytes");
+  if (bytes instanceof Uint8Array) return { channel, bytes };
+  throw new InvalidValueError(fields.at("bytes"), bytes, "bytes");
 }

@@ -7,10 +7,10 @@ import {
   type ServedFacePackage,
   type ServedFaceSettings,
 } from "@revoada/fabric";
+import { FacePackageError } from "@revoada/host/client";
 import type { FaceWorkerModule } from "@revoada/workload";
 import { builtinFaces } from "./builtins.ts";
 import type { FaceSetting } from "./config/face-setting.ts";
-import { FacePackageError } from "../../../packages/host/src/errors.ts";
 import { withFastResolution } from "./module-resolution.ts";
 import { importPackage, isPackageName, locatePackage } from "./packages.ts";
 

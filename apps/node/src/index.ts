@@ -6,9 +6,15 @@
 export { connectNode, type NodeClient } from "./client.ts";
 export { loadConfig, type ConfigSources, type NodeConfig } from "./config/config.ts";
 export type { LogLevel } from "./config/settings.ts";
-export type { BlockLine, ChainReport } from "../../../packages/host/src/control/chain-report.ts";
-export type { HealthReport } from "../../../packages/host/src/control/control.ts";
-export { startNode, type NodeEnd, type RunningNode, type StartOptions } from "../../../packages/host/src/start/host-node.ts";
+export { startNode, type NodeEnd, type RunningNode, type StartOptions } from "./daemon/daemon.ts";
 export { createLogger } from "./daemon/logger.ts";
-export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } from "../../../packages/host/src/monitoring/status.ts";
-export { version } from "./version.ts";
+export {
+  version,
+  type BlockLine,
+  type ChainReport,
+  type FormationLine,
+  type FormationReport,
+  type HealthReport,
+  type MemberStatusLine,
+  type NodeStatus,
+} from "@revoada/host/client";

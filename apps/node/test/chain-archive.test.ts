@@ -6,7 +6,7 @@ import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import { connectNode, type NodeClient } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
 
 const bounds = { timeout: 20_000, interval: 50 };

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Lease } from "@revoada/fabric";
+import type { ExplainReport } from "@revoada/host/client";
 import { describe, expect, test } from "vitest";
-import type { ExplainReport } from "../../../packages/host/src/control/chain-report.ts";
 import { desk, type Desk } from "./desk.ts";
 
 const settings = "apiVersion: v1\ndata:\n  a: b\nkind: ConfigMap\nmetadata:\n  name: settings\n";

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { renderCompletion } from "../src/cli/completion.ts";
 import { runCli } from "../src/cli/run.ts";
-import { version } from "../src/version.ts";
+import { version } from "@revoada/host/client";
 import { captureIo } from "./helpers.ts";
 
 /** The completions that bash offers with the cursor at the end of the line. */

@@ -4,7 +4,7 @@ import { onTestFinished } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode } from "../src/daemon/daemon.ts";
 import { captureIo, temporaryDirectory, type CaptureOptions } from "./helpers.ts";
 
 export interface Done {

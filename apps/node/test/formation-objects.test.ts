@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { silentLogger, type ObjectValue } from "@revoada/fabric";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectNode } from "../src/client.ts";
-import { startNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 test("the formation and each of its shifts are objects, sealed as the chain is", async () => {

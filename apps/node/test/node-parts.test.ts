@@ -1,47 +1,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { prescribedHomelab, prescribedSolo, type NodeId } from "@revoada/fabric";
-import { virtualClock } from "@revoada/fabric/memory";
+import { toPlain, type NodeStatus } from "@revoada/host/client";
 import { describe, expect, test } from "vitest";
-import { advertisedAddresses, cachedHostAddresses } from "../../../packages/host/src/peers/addresses.ts";
 import { checkDeclaration, committedDeclaration, declare } from "../src/daemon/declare.ts";
-import { ReleaseStack } from "../../../packages/fabric/src/util/release-stack.ts";
-import { toPlain, type NodeStatus } from "../../../packages/host/src/monitoring/status.ts";
 import { knownTopologies } from "../src/daemon/topologies.ts";
 import type { Paint } from "../src/cli/commands/common.ts";
 import { renderStatus } from "../src/cli/commands/status.ts";
 import { temporaryDirectory } from "./helpers.ts";
-
-describe("a node's advertised address", () => {
-  const hosts = (): readonly string[] => ["10.0.0.7", "[2001:db8::7]"];
-
-  test("defaults to the listen address", () => {
-    expect(advertisedAddresses(undefined, ["127.0.0.1:7400"], hosts)).toEqual(["127.0.0.1:7400"]);
-    expect(advertisedAddresses("node.example:7400", ["0.0.0.0:7400"], hosts)).toEqual(["node.example:7400"]);
-  });
-
-  test("has the bound port if any port was requested", () => {
-    expect(advertisedAddresses("node.example:0", ["127.0.0.1:41234"], hosts)).toEqual(["node.example:41234"]);
-    expect(advertisedAddresses("node.example:7000", ["127.0.0.1:41234"], hosts)).toEqual(["node.example:7000"]);
-  });
-
-  test("names the host's addresses where it listens on all of them", () => {
-    expect(advertisedAddresses(undefined, ["0.0.0.0:7400"], hosts)).toEqual(["10.0.0.7:7400"]);
-    expect(advertisedAddresses(undefined, ["[::]:7400"], hosts)).toEqual(["10.0.0.7:7400", "[2001:db8::7]:7400"]);
-    expect(advertisedAddresses(undefined, ["0.0.0.0:7400"], () => [])).toEqual(["127.0.0.1:7400"]);
-  });
-
-  test("follows a change of the host's addresses after a second", () => {
-    const clock = virtualClock();
-    let current = ["10.0.0.7"];
-    const cached = cachedHostAddresses(clock, () => current);
-    cached();
-    current = ["10.0.0.8"];
-    expect(cached()).toEqual(["10.0.0.7"]);
-    clock.advance(1_000);
-    expect(cached()).toEqual(["10.0.0.8"]);
-  });
-});
 
 describe("a declaration", () => {
   test("defaults to homelab with three masters and workers, and round-trips", async () => {
@@ -116,21 +82,6 @@ describe("a declaration", () => {
       checkDeclaration({ strategy: { source: "x", value: prescribedSolo(), placeOf: () => "x" } }, committed),
     ).rejects.toMatchObject(mismatch);
   });
-});
-
-test("a release stack releases everything in reverse order and reports the first failure", async () => {
-  const stack = new ReleaseStack();
-  const released: number[] = [];
-  for (const number of [1, 2, 3]) {
-    stack.defer(() => {
-      released.push(number);
-      if (number > 1) throw new Error(`release ${number}`);
-    });
-  }
-  await expect(stack.release()).rejects.toThrow("release 3");
-  expect(released).toEqual([3, 2, 1]);
-  await stack.release();
-  expect(released).toEqual([3, 2, 1]);
 });
 
 test("plain values omit absent fields and keep bytes", () => {

@@ -4,12 +4,12 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { loadIdentity } from "@revoada/attest-blake3";
 import { isFabricError, silentLogger } from "@revoada/fabric";
+import { DataDirectory } from "@revoada/host/client";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import { connectNode } from "../src/client.ts";
-import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
-import { DataDirectory } from "../../../packages/host/src/data-directory/data-directory.ts";
+import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { couldAgree } from "../src/offline/living.ts";
 import { openStoppedNode } from "../src/offline/stopped-node.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
@@ -107,7 +107,7 @@ describe("the key of the only voter", () => {
     const dataDir = await stopped();
     const from = await idOf(dataDir);
     // Up to the log, and no further.
-    const { planLoneRotation } = await import("@revoada/cluster");
+    const { planLoneRotation } = await import("@revoada/formation");
     const { loadOrCreateIdentity } = await import("@revoada/attest-blake3");
     const half = await openStoppedNode(dataDir);
     const next = await loadOrCreateIdentity(half.data.paths.nextKey);

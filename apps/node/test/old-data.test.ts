@@ -5,7 +5,7 @@ import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { silentLogger } from "@revoada/fabric";
 import { expect, onTestFinished, test } from "vitest";
 import { connectNode, type NodeClient } from "../src/client.ts";
-import { startNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 /** A stopped node's data directory from the first supported version, and that version's last responses. */

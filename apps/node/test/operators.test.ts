@@ -5,7 +5,7 @@ import { isFabricError, prescribedSolo, silentLogger, type NodeId } from "@revoa
 import { describe, expect, onTestFinished, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
-import { startNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode } from "../src/daemon/daemon.ts";
 import { decodeAnswer, decodeRequest, encodeAnswer, reviewRequest } from "../src/operator/request.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration } from "@revoada/formation";
 import { prescribedHomelab } from "@revoada/fabric";
 import { cluster3mnw } from "@revoada/topology";
 import { describe, expect, test } from "vitest";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@revoada/fabric";
 import { maxDocumentBytes } from "@revoada/format";
+import { startFormingControl } from "@revoada/host";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startFormingControl } from "../../../packages/host/src/control/forming-control.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
 
 const releases: (() => void | Promise<void>)[] = [];

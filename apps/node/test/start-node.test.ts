@@ -1,13 +1,13 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sealEnvelope } from "@revoada/cluster";
+import { sealEnvelope } from "@revoada/formation";
 import { inspectWal, walLogStore } from "@revoada/consensus-raft";
 import { isFabricError, silentLogger, type LogEntry, type LogIndex } from "@revoada/fabric";
 import { nodeDisk, systemRandom } from "@revoada/fabric/node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 const solo = { topology: "solo", strategy: "solo", listen: "127.0.0.1:0" } as const;

@@ -6,7 +6,7 @@ import { nodeDisk } from "@revoada/fabric/node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
-import { startNode, type RunningNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
 
 interface Desk {

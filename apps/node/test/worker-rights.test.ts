@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { remoteCatalog } from "@revoada/catalog";
-import { joinCluster } from "@revoada/cluster";
+import { joinCluster } from "@revoada/formation";
 import { privateKey, resourceKey, silentLogger, type StoreId } from "@revoada/fabric";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/config.ts";
-import { startNode } from "../../../packages/host/src/start/host-node.ts";
+import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
 import { until } from "./processes/revoada.ts";
 import { Stranger } from "./processes/stranger.ts";

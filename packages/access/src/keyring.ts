@@ -8,7 +8,7 @@ import {
   type PrivateCatalog,
   type Random,
 } from "@revoada/fabric";
-import { writeDurably } from "../../host/src/files.ts";
+import { writeDurably } from "@revoada/fabric/node";
 import { keyId, keyLength } from "./cipher.ts";
 import { KeysUnavailableError } from "./errors.ts";
 import { compareAndPut, decodeJson, encodeJson } from "./json-entry.ts";

@@ -7,11 +7,10 @@ import { once } from "node:events";
 import { objectCatalog, privateKey, resourceKey } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { createRequest } from "../src/request.ts";
-import { defaultFormats } from "@revoada/format";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { encryptedCatalog, encryptValues } from "../src/encrypted-catalog.ts";
 import { compareAndPut } from "../src/json-entry.ts";
 import { podTokenIssuer } from "../src/pod-tokens.ts";
-import { storedObjectCodec } from "../../host/src/faces/object-codec.ts";
 import { cluster, settled } from "./cluster.ts";
 
 test("a token that one master issues is verified by every node until it expires", async () => {

@@ -1,12 +1,13 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { identityFromSeed } from "@revoada/attest-blake3";
 import { type Catalog, type Clock, type Formation, type NodeId, type NodeRecord, silentLogger } from "@revoada/fabric";
 import { memoryCatalog, memoryNetwork, seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
-import { defaultFormats } from "@revoada/format";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { onTestFinished } from "vitest";
 import { ClusterKeys } from "../src/cluster-access.ts";
 import { followsKeysFact } from "../src/credentials.ts";
-import { storedObjectCodec } from "../../host/src/faces/object-codec.ts";
-import { workspace } from "../../../apps/node/test/processes/revoada.ts";
 
 /** Nodes of one cluster that share a catalog; the first `masters` of them are masters. */
 export async function cluster(count: number, masters: number, wallMs = Date.UTC(2026, 0, 1), givenCatalog?: Catalog) {
@@ -18,7 +19,8 @@ export async function cluster(count: number, masters: number, wallMs = Date.UTC(
   const record = (index: number) => ({ state: "active", role: index < masters ? "master" : "worker" }) as NodeRecord;
   const nodes = new Map<NodeId, NodeRecord>(ids.map((id, index) => [id, record(index)]));
   const formation = { generation: 1, nodes, tombstones: new Set() } as unknown as Formation;
-  const folder = workspace();
+  const folder = mkdtempSync(join(tmpdir(), "revoada-access-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const members = ids.map((id, index) => ({
     id,
     name: `n${index}`,

@@ -6,7 +6,7 @@ import { connect, createServer } from "node:tls";
 import { localCatalog } from "@revoada/catalog";
 import { objectCatalog, privateCatalog, silentLogger } from "@revoada/fabric";
 import { keepCertificate, type ServerCredentials } from "@revoada/fabric/node";
-import { defaultFormats } from "@revoada/format";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { expect, onTestFinished, test } from "vitest";
 import { decryptValue } from "../src/cipher.ts";
 import type { ClusterKeys } from "../src/cluster-access.ts";
@@ -16,7 +16,6 @@ import { createKubeconfig } from "../src/kubeconfig.ts";
 import { podTokenIssuer } from "../src/pod-tokens.ts";
 import { createRequest } from "../src/request.ts";
 import { dayMs, type KeyKind, keyKinds, type SigningRecord, validityOf } from "../src/signing-record.ts";
-import { storedObjectCodec } from "../../host/src/faces/object-codec.ts";
 import { cluster, settled } from "./cluster.ts";
 
 type TestCluster = Awaited<ReturnType<typeof cluster>>;

@@ -22,7 +22,7 @@ function messageOf(body: () => unknown): string {
   return "no error";
 }
 
-test("the first missing of strategy, face, topology and layers is named", () => {
+test("the first missing of strategy, face and topology is named", () => {
   const builder = Cluster.builder();
   expect(messageOf(() => builder.build())).toBe("CLUSTER_INCOMPLETE the cluster has no strategy");
   builder.strategy(prescribedHomelab());
@@ -30,7 +30,7 @@ test("the first missing of strategy, face, topology and layers is named", () => 
   builder.facePureRaft("raw");
   expect(messageOf(() => builder.build())).toBe("CLUSTER_INCOMPLETE the cluster has no topology");
   builder.topology(cluster3mnw());
-  expect(messageOf(() => builder.build())).toBe("CLUSTER_INCOMPLETE the cluster has no layers");
+  expect(builder.build().isRunning()).toBe(false);
 });
 
 test("incoherence surfaces through the builder", () => {

@@ -7,13 +7,14 @@ import {
   type Catalog,
   type ChainHead,
   type ChainRecord,
+  type Consensus,
   type FabricStrategy,
   type Face,
-  type FaceFactory,
   type Formation,
   type FormationCommand,
   type JoinToken,
   type LimitedRole,
+  type Membership,
   type NodeId,
   type OperatorSignature,
   type ResourceList,
@@ -23,10 +24,11 @@ import {
   type TokenRecord,
   type TopologyStrategy,
 } from "@revoada/fabric";
-import { ClusterBuilder } from "../../cluster/src/builder.ts";
+import type { ActiveDeclaration } from "./active-declaration.ts";
+import type { FormationView } from "./chain/formation-view.ts";
 import { ClusterDeclaration } from "./declaration.ts";
 import { deadlineOf, unlessAborted } from "./deadline.ts";
-import { ClusterAlreadyStartedError, ClusterNotStartedError, CommandRefusedError, UnknownFaceError } from "./errors.ts";
+import { CommandRefusedError } from "./errors.ts";
 import type { DutyReport } from "./duties/duties.ts";
 import {
   describeHealth,
@@ -35,127 +37,52 @@ import {
   type ClusterHealth,
   type HealthInput,
 } from "./health.ts";
+import type { NodeNames } from "./join/node-names.ts";
+import type { NodeRights } from "./join/node-rights.ts";
 import { createToken, readTokens, revokeToken } from "./join/tokens.ts";
 import { decisionOf, type Decision } from "./machine/decision.ts";
 import { sealEnvelope } from "./machine/envelope.ts";
 import { chainParts, keptRecords } from "./machine/kept-chain.ts";
-import type { StateHash } from "./machine/machine.ts";
+import type { ClusterMachine, StateHash } from "./machine/machine.ts";
 import type { CommittedShift } from "./machine/recent-shifts.ts";
 import { openResult } from "./machine/result.ts";
 import type { PendingApprovals } from "./operator/approval-server.ts";
 import type { ShiftOrder, ShiftOutcome } from "./operator/shift.ts";
-import type { ClusterLayers } from "./parts.ts";
-import { ReleaseStack } from "./release-stack.ts";
-import { RunningCluster } from "./running.ts";
+import type { ClusterLayers, ClusterOrigin } from "./parts.ts";
+import type { RunningCluster } from "./running.ts";
 
 /** The default time for a new declaration to take effect. */
 const defaultSwitchMs = 60_000;
 
-/**
- * Runs a declaration over the layers that it is given, on one node.
- *
- * Start and shutdown may alternate any number of times. The layers come up in order and the face last; the face goes down first. A
- * start that fails gives back what it had taken.
- *
- * @example
- * ```ts
- * await using cluster = await Cluster.builder().strategy(s).facePureRaft("raw").topology(t).layers(l).start();
- * await cluster.apply({ format: "yaml", body });
- * ```
- */
-export class Cluster implements AsyncDisposable {
-  #declaration: ClusterDeclaration;
-  readonly #layers: ClusterLayers;
-  #running: RunningCluster | undefined;
-  #stack: ReleaseStack | undefined;
-  #starting: Promise<void> | undefined;
-  #stopping: Promise<void> | undefined;
+/** A node's view of the replicated log. */
+export interface LocalReplica {
+  readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "onChange" | "readBarrier">;
+  readonly machine: Pick<ClusterMachine, "onApplied">;
+  holdsReplica(): boolean;
+  /** True while the replica applies no entries, as with a full or hung disk. */
+  isStalled(): boolean;
+  /** The leader and term according to gossip, which may lag. Never this node. */
+  likelyLeadership(): { readonly leader: NodeId; readonly term: number } | undefined;
+}
 
-  constructor(declaration: ClusterDeclaration, layers: ClusterLayers) {
-    this.#declaration = declaration;
-    this.#layers = layers;
-  }
-
+/** What can be asked of a cluster through one of its members. Calls throw, or reject with, `CLUSTER_NOT_STARTED` while it is stopped. */
+export abstract class ClusterOperations {
   /** The declaration that this node follows: the one that it was started with, or one committed since. */
-  get declaration(): ClusterDeclaration {
-    return this.#running?.activeDeclaration.current ?? this.#declaration;
-  }
+  abstract get declaration(): ClusterDeclaration;
 
-  static builder(): ClusterBuilder {
-    return new ClusterBuilder((declaration, layers) => new Cluster(declaration, layers));
-  }
+  abstract isRunning(): boolean;
 
-  /** Constructs and starts in one step. */
-  static async startWith(declaration: ClusterDeclaration, layers: ClusterLayers): Promise<Cluster> {
-    const cluster = new Cluster(declaration, layers);
-    await cluster.start();
-    return cluster;
-  }
+  /** All internals of the member, for simulators and tests. */
+  abstract running(): RunningCluster;
 
   /** The declaration's id, before, during and after a run. */
   id(): string {
     return this.declaration.id();
   }
 
-  isRunning(): boolean {
-    return this.#running !== undefined;
-  }
-
-  /**
-   * Starts all layers and then the face, after a pending shutdown. Rejects with `CLUSTER_ALREADY_STARTED`, `FACE_UNKNOWN_PROTOCOL`, or the error of a
-   * layer; nothing is left running then.
-   */
-  async start(): Promise<void> {
-    if (this.#running !== undefined || this.#starting !== undefined) throw new ClusterAlreadyStartedError(this.id());
-    const { protocol } = this.declaration.face.kind;
-    const factory = this.#layers.faces.find((face) => face.protocol === protocol);
-    if (factory === undefined)
-      throw new UnknownFaceError(
-        protocol,
-        this.#layers.faces.map((face) => face.protocol),
-      );
-    this.#starting = this.#start(factory).finally(() => {
-      this.#starting = undefined;
-    });
-    await this.#starting;
-  }
-
-  async #start(factory: FaceFactory): Promise<void> {
-    await this.#stopping?.catch(() => undefined);
-    const stack = new ReleaseStack();
-    try {
-      this.#running = await RunningCluster.start(this.declaration, this.#layers, factory, stack);
-      this.#stack = stack;
-    } catch (error) {
-      // Report the original error rather than a cleanup failure.
-      await stack.release().catch(() => undefined);
-      throw error;
-    }
-  }
-
-  /** Stops the face and then the layers. Rejects with `CLUSTER_NOT_STARTED`. The node keeps its seat. */
-  async shutdown(): Promise<void> {
-    const stack = this.#stack;
-    if (this.#running === undefined || stack === undefined) throw new ClusterNotStartedError(this.id());
-    this.#declaration = this.declaration;
-    this.#running = undefined;
-    this.#stack = undefined;
-    this.#stopping = stack.release().finally(() => {
-      this.#stopping = undefined;
-    });
-    await this.#stopping;
-  }
-
-  /** Safe at any time: waits for a pending start or shutdown, and leaves nothing running. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#starting?.catch(() => undefined);
-    if (this.#running !== undefined) await this.shutdown();
-    else await this.#stopping;
-  }
-
   /** The face that answers here. Throws `CLUSTER_NOT_STARTED`. */
   face(): Face {
-    return this.#require().face();
+    return this.running().face();
   }
 
   /**
@@ -163,11 +90,15 @@ export class Cluster implements AsyncDisposable {
    * switches by itself, open watches included. Throws `CLUSTER_NOT_STARTED`.
    */
   catalog(): Catalog {
-    return this.#require().sharedCatalog;
+    return this.running().sharedCatalog;
   }
 
-  apply(...input: Parameters<Face["apply"]>): Promise<readonly AppliedResource[]> {
-    return this.#on((face) => face.apply(...input));
+  apply(
+    { body, ...input }: Omit<Parameters<Face["apply"]>[0], "body"> & { readonly body: Uint8Array | string },
+    options?: Parameters<Face["apply"]>[1],
+  ): Promise<readonly AppliedResource[]> {
+    const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
+    return this.#on((face) => face.apply({ ...input, body: bytes }, options));
   }
 
   get(...input: Parameters<Face["get"]>): Promise<StoredResource> {
@@ -206,22 +137,57 @@ export class Cluster implements AsyncDisposable {
 
   /** The latest formation that this node has verified. */
   formation(): Formation {
-    return this.#require().formationView.formation();
+    return this.running().formationView.formation();
   }
 
   /** This node's view of the masters' duties and their holders. Empty if none are configured. */
   duties(): readonly DutyReport[] {
-    return this.#require().duties?.report() ?? [];
+    return this.running().duties?.report() ?? [];
   }
 
-  /** The layers of a running cluster. */
-  running(): RunningCluster {
-    return this.#require();
+  /** How this node came to its cluster. */
+  origin(): ClusterOrigin {
+    return this.running().origin;
+  }
+
+  /** Which nodes are alive, and the facts that they gossip. */
+  gossip(): Membership {
+    return this.running().membership;
+  }
+
+  /** The committed name of each member. */
+  names(): NodeNames {
+    return this.running().names;
+  }
+
+  /** Which nodes with a role limit are restricted by the layers' `nodePolicy`. */
+  rights(): NodeRights {
+    return this.running().rights;
+  }
+
+  /** This node's part in the replicated log. */
+  replica(): LocalReplica {
+    return this.running();
+  }
+
+  /** The sealed chain as far as this node has verified it. */
+  sealedChain(): Pick<FormationView, "parts" | "prove"> {
+    return this.running().formationView;
+  }
+
+  /** Why this node cannot follow the committed declaration, if so, and a way to try again. */
+  adoption(): Pick<ActiveDeclaration, "refusal" | "again"> {
+    return this.running().activeDeclaration;
+  }
+
+  /** True once this node knows that it was removed. */
+  isRemoved(): boolean {
+    return this.running().removal.isRemoved();
   }
 
   /** The hash of the replicated state and the index that it is of. */
   stateHash(): Promise<StateHash> {
-    return this.#require().machine.stateHash();
+    return this.running().machine.stateHash();
   }
 
   /** Why a command of the chain was made, as far as this node keeps that: replicas do, for the last 4,096 generations. */
@@ -254,7 +220,7 @@ export class Cluster implements AsyncDisposable {
 
   /** The blocks above a height in this node's replica, each followed by its seal if it has one. */
   chainRecords(aboveHeight: number): readonly ChainRecord[] {
-    const { machine, store } = this.#require();
+    const { machine, store } = this.running();
     return [...keptRecords(store, aboveHeight, machine.formation.state?.head.height ?? 0, { cosignatures: false })];
   }
 
@@ -272,17 +238,17 @@ export class Cluster implements AsyncDisposable {
     readonly material?: Uint8Array;
     readonly signal?: AbortSignal;
   }): Promise<JoinToken> {
-    return createToken(this.#require(), this.#layers, options);
+    return createToken(this.running(), this.#layers, options);
   }
 
   /** The tokens that are kept, as of now: public halves, expiry, uses left. Needs a replica here. */
   async tokens(options: { readonly signal?: AbortSignal } = {}): Promise<readonly TokenRecord[]> {
-    return readTokens(this.#require(), options);
+    return readTokens(this.running(), options);
   }
 
   /** Revokes a token, effective from the commit. Rejects with `TOKEN_REFUSED` if the id is unknown. */
   async revokeToken(tokenId: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
-    await revokeToken(this.#require(), tokenId, options.signal);
+    await revokeToken(this.running(), tokenId, options.signal);
   }
 
   /**
@@ -290,7 +256,7 @@ export class Cluster implements AsyncDisposable {
    * `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED`, or `CLUSTER_REMOVE_TIMEOUT`; the formation shows how far the removal got.
    */
   async remove(node: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
-    const { orders } = this.#require();
+    const { orders } = this.running();
     await this.#withinTime(options, (signal) => orders.remove(node, { signal }), {
       code: "CLUSTER_REMOVE_TIMEOUT",
       message: `${shortId(node)} was not removed`,
@@ -303,7 +269,7 @@ export class Cluster implements AsyncDisposable {
    * `CLUSTER_ROTATE_TIMEOUT`.
    */
   async nameSuccessor(successor: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
-    const { successions } = this.#require();
+    const { successions } = this.running();
     await this.#withinTime(options, (signal) => successions.name(successor, signal), {
       code: "CLUSTER_ROTATE_TIMEOUT",
       message: `${shortId(successor)} was not committed as the next key`,
@@ -315,7 +281,7 @@ export class Cluster implements AsyncDisposable {
    * Rejects with `CLUSTER_LEAVE_REFUSED` or `CLUSTER_LEAVE_TIMEOUT`.
    */
   async leave(options: { readonly timeoutMs: number }): Promise<void> {
-    const { departures, membership } = this.#require();
+    const { departures, membership } = this.running();
     await this.#withinTime(options, (signal) => departures.leave(signal), {
       code: "CLUSTER_LEAVE_TIMEOUT",
       message: `${shortId(this.#layers.attestor.identity.id)} has not left the formation`,
@@ -328,7 +294,7 @@ export class Cluster implements AsyncDisposable {
    * could take the seat of a voter, `CLUSTER_UNKNOWN_NODE`, `TOPOLOGY_ILLEGAL_TRANSITION`, or `RAFT_NO_QUORUM` after the timeout.
    */
   async shift(order: ShiftOrder, options: { readonly timeoutMs: number }): Promise<ShiftOutcome> {
-    const { orders } = this.#require();
+    const { orders } = this.running();
     return this.#withinTime(options, (signal) => orders.shift(order, { signal }));
   }
 
@@ -345,7 +311,7 @@ export class Cluster implements AsyncDisposable {
     wanted: { readonly strategy?: FabricStrategy; readonly topology?: TopologyStrategy },
     options: { readonly withinMs?: number; readonly timeoutMs: number; readonly dryRun?: boolean },
   ): Promise<ShiftOutcome> {
-    const { orders } = this.#require();
+    const { orders } = this.running();
     const { strategy, face, topology } = this.declaration;
     const next = ClusterDeclaration.create(wanted.strategy ?? strategy, face, wanted.topology ?? topology);
     const { withinMs = defaultSwitchMs, timeoutMs, dryRun = false } = options;
@@ -358,12 +324,12 @@ export class Cluster implements AsyncDisposable {
    * `CLUSTER_NO_OPERATORS` if the cluster was founded without operator keys, or `RAFT_NO_QUORUM`.
    */
   pending(options: { readonly timeoutMs: number }): Promise<PendingApprovals> {
-    return this.#withinTime(options, (signal) => this.#require().approvals.pending({ signal }));
+    return this.#withinTime(options, (signal) => this.running().approvals.pending({ signal }));
   }
 
   /** How many changes await an operator's approval on this leader; undefined on other nodes and where there are no operator keys. */
   waitingShifts(): number | undefined {
-    const { consensus, machine, loop } = this.#require();
+    const { consensus, machine, loop } = this.running();
     const { state } = machine.formation;
     if (state?.formation.operators === undefined || consensus.status().role !== "leader") return undefined;
     return loop.waiting(state).length;
@@ -378,14 +344,14 @@ export class Cluster implements AsyncDisposable {
     approval: OperatorSignature,
     options: { readonly timeoutMs: number },
   ): Promise<number> {
-    return this.#withinTime(options, (signal) => this.#require().approvals.approve(statement, approval, { signal }));
+    return this.#withinTime(options, (signal) => this.running().approvals.approve(statement, approval, { signal }));
   }
 
   /**
    * Queues the enrolment or revocation of an operator key for approval, then rejects with `CLUSTER_AWAITS_OPERATOR`.
    */
   orderKey(verb: "enrol" | "revoke", key: NodeId, options: { readonly timeoutMs: number }): Promise<number> {
-    return this.#withinTime(options, (signal) => this.#require().approvals.order(verb, key, { signal }));
+    return this.#withinTime(options, (signal) => this.running().approvals.order(verb, key, { signal }));
   }
 
   /**
@@ -393,7 +359,7 @@ export class Cluster implements AsyncDisposable {
    * `TOPOLOGY_NOT_AN_OPERATOR`, `CHAIN_OTHER_HEAD`, `CHAIN_ALREADY_SIGNED` or `CHAIN_INVALID`.
    */
   async cosign(cosignature: Uint8Array, options: { readonly timeoutMs: number }): Promise<void> {
-    const { result } = await this.#require().consensus.propose(sealEnvelope("cosignature", cosignature), options);
+    const { result } = await this.running().consensus.propose(sealEnvelope("cosignature", cosignature), options);
     openResult(result);
   }
 
@@ -402,17 +368,17 @@ export class Cluster implements AsyncDisposable {
    * Needs a replica on this node. Rejects with the error of the sink, `CHAIN_ARCHIVE_BROKEN` or `CHAIN_DROP_REFUSED`; nothing was dropped then.
    */
   archive(order: ArchiveOrder, options: { readonly signal: AbortSignal }): Promise<ArchivedSegment | undefined> {
-    return this.#require().archiver.archive(order, options);
+    return this.running().archiver.archive(order, options);
   }
 
   /** The shifts above a generation that were committed while this process ran, as far as they are remembered (1,024), in order. */
   shiftsAbove(generation: number): readonly CommittedShift[] {
-    return this.#require().machine.formation.shiftsAbove(generation);
+    return this.running().machine.formation.shiftsAbove(generation);
   }
 
   /** Transfers leadership to the most advanced voter if this node leads; resolves with that voter. */
   async handOver(options: { readonly timeoutMs: number }): Promise<NodeId | undefined> {
-    const { consensus, formationView } = this.#require();
+    const { consensus, formationView } = this.running();
     const status = consensus.status();
     if (status.role !== "leader") return undefined;
     const formation = formationView.formation();
@@ -428,20 +394,20 @@ export class Cluster implements AsyncDisposable {
   chainHeads():
     | { readonly head: ChainHead; readonly sealed: ChainHead; readonly operatorSigned?: ChainHead }
     | undefined {
-    const state = this.#require().machine.formation.state;
+    const state = this.running().machine.formation.state;
     if (state === undefined) return undefined;
     const { head, sealed, operatorSigned, formation } = state;
     return formation.operators === undefined ? { head, sealed } : { head, sealed, operatorSigned };
   }
 
   #view() {
-    const running = this.#require();
+    const running = this.running();
     const { machine, store, origin, formationView } = running;
     return { machine, store, origin, formationView, holdsReplica: running.holdsReplica() };
   }
 
   #healthInput(): HealthInput {
-    const running = this.#require();
+    const running = this.running();
     return {
       declaration: this.declaration,
       node: this.#layers.attestor.identity.id,
@@ -461,9 +427,8 @@ export class Cluster implements AsyncDisposable {
     };
   }
 
-  #require(): RunningCluster {
-    if (this.#running === undefined) throw new ClusterNotStartedError(this.id());
-    return this.#running;
+  get #layers(): ClusterLayers {
+    return this.running().layers;
   }
 
   /** Runs `work` with a deadline. Rejects with `late` after it, by default `RAFT_NO_QUORUM`. */

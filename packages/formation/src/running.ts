@@ -14,6 +14,7 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
+import type { ReleaseStack } from "@revoada/fabric/util";
 import { memberKeys } from "@revoada/topology";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
 import { AdmissionProofs } from "./chain/admission-proofs.ts";
@@ -48,7 +49,6 @@ import type { OperatorTools } from "./operator/tools.ts";
 import type { CatalogLayer, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
-import type { ReleaseStack } from "./release-stack.ts";
 import { StallDetector } from "./stall-detector.ts";
 import { StateCheck } from "./state-check.ts";
 
@@ -111,7 +111,7 @@ export class RunningCluster {
   readonly healthWatch: HealthWatch;
   /** The declaration that the layers were built with. */
   readonly #started: ClusterDeclaration;
-  readonly #layers: ClusterLayers;
+  readonly layers: ClusterLayers;
   readonly #logger: Logger;
   readonly #abort = new AbortController();
   #stalls: StallDetector | undefined;
@@ -126,9 +126,9 @@ export class RunningCluster {
     const origin = await layers.origin();
     requireOperators(declaration, origin.genesis);
     const store = await layers.store();
-    stack.push(() => store.close());
+    stack.defer(() => store.close());
     const transport = await layers.transport();
-    stack.push(() => transport.shutdown());
+    stack.defer(() => transport.shutdown());
     const running = new RunningCluster({ declaration, layers, factory, origin, store, transport }, stack);
     await running.#startLayers(stack);
     running.#allowStoreUpgrade();
@@ -148,11 +148,11 @@ export class RunningCluster {
   ) {
     const { declaration, layers, origin, store, transport } = parts;
     const stopped = <T extends { stop(): void | Promise<void> }>(part: T): T => {
-      stack.push(() => part.stop());
+      stack.defer(() => part.stop());
       return part;
     };
     this.#started = declaration;
-    this.#layers = layers;
+    this.layers = layers;
     this.#logger = layers.logger ?? silentLogger;
     this.origin = origin;
     this.store = store;
@@ -172,13 +172,13 @@ export class RunningCluster {
       mayLead: (peer) => !this.#isLimited(peer),
       mayPropose: (peer, command) => this.#mayPropose(peer, openEnvelope(command).kind),
     });
-    stack.push(() => this.consensus.shutdown());
+    stack.defer(() => this.consensus.shutdown());
     this.formationView = stopped(this.#createFormationView());
     this.removal = stopped(this.#createRemovalNotice());
     this.disk = this.#createDiskSpace();
-    stack.push(() => this.disk?.stop());
+    stack.defer(() => this.disk?.stop());
     this.membership = this.#createMembership();
-    stack.push(() => this.membership.shutdown());
+    stack.defer(() => this.membership.shutdown());
     this.sealer = stopped(this.#createSealer());
     const { formationView } = this;
     this.time = stopped(this.#createClockCheck());
@@ -199,15 +199,15 @@ export class RunningCluster {
     this.sharedCatalog = this.#shareCatalog(stack);
     const [{ face }, { catalog }] = [declaration, this];
     this.localFace = parts.factory.create({ face, catalog, formats: layers.formats, clock, logger: this.#logger });
-    stack.push(() => this.localFace[Symbol.asyncDispose]());
+    stack.defer(() => this.localFace[Symbol.asyncDispose]());
     this.remoteFace = layers.remoteFace?.({ transport, replicas: () => this.#replicas() });
     this.duties = this.#createDuties();
     this.healthWatch = this.#createHealthWatch();
-    stack.push(() => this.remoteFace?.[Symbol.asyncDispose]());
+    stack.defer(() => this.remoteFace?.[Symbol.asyncDispose]());
   }
 
   #createActiveDeclaration(): ActiveDeclaration {
-    const { attestor, declarations, onDeclared } = this.#layers;
+    const { attestor, declarations, onDeclared } = this.layers;
     return new ActiveDeclaration({
       declaration: this.#started,
       understand: declarations ?? understandBuiltIn,
@@ -226,7 +226,7 @@ export class RunningCluster {
   #createFollower(): FormationFollower {
     const { transport, activeDeclaration } = this;
     return new FormationFollower({
-      self: this.#layers.attestor.identity.id,
+      self: this.layers.attestor.identity.id,
       transport,
       activeDeclaration,
       membership: () => this.membership,
@@ -260,7 +260,7 @@ export class RunningCluster {
   }
 
   #createFormationView(): FormationView {
-    const { attestor, clock, random } = this.#layers;
+    const { attestor, clock, random } = this.layers;
     const { transport, machine, store, origin } = this;
     return new FormationView(
       {
@@ -293,14 +293,14 @@ export class RunningCluster {
   #createRemovalNotice(): RemovalNotice {
     return new RemovalNotice({
       transport: this.transport,
-      self: this.#layers.attestor.identity.id,
+      self: this.layers.attestor.identity.id,
       tombstones: () => this.formationView.formation().tombstones,
       logger: this.#logger,
     });
   }
 
   #createDiskSpace(): DiskSpace | undefined {
-    const { freeBytes, clock } = this.#layers;
+    const { freeBytes, clock } = this.layers;
     return freeBytes === undefined ? undefined : new DiskSpace({ freeBytes, clock, logger: this.#logger });
   }
 
@@ -314,7 +314,7 @@ export class RunningCluster {
 
   #createMembership(): Membership {
     const { origin, transport, store } = this;
-    return this.#layers.membership({
+    return this.layers.membership({
       declaration: this.#started,
       genesis: origin.genesis,
       transport,
@@ -334,7 +334,7 @@ export class RunningCluster {
   }
 
   #createSealer(): Sealer {
-    const { attestor, clock } = this.#layers;
+    const { attestor, clock } = this.layers;
     const { transport, machine, store } = this;
     return new Sealer({
       attestor,
@@ -349,13 +349,13 @@ export class RunningCluster {
   }
 
   #createClockCheck(): ClockCheck {
-    const { clock, metrics = silentMetrics } = this.#layers;
+    const { clock, metrics = silentMetrics } = this.layers;
     const { transport, consensus } = this;
     return new ClockCheck({ transport, consensus, clock, metrics, logger: this.#logger });
   }
 
   #createLoop(): FormationLoop {
-    const { attestor, clock, policies } = this.#layers;
+    const { attestor, clock, policies } = this.layers;
     const { activeDeclaration, consensus, membership, machine, store, sealer, time } = this;
     const layers = { attestor, consensus, membership, machine, store, sealer, clock, time };
     const parts = { ...layers, activeDeclaration, logger: this.#logger };
@@ -363,7 +363,7 @@ export class RunningCluster {
   }
 
   #operatorTools(): OperatorTools & { readonly transport: Transport } {
-    const { attestor, clock } = this.#layers;
+    const { attestor, clock } = this.layers;
     const { transport, consensus, membership, machine, loop, sealer, activeDeclaration } = this;
     return {
       attestor,
@@ -384,7 +384,7 @@ export class RunningCluster {
   }
 
   #createArchiver(): ChainArchiver {
-    const { attestor, clock } = this.#layers;
+    const { attestor, clock } = this.layers;
     return new ChainArchiver({
       ...{ attestor, store: this.store, logger: this.#logger, machine: this.machine },
       propose: (command, options) => this.consensus.propose(command, options),
@@ -394,7 +394,7 @@ export class RunningCluster {
   }
 
   #createProofs(): AdmissionProofs {
-    const { clock, random, attestor } = this.#layers;
+    const { clock, random, attestor } = this.layers;
     const { transport, formationView, origin } = this;
     return new AdmissionProofs({
       transport,
@@ -423,16 +423,16 @@ export class RunningCluster {
     await membership.start();
     const holdsReplica = (): boolean => this.holdsReplica();
     void followMembers({ membership, transport, holdsReplica, logger: this.#logger, signal: this.#abort.signal });
-    stack.push(
+    stack.defer(
       machine.onApplied(() => {
         this.#follower.follow();
         if (this.#role() === "leader") this.formationView.announce();
       }),
     );
-    stack.push(consensus.onChange((status) => this.#consensusChanged(status)));
+    stack.defer(consensus.onChange((status) => this.#consensusChanged(status)));
     await consensus.start(machine);
     await proposeGenesis({
-      self: this.#layers.attestor.identity.id,
+      self: this.layers.attestor.identity.id,
       origin: this.origin,
       electionTimeoutMs: this.#started.strategy.consensus.electionTimeoutMs,
       machine,
@@ -440,26 +440,26 @@ export class RunningCluster {
       logger: this.#logger,
     });
     loop.start();
-    stack.push(() => loop.stop());
+    stack.defer(() => loop.stop());
     this.sealer.start(
       () => this.activeDeclaration.current.strategy.attestation.sealIntervalMs,
       () => consensus.status().role === "leader",
     );
     // Peers that wait for the renewal of a lease get this reason, and retry on the next leader.
-    stack.push(() =>
+    stack.defer(() =>
       this.#abort.abort(new CommandRefusedError("RAFT_NOT_LEADER", "this node is shutting down", { retryable: true })),
     );
     await this.localFace.start();
-    stack.push(() => this.localFace.shutdown());
+    stack.defer(() => this.localFace.shutdown());
     await this.remoteFace?.start();
-    const withdraw = this.#layers.serveFace?.({ transport, face: this.localFace, limits: this.#limits() });
-    if (withdraw !== undefined) stack.push(withdraw);
+    const withdraw = this.layers.serveFace?.({ transport, face: this.localFace, limits: this.#limits() });
+    if (withdraw !== undefined) stack.defer(withdraw);
     this.duties?.start();
-    stack.push(() => this.duties?.stop());
-    const { stateCheck, clock } = this.#layers;
+    stack.defer(() => this.duties?.stop());
+    const { stateCheck, clock } = this.layers;
     const check =
       stateCheck && new StateCheck({ ...stateCheck, machine, consensus, membership, clock, logger: this.#logger });
-    stack.push(() => check?.stop());
+    stack.defer(() => check?.stop());
     this.#stalls = new StallDetector({
       consensus,
       hasOtherLeader: () => ![undefined, transport.localId].includes(this.#leader()),
@@ -468,9 +468,9 @@ export class RunningCluster {
       logger: this.#logger,
     });
     this.#stalls.start();
-    stack.push(() => this.#stalls?.stop());
+    stack.defer(() => this.#stalls?.stop());
     this.healthWatch.start();
-    stack.push(() => this.healthWatch.stop());
+    stack.defer(() => this.healthWatch.stop());
   }
 
   #limits(): NonNullable<ServeFaceParts["limits"]> {
@@ -487,7 +487,7 @@ export class RunningCluster {
   }
 
   #shareCatalog(stack: ReleaseStack): Catalog {
-    const shared = this.#layers.sharedCatalog?.({
+    const shared = this.layers.sharedCatalog?.({
       transport: this.transport,
       local: this.catalog,
       catalogFor: this.#limits().catalogFor,
@@ -499,13 +499,13 @@ export class RunningCluster {
         return () => this.#replicaListeners.delete(listener);
       },
     });
-    if (shared !== undefined) stack.push(() => shared[Symbol.dispose]());
+    if (shared !== undefined) stack.defer(() => shared[Symbol.dispose]());
     return shared ?? this.catalog;
   }
 
   /** Undefined if the layers have no duties. */
   #createDuties(): Duties | undefined {
-    const { duties, attestor, clock, metrics } = this.#layers;
+    const { duties, attestor, clock, metrics } = this.layers;
     if (duties === undefined) return undefined;
     return new Duties({
       duties: [apiDuty(() => this.localFace), storeDuty(this.consensus), ...duties],
@@ -540,8 +540,8 @@ export class RunningCluster {
       formation: () => formationView.formation(),
       expectedDuties: () => (duties !== undefined && areDutiesDue() ? duties.names() : []),
       takeoverMs: takeoverLeases * this.#dutyLeaseMs(),
-      forkedLog: this.#layers.forkedLog,
-      clock: this.#layers.clock,
+      forkedLog: this.layers.forkedLog,
+      clock: this.layers.clock,
       logger: this.#logger,
     });
   }
@@ -623,8 +623,8 @@ export class RunningCluster {
       readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
       ageMs: () => this.#ageMs(),
     });
-    stack.push(() => catalog[Symbol.dispose]());
-    stack.push(
+    stack.defer(() => catalog[Symbol.dispose]());
+    stack.defer(
       transport.handle(protocols.lease, {
         onRequest: async (payload, { peer }) => {
           if (this.rights.isRestricted(peer)) throw new NodeRestrictedError("renew the leases of others");

@@ -1,4 +1,4 @@
-import type { PendingApprovals } from "@revoada/cluster";
+import type { PendingApprovals } from "@revoada/formation";
 import { prescribedHomelab, replicasOf, type ApprovalStatement, type NodeId, type Transition } from "@revoada/fabric";
 import { quorum } from "@revoada/topology";
 import { encode } from "cborg";

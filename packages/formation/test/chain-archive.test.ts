@@ -1,4 +1,4 @@
-import { fileArchive } from "@revoada/cluster";
+import { fileArchive } from "@revoada/formation";
 import type { ArchivedSegment, ArchiveSink, Attestor, Hash, NodeId } from "@revoada/fabric";
 import { memoryDisk } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-import type { FormationState } from "@revoada/cluster";
+import type { FormationState } from "@revoada/formation";
 import type { ConsensusStatus, Logger, Metrics, Transport } from "@revoada/fabric";
 import { memoryNetwork, virtualClock, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";

@@ -1,14 +1,14 @@
 import {
-  Cluster,
+  ClusterMember,
   sealEnvelope,
   type ClusterLayers,
   type ServedCatalog,
   type SharedCatalogParts,
-} from "@revoada/cluster";
+} from "@revoada/formation";
 import type { Catalog } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { protocols } from "../src/protocols.ts";
-import { ClusterKit, rawFace } from "./doubles/cluster-kit.ts";
+import { ClusterKit } from "./doubles/cluster-kit.ts";
 import { CounterMachine } from "./doubles/counter-machine.ts";
 import { nodeId, storeId } from "./doubles/keys.ts";
 import { PlannedFailure } from "./doubles/ledger.ts";
@@ -74,19 +74,6 @@ describe("a cluster", () => {
     await kit.run(kit.founder.cluster.start());
     await kit.run(kit.founder.cluster.shutdown());
     await expect(kit.founder.cluster.shutdown()).rejects.toThrow(notStarted);
-  });
-
-  test("runs from startWith and from a builder", async () => {
-    const kit = new ClusterKit();
-    const cluster = await kit.run(Cluster.startWith(kit.declaration, kit.founder.layers));
-    expect(cluster.isRunning()).toBe(true);
-    await kit.run(cluster.shutdown());
-    const { strategy, topology } = kit.declaration;
-    const builder = Cluster.builder().strategy(strategy).face(rawFace).topology(topology).layers(kit.founder.layers);
-    const built = await kit.run(builder.start());
-    expect(built.isRunning()).toBe(true);
-    await kit.run(built.shutdown());
-    await expectNothingLeft(kit);
   });
 
   test("starts its layers in order and stops them in reverse, the face first", async () => {
@@ -373,7 +360,7 @@ test("health is plain data from every layer, and no invariant is broken", async 
 test("a cluster runs without the optional remote face and server", async () => {
   const kit = new ClusterKit();
   const { remoteFace: _remote, serveFace: _serve, ...few } = kit.founder.layers;
-  const cluster = new Cluster(kit.declaration, few satisfies ClusterLayers);
+  const cluster = new ClusterMember(kit.declaration, few satisfies ClusterLayers);
   await kit.run(cluster.start());
   expect(kit.founder.faces).toHaveLength(1);
   await kit.run(cluster.shutdown());
@@ -389,7 +376,7 @@ test("the shared catalog is made over the local one, stays the same while the cl
     made.push(parts);
     return shared;
   };
-  const cluster = new Cluster(kit.declaration, { ...kit.founder.layers, sharedCatalog });
+  const cluster = new ClusterMember(kit.declaration, { ...kit.founder.layers, sharedCatalog });
   await kit.run(cluster.start());
   expect([cluster.catalog() === shared, made.map((parts) => parts.holdsReplica())]).toEqual([true, [true]]);
   await kit.run(cluster.shutdown());
@@ -421,7 +408,7 @@ test("a lease request that a shutdown interrupts fails with a retryable error", 
     machine: new CounterMachine(),
     create: () => ({ answerLease, [Symbol.dispose]() {} }) as ServedCatalog,
   });
-  const cluster = new Cluster(kit.declaration, { ...layers, transport, catalog });
+  const cluster = new ClusterMember(kit.declaration, { ...layers, transport, catalog });
   await kit.run(cluster.start());
   const failure = ask().catch((error: unknown) => error);
   await kit.run(cluster.shutdown());

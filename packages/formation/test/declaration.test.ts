@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration } from "@revoada/formation";
 import {
   isFabricError,
   prescribedDatacenter,

@@ -1,4 +1,4 @@
-import { controllersDuty } from "@revoada/cluster";
+import { controllersDuty } from "@revoada/formation";
 import {
   noLeases,
   type ArchivedSegment,

@@ -1,4 +1,4 @@
-import { commandCodec, commandKinds, openEnvelope, sealEnvelope, type CommandKind } from "@revoada/cluster";
+import { commandCodec, commandKinds, openEnvelope, sealEnvelope, type CommandKind } from "@revoada/formation";
 import { expect, test } from "vitest";
 
 test.each(Object.entries(commandKinds))("a %s command is version 1 and kind %i on the wire", (kind, number) => {

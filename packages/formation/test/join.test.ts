@@ -1,4 +1,4 @@
-import { joinCluster, sealEnvelope, type ConsensusParts } from "@revoada/cluster";
+import { joinCluster, sealEnvelope, type ConsensusParts } from "@revoada/formation";
 import type { JoinToken, NodeId, Protocol } from "@revoada/fabric";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { decode, encode } from "cborg";

@@ -1,4 +1,4 @@
-import { commandKinds, type ClusterMachine } from "@revoada/cluster";
+import { commandKinds, type ClusterMachine } from "@revoada/formation";
 import { FabricError, type AppliedEntry, type LogIndex, type Term } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { nodeId } from "./doubles/keys.ts";

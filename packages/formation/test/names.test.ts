@@ -1,4 +1,4 @@
-import { sealEnvelope, takeoverAfterMs } from "@revoada/cluster";
+import { sealEnvelope, takeoverAfterMs } from "@revoada/formation";
 import type { LimitedRole } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { encodeNameCommand } from "../src/machine/names.ts";

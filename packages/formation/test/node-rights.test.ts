@@ -1,4 +1,4 @@
-import { Cluster, commandKinds, sealEnvelope, type CommandKind, type ConsensusParts } from "@revoada/cluster";
+import { ClusterMember, commandKinds, sealEnvelope, type CommandKind, type ConsensusParts } from "@revoada/formation";
 import type { Catalog, LimitedPeer, LimitedRole } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { protocols } from "../src/protocols.ts";
@@ -13,7 +13,7 @@ async function setUp() {
   const { layers } = kit.founder;
   const seen: { parts?: ConsensusParts; peer?: LimitedPeer } = {};
   const view = {} as Catalog;
-  const cluster = new Cluster(kit.declaration, {
+  const cluster = new ClusterMember(kit.declaration, {
     ...layers,
     consensus: (parts) => layers.consensus((seen.parts = parts)),
     nodePolicy: { catalogFor: (peer) => ((seen.peer = peer), view) },

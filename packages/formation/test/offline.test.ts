@@ -1,4 +1,4 @@
-import { planLoneRotation, planRecovery, type OfflineOptions } from "@revoada/cluster";
+import { planLoneRotation, planRecovery, type OfflineOptions } from "@revoada/formation";
 import type { Configuration, LogIndex, LogStore, RecoveredLog, Term } from "@revoada/fabric";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration } from "@revoada/formation";
 import { prescribedHomelab, type ChainHead, type Hash, type Transition } from "@revoada/fabric";
 import { quorum } from "@revoada/topology";
 import { encode } from "cborg";

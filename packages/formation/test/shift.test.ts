@@ -1,4 +1,4 @@
-import { shiftVerbs, type ShiftOrder, type ShiftOutcome, type ShiftVerb } from "@revoada/cluster";
+import { shiftVerbs, type ShiftOrder, type ShiftOutcome, type ShiftVerb } from "@revoada/formation";
 import { replicasOf, type NodeId, type NodeRecord } from "@revoada/fabric";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";

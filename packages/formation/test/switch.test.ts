@@ -1,4 +1,4 @@
-import { ClusterDeclaration, openEnvelope } from "@revoada/cluster";
+import { ClusterDeclaration, openEnvelope } from "@revoada/formation";
 import {
   prescribedDatacenter,
   prescribedHomelab,

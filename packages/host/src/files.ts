@@ -1,6 +1,4 @@
-import { randomBytes } from "node:crypto";
-import { open, rename, rm } from "node:fs/promises";
-import { dirname } from "node:path";
+import { open } from "node:fs/promises";
 import { CliFileError, CliFileTooLargeError } from "./errors.ts";
 
 /** Reads a file of at most `limitBytes`. Rejects with `CLI_FILE_UNAVAILABLE` or `CLI_FILE_TOO_LARGE`. */
@@ -24,46 +22,5 @@ export async function readBounded(path: string, limitBytes: number, shownPath: s
   } catch (error) {
     if (error instanceof CliFileTooLargeError) throw error;
     throw new CliFileError("read", shownPath, error);
-  }
-}
-
-/** Writes a file atomically and durably. */
-export async function writeDurably(
-  path: string,
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  options: { readonly mode: number },
-): Promise<void> {
-  const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
-  const file = await open(temporary, "wx", options.mode);
-  try {
-    try {
-      // Override the umask.
-      await file.chmod(options.mode);
-      for await (const chunk of chunks) await file.writeFile(chunk);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await rename(temporary, path);
-  } catch (error) {
-    await rm(temporary, { force: true });
-    throw error;
-  }
-  await syncFolder(dirname(path));
-}
-
-/** Renames a file over another, durably. */
-export async function replaceDurably(from: string, to: string): Promise<void> {
-  await rename(from, to);
-  await syncFolder(dirname(to));
-}
-
-async function syncFolder(path: string): Promise<void> {
-  if (process.platform === "win32") return;
-  const folder = await open(path, "r");
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
   }
 }

@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import { nameKey, takeoverAfterMs, type Cluster } from "@revoada/cluster";
+import { nameKey, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
 import {
   FabricError,
   isFabricError,
@@ -11,10 +11,10 @@ import {
   type ReadOptions,
 } from "@revoada/fabric";
 import { sleep } from "@revoada/workload";
-import type { NodeConfig } from "../../../apps/node/src/config/config.ts";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError } from "./errors.ts";
 import { defaultNodeName } from "./faces/cluster-nodes.ts";
+import type { NodeOptions } from "./options.ts";
 
 const checkMs = 500;
 /** A node that reached the leader less than this long ago cannot have lost its name. */
@@ -32,7 +32,7 @@ export interface NodeName {
 
 /** The stored name, else the configured one, else the default. Throws `NODE_NAME_CHANGED` if a member is configured with another name. */
 export async function chooseName(
-  { config, data, logger }: { readonly config: NodeConfig; readonly data: DataDirectory; readonly logger: Logger },
+  { config, data, logger }: { readonly config: NodeOptions; readonly data: DataDirectory; readonly logger: Logger },
   node: { readonly id: NodeId; readonly isMember: boolean },
 ): Promise<NodeName> {
   const stored = await data.readName();
@@ -48,7 +48,7 @@ export async function chooseName(
 }
 
 export interface NameKeeperOptions {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterMember;
   readonly data: DataDirectory;
   readonly id: NodeId;
   readonly name: NodeName;
@@ -108,12 +108,12 @@ export class NameKeeper {
   }
 
   #publish(): void {
-    this.#options.cluster.running().membership.set(nameKey, this.#options.name.value);
+    this.#options.cluster.gossip().set(nameKey, this.#options.name.value);
   }
 
   async #run(): Promise<void> {
     const { cluster, id, name, clock, logger, signal } = this.#options;
-    const { names } = cluster.running();
+    const names = cluster.names();
     while (!signal.aborted) {
       try {
         if (this.#ageMs() >= claimEveryMs || names.of(id) !== name.value) await this.#claim();
@@ -129,7 +129,7 @@ export class NameKeeper {
   async #claim(): Promise<void> {
     const { cluster, data, name, signal } = this.#options;
     const isStarting = this.#claimedMs === undefined;
-    const askedMs = await cluster.running().names.claim(name.value, { isStarting, signal });
+    const askedMs = await cluster.names().claim(name.value, { isStarting, signal });
     if (isStarting) {
       if (!name.isStored) await data.writeName(name.value);
       this.#publish();
@@ -143,7 +143,7 @@ export class NameKeeper {
     const { cluster, data, id, name, signal, logger, onRefused } = this.#options;
     if (signal.aborted) return;
     const isDisplaced = refusal.code === "CLUSTER_NAME_LOST";
-    const { names } = cluster.running();
+    const names = cluster.names();
     await names.refresh().catch(() => undefined);
     const committed = isDisplaced ? undefined : names.of(id);
     if (committed !== undefined && committed !== name.value) {

@@ -1,39 +1,29 @@
 import { existsSync } from "node:fs";
 import { loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
-import { type Cluster, fileArchive, type ChainLimits, type ClusterDeclaration } from "@revoada/cluster";
-import {
-  isFabricError,
-  shortId,
-  type Catalog,
-  type Clock,
-  type FabricError,
-  type LimitedRole,
-  type Logger,
-  type NodeId,
-  type Random,
-} from "@revoada/fabric";
-import { nodeDisk } from "@revoada/fabric/node";
+import type { ReleaseStack } from "@revoada/fabric/util";
+import { controlRegistry, controlServer } from "@revoada/face-pure-raft";
+import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
+import { isFabricError, shortId, type FabricError, type NodeId } from "@revoada/fabric";
 import { sleep } from "@revoada/workload";
-import type { NodeConfig } from "../../../apps/node/src/config/config.ts";
-import type { LogLevel } from "../../../apps/node/src/config/settings.ts";
+import { issueKubeconfig } from "./control/access-control.ts";
+import { registerControl } from "./control/control.ts";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import type { NodeFile } from "./data-directory/node-file.ts";
-import { NameChangedError, NodeFailedError, NotReloadableError } from "./errors.ts";
-import { stopProcesses } from "./workloads/process-runtime.ts";
-import { version } from "../../../apps/node/src/version.ts";
+import { tokenDefaults } from "./defaults.ts";
+import { NodeFailedError } from "./errors.ts";
+import type { NodeEnvironment } from "./layers.ts";
+import { archiveOf, topologiesOf, type NodeOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
-import { startControl } from "./control/control-socket.ts";
 import type { MetricsRegistry } from "./monitoring/metrics.ts";
 import { NameKeeper } from "./node-name.ts";
-import type { ReleaseStack } from "../../fabric/src/util/release-stack.ts";
+import type { DiscoverySource } from "./peers/sources.ts";
 import type { NodeServices } from "./services.ts";
-import type { PreparedNode } from "./start/prepare.ts";
-import { compareSettings, findingSettings, logReload, type ReloadReport } from "../../../apps/node/src/daemon/reload.ts";
-import { knownTopologies } from "../../../apps/node/src/daemon/topologies.ts";
 import { measureProcess } from "./monitoring/process-metrics.ts";
 import { describeStatus, restartingKey, type NodeStatus } from "./monitoring/status.ts";
 import { type AdminEndpoint, collectGauges, healthFacts } from "./monitoring/admin-endpoint.ts";
 import { admitBootstrapNodes, meetCluster, startDiscovery, writeFirstToken } from "./start/founder.ts";
+import type { PreparedNode } from "./start/prepared-node.ts";
+import { version } from "./version.ts";
 
 /** Why a node stopped. */
 export type NodeEnd =
@@ -44,10 +34,15 @@ export type NodeEnd =
   | { readonly reason: "failed"; readonly error: unknown };
 
 /** A running node. */
-export interface RunningNode {
+export interface HostedNode {
+  readonly name: string;
+  /** The cluster as this node sees it: resources, health, and the orders of operators. */
+  readonly cluster: ClusterOperations;
   status(): NodeStatus;
-  /** Transfers leadership and stops. The node stays a member. Idempotent. */
+  /** Transfers leadership and stops. The node stays a member, and its programs keep running. Idempotent. */
   stop(): Promise<void>;
+  /** Stops the programs too, and hands nothing over: for a cluster that is thrown away. */
+  discard(): Promise<void>;
   /** Leaves the cluster and stops. If the cluster refuses, rejects and keeps running. */
   leave(options: { readonly timeoutMs: number }): Promise<void>;
   /**
@@ -55,21 +50,18 @@ export interface RunningNode {
    * running.
    */
   rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId>;
-  /** Applies the reloadable settings. If any setting is invalid, rejects and changes nothing. */
-  reload(): Promise<ReloadReport>;
+  /** A kubeconfig for all live API servers, by default an administrator's for a year. Rejects with `FACE_NO_KUBERNETES`. */
+  kubeconfig(order?: {
+    readonly user?: string;
+    readonly groups?: readonly string[];
+    readonly ttlMs?: number;
+  }): Promise<string>;
+  /** A token for the option `join` of other nodes. By default it admits 64 nodes within a day. */
+  joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
+  /** Replaces the discovery sources. If one cannot start, keeps the previous ones and rejects. */
+  rediscover(sources: readonly DiscoverySource[]): Promise<void>;
   /** Resolves with the reason once the node has stopped. */
   readonly ended: Promise<NodeEnd>;
-}
-
-export interface StartOptions {
-  readonly config: NodeConfig;
-  readonly logger: Logger;
-  /** Abandons a start that is under way. */
-  readonly signal: AbortSignal;
-  /** Rereads the settings. Absent if they cannot be reloaded. */
-  readonly reread?: () => Promise<NodeConfig>;
-  /** Changes the log level. */
-  readonly setLogLevel?: (level: LogLevel) => void;
 }
 
 /** The timeout for leadership transfer on shutdown. */
@@ -79,15 +71,8 @@ const resumeTimeoutMs = 60_000;
 /** How long a start waits for the log to apply a rotation that was made while the node was stopped. */
 const ownPlaceWaitMs = 10_000;
 const removalCheckMs = 500;
-const displacedGraceMs = 10_000;
 /** The most chain data that a node without a replica stores during a key rotation. */
 const maxChainBytes = 12 * 1024 * 1024;
-
-/** A directory archive with its retention. */
-export function archiveOf(directory: string, { chainKeepBlocks }: NodeConfig): ChainLimits {
-  const keep = chainKeepBlocks === undefined ? {} : { keepBlocks: chainKeepBlocks };
-  return { sink: fileArchive(nodeDisk(directory), directory), ...keep };
-}
 
 /** The root cause of a replica failure. */
 export function rootOf(error: unknown): unknown {
@@ -95,19 +80,20 @@ export function rootOf(error: unknown): unknown {
   return rootOf(error.cause);
 }
 
-interface NodeParts extends Omit<StartOptions, "signal"> {
+export interface NodeParts extends NodeEnvironment {
+  readonly config: NodeOptions;
   readonly data: DataDirectory;
   readonly node: PreparedNode;
-  readonly clock: Clock;
-  readonly random: Random;
   readonly metrics: MetricsRegistry;
-  readonly cluster: Cluster;
+  readonly cluster: ClusterMember;
   readonly admin: AdminEndpoint;
   readonly services: NodeServices;
 }
 
-/** The life cycle of a started node: reload, key rotation, leave and stop. */
-export class NodeProcess implements RunningNode {
+/** The life cycle of a started node: key rotation, leave and stop. */
+export class NodeProcess implements HostedNode {
+  readonly name: string;
+  readonly cluster: ClusterOperations;
   readonly ended: Promise<NodeEnd>;
   readonly #parts: NodeParts;
   readonly #taken: ReleaseStack;
@@ -116,17 +102,16 @@ export class NodeProcess implements RunningNode {
   readonly #startedMs: number;
   readonly #end: (end: NodeEnd) => void;
   #file: NodeFile;
-  #config: NodeConfig;
   /** Serializes writes of the node file. */
   #saving: Promise<void> = Promise.resolve();
-  #reloading: Promise<unknown> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
   constructor(parts: NodeParts, taken: ReleaseStack) {
     this.#parts = parts;
     this.#taken = taken;
     this.#file = parts.node.file;
-    this.#config = parts.config;
+    this.name = parts.node.name.value;
+    this.cluster = parts.cluster;
     this.#startedMs = parts.clock.monotonicMs();
     const { promise, resolve } = Promise.withResolvers<NodeEnd>();
     this.ended = promise;
@@ -134,8 +119,9 @@ export class NodeProcess implements RunningNode {
   }
 
   async start(): Promise<void> {
-    const { node, cluster, clock, metrics, logger, admin } = this.#parts;
-    this.#taken.defer(measureProcess(metrics, { version, startedMs: clock.wallMs() }));
+    const { node, cluster, config, services, clock, metrics, logger, admin } = this.#parts;
+    if (config.adminListen !== undefined)
+      this.#taken.defer(measureProcess(metrics, { version, startedMs: clock.wallMs() }));
     const founding = { ...this.#parts, signal: this.#abort.signal };
     await startDiscovery(founding);
     await cluster.start();
@@ -143,21 +129,22 @@ export class NodeProcess implements RunningNode {
     meetCluster(founding);
     this.#taken.defer(() => node.peers.save());
     this.#taken.defer(() => this.#abort.abort());
-    void node.peers.follow(cluster.running().membership, this.#abort.signal);
+    void node.peers.follow(cluster.gossip(), this.#abort.signal);
     const [listen] = node.transport.listening();
     if (listen !== undefined && listen !== this.#file.listen) await this.#save({ listen });
-    const { consensus } = cluster.running();
+    const { consensus } = cluster.replica();
     this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
-    admin.health = () => healthFacts(cluster, this.#parts.services.certificateProblems());
+    admin.health = () => healthFacts(cluster, services.certificateProblems());
     const keeper = this.#keepName();
     if (node.origin.founding) await writeFirstToken(founding);
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);
     await this.#awaitOwnPlace();
-    this.#startServices(keeper);
+    const control = controlRegistry();
+    this.#taken.use(services).start({ ...this.#parts, options: config, control, guard: (one) => keeper.guard(one) });
     void this.#endProgramsOnRemoval();
-    this.#taken.use(await this.#openControl());
+    this.#taken.use(await this.#openControl(control));
     this.#started.resolve();
     void this.#resumeRotation();
     const { id, cluster: clusterId } = this.status();
@@ -169,10 +156,6 @@ export class NodeProcess implements RunningNode {
       admin: admin.address,
       declaration: cluster.id(),
     });
-  }
-
-  get config(): NodeConfig {
-    return this.#config;
   }
 
   #keepName(): NameKeeper {
@@ -194,18 +177,11 @@ export class NodeProcess implements RunningNode {
       await sleep(20, { clock, signal: this.#abort.signal });
   }
 
-  #startServices(keeper: NameKeeper): void {
-    const { services, config, data, node, ...parts } = this.#parts;
-    const guard = (catalog: Catalog): Catalog => keeper.guard(catalog);
-    services.start({ ...parts, config, node, name: node.name.value, guard, directory: data.paths.directory });
-    this.#taken.use(services);
-  }
-
   /** The cluster has replaced the pods of a removed node, and may give its name to another machine. */
   async #endProgramsOnRemoval(): Promise<void> {
     const { cluster, services, clock } = this.#parts;
     while (this.#stopping === undefined && cluster.isRunning()) {
-      if (cluster.running().removal.isRemoved()) return services.endPrograms();
+      if (cluster.isRemoved()) return services.endPrograms();
       await sleep(removalCheckMs, { clock, signal: this.#abort.signal });
     }
   }
@@ -227,27 +203,19 @@ export class NodeProcess implements RunningNode {
     return saved;
   }
 
-  /** Applies the reloadable settings. If any setting is invalid, rejects and changes nothing. */
-  reload(): Promise<ReloadReport> {
-    const turn = this.#reloading.then(() => this.#reload());
-    this.#reloading = turn.catch(() => undefined);
-    return turn;
+  rediscover(sources: readonly DiscoverySource[]): Promise<void> {
+    return this.#parts.node.discovery.reconfigure(sources);
   }
 
-  async #reload(): Promise<ReloadReport> {
-    const { reread, cluster, node, setLogLevel, logger } = this.#parts;
-    if (reread === undefined) throw new NotReloadableError();
-    const next = await reread();
-    if (next.name !== undefined && next.name !== node.name.value)
-      throw new NameChangedError(node.name.value, next.name);
-    const { taken, report } = await compareSettings(this.#config, next, cluster.declaration);
-    const looks = report.changed.some(({ name }) => findingSettings.includes(name));
-    if (looks) await node.finding.reconfigure(taken);
-    this.#config = taken;
-    if (report.changed.some(({ name }) => name === "logLevel")) setLogLevel?.(taken.logLevel);
-    await cluster.running().activeDeclaration.again();
-    logReload(logger, report);
-    return report;
+  kubeconfig(order?: unknown): Promise<string> {
+    return issueKubeconfig(this.#parts.services, this.#file.cluster, order);
+  }
+
+  async joinToken(options?: Parameters<HostedNode["joinToken"]>[0]): Promise<string> {
+    const { cluster, node } = this.#parts;
+    if (options?.limitedTo !== undefined && options.fullRights !== true)
+      await cluster.rights().enforce(options.signal ?? this.#abort.signal);
+    return node.attestor.encodeToken(await cluster.createToken({ ...tokenDefaults, ...options }));
   }
 
   status(): NodeStatus {
@@ -256,6 +224,7 @@ export class NodeProcess implements RunningNode {
       version,
       dataDir: data.paths.directory,
       admin: admin.address,
+      listen: node.transport.listening(),
       advertise: advertisedAddresses(config.advertise, node.transport.listening()),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
@@ -266,6 +235,12 @@ export class NodeProcess implements RunningNode {
   stop(): Promise<void> {
     this.#stopping ??= this.#stop({ reason: "stopped" });
     return this.#stopping;
+  }
+
+  async discard(): Promise<void> {
+    await (this.#stopping ??= this.#stop({ reason: "stopped" }, true));
+    // The node may have been stopped before.
+    await this.#parts.services.endPrograms();
   }
 
   /** Stops after an error that requires a restart. */
@@ -296,9 +271,10 @@ export class NodeProcess implements RunningNode {
       if (isOver) await data.dropNextKey();
       throw error;
     }
-    const running = cluster.running();
     // The directory now belongs to the new key. A node without a log proves its admission with the chain.
-    const chain = running.holdsReplica() ? {} : { chain: running.formationView.prove({ height: 0 }, maxChainBytes) };
+    const chain = cluster.replica().holdsReplica()
+      ? {}
+      : { chain: cluster.sealedChain().prove({ height: 0 }, maxChainBytes) };
     await data.writeName(node.name.value);
     await data.addFormerId(node.identity.identity.id);
     await this.#save({ node: identity.id, ...chain });
@@ -325,17 +301,12 @@ export class NodeProcess implements RunningNode {
     }
   }
 
-  async #stop(end: NodeEnd): Promise<void> {
+  async #stop(end: NodeEnd, isDiscarded = false): Promise<void> {
     const { logger } = this.#parts;
     logger.info("stopping", { reason: end.reason });
     const isDisplaced = end.reason === "failed" && isFabricError(end.error, "CLUSTER_NAME_LOST");
-    await this.#parts.services.beforeStop(isDisplaced ? "left" : end.reason);
-    // So soon after the start, the agent may not have found the programs of the previous daemon.
-    if (isDisplaced)
-      await stopProcesses(this.#parts.data.paths.directory, displacedGraceMs).catch((error: unknown) =>
-        logger.error("failed to stop the programs of this node", { error }),
-      );
-    if (end.reason === "stopped" || end.reason === "rotated") await this.#announceRestart();
+    await this.#parts.services.beforeStop(isDisplaced || isDiscarded ? "left" : end.reason);
+    if ((end.reason === "stopped" && !isDiscarded) || end.reason === "rotated") await this.#announceRestart();
     try {
       await this.#taken.release();
       logger.info("stopped");
@@ -350,7 +321,7 @@ export class NodeProcess implements RunningNode {
     const { cluster, logger } = this.#parts;
     const { electionTimeoutMs } = cluster.declaration.strategy.consensus;
     try {
-      cluster.running().membership.set(restartingKey, "1");
+      cluster.gossip().set(restartingKey, "1");
       const heir = await cluster.handOver({ timeoutMs: Math.min(maxHandOverMs, 10 * electionTimeoutMs) });
       if (heir !== undefined) logger.info("transferred leadership", { to: shortId(heir) });
     } catch (error) {
@@ -372,47 +343,26 @@ export class NodeProcess implements RunningNode {
 
   async #whyStopped(): Promise<unknown> {
     try {
-      await this.#parts.cluster.running().consensus.readBarrier({ timeoutMs: 1000 });
+      await this.#parts.cluster.replica().consensus.readBarrier({ timeoutMs: 1000 });
       return new NodeFailedError("NODE_REPLICA_STOPPED", "the replica stopped by itself");
     } catch (error) {
       return rootOf(error);
     }
   }
 
-  async #createToken(options: {
-    readonly ttlMs: number;
-    readonly uses: number;
-    readonly label?: string;
-    readonly limitedTo?: LimitedRole;
-    readonly fullRights?: boolean;
-    readonly signal: AbortSignal;
-  }): Promise<string> {
-    const { cluster, node } = this.#parts;
-    return node.attestor.encodeToken(await cluster.createToken(options));
-  }
-
-  async #openControl(): Promise<AsyncDisposable> {
-    const { cluster, data, node, logger } = this.#parts;
-    return startControl({
-      path: await data.chooseSocket(),
-      logger,
-      host: {
-        cluster,
-        attestor: node.attestor,
-        services: this.#parts.services,
-        status: () => this.status(),
-        leave: (options) => this.leave(options),
-        rotateKey: (options) => this.rotateKey(options),
-        findTopology: async (name, options) =>
-          (await knownTopologies(this.#config.topology, this.#config.topologyPackages))(name, options),
-        reload: () => this.reload(),
-        createToken: (options) => this.#createToken(options),
-        wallMs: () => this.#parts.clock.wallMs(),
-        archiveTo: (directory) => {
-          const to = directory ?? this.#parts.config.chainArchiveDir;
-          return to === undefined ? undefined : archiveOf(to, this.#parts.config);
-        },
-      },
+  /** Opens the control socket, which serves the face's verbs and the node's control methods. */
+  async #openControl(control: ReturnType<typeof controlRegistry>): Promise<AsyncDisposable> {
+    const { cluster, config, services, data, node, clock, logger } = this.#parts;
+    registerControl(control, {
+      ...{ cluster, services, attestor: node.attestor },
+      status: () => this.status(),
+      leave: (options) => this.leave(options),
+      rotateKey: (options) => this.rotateKey(options),
+      findTopology: async (name, options) => (await topologiesOf(config))(name, options),
+      wallMs: () => clock.wallMs(),
+      archiveTo: (directory) => archiveOf(config, directory),
     });
+    // Resolved per call: the face changes when the node gains or loses its replica.
+    return controlServer({ path: await data.chooseSocket(), face: () => cluster.face(), control, logger });
   }
 }

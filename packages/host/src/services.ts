@@ -1,69 +1,55 @@
 import { join } from "node:path";
-import type { Cluster } from "@revoada/cluster";
+import { Encryption, followsKeysFact, nodePolicy, type ClusterKeys, type PolicySources } from "@revoada/access";
+import { ReleaseStack } from "@revoada/fabric/util";
+import type { ClusterMember } from "@revoada/formation";
 import {
   FabricError,
   objectCatalog,
   sessionTimings,
-  type AgentAccess,
   type Catalog,
-  type Clock,
   type ClusterNodes,
+  type Control,
   type Duty,
-  type Logger,
-  type Metrics,
+  type FacePlugin,
   type NodePolicy,
-  type Random,
-  type SessionStrategy,
 } from "@revoada/fabric";
 import { askWitness } from "@revoada/fabric/runtime";
-import { defaultFormats } from "@revoada/format";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { PodUses, WitnessedNodes } from "@revoada/workload";
-import type { ClusterKeys } from "../../access/src/cluster-access.ts";
-import { followsKeysFact } from "../../access/src/credentials.ts";
-import { Encryption } from "../../access/src/encryption.ts";
-import { nodePolicy, type PolicySources } from "../../access/src/node-policy.ts";
-import { podTokenIssuer } from "../../access/src/pod-tokens.ts";
-import type { NodeConfig } from "../../../apps/node/src/config/config.ts";
-import { defaultPodRange } from "../../../apps/node/src/config/parsers.ts";
-import { NodeContent } from "./content/node-content.ts";
+import { defaultPodRange } from "./defaults.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";
-import { storedObjectCodec } from "./faces/object-codec.ts";
-import { version } from "../../../apps/node/src/version.ts";
+import { workloads } from "./factories.ts";
+import type { NodeEnvironment } from "./layers.ts";
 import { formationObjects } from "./monitoring/formation-objects.ts";
-import { controllersOf, markFounded } from "./workloads/controllers.ts";
-import { PodRunner, type RuntimeReport } from "./workloads/pod-runner.ts";
+import type { NodeOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
-import type { PreparedNode } from "./start/prepare.ts";
-import { ReleaseStack } from "../../fabric/src/util/release-stack.ts";
+import type { NodeService, Provided, RuntimeReport, ServiceContext, ServiceInstance } from "./service.ts";
+import type { PreparedNode } from "./start/prepared-node.ts";
+import { version } from "./version.ts";
 
-export interface ServiceOptions {
-  readonly cluster: Cluster;
+export interface ServiceOptions extends NodeEnvironment {
+  readonly cluster: ClusterMember;
   readonly node: PreparedNode;
-  readonly name: string;
-  /** Wraps the catalogs of the agent, so that it runs no pod under a name that is not this node's. */
+  readonly options: NodeOptions;
+  readonly control: Control;
+  /** Wraps the catalogs of services, so that no pod runs under a name that is not this node's. */
   readonly guard: (catalog: Catalog) => Catalog;
-  readonly config: NodeConfig;
-  /** The directory for the files of faces, pods and content. */
-  readonly directory: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
 }
 
 interface StartedServices {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterMember;
   readonly access: ClusterKeys;
   readonly nodes: ClusterNodes;
-  readonly faces: FaceHost;
-  readonly pods: PodRunner;
+  readonly faces: FaceHost | undefined;
 }
 
-/** The services that a node runs on top of its cluster: faces, pods, content, certificates and tokens. */
+/** What a node runs on top of its cluster: certificates and tokens, the services that it was given, and faces. */
 export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
-  readonly content: NodeContent = new NodeContent();
+  readonly #instances: readonly ServiceInstance[];
+  readonly #plugins: readonly FacePlugin[];
+  readonly #provided: Provided = {};
   readonly #started = Promise.withResolvers<StartedServices>();
   readonly #policySources = Promise.withResolvers<PolicySources>();
   readonly #formats = defaultFormats();
@@ -71,79 +57,82 @@ export class NodeServices implements AsyncDisposable {
   #ending: Promise<void> | undefined;
   readonly #release = new ReleaseStack();
 
+  private constructor(instances: readonly ServiceInstance[], plugins: readonly FacePlugin[]) {
+    this.#instances = instances;
+    this.#plugins = plugins;
+    for (const { provides } of instances) Object.assign(this.#provided, provides);
+  }
+
+  /** Faces need the controllers and the agents' calls, so they bring `workloads()` with them. */
+  static async create(given: readonly NodeService[], faces: readonly FacePlugin[]): Promise<NodeServices> {
+    const instances = await Promise.all(given.map(async (service) => service.create()));
+    if (faces.length > 0 && instances.every(({ provides }) => provides?.programs === undefined))
+      instances.push(await workloads().create());
+    return new NodeServices(instances, faces);
+  }
+
   /** The master duties of these services. They wait until the services have started. */
-  duties(random: Random): readonly Duty[] {
-    const parts = this.#started.promise;
-    return [controllersOf(parts, this.#formats, random), formationObjects(parts, this.#formats)];
+  duties(): readonly Duty[] {
+    const ofFaces = this.#plugins.length > 0 ? [formationObjects(this.#started.promise, this.#formats)] : [];
+    return [...this.#instances.flatMap(({ duties = [] }) => duties), ...ofFaces];
+  }
+
+  wrapCatalog<T extends Catalog>(catalog: T, which: "local" | "shared"): T {
+    return this.#instances.reduce((inner, service) => service.wrapCatalog?.(inner, which) ?? inner, catalog);
   }
 
   /** What restricted nodes may do. Questions about their pods wait until the services have started. */
-  nodePolicy({ podRange = defaultPodRange }: NodeConfig): NodePolicy {
+  nodePolicy(): NodePolicy {
+    const podRange = this.#provided.programs?.podRange ?? defaultPodRange;
     return nodePolicy({ sources: this.#policySources.promise, codec: storedObjectCodec(this.#formats), podRange });
   }
 
-  /** Starts the configured services. A face that fails to start is retried in the background. */
-  start(options: ServiceOptions): void {
-    const { cluster, node, name, config, directory, clock, random, logger, metrics } = options;
+  /** Starts the services in order, then the faces. A face that fails to start is retried in the background. */
+  start(parts: ServiceOptions): void {
+    const { cluster, node, control, guard, clock, random, logger, metrics } = parts;
+    const { directory, advertise, adminListen } = parts.options;
+    const { transport, formerIds } = node;
     const abort = new AbortController();
     this.#release.defer(() => abort.abort());
-    const catalog: Catalog = this.encryption.catalog(cluster.catalog());
-    const sessions = (): SessionStrategy | undefined => cluster.declaration.strategy.sessions;
-    const nodes = this.#watchNodes(options);
-    const { zone, founding } = node.origin;
-    if (founding) void markFounded(cluster, { clock, logger, signal: abort.signal });
-    const access = this.#startAccess(options, nodes, abort.signal);
-    const formats = this.#formats;
-    const objects = objectCatalog(catalog, storedObjectCodec(formats));
-    const id = node.identity.identity.id;
-    const network = { transport: node.transport, dht: node.finding.content };
-    this.content.start({ ...options, ...network, nodes, access, directory: join(directory, "content") });
-    this.#release.use(this.content);
-    const addresses = advertisedAddresses(config.advertise, node.transport.listening());
-    const self = { id, name, formerIds: node.formerIds, addresses };
-    const pods = new PodRunner({
-      node: self,
-      tokens: { issueToken: podTokenIssuer(access, clock), onTokenChange: (listener) => access.onChange(listener) },
-      registryUrl: () => this.content.registryUrl(),
-      config,
-      nodes,
-      sessions,
-      formation: () => cluster.formation(),
-      isStalled: () => cluster.running().isStalled(),
-      gossip: (key, value) => cluster.running().membership.set(key, value),
-      transport: node.transport,
-      directory,
-      objects: objectCatalog(
-        options.guard(this.encryption.agentCatalog(cluster.catalog())),
-        storedObjectCodec(formats),
-      ),
-      ...{ catalog: options.guard(catalog), clock, random, logger },
-    });
-    this.#release.use(pods);
-    const faces = FaceHost.start(config.faces ?? [], {
-      node: { id, name, zone, version },
-      catalog,
-      objects,
-      nodes,
-      access,
-      agents: pods.agents,
-      formats,
-      directory: join(directory, "faces"),
-      onServing: (face, endpoint) => cluster.running().membership.set(`face.${face}`, endpoint),
-      signal: abort.signal,
-      clock,
-      random,
-      logger,
-      metrics,
-    });
-    this.#release.use(faces);
-    this.#parts = { cluster, access, nodes, faces, pods };
+    const catalog = this.encryption.catalog(cluster.catalog());
+    const nodes = this.#watchNodes(parts);
+    const access = this.#startAccess(parts, nodes, abort.signal);
+    const codec = storedObjectCodec(this.#formats);
+    const self = { id: transport.localId, name: node.name.value };
+    const addresses = advertisedAddresses(advertise, transport.listening());
+    const shared = { nodes, access, clock, random, logger, metrics, signal: abort.signal };
+    const context: ServiceContext = {
+      ...{ ...shared, cluster, directory, transport, control },
+      node: { ...self, formerIds, addresses, advertise, adminListen },
+      dht: node.discovery.content,
+      faces: this.#plugins,
+      catalog: guard(catalog),
+      objects: objectCatalog(guard(this.encryption.agentCatalog(cluster.catalog())), codec),
+      provided: this.#provided,
+    };
+    for (const service of this.#instances) {
+      const started = service.start(context);
+      if (started !== undefined) this.#release.use(started);
+    }
+    const agents = this.#provided.programs?.agents;
+    const faces =
+      agents &&
+      FaceHost.start(this.#plugins, {
+        ...{ ...shared, catalog, agents },
+        node: { ...self, zone: node.origin.zone, version },
+        objects: objectCatalog(catalog, codec),
+        formats: this.#formats,
+        directory: join(directory, "faces"),
+        onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
+      });
+    if (faces !== undefined) this.#release.use(faces);
+    this.#parts = { cluster, access, nodes, faces };
     this.#started.resolve(this.#parts);
   }
 
-  #startAccess(options: ServiceOptions, nodes: ClusterNodes, signal: AbortSignal): ClusterKeys {
-    const { cluster, node, directory, clock, random, logger } = options;
-    const { rights } = cluster.running();
+  #startAccess(parts: ServiceOptions, nodes: ClusterNodes, signal: AbortSignal): ClusterKeys {
+    const { cluster, node, options, clock, random, logger } = parts;
+    const rights = cluster.rights();
     const codec = storedObjectCodec(this.#formats);
     const objects = objectCatalog(cluster.catalog(), codec);
     const uses = new PodUses({ objects, clock, logger, signal });
@@ -153,13 +142,13 @@ export class NodeServices implements AsyncDisposable {
       seed: node.identity.seed,
       clusterName: node.origin.genesis.clusterId.slice(0, 12),
       catalog: cluster.catalog(),
-      keyFile: join(directory, "encryption.key"),
+      keyFile: join(options.directory, "encryption.key"),
       isRestricted: (peer) => rights.isRestricted(peer),
       transport: node.transport,
       ...{ codec, nodes, uses, clock, random, logger },
     });
     this.#release.use(access);
-    cluster.running().membership.set(followsKeysFact, "1");
+    cluster.gossip().set(followsKeysFact, "1");
     return access;
   }
 
@@ -173,7 +162,7 @@ export class NodeServices implements AsyncDisposable {
   }
 
   reports(): readonly FaceReport[] {
-    return this.#parts?.faces.reports() ?? [];
+    return this.#parts?.faces?.reports() ?? [];
   }
 
   /** The certificates of this node that are not valid, or soon will not be. */
@@ -181,29 +170,24 @@ export class NodeServices implements AsyncDisposable {
     return this.#parts?.access.certificateProblems() ?? [];
   }
 
-  get faces(): FaceHost {
+  get faces(): FaceHost | undefined {
     return this.#require().faces;
-  }
-
-  /** Logs, commands and ports of pods, on whatever node they run. */
-  get agents(): AgentAccess {
-    return this.#require().pods.agents;
   }
 
   /** The state of this node's pod runtimes. */
   runtimes(): readonly RuntimeReport[] {
-    return this.#parts?.pods.reports() ?? [];
+    return this.#provided.programs?.reports() ?? [];
   }
 
   /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
   async beforeStop(reason: "stopped" | "left" | "rotated" | "failed"): Promise<void> {
     if (reason === "left" || this.#ending !== undefined) await this.endPrograms();
-    else if (reason !== "failed") await this.#parts?.pods.prepareStop();
+    else if (reason !== "failed") await this.#provided.programs?.prepareStop();
   }
 
   /** Stops all programs of this node for good. Their volumes stay. */
   async endPrograms(): Promise<void> {
-    await (this.#ending ??= this.#parts?.pods.endPrograms());
+    await (this.#ending ??= this.#provided.programs?.end());
   }
 
   get access(): ClusterKeys {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { admitRegistry } from "../src/workloads/crio-registry.ts";
-import { workspace } from "../../../apps/node/test/processes/revoada.ts";
+import { temporaryDirectory } from "./helpers.ts";
 
 async function warningsOf(location: string, directory: string): Promise<readonly string[]> {
   const warnings: string[] = [];
@@ -12,7 +12,7 @@ async function warningsOf(location: string, directory: string): Promise<readonly
 }
 
 test("the entry is readable by all, and a reload is asked for only when it changes", async () => {
-  const directory = join(workspace(), "containers", "registries.conf.d");
+  const directory = join(temporaryDirectory(), "containers", "registries.conf.d");
   const file = join(directory, "revoada.conf");
   const reload = [expect.stringContaining("systemctl reload crio")];
   expect(await warningsOf("127.0.0.1:7399", directory)).toEqual(reload);
@@ -23,7 +23,7 @@ test("the entry is readable by all, and a reload is asked for only when it chang
 });
 
 test("a directory that cannot be written gives a warning and stops no pull", async () => {
-  const blocked = join(workspace(), "file");
+  const blocked = join(temporaryDirectory(), "file");
   writeFileSync(blocked, "");
   expect(await warningsOf("127.0.0.1:7399", blocked)).toEqual([expect.stringContaining("failed")]);
 });

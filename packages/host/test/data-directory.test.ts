@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { DataDirectory, dataPaths, findSocket } from "../src/data-directory/data-directory.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "../src/data-directory/node-file.ts";
 import { decodePeers, encodePeers } from "../src/data-directory/peers-file.ts";
-import { temporaryDirectory } from "../../../apps/node/test/helpers.ts";
+import { temporaryDirectory } from "./helpers.ts";
 
 const file: NodeFile = {
   node: "a1".repeat(32) as NodeId,

@@ -1,12 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { silentLogger } from "@revoada/fabric";
+import { silentLogger, type FacePlugin } from "@revoada/fabric";
 import { memoryFaceContext, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { defaultFormats } from "@revoada/format";
 import { Informer } from "@revoada/workload";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { agentExtensions, faceExtensions } from "../src/faces/extensions.ts";
 import { runFaceControllers } from "../src/faces/face-controllers.ts";
 import { staticManifests } from "../src/faces/static-manifests.ts";
 
@@ -23,24 +22,18 @@ function write(path: string, content: string | Buffer): void {
 }
 
 describe("a third-party face", () => {
-  const faces = [{ package: "widgets", serve: false }];
-
-  beforeEach(() => {
-    const exports = { ".": "./index.js", "./controller": "./index.js", "./worker": "./index.js" };
-    write("node_modules/widgets/package.json", JSON.stringify({ type: "module", exports }));
-    write(
-      "node_modules/widgets/index.js",
-      `export const servedFace = () => ({ manifest: { name: "widgets", api: "1", group: "example.dev" } });
-       export const podWorker = () => ({});
-       export async function start({ objects }) {
-         const mark = (name) => objects.write({ writes: [{ type: "put", ref: { kind: "Mark", name }, value: {} }] });
-         await mark("started");
-         return { [Symbol.asyncDispose]: () => mark("stopped") };
-       }`,
-    );
-    const cwd = vi.spyOn(process, "cwd").mockReturnValue(directory);
-    return () => cwd.mockRestore();
-  });
+  const widgets: FacePlugin = {
+    name: "widgets",
+    triggers: [{ group: "example.dev" }],
+    controller: async () => ({
+      async start({ objects }) {
+        const mark = async (name: string) =>
+          void (await objects.write({ writes: [{ type: "put", ref: { kind: "Mark", name }, value: {} }] }));
+        await mark("started");
+        return { [Symbol.asyncDispose]: () => mark("stopped") };
+      },
+    }),
+  };
 
   test("has its controller run from its first object until the duty ends", async () => {
     const stop = new AbortController();
@@ -55,7 +48,7 @@ describe("a third-party face", () => {
       directory,
       signal: stop.signal,
     });
-    const running = runFaceControllers(await faceExtensions(faces), context);
+    const running = runFaceControllers([widgets], context);
     await clock.advanceAsync(1_000);
     expect(info).not.toHaveBeenCalled();
     const ref = { group: "example.dev", kind: "Widget", name: "first" };
@@ -66,12 +59,6 @@ describe("a third-party face", () => {
     const { items } = await context.objects.list({ kind: "Mark" });
     expect(items.map((item) => item.ref.name)).toEqual(["started", "stopped"]);
     expect(info).toHaveBeenCalledOnce();
-  });
-
-  test("has its worker loaded only on a node that lists it", async () => {
-    const node = { directory, processes: "on" } as const;
-    await expect(agentExtensions({ ...node, faces }).loadWorker?.("widgets")).resolves.toHaveProperty("podWorker");
-    await expect(agentExtensions(node).loadWorker?.("widgets")).rejects.toThrow("`faces` setting does not list it");
   });
 });
 

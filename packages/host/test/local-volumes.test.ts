@@ -13,7 +13,7 @@ import {
 } from "@revoada/workload";
 import { expect, onTestFinished, test } from "vitest";
 import { claimDirectory, keepVolumes, reclaimVolumes } from "../src/workloads/local-volumes.ts";
-import { temporaryDirectory } from "../../../apps/node/test/helpers.ts";
+import { temporaryDirectory } from "./helpers.ts";
 
 const claim = (uid: string, node = "a") => ({
   apiVersion: "v1",

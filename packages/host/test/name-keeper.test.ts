@@ -1,4 +1,4 @@
-import { NameLostError, type Cluster } from "@revoada/cluster";
+import { NameLostError, type ClusterMember } from "@revoada/formation";
 import { silentLogger, type Catalog, type NodeId } from "@revoada/fabric";
 import { memoryCatalog, virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test } from "vitest";
@@ -16,7 +16,7 @@ function keeper(answer: "confirms" | "silent" | "displaced") {
     throw leader.answer === "silent" ? new Error("no leader") : new NameLostError("db");
   };
   const names = { claim, of: () => "db", refresh: async () => undefined };
-  const cluster = { running: () => ({ names, membership: { set: () => undefined } }) } as unknown as Cluster;
+  const cluster = { names: () => names, gossip: () => ({ set: () => undefined }) } as unknown as ClusterMember;
   const catalog = new NameKeeper({
     ...{ cluster, clock, logger: silentLogger, signal: stop.signal },
     ...{ id: "a" as NodeId, name: { value: "db", isStored: true }, data: {} as DataDirectory },

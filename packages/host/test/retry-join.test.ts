@@ -1,4 +1,4 @@
-import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "@revoada/cluster";
+import { JoinRefusedError, JoinUnreachableError, NameTakenError } from "@revoada/formation";
 import { isFabricError } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";

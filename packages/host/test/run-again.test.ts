@@ -1,9 +1,12 @@
-import { CatalogStoreCorruptError } from "@revoada/catalog";
+import { FabricError } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import type { NodeEnd } from "../src/start/host-node.ts";
+import type { NodeEnd } from "../src/node-process.ts";
 import { runAgain } from "../src/start/run-again.ts";
 
-const damaged: NodeEnd = { reason: "failed", error: new CatalogStoreCorruptError("a node fails its check") };
+const damaged: NodeEnd = {
+  reason: "failed",
+  error: new FabricError("CATALOG_STORE_CORRUPT", "a node fails its check"),
+};
 const otherFailure: NodeEnd = { reason: "failed", error: new Error("a bug") };
 
 /** How often a node runs that ends in these ways, one after the other, and the end that counts. */

@@ -1,4 +1,4 @@
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration } from "@revoada/formation";
 import { prescribedHomelab, type Duty } from "@revoada/fabric";
 import { memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { emptyTotals, Monitor, SimulatedNode } from "@revoada/simulation";

@@ -1,5 +1,5 @@
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
-import { joinCluster } from "@revoada/cluster";
+import { joinCluster } from "@revoada/formation";
 import { isFabricError, type NodeId, type StoreId, type Transport, type TransportChannel } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { until, type Daemon } from "@revoada/node/unstable/fleet";

@@ -6,7 +6,7 @@ import { PerformanceObserver } from "node:perf_hooks";
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
-import { ClusterMachine } from "@revoada/cluster";
+import { ClusterMachine } from "@revoada/formation";
 import { raft, type RaftCodec } from "@revoada/consensus-raft";
 import {
   silentMetrics,

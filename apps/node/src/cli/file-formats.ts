@@ -11,8 +11,8 @@ import {
   type ResourceFormat,
 } from "@revoada/fabric";
 import { decodeText, defaultFormats, FormatInvalidError, isEmptyBody, maxDocumentBytes } from "@revoada/format";
+import { readBounded } from "@revoada/host/client";
 import { CliUsageError } from "../errors.ts";
-import { readBounded } from "../files.ts";
 import type { Invocation } from "./command.ts";
 
 const manifestFormats = ["yaml", "json", "native"] as const;

@@ -17,7 +17,7 @@ export const singleCommands: ReadonlyMap<string, () => Promise<CommandSpec>> = n
 ]);
 
 async function loadUp(): Promise<CommandSpec> {
-  const [{ upCommand }] = await Promise.all([import("./commands/up.ts"), import("../../../../packages/host/src/start/host-node.ts")]);
+  const [{ upCommand }] = await Promise.all([import("./commands/up.ts"), import("../daemon/daemon.ts")]);
   return upCommand;
 }
 

@@ -1,10 +1,10 @@
 /** Runs the command of `process.argv`, and handles the signals and output errors of the process. */
 import { constants } from "node:os";
+import { CliFileError } from "@revoada/host/client";
 import { processIo } from "./io.ts";
 import { loadCommands } from "./load-commands.ts";
 import { renderError } from "./output.ts";
 import { runCli } from "./run.ts";
-import { CliFileError } from "../../../../packages/host/src/errors.ts";
 
 const exitGraceMs = 2000;
 const stopSignals = ["SIGINT", "SIGTERM"] as const;

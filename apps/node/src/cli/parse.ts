@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { describeValue } from "@revoada/fabric";
-import { CliUsageError } from "../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../errors.ts";
 import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
 import { hint } from "./suggest.ts";
 

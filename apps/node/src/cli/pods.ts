@@ -1,7 +1,7 @@
 import { isFabricError, type AgentCall, type AgentStream } from "@revoada/fabric";
 import { matchesLabels, objectOf, type Container, type LabelSelector, type Pod } from "@revoada/workload";
 import type { NodeClient } from "../client.ts";
-import { CliUsageError } from "../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";
 import { atItsPlace, targetsOf } from "./resource-access.ts";
 import { listAll, valueOf } from "./stored-resources.ts";

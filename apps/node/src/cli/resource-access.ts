@@ -7,7 +7,7 @@ import {
   type ResourceSelector,
 } from "@revoada/fabric";
 import type { NodeClient } from "../client.ts";
-import { CliUsageError } from "../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { defaultNamespace } from "./commands/common.ts";
 import { findKind, type KnownKind } from "./kinds.ts";

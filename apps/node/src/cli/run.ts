@@ -1,4 +1,4 @@
-import { version } from "../version.ts";
+import { version } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "./command.ts";
 import { exitCodeOf, exitCodes } from "./exit-codes.ts";
 import { renderCommandHelp, renderOverview } from "./help.ts";

@@ -1,8 +1,8 @@
 import { decodeText } from "@revoada/format";
+import { readBounded } from "@revoada/host/client";
 import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document, type Node } from "yaml";
 import { hint } from "../cli/suggest.ts";
-import { ConfigInvalidError } from "../../../../packages/host/src/errors.ts";
-import { readBounded } from "../../../../packages/host/src/files.ts";
+import { ConfigInvalidError } from "../errors.ts";
 import { settings, type SettingName } from "./settings.ts";
 
 /** A value from a file, with its position, such as `revoada.yaml:3:9`. */

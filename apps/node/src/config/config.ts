@@ -1,9 +1,9 @@
 import { dirname, resolve } from "node:path";
 import type { AutopilotStrategy } from "@revoada/fabric";
 import { suggest } from "../cli/suggest.ts";
-import { ConfigInvalidError } from "../../../../packages/host/src/errors.ts";
-import type { FaceSetting } from "../faces/load.ts";
+import { ConfigInvalidError } from "../errors.ts";
 import type { FileValue } from "./config-file.ts";
+import type { FaceSetting } from "./face-setting.ts";
 import {
   dataDirectoryVariable,
   defaultAdminListen,
@@ -232,7 +232,7 @@ function parsed<T>(setting: Setting<T>, found: Found): T {
 }
 
 /** Tokens have a fixed prefix; anything else is a path. */
-function looksLikePath(join: string): boolean {
+export function looksLikePath(join: string): boolean {
   return !/^\s*rvd\d{1,4}[A-Za-z0-9_-]/.test(join);
 }
 

@@ -9,6 +9,7 @@ import {
   prescribedStrategies,
   type AutopilotStrategy,
 } from "@revoada/fabric";
+import { defaultPort } from "@revoada/host/client";
 import { hint } from "../cli/suggest.ts";
 import { UnfitSetting } from "./unfit-setting.ts";
 
@@ -86,8 +87,6 @@ export function parseContainers(value: unknown): string {
   const fits = (word: string): boolean => /^(auto|off|\/.+)$/.test(word);
   return text("auto, off or the absolute path of a CRI socket", fits)(asWord(value));
 }
-
-export const defaultPodRange = "10.244.0.0/16";
 
 /** An IPv4 network that has room for at least two node ranges of /24. */
 export function parsePodRange(value: unknown): string {
@@ -182,10 +181,6 @@ export function requireSource(value: string): void {
   parseDnsQuestion(value.slice("dns:".length), defaultPort);
 }
 
-/** The default peer port. */
-export const defaultPort = 7400;
-export const defaultStateCheckSeconds = 3600;
-
 /** Ids or ranges of ids, normalized to `FROM-TO`. Root cannot be named. */
 export function idRanges(value: unknown): readonly string[] {
   return String(value)
@@ -195,9 +190,4 @@ export function idRanges(value: unknown): readonly string[] {
       if (Number(from) <= Number(to)) return `${from}-${to}`;
       throw new UnfitSetting("an id from 1 on, or a range such as 100-999", item);
     });
-}
-
-/** True for a DNS label. */
-export function isNodeName(value: string): boolean {
-  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);
 }

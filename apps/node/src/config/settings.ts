@@ -1,14 +1,13 @@
-import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/cluster";
+import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation";
 import { parseSeed } from "@revoada/discovery";
+import { defaultListen, defaultStateCheckSeconds, isNodeName } from "@revoada/host/client";
 import type { FlagSpec } from "../cli/command.ts";
 import type { NodeConfig } from "./config.ts";
 import { parseFaces } from "./face-setting.ts";
 import {
   address,
-  defaultPort,
-  defaultStateCheckSeconds,
-  integer,
   idRanges,
+  integer,
   list,
   name,
   oneOf,
@@ -23,10 +22,9 @@ import {
   requireSource,
   somePath,
   text,
-  isNodeName,
 } from "./parsers.ts";
 
-export { defaultPort, looksLikeFile } from "./parsers.ts";
+export { looksLikeFile } from "./parsers.ts";
 export { UnfitSetting } from "./unfit-setting.ts";
 
 /** How traffic between pods crosses nodes. */
@@ -53,7 +51,6 @@ export interface Setting<T> {
   readonly isPath?: boolean;
 }
 
-export const defaultListen: string = `127.0.0.1:${defaultPort}`;
 export const defaultAdminListen = "127.0.0.1:0";
 export const defaultDataDirectory = "./revoada-data";
 export const dataDirectoryVariable = "REVOADA_DATA_DIR";

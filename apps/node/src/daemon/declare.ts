@@ -1,4 +1,4 @@
-import { ClusterDeclaration, DeclarationMismatchError } from "@revoada/cluster";
+import { ClusterDeclaration, DeclarationMismatchError } from "@revoada/formation";
 import {
   isFabricError,
   shortId,
@@ -9,13 +9,14 @@ import {
   type InvalidValueError,
   type NodeId,
 } from "@revoada/fabric";
+import type { FindTopology } from "@revoada/host";
 import { hint } from "../cli/suggest.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { FileValue } from "../config/config-file.ts";
 import { looksLikeFile } from "../config/settings.ts";
-import { ConfigInvalidError } from "../../../../packages/host/src/errors.ts";
+import { ConfigInvalidError } from "../errors.ts";
 import { readOperatorKey } from "../operator/keys.ts";
-import { knownTopologies, type FindTopology } from "./topologies.ts";
+import { knownTopologies } from "./topologies.ts";
 
 const defaultStrategy = "homelab";
 
@@ -43,14 +44,6 @@ export function committedDeclaration(
   find: FindTopology,
 ): ClusterDeclaration {
   return ClusterDeclaration.decode(declaration, find);
-}
-
-/** Resolves a declaration with the topologies that these settings allow. */
-export async function understoodDeclaration(
-  declaration: Uint8Array,
-  { topology, topologyPackages }: Pick<NodeConfig, "topology" | "topologyPackages">,
-): Promise<ClusterDeclaration> {
-  return committedDeclaration({ declaration }, await knownTopologies(topology, topologyPackages));
 }
 
 /** Compares the given settings with the committed declaration. Rejects with `CLUSTER_DECLARATION_MISMATCH`. */
@@ -87,8 +80,7 @@ export async function foundingOperators(
     );
   if (!isRequired && operatorKeys.length > 0)
     throw new ConfigInvalidError("--operator-key", `strategy ${strategy.name} requires no operator signatures`);
-  const keys = await Promise.all(operatorKeys.map((path) => readOperatorKey(path)));
-  return [...new Set(keys)].toSorted();
+  return Promise.all(operatorKeys.map((path) => readOperatorKey(path)));
 }
 
 /** Compares the configured operator keys with genesis. Rejects with `CLUSTER_DECLARATION_MISMATCH`. */

@@ -1,14 +1,14 @@
-import type { ClusterDeclaration } from "@revoada/cluster";
+import type { ClusterDeclaration } from "@revoada/formation";
 import { isFabricError, type Logger } from "@revoada/fabric";
 import type { NodeConfig } from "../config/config.ts";
 import { settings, type SettingName } from "../config/settings.ts";
 import { checkDeclaration } from "./declare.ts";
 
 /** Discovery settings. */
-export const findingSettings: readonly SettingName[] = ["seeds", "discover", "libp2pListen", "libp2pPeers"];
+export const discoverySettings: readonly SettingName[] = ["seeds", "discover", "libp2pListen", "libp2pPeers"];
 
 /** Settings that apply without a restart. */
-const liveSettings: readonly SettingName[] = ["logLevel", "topologyPackages", ...findingSettings];
+const liveSettings: readonly SettingName[] = ["logLevel", "topologyPackages", ...discoverySettings];
 const declarationSettings: readonly SettingName[] = ["topology", "minNodes", "strategy"];
 
 /** The result of a reload. */

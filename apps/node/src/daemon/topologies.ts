@@ -5,6 +5,7 @@ import {
   type TopologyPackageOptions,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import type { FindTopology } from "@revoada/host";
 import { shapedTopology, topologyByName } from "@revoada/topology";
 import { importPackage, isPackageName, locatePackage } from "../packages.ts";
 
@@ -14,9 +15,6 @@ class TopologyPackageError extends FabricError {
     super("TOPOLOGY_PACKAGE_INVALID", `package ${name} cannot be used as a topology: ${why}`, { cause });
   }
 }
-
-/** Finds a topology by its name; throws `TOPOLOGY_UNKNOWN` for a name that it does not know. */
-export type FindTopology = (name: string, options?: { readonly minNodes?: number }) => TopologyStrategy;
 
 interface NamedPackage {
   readonly package: string;

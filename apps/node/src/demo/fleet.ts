@@ -5,7 +5,7 @@
  */
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { MemberStatusLine, NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
+import type { MemberStatusLine, NodeStatus } from "@revoada/host/client";
 import { DemonstrationError } from "./failure.ts";
 import { stablePort } from "./ports.ts";
 import { Daemon, type DaemonHost } from "./process.ts";

@@ -3,10 +3,10 @@ import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
+import { processDirectory } from "@revoada/host";
+import type { NodeStatus } from "@revoada/host/client";
 import { processRuntime, type ProcessRuntime } from "@revoada/workload/agent";
 import { connectNode, type NodeClient } from "../client.ts";
-import type { NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
-import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
 import { DemonstrationError } from "./failure.ts";
 
 const entry = new URL("../main.ts", import.meta.url).pathname;

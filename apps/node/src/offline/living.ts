@@ -1,7 +1,7 @@
 import type { NodeId, ReplicaId } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { loadPeers } from "@revoada/host/client";
 import { tlsTransport } from "@revoada/transport-tls";
-import { loadPeers } from "../../../../packages/host/src/data-directory/peers-file.ts";
 import type { StoppedNode } from "./stopped-node.ts";
 
 /** The timeout for probing a voter. */

@@ -1,10 +1,9 @@
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { localCatalog } from "@revoada/catalog";
-import { planLoneRotation } from "@revoada/cluster";
+import { planLoneRotation } from "@revoada/formation";
 import { isFabricError, objectCatalog, type MachineStore, type NodeId } from "@revoada/fabric";
-import { defaultFormats } from "@revoada/format";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { objectOf, providerPrefix, type Node } from "@revoada/workload";
-import { storedObjectCodec } from "../../../../packages/host/src/faces/object-codec.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
 /**

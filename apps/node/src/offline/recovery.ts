@@ -1,4 +1,4 @@
-import { planRecovery, type RecoveryPlan } from "@revoada/cluster";
+import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";

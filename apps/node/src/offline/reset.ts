@@ -2,14 +2,18 @@ import { existsSync } from "node:fs";
 import { readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
+import { writeDurably } from "@revoada/fabric/node";
 import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
-import { DataDirectory, resetMark } from "../../../../packages/host/src/data-directory/data-directory.ts";
-import { DataUnavailableError, ResetRefusedError } from "../../../../packages/host/src/errors.ts";
-import { writeDurably } from "../../../../packages/host/src/files.ts";
-import { containerDirectory, removeContainers, removePodNetwork } from "../../../../packages/host/src/workloads/container-runtime.ts";
-import { keepVolumes } from "../../../../packages/host/src/workloads/local-volumes.ts";
-import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
-import { stopProcesses } from "../../../../packages/host/src/workloads/process-runtime.ts";
+import {
+  containerDirectory,
+  keepVolumes,
+  processDirectory,
+  removeContainers,
+  removePodNetwork,
+  stopProcesses,
+} from "@revoada/host";
+import { DataDirectory, DataUnavailableError, resetMark } from "@revoada/host/client";
+import { ResetRefusedError } from "../errors.ts";
 
 export interface ResetOptions {
   readonly dryRun: boolean;

@@ -3,15 +3,21 @@ import { basename, join } from "node:path";
 import { blake3Attestor, type StoredIdentity } from "@revoada/attest-blake3";
 import { catalogMachine } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
-import type { OfflineOptions } from "@revoada/cluster";
+import { ReleaseStack } from "@revoada/fabric/util";
+import type { OfflineOptions } from "@revoada/formation";
 import { decodeConfiguration, encodeConfiguration, walLogStore } from "@revoada/consensus-raft";
 import { shortId, type LogStore } from "@revoada/fabric";
 import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { DataDirectory, dataPaths, readNodeFile } from "../../../../packages/host/src/data-directory/data-directory.ts";
-import type { NodeFile } from "../../../../packages/host/src/data-directory/node-file.ts";
-import { NodeLeftError, NotInitialisedError, OtherStoreError } from "../../../../packages/host/src/errors.ts";
-import { groupIdOf, openIdentity } from "../../../../packages/host/src/start/prepare.ts";
-import { ReleaseStack } from "../../../../packages/fabric/src/util/release-stack.ts";
+import { groupIdOf, openIdentity } from "@revoada/host";
+import {
+  DataDirectory,
+  dataPaths,
+  NodeLeftError,
+  NotInitialisedError,
+  OtherStoreError,
+  readNodeFile,
+  type NodeFile,
+} from "@revoada/host/client";
 
 /** Whether a file is a lock. */
 const isLock = /^lock(\.|$)|-lock$/;

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { blake3Attestor, identityFromSeed, loadIdentity, seedLength } from "@revoada/attest-blake3";
 import { parseNodeId, type Attestor, type NodeId } from "@revoada/fabric";
-import { ConfigInvalidError } from "../../../../packages/host/src/errors.ts";
-import { readBounded } from "../../../../packages/host/src/files.ts";
+import { readBounded } from "@revoada/host/client";
+import { ConfigInvalidError } from "../errors.ts";
 
 const maxKeyFileBytes = 4096;
 

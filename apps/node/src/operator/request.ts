@@ -17,7 +17,7 @@ import {
   type NodeId,
   type OperatorSignature,
 } from "@revoada/fabric";
-import { OperatorFileError, OperatorKeyError } from "../../../../packages/host/src/errors.ts";
+import { OperatorFileError, OperatorKeyError } from "../errors.ts";
 import { unsignedAttestor } from "./keys.ts";
 
 /** A shift that waits for an operator's approval. */

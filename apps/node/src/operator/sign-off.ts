@@ -6,8 +6,8 @@ import {
   type ClusterId,
   type Transition,
 } from "@revoada/fabric";
+import { NodeFailedError } from "@revoada/host/client";
 import type { DroppedLine, NodeClient } from "../client.ts";
-import { NodeFailedError } from "../../../../packages/host/src/errors.ts";
 import {
   requireInForce,
   reviewRequest,

@@ -2,10 +2,9 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
+import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host";
 import type { NodeConfig } from "../config/config.ts";
-import { ServiceError } from "../../../../packages/host/src/errors.ts";
-import { stopProcesses } from "../../../../packages/host/src/workloads/process-runtime.ts";
-import { removeContainers, removePodNetwork } from "../../../../packages/host/src/workloads/container-runtime.ts";
+import { ServiceError } from "../errors.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
 const unitName = "revoada.service";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
+import type { NodeStatus } from "@revoada/host/client";
 import { expect, test } from "vitest";
-import type { NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
 import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];

@@ -4,9 +4,11 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import type { KeyReport } from "@revoada/access";
 import { expect, onTestFinished, test } from "vitest";
-import type { KeyReport } from "../../../../packages/access/src/credentials.ts";
-import { Pkcs10CertificateRequestGenerator } from "../../../../packages/access/src/x509.ts";
+// oxlint-disable-next-line import/no-unassigned-import
+import "reflect-metadata";
+import { Pkcs10CertificateRequestGenerator } from "@peculiar/x509";
 import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
 
 /** A process gets its token through a mount. */

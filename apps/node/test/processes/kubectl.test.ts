@@ -2,12 +2,12 @@ import { execFile, spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { processDirectory } from "@revoada/host";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { stablePort } from "../../src/demo/ports.ts";
 import { processRuntime } from "@revoada/workload/agent";
 import { PodWatch } from "../../src/demo/pod-watch.ts";
 import { Visitors } from "../../src/demo/visitors.ts";
-import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
 import { Daemon, patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
 
 const program = `

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFabricError, prescribedHomelab } from "@revoada/fabric";
+import type { NodeStatus } from "@revoada/host/client";
 import { expect, test } from "vitest";
-import type { NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
 import { formedCluster, revoada, until, workspace, write, type Daemon } from "./revoada.ts";
 
 /** Five voters, as patient as those of the other tests. */

@@ -1,8 +1,8 @@
 import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { processDirectory } from "@revoada/host";
 import { processRuntime } from "@revoada/workload/agent";
 import { onTestFinished } from "vitest";
-import { processDirectory } from "../../../../packages/host/src/workloads/pod-runner.ts";
 import { Daemon, until } from "./revoada.ts";
 
 export const hasSupervisor = spawnSync("supervisord", ["--version"]).status === 0;

@@ -12,3 +12,4 @@ export { makeDirectories } from "./make-directories.ts";
 export { nodeDisk } from "./node-disk.ts";
 export { systemClock } from "./system-clock.ts";
 export { systemRandom } from "./system-random.ts";
+export { replaceDurably, writeDurably } from "./durable-file.ts";

@@ -9,6 +9,7 @@ export { FieldReader } from "./check.ts";
 export { HintFeed } from "./hint-feed.ts";
 export { mapAsync } from "./map-async.ts";
 export { pacedChunks } from "./paced-chunks.ts";
+export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { SerialMap } from "./serial-map.ts";
 export { hint, suggest } from "./suggest.ts";

@@ -1,12 +1,12 @@
 import {
-  Cluster,
+  ClusterMember,
   ClusterDeclaration,
   joinCluster,
   type ClusterLayers,
   type ClusterOrigin,
   type Joined,
   type ServedCatalog,
-} from "@revoada/cluster";
+} from "@revoada/formation";
 import {
   prescribedHomelab,
   replicasOf,
@@ -104,7 +104,7 @@ export class TestNode {
   readonly attestor: Attestor;
   readonly ledger = new Ledger();
   readonly faces: TestFace[] = [];
-  readonly cluster: Cluster;
+  readonly cluster: ClusterMember;
   store: TestStore = new TestStore();
   joined: Joined | undefined;
   starts = 0;
@@ -125,7 +125,7 @@ export class TestNode {
     this.host = kit.clock.host(name);
     this.attestor = testAttestor(name);
     this.layers = this.#layers();
-    this.cluster = new Cluster(kit.declaration, this.layers);
+    this.cluster = new ClusterMember(kit.declaration, this.layers);
   }
 
   /** The transport of a process that is not a member yet. */

@@ -1,4 +1,4 @@
-import { ClusterMachine, sealEnvelope, type CommandKind, type FormationState } from "@revoada/cluster";
+import { ClusterMachine, sealEnvelope, type CommandKind, type FormationState } from "@revoada/formation";
 import type {
   AppliedEntry,
   Attestor,

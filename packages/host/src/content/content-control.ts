@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ContentError, type ByteSource, type ClusterContent } from "@revoada/content-p2p/cluster";
 import { FieldReader, InvalidValueError, parseContentHash, type PlainValue } from "@revoada/fabric";
-import { toPlain } from "../monitoring/status.ts";
+import { toPlain } from "../control/plain.ts";
 import { BlobVerbs } from "./blob-verbs.ts";
 import type { ContentServiceOptions } from "./options.ts";
 import type { Registries } from "./registries.ts";

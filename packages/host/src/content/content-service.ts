@@ -40,7 +40,7 @@ function membersOf(nodes: ClusterNodes): ContentMember[] {
 export async function startContentService(options: ContentServiceOptions): Promise<ContentService> {
   const { cluster, nodes, transport, config, clock } = options;
   const cadenceMs = cluster.declaration.strategy.content.syncCadenceMs;
-  const hints = gossipRouter({ membership: cluster.running().membership, cadenceMs, clock });
+  const hints = gossipRouter({ membership: cluster.gossip(), cadenceMs, clock });
   const handler = Promise.withResolvers<Required<ProtocolHandler>>();
   const content = await openClusterContent({
     ...options,
@@ -57,11 +57,11 @@ export async function startContentService(options: ContentServiceOptions): Promi
     catalog: cluster.catalog(),
     members: () => membersOf(nodes),
     routers: [hints, options.dht],
-    mirrors: new Map(config.registryMirrors?.map(parseMirror)),
-    quotaBytes: config.contentQuota ?? defaultQuotaBytes,
-    uploadBytesPerSecond: config.contentUploadLimit ?? Infinity,
+    mirrors: new Map(config.mirrors?.map(parseMirror)),
+    quotaBytes: config.quotaBytes ?? defaultQuotaBytes,
+    uploadBytesPerSecond: config.uploadBytesPerSecond ?? Infinity,
     // Cached content must not cause disk pressure.
-    minFreeBytes: Math.max(minFreeBytes, Math.ceil(1.25 * (config.diskReserve ?? 0))),
+    minFreeBytes: Math.max(minFreeBytes, Math.ceil(1.25 * (options.provided.programs?.diskReserveBytes ?? 0))),
     logger: options.logger.child({ layer: "content" }),
   });
   const registries = new Registries(content, options);

@@ -1,38 +1,49 @@
 import { existsSync } from "node:fs";
-import type { ValueBlobs } from "@revoada/content-p2p/large-values";
-import { contentProtocol, FabricError, type Control } from "@revoada/fabric";
+import { join } from "node:path";
+import { withLargeValues, withLargeWrites } from "@revoada/content-p2p/large-values";
+import { contentProtocol, FabricError, type Catalog, type Control } from "@revoada/fabric";
+import type { Provided, ServiceContext, ServiceInstance } from "../service.ts";
 import type { ContentService } from "./content-service.ts";
-import type { ContentServiceOptions } from "./options.ts";
+import type { ContentOptions, ContentServiceOptions } from "./options.ts";
 
 /** The node's blobs, images and registry. They are loaded at start only if configured or stored, and otherwise on first use. */
-export class NodeContent implements AsyncDisposable {
+export class NodeContent implements ServiceInstance, AsyncDisposable {
+  readonly provides: Provided;
+  readonly #config: ContentOptions;
   readonly #options = Promise.withResolvers<ContentServiceOptions>();
   #service: Promise<ContentService> | undefined;
   #unregister: (() => void) | undefined;
   #isStopped = false;
 
-  /** The store for large catalog values. */
-  readonly values = async (): Promise<ValueBlobs> => (await this.#load()).content.values;
+  constructor(config: ContentOptions) {
+    this.#config = config;
+    const url = async (): Promise<string> => (await this.#load()).registries.loopbackUrl();
+    this.provides = { registry: { addresses: config.registry ?? [], url } };
+  }
 
-  start(options: ContentServiceOptions): void {
+  /** Stores values above 1 MiB as blobs. */
+  wrapCatalog<T extends Catalog>(catalog: T, which: "local" | "shared"): T {
+    const wrap = which === "local" ? withLargeValues : withLargeWrites;
+    return wrap(catalog, async () => (await this.#load()).content.values);
+  }
+
+  start(context: ServiceContext): this {
+    const options = { ...context, config: this.#config, directory: join(context.directory, "content") };
+    this.#registerControl(context.control);
     this.#options.resolve(options);
     this.#unregister = options.transport.handle(contentProtocol, {
       onRequest: async (payload, context) => (await this.#load()).handler.onRequest(payload, context),
       onStream: async (stream, context) => (await this.#load()).handler.onStream(stream, context),
     });
-    if ((options.config.registry ?? []).length === 0 && !existsSync(options.directory)) return;
+    if ((options.config.registry ?? []).length === 0 && !existsSync(options.directory)) return this;
     this.#load().catch((error: unknown) =>
       options.logger.error("failed to open the content store", { error: String(error) }),
     );
-  }
-
-  /** The URL of the registry on loopback, which needs no token for pulls. Listens on a port of its own if none is configured. */
-  async registryUrl(): Promise<string> {
-    return (await this.#load()).registries.loopbackUrl();
+    return this;
   }
 
   /** Registers the methods behind `revoada content` and `revoada image`. */
-  registerControl(control: Control): void {
+  #registerControl(control: Control): void {
     const load = (): Promise<ContentService> => this.#load();
     control.register("content.call", async (parameters, { signal }) => (await load()).control.call(parameters, signal));
     control.register("content.stream", async function* (parameters, { signal }) {

@@ -1,28 +1,18 @@
-import type { Cluster } from "@revoada/cluster";
-import type {
-  Clock,
-  ClusterAccess,
-  ClusterNodes,
-  ContentRouter,
-  Logger,
-  Metrics,
-  Random,
-  Transport,
-} from "@revoada/fabric";
-import type { NodeConfig } from "../../../../apps/node/src/config/config.ts";
+import type { ServiceContext } from "../service.ts";
 
-export interface ContentServiceOptions {
-  readonly cluster: Cluster;
-  readonly nodes: ClusterNodes;
-  readonly access: ClusterAccess;
-  readonly transport: Transport;
-  /** Finds nothing unless the node is configured with a DHT. */
-  readonly dht: ContentRouter;
-  readonly config: NodeConfig;
+/** Options of `content()`. */
+export interface ContentOptions {
+  /** Where the image registry listens, each as `host:port`. */
+  readonly registry?: readonly string[] | undefined;
+  /** The registries that it mirrors, each as `HOST` or `HOST=URL`. */
+  readonly mirrors?: readonly string[] | undefined;
+  /** Default: 20 GiB. */
+  readonly quotaBytes?: number | undefined;
+  readonly uploadBytesPerSecond?: number | undefined;
+}
+
+export interface ContentServiceOptions extends ServiceContext {
+  readonly config: ContentOptions;
   /** The directory of the content store. */
   readonly directory: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
 }

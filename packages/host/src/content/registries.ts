@@ -101,8 +101,8 @@ export class Registries {
 
   /** Gives the server a certificate, and renews it until `signal` aborts. */
   async #certify(server: SecureServer, address: string, signal: AbortSignal): Promise<void> {
-    const { config } = this.#options;
-    const addresses = [...advertisedAddresses(undefined, [address]), ...advertisedAddresses(config.advertise, [])];
+    const { node } = this.#options;
+    const addresses = [...advertisedAddresses(undefined, [address]), ...advertisedAddresses(node.advertise, [])];
     const names = [...new Set([hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)])];
     acceptRequestBeforeDrain(server);
     await keepCertificate({ ...this.#options, names, signal }, ({ cert, key }) =>

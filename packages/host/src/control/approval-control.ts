@@ -1,4 +1,4 @@
-import type { Cluster } from "@revoada/cluster";
+import type { ClusterMember } from "@revoada/formation";
 import {
   FieldReader,
   InvalidValueError,
@@ -6,8 +6,8 @@ import {
   type Attestor,
   type NodeId,
   type OperatorSignature,
-  type PlainValue,
 } from "@revoada/fabric";
+import type { Answer } from "./plain.ts";
 
 /** The result of `chain.pending`. Statements are canonical bytes. */
 export interface PendingReport {
@@ -34,14 +34,12 @@ export interface OperatorReport {
 
 const timeoutMs = 20_000;
 
-type Answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown) => void;
-
 /** Registers the control methods for operator approvals. They carry signatures, never private keys. */
-export function registerApprovalControl(answer: Answer, cluster: Cluster, attestor: Attestor): void {
+export function registerApprovalControl(answer: Answer, cluster: ClusterMember, attestor: Attestor): void {
   answer("chain.pending", async (): Promise<PendingReport> => {
     const { waiting, dropped } = await cluster.pending({ timeoutMs });
     return {
-      cluster: cluster.running().origin.genesis.clusterId,
+      cluster: cluster.origin().genesis.clusterId,
       waiting: waiting.map(({ statement, kind, sinceMs }) => ({
         statement: attestor.encodeApproval(statement),
         kind,
@@ -77,7 +75,7 @@ export function registerApprovalControl(answer: Answer, cluster: Cluster, attest
   });
 }
 
-function describeOperators(cluster: Cluster): OperatorReport {
+function describeOperators(cluster: ClusterMember): OperatorReport {
   const { operators } = cluster.formation();
   const heads = cluster.chainHeads();
   const keys = [...(operators ?? [])].map(([key, since]) => ({ key, since: Number(since) }));

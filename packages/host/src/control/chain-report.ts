@@ -1,5 +1,5 @@
 import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
-import { declarationId, type Decision } from "@revoada/cluster";
+import { declarationId, type Decision } from "@revoada/formation";
 import type { Attestor, ClusterId, FormationCommand, NodeId, Transition } from "@revoada/fabric";
 
 /** A row of `chain show`. */

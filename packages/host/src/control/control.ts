@@ -4,9 +4,9 @@ import {
   defaultKeepBlocks,
   type BrokenInvariant,
   type ChainLimits,
-  type Cluster,
+  type ClusterMember,
   type ClusterHealth,
-} from "@revoada/cluster";
+} from "@revoada/formation";
 import {
   FieldReader,
   InvalidValueError,
@@ -17,40 +17,26 @@ import {
   type LimitedRole,
   type NodeId,
   type PlainValue,
-  type TopologyStrategy,
 } from "@revoada/fabric";
+import { tokenDefaults } from "../defaults.ts";
 import { registerAccessControl } from "./access-control.ts";
 import { registerApprovalControl } from "./approval-control.ts";
 import { describeChain, type BlockLine, type ChainReport, type ExplainReport } from "./chain-report.ts";
-import { registerPodControl } from "./pod-control.ts";
 import { membersOf, registerOperatorControl, requireUnlimited, resolveNode } from "./operator-control.ts";
-import type { ReloadReport } from "../../../../apps/node/src/daemon/reload.ts";
 import type { NodeServices } from "../services.ts";
-import { registerSwitchControl } from "./switch-control.ts";
-import { describeFormation, toPlain, type NodeStatus } from "../monitoring/status.ts";
+import { answerOn } from "./plain.ts";
+import { registerSwitchControl, type SwitchHost } from "./switch-control.ts";
+import { describeFormation, type NodeStatus } from "../monitoring/status.ts";
 
 /** The dependencies of the control methods. */
-export interface ControlHost {
-  readonly cluster: Cluster;
+export interface ControlHost extends SwitchHost {
   readonly attestor: Attestor;
   readonly services: NodeServices;
   readonly status: () => NodeStatus;
   /** Leaves the cluster and stops the node. */
   readonly leave: (options: { readonly timeoutMs: number }) => Promise<void>;
-  readonly createToken: (options: {
-    readonly ttlMs: number;
-    readonly uses: number;
-    readonly label?: string;
-    readonly limitedTo?: LimitedRole;
-    readonly fullRights?: boolean;
-    readonly signal: AbortSignal;
-  }) => Promise<string>;
   /** Commits the next key and stops the node for a restart. */
   readonly rotateKey: (options: { readonly timeoutMs: number }) => Promise<NodeId>;
-  /** A topology that this node may use. Rejects with `TOPOLOGY_UNKNOWN` or `TOPOLOGY_PACKAGE_INVALID`. */
-  readonly findTopology: (name: string, options: { readonly minNodes?: number }) => Promise<TopologyStrategy>;
-  /** Reloads the settings. */
-  readonly reload: () => Promise<ReloadReport>;
   /** The archive in the given directory, else the configured one, if any. */
   readonly archiveTo: (directory: string | undefined) => ChainLimits | undefined;
   /** Wall time, for checking token expiry. */
@@ -60,28 +46,24 @@ export interface ControlHost {
 /** The chunk size for streaming a chain. */
 const chainPieceBytes = 256 * 1024;
 const defaultLeaveTimeoutMs = 60_000;
-/** By default a token admits 64 nodes within a day. */
-export const tokenDefaults: { readonly ttlMs: number; readonly uses: number } = { ttlMs: 24 * 3_600_000, uses: 64 };
 const maxTokenTtlMs = 365 * 24 * 3_600_000;
 const maxTokenUses = 1_000_000;
 
 /** Registers the node's control methods. */
 export function registerControl(control: Control, host: ControlHost): void {
   const { cluster } = host;
-  const answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown): void => {
-    control.register(method, async (parameters, { signal }) => toPlain((await work(parameters, signal)) ?? null));
-  };
+  const answer = answerOn(control);
   answer("status", () => host.status());
   answer("health", () => describeHealth(cluster, host.services.certificateProblems()));
   answer("formation", () => describeFormation(cluster.formation()));
   answer("identity", () => identityOf(host));
   answer("stateHash", () => cluster.stateHash());
-  answer("chain.show", () => describe(host, cluster.running().formationView.parts()));
+  answer("chain.show", () => describe(host, cluster.sealedChain().parts()));
   answer("formation.explain", (parameters): ExplainReport => {
     const fields = new FieldReader(parameters ?? {}, "explain");
     const given = fields.take("node");
     fields.finish();
-    const { origin } = cluster.running();
+    const origin = cluster.origin();
     const { blocks, archivedHeight, nodes } = describe(host, cluster.chainParts());
     const known = new Set([origin.genesis.founder as string, ...nodes, ...blocks.map(({ node }) => node)]);
     const node = resolveNode(given, known, membersOf(cluster));
@@ -91,12 +73,9 @@ export function registerControl(control: Control, host: ControlHost): void {
   });
   control.register("chain.export", (parameters) => pieces(exportedChain(host, parameters)));
   answer("token.create", (parameters, signal) => createToken(host, parameters, signal));
-  registerAccessControl(answer, host.services, () => cluster.running().origin.genesis.clusterId);
-  registerPodControl(control, answer, host.services);
-  host.services.content.registerControl(control);
+  registerAccessControl(answer, host.services, cluster.origin().genesis.clusterId);
   registerOperatorControl(answer, cluster, host.wallMs);
   registerSwitchControl(answer, host);
-  answer("reload", () => host.reload());
   answer("chain.archive", (parameters, signal) => archive(host, parameters, signal));
   registerApprovalControl(answer, cluster, host.attestor);
   answer("leave", async (parameters) => {
@@ -115,8 +94,8 @@ export function registerControl(control: Control, host: ControlHost): void {
   });
 }
 
-function describe({ cluster, attestor }: ControlHost, parts: ReturnType<Cluster["chainParts"]>): ChainReport {
-  const { clusterId } = cluster.running().origin.genesis;
+function describe({ cluster, attestor }: ControlHost, parts: ReturnType<ClusterMember["chainParts"]>): ChainReport {
+  const { clusterId } = cluster.origin().genesis;
   const signedHeight = cluster.chainHeads()?.operatorSigned?.height;
   return describeChain(attestor, clusterId, parts, (command) => cluster.decisionOf(command), signedHeight);
 }
@@ -138,9 +117,10 @@ async function createToken(
     throw new InvalidValueError(fields.at("role"), role, "worker or observer: other nodes always have full rights");
   requireUnlimited(host.cluster, "create tokens");
   const named = label === undefined ? {} : { label };
-  const { rights, names } = host.cluster.running();
+  const [rights, names] = [host.cluster.rights(), host.cluster.names()];
   const outdated = limits.limitedTo === undefined || fullRights ? [] : await rights.enforce(signal);
-  const token = await host.createToken({ ttlMs, uses, signal, fullRights, ...named, ...limits });
+  const created = await host.cluster.createToken({ ttlMs, uses, signal, fullRights, ...named, ...limits });
+  const token = host.attestor.encodeToken(created);
   if (outdated.length === 0) return { token };
   const members = outdated.map((id) => names.of(id) ?? shortId(id)).join(", ");
   return { token, warning: `nodes join with full rights until all members run this release; upgrade ${members}` };
@@ -161,7 +141,7 @@ export interface HealthReport extends ClusterHealth {
   readonly certificates?: readonly string[];
 }
 
-export function describeHealth(cluster: Cluster, certificates: readonly string[]): HealthReport {
+export function describeHealth(cluster: ClusterMember, certificates: readonly string[]): HealthReport {
   const health = cluster.health();
   const broken = cluster.check();
   const ok = health.running && broken === undefined && health.condition !== "no-quorum" && certificates.length === 0;
@@ -210,7 +190,7 @@ async function archive(
 
 function identityOf(host: ControlHost): unknown {
   const { id, cluster, declaration, generation, dataDir } = host.status();
-  return { node: id, cluster, declaration, storeId: host.cluster.running().origin.storeId, generation, dataDir };
+  return { node: id, cluster, declaration, storeId: host.cluster.origin().storeId, generation, dataDir };
 }
 
 /** The chain as a plain file or as a signed export. */
@@ -222,7 +202,7 @@ function exportedChain({ cluster, attestor, wallMs }: ControlHost, parameters: P
   if (typeof signed !== "boolean") throw new InvalidValueError(fields.at("signed"), signed, "true or false");
   const chain = cluster.exportChain();
   if (!signed) return chain;
-  const { clusterId } = cluster.running().origin.genesis;
+  const { clusterId } = cluster.origin().genesis;
   const part = { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
   return exportChainOf(chain, clusterId, { exportedMs: wallMs(), ...part }, attestor.identity);
 }

@@ -1,13 +1,11 @@
-import { FieldReader, InvalidValueError, type PlainValue } from "@revoada/fabric";
-import type { RevocationOrder } from "../../../access/src/credentials.ts";
-import { dayMs, keyKinds } from "../../../access/src/signing-record.ts";
+import { dayMs, keyKinds, type RevocationOrder } from "@revoada/access";
+import { FieldReader, InvalidValueError } from "@revoada/fabric";
 import type { NodeServices } from "../services.ts";
+import type { Answer } from "./plain.ts";
 
 const maxNameLength = 1024;
 const maxTtlMs = 10 * 365 * dayMs;
 const maxOverlapMs = 365 * dayMs;
-
-type Answer = (method: string, work: (parameters: PlainValue) => unknown) => void;
 
 /** The subject and lifetime of a user's token. */
 export interface UserOrder {

@@ -1,4 +1,4 @@
-import { shiftRoles, shiftVerbs, type Cluster } from "@revoada/cluster";
+import { shiftRoles, shiftVerbs, type ClusterMember } from "@revoada/formation";
 import {
   FieldReader,
   InvalidValueError,
@@ -10,11 +10,11 @@ import {
   type TokenRecord,
   type Transition,
 } from "@revoada/fabric";
-import { defaultFormats } from "@revoada/format";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { objectOf, type Node } from "@revoada/workload";
 import { AmbiguousIdError, UnknownIdError } from "../errors.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
-import { storedObjectCodec } from "../faces/object-codec.ts";
+import type { Answer } from "./plain.ts";
 
 /** One join token as `token list` shows it. */
 export interface TokenLine {
@@ -80,16 +80,13 @@ function lineOf(record: TokenRecord, nowMs: number): TokenLine {
 }
 
 /** The leader refuses these requests from a node with a role limit in any case. This says why. */
-export function requireUnlimited(cluster: Cluster, action: string): void {
-  if (cluster.formation().nodes.get(cluster.running().transport.localId)?.limitedTo !== undefined)
+export function requireUnlimited(cluster: ClusterMember, action: string): void {
+  if (cluster.formation().nodes.get(cluster.gossip().view().self)?.limitedTo !== undefined)
     throw new NodeRestrictedError(action);
 }
 
-/** Registers one method of the control socket. */
-export type Answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown) => void;
-
 /** Registers the control methods for tokens and membership. `wallMs` is used for display only. */
-export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs: () => number): void {
+export function registerOperatorControl(answer: Answer, cluster: ClusterMember, wallMs: () => number): void {
   answer("token.list", async (_parameters, signal) => {
     const nowMs = wallMs();
     return { tokens: (await cluster.tokens({ signal })).map((record) => lineOf(record, nowMs)) };
@@ -126,7 +123,7 @@ export function registerOperatorControl(answer: Answer, cluster: Cluster, wallMs
 
 /** Restricts the named nodes, or all that have a role limit. */
 async function restrict(
-  cluster: Cluster,
+  cluster: ClusterMember,
   parameters: PlainValue,
   signal: AbortSignal,
 ): Promise<{ readonly restricted: readonly string[] }> {
@@ -141,12 +138,12 @@ async function restrict(
     given === "all"
       ? [...nodes].flatMap(([id, { limitedTo }]) => (limitedTo === undefined ? [] : [id]))
       : [...new Set(given.map((one: unknown) => resolveNode(one, nodes.keys(), members)))];
-  await cluster.running().rights.restrict(ids, signal);
+  await cluster.rights().restrict(ids, signal);
   return { restricted: ids.map((id) => members.find((member) => member.id === id)?.name ?? id).toSorted() };
 }
 
 /** True for a node that has a runtime and does not answer. It does not learn of its removal, so its programs go on. */
-async function mayRunUnseen(cluster: Cluster, node: NodeId): Promise<boolean> {
+async function mayRunUnseen(cluster: ClusterMember, node: NodeId): Promise<boolean> {
   const silent = membersOf(cluster).find(({ id, isAlive }) => id === node && !isAlive);
   if (silent === undefined) return false;
   const objects = objectCatalog(cluster.catalog(), storedObjectCodec(defaultFormats()));
@@ -155,12 +152,12 @@ async function mayRunUnseen(cluster: Cluster, node: NodeId): Promise<boolean> {
 }
 
 /** The members with their names. */
-export function membersOf(cluster: Cluster): readonly ClusterNode[] {
-  const { membership, names } = cluster.running();
+export function membersOf(cluster: ClusterMember): readonly ClusterNode[] {
+  const [membership, names] = [cluster.gossip(), cluster.names()];
   return listNodes(cluster.formation(), membership.view(), names);
 }
 
-async function propose(cluster: Cluster, parameters: PlainValue): Promise<ShiftReport> {
+async function propose(cluster: ClusterMember, parameters: PlainValue): Promise<ShiftReport> {
   const fields = new FieldReader(parameters ?? {}, "shift");
   const verb = fields.oneOf("verb", shiftVerbs);
   const given = fields.take("node");

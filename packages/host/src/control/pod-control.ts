@@ -1,17 +1,17 @@
 import { randomUUID } from "node:crypto";
 import {
+  FieldReader,
+  InvalidValueError,
   type AgentCall,
-  type AgentFrame,
   type AgentStream,
   type Control,
   type FaceUser,
-  FieldReader,
-  InvalidValueError,
   type PlainValue,
   type PodName,
+  type ServedFaceContext,
 } from "@revoada/fabric";
 import { PodCallEndedError, UnknownIdError } from "../errors.ts";
-import type { NodeServices } from "../services.ts";
+import { answerOn } from "./plain.ts";
 
 /** Access to the control socket grants administrator rights. */
 const user: FaceUser = { name: "admin", groups: ["system:masters"] };
@@ -25,16 +25,16 @@ export interface PodOrder {
 
 const maxNameLength = 1_024;
 
-type Answer = (method: string, work: (parameters: PlainValue) => unknown) => void;
+type PodServices = Pick<ServedFaceContext, "nodes" | "agents">;
 
 /**
  * Registers what a node can be asked about running pods. `pod.open` answers with a stream: the id of the call, then the frames of the agent. `pod.send` sends a frame to the
  * call of an id.
  */
-export function registerPodControl(control: Control, answer: Answer, services: NodeServices): void {
+export function registerPodControl(control: Control, services: PodServices): void {
   const calls = new Map<string, AgentStream>();
   control.register("pod.open", (parameters, { signal }) => run(calls, services, parseOrder(parameters), signal));
-  answer("pod.send", async (parameters) => {
+  answerOn(control)("pod.send", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "frame");
     const [id, channel] = [
       fields.string("id", { maxLength: maxNameLength }),
@@ -51,7 +51,7 @@ export function registerPodControl(control: Control, answer: Answer, services: N
 
 async function* run(
   calls: Map<string, AgentStream>,
-  services: NodeServices,
+  services: PodServices,
   { node: name, call }: PodOrder,
   signal: AbortSignal,
 ): AsyncGenerator<PlainValue, void, undefined> {
@@ -109,13 +109,4 @@ function parsePod(value: unknown): PodName {
   };
   fields.finish();
   return pod;
-}
-
-/** A frame as `pod.open` gives it. */
-export function frameOf(value: PlainValue): AgentFrame {
-  const fields = new FieldReader(value, "frame");
-  const channel = fields.oneOf("channel", ["stdin", "stdout", "stderr", "resize", "exit"]);
-  const bytes = fields.take("bytes");
-  if (bytes instanceof Uint8Array) return { channel, bytes };
-  throw new InvalidValueError(fields.at("bytes"), bytes, "bytes");
 }

@@ -1,4 +1,4 @@
-import { declarationId, type Cluster, type ClusterHealth } from "@revoada/cluster";
+import { declarationId, type ClusterMember, type ClusterHealth } from "@revoada/formation";
 import {
   FieldReader,
   InvalidValueError,
@@ -6,10 +6,10 @@ import {
   parseStrategy,
   type FabricStrategy,
   type PlainValue,
+  type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import type { ControlHost } from "./control.ts";
-import type { Answer } from "./operator-control.ts";
+import type { Answer } from "./plain.ts";
 
 /** The result of a declaration switch, or of its dry run. */
 export interface SwitchReport {
@@ -55,12 +55,18 @@ export interface DeclarationReport {
   readonly refusal?: string;
 }
 
+export interface SwitchHost {
+  readonly cluster: ClusterMember;
+  /** A topology that this node may use. Rejects with `TOPOLOGY_UNKNOWN` or `TOPOLOGY_PACKAGE_INVALID`. */
+  readonly findTopology: (name: string, options: { readonly minNodes?: number }) => Promise<TopologyStrategy>;
+}
+
 const defaultSwitchMs = 60_000;
 const orderTimeoutMs = 20_000;
 const maxTopologyName = 214;
 
 /** Registers the control methods that show, switch and track the declaration. */
-export function registerSwitchControl(answer: Answer, host: Pick<ControlHost, "cluster" | "findTopology">): void {
+export function registerSwitchControl(answer: Answer, host: SwitchHost): void {
   const { cluster } = host;
   answer("declaration", () => describeDeclaration(cluster));
   answer("formation.switch", (parameters) => switchTo(host, parameters));
@@ -86,11 +92,11 @@ export function registerSwitchControl(answer: Answer, host: Pick<ControlHost, "c
   });
 }
 
-function describeDeclaration(cluster: Cluster): DeclarationReport {
+function describeDeclaration(cluster: ClusterMember): DeclarationReport {
   const { declaration } = cluster;
   const { strategy, topology, face } = declaration;
   const { switching, unadopted } = cluster.health();
-  const { refusal } = cluster.running().activeDeclaration;
+  const { refusal } = cluster.adoption();
   return {
     id: declaration.id(),
     strategy,
@@ -102,10 +108,7 @@ function describeDeclaration(cluster: Cluster): DeclarationReport {
   };
 }
 
-async function switchTo(
-  { cluster, findTopology }: Pick<ControlHost, "cluster" | "findTopology">,
-  parameters: PlainValue,
-): Promise<SwitchReport> {
+async function switchTo({ cluster, findTopology }: SwitchHost, parameters: PlainValue): Promise<SwitchReport> {
   const fields = new FieldReader(parameters ?? {}, "switch");
   const [name, minNodes, given] = [fields.take("topology"), fields.take("minNodes"), fields.take("strategy")];
   const withinMs = fields.take("withinMs") ?? defaultSwitchMs;

@@ -2,11 +2,9 @@ import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { isFabricError, parseNodeId, type NodeId } from "@revoada/fabric";
-import { lockDirectory, makeDirectories, type DirectoryLock } from "@revoada/fabric/node";
+import { lockDirectory, makeDirectories, replaceDurably, writeDurably, type DirectoryLock } from "@revoada/fabric/node";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
 import { DataUnavailableError, ForeignDirectoryError, NodeFileCorruptError } from "../errors.ts";
-import { replaceDurably, writeDurably } from "../files.ts";
-import { isNodeName } from "../../../../apps/node/src/config/parsers.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
 
 /** The paths within a data directory. */
@@ -230,4 +228,9 @@ export async function findSocket(directory: string): Promise<string> {
     return socket;
   }
   return socket;
+}
+
+/** True for a DNS label. */
+export function isNodeName(value: string): boolean {
+  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);
 }

@@ -1,4 +1,4 @@
-import { nameKey, type Cluster, type NodeNames } from "@revoada/cluster";
+import { nameKey, type ClusterMember, type NodeNames } from "@revoada/formation";
 import {
   isFabricError,
   type Clock,
@@ -31,7 +31,7 @@ export function defaultNodeName(host: string, id: NodeId): string {
 
 /** The nodes of a running cluster, for faces, scheduler and agent. */
 export class RunningNodes implements ClusterNodes, Disposable {
-  readonly #cluster: Cluster;
+  readonly #cluster: ClusterMember;
   readonly #clock: Clock;
   readonly #listeners = new Set<() => void>();
   readonly #abort = new AbortController();
@@ -39,10 +39,10 @@ export class RunningNodes implements ClusterNodes, Disposable {
   #generation = -1;
   #namesRevision = 0;
 
-  constructor(cluster: Cluster, clock: Clock) {
+  constructor(cluster: ClusterMember, clock: Clock) {
     this.#cluster = cluster;
     this.#clock = clock;
-    const { machine, membership } = cluster.running();
+    const [{ machine }, membership] = [cluster.replica(), cluster.gossip()];
     this.#stopWatching = machine.onApplied(() => this.#look());
     void this.#followMembership(membership.changes({ signal: this.#abort.signal }));
     this.#lookAgain();
@@ -59,16 +59,16 @@ export class RunningNodes implements ClusterNodes, Disposable {
   }
 
   membership(): MembershipView {
-    return this.#cluster.running().membership.view();
+    return this.#cluster.gossip().view();
   }
 
   leader(): NodeId | undefined {
-    const running = this.#cluster.running();
-    return running.consensus.status().leader ?? running.likelyLeadership()?.leader;
+    const replica = this.#cluster.replica();
+    return replica.consensus.status().leader ?? replica.likelyLeadership()?.leader;
   }
 
   list(): readonly ClusterNode[] {
-    return listNodes(this.formation(), this.membership(), this.#cluster.running().names);
+    return listNodes(this.formation(), this.membership(), this.#cluster.names());
   }
 
   onChange(listener: () => void): () => void {
@@ -91,7 +91,7 @@ export class RunningNodes implements ClusterNodes, Disposable {
 
   #look(): void {
     const { generation } = this.#cluster.formation();
-    const { revision } = this.#cluster.running().names;
+    const { revision } = this.#cluster.names();
     if (generation === this.#generation && revision === this.#namesRevision) return;
     this.#namesRevision = revision;
     this.#generation = generation;

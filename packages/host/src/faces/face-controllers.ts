@@ -1,33 +1,28 @@
-import type { ResourceSelector, Revision } from "@revoada/fabric";
-import { type FaceControllerContext, type FaceControllerModule, retry } from "@revoada/workload";
-import type { FaceExtension } from "./extensions.ts";
-import { importFaceModule } from "../../../../apps/node/src/faces/load.ts";
+import type { FacePlugin, ResourceSelector, Revision } from "@revoada/fabric";
+import { retry, type FaceControllerContext } from "@revoada/workload";
 
 /** Runs each face's controller from the first object that needs it until the signal aborts. Resolves once all have stopped. */
-export async function runFaceControllers(
-  extensions: readonly FaceExtension[],
-  shared: FaceControllerContext,
-): Promise<void> {
-  const running = extensions
-    .filter(({ triggers }) => triggers.length > 0)
-    .map((extension) => {
-      const context = { ...shared, logger: shared.logger.child({ face: extension.name }) };
-      return retry("face controller failed; retrying", context, () => runController(extension, context));
+export async function runFaceControllers(plugins: readonly FacePlugin[], shared: FaceControllerContext): Promise<void> {
+  const running = plugins
+    .filter(({ triggers = [], controller }) => triggers.length > 0 && controller !== undefined)
+    .map((plugin) => {
+      const context = { ...shared, logger: shared.logger.child({ face: plugin.name }) };
+      return retry("face controller failed; retrying", context, () => runController(plugin, context));
     });
   await Promise.all(running);
 }
 
-async function runController(extension: FaceExtension, parent: FaceControllerContext): Promise<void> {
+async function runController(plugin: FacePlugin, parent: FaceControllerContext): Promise<void> {
   const attempt = new AbortController();
   const signal = AbortSignal.any([parent.signal, attempt.signal]);
   const context = { ...parent, signal };
   const stopped = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
   try {
-    await Promise.race(extension.triggers.map((selector) => untilExists(selector, context)));
-    const module = await importFaceModule<FaceControllerModule>(`${extension.package}/controller`, "start");
+    await Promise.race((plugin.triggers ?? []).map((selector) => untilExists(selector, context)));
+    const module = await plugin.controller?.();
     signal.throwIfAborted();
     context.logger.info("starting face controller");
-    const controller = await module.start(context);
+    const controller = await module?.start(context);
     await stopped;
     await controller?.[Symbol.asyncDispose]();
   } finally {

@@ -4,13 +4,13 @@ import {
   isFabricError,
   privateCatalog,
   type FaceEndpoint,
+  type FacePlugin,
   type ObjectCatalog,
   type PrivateCatalog,
   type ServedFace,
   type ServedFaceContext,
   type StartedFace,
 } from "@revoada/fabric";
-import { loadFace, type FaceSetting } from "../../../../apps/node/src/faces/load.ts";
 
 /** The back-off of failed starts. */
 const [firstRetryMs, maxRetryMs] = [500, 30_000];
@@ -39,27 +39,27 @@ export type FaceHostOptions = Omit<ServedFaceContext, "keys" | "node"> & {
 
 /** Serves the configured faces. A failed start is reported in the status and retried; it never stops the node. */
 export class FaceHost implements AsyncDisposable {
-  readonly settings: readonly FaceSetting[];
   readonly #faces: readonly HostedFace[];
 
-  private constructor(settings: readonly FaceSetting[], faces: readonly HostedFace[]) {
-    this.settings = settings;
+  private constructor(faces: readonly HostedFace[]) {
     this.#faces = faces;
   }
 
-  static start(settings: readonly FaceSetting[], options: FaceHostOptions): FaceHost {
-    const faces = settings.map((setting) => new HostedFace(setting, options));
+  /** Plugins that neither serve nor name a package have no entry in the status. */
+  static start(plugins: readonly FacePlugin[], options: FaceHostOptions): FaceHost {
+    const listed = plugins.filter((plugin) => (plugin.serve ?? plugin.package) !== undefined);
+    const faces = listed.map((plugin) => new HostedFace(plugin, options));
     for (const face of faces) face.start();
-    return new FaceHost(settings, faces);
+    return new FaceHost(faces);
   }
 
   reports(): readonly FaceReport[] {
     return this.#faces.map((face) => face.report());
   }
 
-  /** The report of a package's face, once its first start has succeeded or failed, or after ten seconds. Undefined if it is not configured. */
-  async awaitStart(packageName: string): Promise<FaceReport | undefined> {
-    return this.#faces.find((face) => face.report().package === packageName)?.awaitStart();
+  /** The report of the face of a name, once its first start has succeeded or failed, or after ten seconds. Undefined if it is not configured. */
+  async awaitStart(name: string): Promise<FaceReport | undefined> {
+    return this.#faces.find((face) => face.plugin.name === name)?.awaitStart();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -68,7 +68,7 @@ export class FaceHost implements AsyncDisposable {
 }
 
 class HostedFace {
-  readonly #setting: FaceSetting;
+  readonly plugin: FacePlugin;
   readonly #options: FaceHostOptions;
   readonly #abort = new AbortController();
   #face: ServedFace | undefined;
@@ -77,8 +77,8 @@ class HostedFace {
   #attempt: Promise<void> = Promise.resolve();
   #cancelRetry: () => void = () => undefined;
 
-  constructor(setting: FaceSetting, options: FaceHostOptions) {
-    this.#setting = setting;
+  constructor(plugin: FacePlugin, options: FaceHostOptions) {
+    this.plugin = plugin;
     this.#options = options;
   }
 
@@ -89,7 +89,7 @@ class HostedFace {
       // Logs each cause once, so that a face waiting for a quorum does not flood the log.
       if (message !== this.#error)
         this.#options.logger.warn("failed to start face; retrying", {
-          face: this.#setting.package,
+          face: this.plugin.package ?? this.plugin.name,
           code: isFabricError(error) ? error.code : undefined,
           error: message,
         });
@@ -99,8 +99,8 @@ class HostedFace {
   }
 
   async #serve(): Promise<void> {
-    this.#face ??= await loadFace(this.#setting);
-    if (!this.#isServed) return;
+    this.#face ??= await this.plugin.serve?.();
+    if (this.#face === undefined) return;
     const { manifest } = this.#face;
     const { directory: root, catalog, node, logger, onServing, ...context } = this.#options;
     const directory = join(root, manifest.name);
@@ -137,9 +137,10 @@ class HostedFace {
   }
 
   report(): FaceReport {
-    const { package: name } = this.#setting;
+    const { name } = this.plugin;
     return {
-      package: name,
+      package: this.plugin.package ?? name,
+      name,
       ...(this.#face === undefined ? {} : { name: this.#face.manifest.name, api: this.#face.manifest.api }),
       state: this.#state(),
       endpoints: this.#started?.endpoints.map(show) ?? [],
@@ -156,13 +157,9 @@ class HostedFace {
     return this.report();
   }
 
-  get #isServed(): boolean {
-    return this.#setting.serve !== false && this.#setting.serve !== "false";
-  }
-
   #state(): FaceReport["state"] {
     if (this.#started !== undefined) return "serving";
-    if (this.#face !== undefined && !this.#isServed) return "loaded";
+    if (this.plugin.serve === undefined) return "loaded";
     return this.#error === undefined ? "starting" : "failed";
   }
 

@@ -1,3 +1,4 @@
+import { kindsListedByNodes } from "@revoada/access";
 import {
   type Face,
   FabricError,
@@ -6,7 +7,6 @@ import {
   NodeRestrictedError,
   type ResourceSelector,
 } from "@revoada/fabric";
-import { kindsListedByNodes } from "../../../access/src/node-policy.ts";
 
 function refusal(action: string): () => never {
   return () => {

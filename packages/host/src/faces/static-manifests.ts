@@ -1,27 +1,21 @@
 import { existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
-import { type Logger, parseObjectValue } from "@revoada/fabric";
+import { parseObjectValue, type FacePlugin, type Logger } from "@revoada/fabric";
 import { defaultFormats, isEmptyBody, maxDocumentBytes } from "@revoada/format";
 import { objectOf, type Pod } from "@revoada/workload";
 import { staticPodProblem } from "@revoada/workload/agent";
 import { readBounded } from "../files.ts";
-import { importFaceModule } from "../../../../apps/node/src/faces/load.ts";
 
 const manifestPattern = /\.(?:ya?ml|json)$/i;
-const unitPattern = /\.(?:service|timer|target|socket|path|d\/[^/]+\.conf)$/;
 /** Editors keep swap and lock files under hidden names. */
 const hiddenPattern = /(?:^|\/)\./;
 
-interface UnitModule {
-  podsOfUnitFiles(files: readonly { readonly path: string; readonly text: string }[]): {
-    readonly pods: readonly Pod[];
-    readonly warnings: readonly string[];
-  };
-}
-
-/** Returns a reader of the pod manifests and unit files in `directory`. A file that becomes invalid keeps its previous pods. */
-export function staticManifests(directory: string): (logger: Logger) => Promise<readonly Pod[]> {
+/** Returns a reader of the pod manifests and the faces' boot files in `directory`. A file that becomes invalid keeps its previous pods. */
+export function staticManifests(
+  directory: string,
+  faces: readonly FacePlugin[] = [],
+): (logger: Logger) => Promise<readonly Pod[]> {
   let version = "";
   let bySource = new Map<string, readonly Pod[]>();
   let pods: readonly Pod[] = [];
@@ -38,9 +32,14 @@ export function staticManifests(directory: string): (logger: Logger) => Promise<
       bySource.set(source, read);
     };
     bySource = new Map();
-    const units = paths.filter((path) => unitPattern.test(path));
-    for (const path of paths) if (manifestPattern.test(path)) await add(path, readManifest(join(directory, path)));
-    if (units.length > 0) await add("unit files", readUnits(directory, units, logger));
+    for (const path of paths)
+      if (manifestPattern.test(path) && !faces.some(({ boot }) => boot?.pattern.test(path)))
+        await add(path, readManifest(join(directory, path)));
+    for (const { name, boot } of faces) {
+      const files = paths.filter((path) => boot?.pattern.test(path));
+      if (boot !== undefined && files.length > 0)
+        await add(`${name} files`, readBootFiles(boot, directory, files, logger));
+    }
     version = current;
     pods = withoutDuplicates(bySource, logger);
     return pods;
@@ -76,16 +75,21 @@ async function readManifest(path: string): Promise<readonly Pod[]> {
   }
 }
 
-async function readUnits(directory: string, paths: readonly string[], logger: Logger): Promise<readonly Pod[]> {
-  const module = await importFaceModule<UnitModule>("@revoada/face-systemd/boot", "podsOfUnitFiles");
+async function readBootFiles(
+  boot: NonNullable<FacePlugin["boot"]>,
+  directory: string,
+  paths: readonly string[],
+  logger: Logger,
+): Promise<readonly Pod[]> {
+  const module = await boot.load();
   const files = paths.map(async (path) => {
     const bytes = await readBounded(join(directory, path), maxDocumentBytes, path);
     const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
     return { path, text: new TextDecoder(encoding).decode(bytes) };
   });
-  const { pods, warnings } = module.podsOfUnitFiles(await Promise.all(files));
-  for (const warning of warnings) logger.warn("problem in a static unit file", { warning });
-  return pods;
+  const { pods, warnings } = module.podsOfFiles(await Promise.all(files));
+  for (const warning of warnings) logger.warn("problem in a boot file", { warning });
+  return pods as readonly Pod[];
 }
 
 function withoutDuplicates(bySource: ReadonlyMap<string, readonly Pod[]>, logger: Logger): readonly Pod[] {

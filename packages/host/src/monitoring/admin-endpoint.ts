@@ -1,4 +1,4 @@
-import type { Cluster } from "@revoada/cluster";
+import type { ClusterMember } from "@revoada/formation";
 import { startAdminServer, type HealthFacts } from "./admin-server.ts";
 import { describeHealth } from "../control/control.ts";
 import type { MetricsRegistry } from "./metrics.ts";
@@ -26,7 +26,7 @@ export class AdminEndpoint {
 }
 
 /** The answer of `/healthz`. */
-export function healthFacts(cluster: Cluster, certificates: readonly string[] = []): HealthFacts {
+export function healthFacts(cluster: ClusterMember, certificates: readonly string[] = []): HealthFacts {
   if (!cluster.isRunning()) return { ok: false, facts: { condition: "stopping" } };
   const { ok, condition, mode, broken } = describeHealth(cluster, certificates);
   const problems = {
@@ -37,7 +37,7 @@ export function healthFacts(cluster: Cluster, certificates: readonly string[] = 
 }
 
 /** Adds the state of the cluster to a page of `/metrics`. */
-export function collectGauges(cluster: Cluster, page: Pick<MetricsRegistry, "gauge">): void {
+export function collectGauges(cluster: ClusterMember, page: Pick<MetricsRegistry, "gauge">): void {
   if (!cluster.isRunning()) return;
   const { consensus, chain, resources, subscribers, condition } = cluster.health();
   page.gauge("revoada_node_leads", consensus.role === "leader" ? 1 : 0);

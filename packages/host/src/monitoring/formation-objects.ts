@@ -1,5 +1,6 @@
 import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
-import type { Cluster } from "@revoada/cluster";
+import { storedObjectCodec } from "@revoada/format";
+import type { ClusterMember } from "@revoada/formation";
 import {
   isFabricError,
   objectCatalog,
@@ -14,7 +15,6 @@ import {
   type ResourceRef,
 } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
-import { storedObjectCodec } from "../faces/object-codec.ts";
 
 const group = "revoada.dev";
 const apiVersion = `${group}/v1`;
@@ -27,7 +27,7 @@ const retryMs = 2_000;
 const pollMs = 1_000;
 
 export interface FormationParts {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterMember;
   readonly nodes: ClusterNodes;
 }
 
@@ -67,7 +67,7 @@ class FormationObjects implements AsyncDisposable {
     this.#context = context;
     this.#parts = parts;
     this.#objects = objectCatalog(context.catalog, storedObjectCodec(formats));
-    this.#stopWatching = parts.cluster.running().machine.onApplied(() => this.#sync());
+    this.#stopWatching = parts.cluster.replica().machine.onApplied(() => this.#sync());
     this.#sync();
   }
 
@@ -172,7 +172,7 @@ class FormationObjects implements AsyncDisposable {
   #newVerifier(): ChainVerifier {
     const { cluster } = this.#parts;
     const { genesis, base } = cluster.chainParts();
-    const { clusterId } = cluster.running().origin.genesis;
+    const { clusterId } = cluster.origin().genesis;
     const verifier = new ChainVerifier({ genesis, clusterId, verifier: ed25519Verifier(), believes: () => true });
     for (const hop of base?.hops ?? []) verifier.addHop(hop);
     if (base !== undefined) verifier.addCheckpoint(base.checkpoint);
@@ -191,7 +191,7 @@ class FormationObjects implements AsyncDisposable {
       return [{ name, id, state, ...(role === undefined ? {} : { role }), replica }];
     });
     return {
-      spec: { cluster: cluster.running().origin.genesis.clusterId },
+      spec: { cluster: cluster.origin().genesis.clusterId },
       status: {
         generation: formation.generation,
         members: records.length,

@@ -1,15 +1,15 @@
 import {
   withheldReasons,
-  type Cluster,
   type ClusterHealth,
+  type ClusterMember,
   type DutyReport,
   type FullRightsReason,
-  type RunningCluster,
-} from "@revoada/cluster";
-import type { Formation, Member, NodeId, NodeRecord, PlainValue } from "@revoada/fabric";
+  type NodeNames,
+} from "@revoada/formation";
+import type { Formation, Member, NodeId, NodeRecord } from "@revoada/fabric";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
-import type { RuntimeReport } from "../workloads/pod-runner.ts";
+import type { RuntimeReport } from "../service.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
 export interface MemberStatusLine {
@@ -101,29 +101,24 @@ export interface NodeStatus {
 }
 
 /** Status fields that come from the daemon. */
-export interface NodeFacts {
-  readonly version: string;
-  readonly dataDir: string;
-  readonly admin: string;
-  readonly advertise: readonly string[];
-  readonly uptimeMs: number;
-  readonly faces: readonly FaceReport[];
-  readonly runtimes: readonly RuntimeReport[];
-}
+export type NodeFacts = Pick<
+  NodeStatus,
+  "version" | "dataDir" | "admin" | "listen" | "advertise" | "uptimeMs" | "faces" | "runtimes"
+>;
 
 /** The gossip key that announces a planned restart. */
 export const restartingKey = "restarting";
 
 /** Puts a node's status together. */
-export function describeStatus(cluster: Cluster, facts: NodeFacts): NodeStatus {
+export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeStatus {
   const health = cluster.health();
-  const running = cluster.running();
+  const [replica, origin] = [cluster.replica(), cluster.origin()];
   const formation = cluster.formation();
-  const consensus = running.consensus.status();
+  const consensus = replica.consensus.status();
   const leadership =
-    consensus.leader === undefined ? running.likelyLeadership() : { leader: consensus.leader, term: consensus.term };
+    consensus.leader === undefined ? replica.likelyLeadership() : { leader: consensus.leader, term: consensus.term };
   const leader = leadership?.leader;
-  const { refusal } = running.activeDeclaration;
+  const { refusal } = cluster.adoption();
   const record = formation.nodes.get(health.node);
   return {
     id: health.node,
@@ -132,7 +127,7 @@ export function describeStatus(cluster: Cluster, facts: NodeFacts): NodeStatus {
     version: facts.version,
     pid: process.pid,
     dataDir: facts.dataDir,
-    listen: running.transport.listening(),
+    listen: facts.listen,
     advertise: facts.advertise,
     admin: facts.admin,
     face: health.face,
@@ -141,9 +136,9 @@ export function describeStatus(cluster: Cluster, facts: NodeFacts): NodeStatus {
     ...(record?.role === undefined ? {} : { role: record.role }),
     state: health.state,
     replica: record?.replica ?? "none",
-    zone: running.origin.zone,
-    ...(running.origin.rack === undefined ? {} : { rack: running.origin.rack }),
-    generation: running.origin.generation,
+    zone: origin.zone,
+    ...(origin.rack === undefined ? {} : { rack: origin.rack }),
+    generation: origin.generation,
     consensus: {
       role: consensus.role,
       term: consensus.term,
@@ -159,7 +154,7 @@ export function describeStatus(cluster: Cluster, facts: NodeFacts): NodeStatus {
       joint: consensus.configuration.outgoing !== undefined,
     },
     duties: cluster.duties(),
-    members: describeMembers(formation, running, leader),
+    members: describeMembers(formation, cluster, leader),
     formation: { generation: formation.generation, nodes: formation.nodes.size },
     chain: health.chain,
     ...waitingOf(cluster),
@@ -177,19 +172,18 @@ export function describeStatus(cluster: Cluster, facts: NodeFacts): NodeStatus {
   };
 }
 
-function waitingOf(cluster: Cluster): { readonly waitingShifts?: number } {
+function waitingOf(cluster: ClusterMember): { readonly waitingShifts?: number } {
   const waitingShifts = cluster.waitingShifts();
   return waitingShifts === undefined ? {} : { waitingShifts };
 }
 
 function describeMembers(
   formation: Formation,
-  running: RunningCluster,
+  cluster: ClusterMember,
   leader: NodeId | undefined,
 ): readonly MemberStatusLine[] {
-  const { membership, names, rights } = running;
-  const { members } = membership.view();
-  const reasons = new Map(running.holdsReplica() ? rights.withFullRights() : []);
+  const [{ members }, names] = [cluster.gossip().view(), cluster.names()];
+  const reasons = new Map(cluster.replica().holdsReplica() ? cluster.rights().withFullRights() : []);
   const ids = [...new Set([...formation.nodes.keys(), ...members.keys()])].toSorted();
   return ids.map((id) => {
     const [record, member, fullRights] = [formation.nodes.get(id), members.get(id), reasons.get(id)];
@@ -210,7 +204,7 @@ function describeMembers(
 }
 
 /** The committed name, else the gossiped one. A dead member whose name was taken over has none. */
-function nameOf(id: NodeId, member: Member | undefined, names: RunningCluster["names"]): { readonly name?: string } {
+function nameOf(id: NodeId, member: Member | undefined, names: NodeNames): { readonly name?: string } {
   const name = names.isDisplaced(id) ? undefined : (names.of(id) ?? member?.keys.get(nameKey));
   return name === undefined ? {} : { name };
 }
@@ -234,15 +228,4 @@ export function describeFormation(formation: Formation): FormationReport {
     nodes: [...formation.nodes].map(([id, record]) => ({ id, ...record })).toSorted((a, b) => (a.id < b.id ? -1 : 1)),
     tombstones: [...formation.tombstones].toSorted(),
   };
-}
-
-/** Converts a report to a plain value, dropping undefined fields. */
-export function toPlain(value: unknown): PlainValue {
-  if (value instanceof Uint8Array || value === null) return value;
-  if (Array.isArray(value)) return value.map(toPlain);
-  if (typeof value === "object") {
-    const entries = Object.entries(value).filter(([, inner]) => inner !== undefined);
-    return Object.fromEntries(entries.map(([key, inner]) => [key, toPlain(inner)]));
-  }
-  return value as PlainValue;
 }

@@ -54,3 +54,12 @@ export function advertisedAddresses(
   });
   return [...new Set(expanded)].slice(0, maxAddresses);
 }
+
+/** The host of `host:port`, without the brackets of an IPv6 address. */
+export function hostOf(address: Address): string {
+  return address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
+}
+
+export function isLoopback(address: Address): boolean {
+  return /^(127\.|::1$|localhost$)/.test(hostOf(address));
+}

@@ -1,50 +1,43 @@
 import { Readable } from "node:stream";
-import { dnsDiscovery, PeerFinder, staticSeeds } from "@revoada/discovery";
+import { PeerFinder } from "@revoada/discovery";
 import {
   shortId,
   type Address,
-  type Clock,
   type ContentHash,
   type ContentRouter,
   type Discovery,
-  type Logger,
   type Membership,
-  type Metrics,
   type NodeId,
-  type Random,
   type Transport,
 } from "@revoada/fabric";
-import { keyProbe } from "@revoada/transport-tls";
-import type { NodeConfig } from "../../../../apps/node/src/config/config.ts";
-import { defaultListen, defaultPort } from "../../../../apps/node/src/config/settings.ts";
+import { defaultListen } from "../defaults.ts";
+import type { NodeEnvironment, NodeLayers } from "../layers.ts";
 import { advertisedAddresses } from "./addresses.ts";
+import type { DiscoverySource } from "./sources.ts";
 
-export interface FindingOptions {
-  readonly config: NodeConfig;
+export interface PeerDiscoveryOptions extends NodeEnvironment {
+  readonly sources: readonly DiscoverySource[];
+  readonly listen?: Address | undefined;
+  readonly advertise?: Address | undefined;
   /** The node's ed25519 seed. */
-  readonly seed: Uint8Array;
+  readonly privateKey: Uint8Array;
   readonly transport: Transport;
+  readonly identify: NodeLayers["identify"];
   /** A node's cached or configured addresses. */
   readonly known: (id: NodeId) => readonly Address[];
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
 }
 
 /** The most addresses per node that the transport accepts. */
 const maxAddresses = 16;
-const mdnsSource = "mdns";
-const dnsPrefix = "dns:";
 
 /**
  * Runs the configured discovery sources for the lifetime of the node.
  *
  * Results only tell the transport where to dial. Peers still have to prove their key and be admitted.
  */
-export class Finding implements AsyncDisposable {
-  readonly #options: FindingOptions;
-  #config: NodeConfig;
+export class PeerDiscovery implements AsyncDisposable {
+  readonly #options: PeerDiscoveryOptions;
+  #sources: readonly DiscoverySource[];
   #finder: PeerFinder | undefined;
   #group: Uint8Array | undefined;
   /** The group to discover, kept while no source is configured. */
@@ -73,15 +66,14 @@ export class Finding implements AsyncDisposable {
     findProviders: (hash, options) => this.#dht?.findProviders(hash, options) ?? Readable.from([]),
   };
 
-  constructor(options: FindingOptions) {
+  constructor(options: PeerDiscoveryOptions) {
     this.#options = options;
-    this.#config = options.config;
+    this.#sources = options.sources;
   }
 
   /** True if any discovery source is configured. */
   get isLooking(): boolean {
-    const { seeds = [], discover = [], libp2pListen, libp2pPeers = [] } = this.#config;
-    return seeds.length + discover.length + libp2pPeers.length > 0 || libp2pListen !== undefined;
+    return this.#sources.length > 0;
   }
 
   /**
@@ -94,12 +86,12 @@ export class Finding implements AsyncDisposable {
     return turn;
   }
 
-  /** Restarts discovery with new settings. If that fails, it restores the previous ones and rejects. */
-  reconfigure(config: NodeConfig): Promise<void> {
+  /** Restarts discovery with other sources. If that fails, it restores the previous ones and rejects. */
+  reconfigure(sources: readonly DiscoverySource[]): Promise<void> {
     const turn = this.#turn.then(async () => {
-      const before = this.#config;
+      const before = this.#sources;
       try {
-        await this.#restart(config);
+        await this.#restart(sources);
       } catch (error) {
         await this.#restart(before);
         throw error;
@@ -109,8 +101,8 @@ export class Finding implements AsyncDisposable {
     return turn;
   }
 
-  async #restart(config: NodeConfig): Promise<void> {
-    this.#config = config;
+  async #restart(sources: readonly DiscoverySource[]): Promise<void> {
+    this.#sources = sources;
     this.#group = undefined;
     await this.#finder?.shutdown();
     this.#finder = undefined;
@@ -152,11 +144,11 @@ export class Finding implements AsyncDisposable {
     if (this.#group !== undefined && Buffer.compare(this.#group, group) === 0) return;
     await this.#finder?.shutdown();
     this.#finder = undefined;
-    const { clock, random, logger, metrics, seed, transport } = this.#options;
+    const { clock, random, logger, metrics, privateKey, identify, transport } = this.#options;
     const finder = new PeerFinder({
       self: transport.localId,
-      sources: await this.#sources(group),
-      identify: keyProbe({ privateKey: seed, clock, random }),
+      sources: await Promise.all(this.#sources.map((source) => this.#open(source, group))),
+      identify: identify({ privateKey, clock, random, logger, metrics }),
       onFound: (id) => this.#found(id),
       clock,
       random,
@@ -173,48 +165,16 @@ export class Finding implements AsyncDisposable {
     this.#options.transport.setAddresses(id, this.addressesOf(id));
   }
 
-  async #sources(group: Uint8Array): Promise<readonly Discovery[]> {
-    const { clock, random, logger, metrics } = this.#options;
-    const { seeds = [], discover = [] } = this.#config;
-    const sources: Discovery[] = [];
-    if (seeds.length > 0) sources.push(staticSeeds({ seeds, clock, random, logger, metrics }));
-    for (const source of discover) {
-      if (!source.startsWith(dnsPrefix)) continue;
-      const name = source.slice(dnsPrefix.length);
-      sources.push(dnsDiscovery({ name, defaultPort, clock, random, logger, metrics }));
-    }
-    const libp2p = await this.#libp2p(group);
-    return libp2p === undefined ? sources : [...sources, libp2p];
-  }
-
-  /** libp2p is large, so it is loaded only if it is configured. */
-  async #libp2p(group: Uint8Array): Promise<Discovery | undefined> {
-    const { seed, transport, clock, random, logger, metrics } = this.#options;
-    const { discover = [], libp2pListen, libp2pPeers = [], listen = defaultListen, advertise } = this.#config;
-    const mdns = discover.includes(mdnsSource);
-    const dht = libp2pListen !== undefined || libp2pPeers.length > 0;
-    if (!mdns && !dht) return undefined;
-    const { libp2pDiscovery } = await import("@revoada/discovery-libp2p");
-    const own = libp2pListen ?? listen.replace(/:\d+$/, ":0");
-    if (mdns && /^(?:127\.|localhost:|\[::1\]:)/.test(own))
-      logger.warn("mDNS announces a loopback address that other hosts cannot reach: see --listen", { listen: own });
-    const discovery = libp2pDiscovery({
-      privateKey: seed,
-      group,
-      listen: [own],
-      peers: libp2pPeers,
-      mdns,
-      dht,
+  async #open(source: DiscoverySource, group: Uint8Array): Promise<Discovery> {
+    const { privateKey, transport, listen = defaultListen, advertise, clock, random, logger, metrics } = this.#options;
+    const discovery = await source({
+      ...{ privateKey, group, listen, clock, random, logger, metrics },
       addresses: () => advertisedAddresses(advertise, transport.listening()),
       isKnown: (id) => this.#isKnown(id),
       isWelcome: (id) => !this.#isRemoved(id) || this.#refuse(id),
-      clock,
-      random,
-      logger,
-      metrics,
     });
-    this.#dht = discovery.content;
-    for (const hash of this.#provided) discovery.content.provide(hash);
+    this.#dht = discovery.content ?? this.#dht;
+    for (const hash of this.#provided) discovery.content?.provide(hash);
     return discovery;
   }
 

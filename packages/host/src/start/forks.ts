@@ -1,9 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { copyFile, mkdir, open, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
-import { walLogStore, type WalOptions } from "@revoada/consensus-raft";
-import type { Clock, Logger } from "@revoada/fabric";
 import type { DataPaths } from "../data-directory/data-directory.ts";
+import type { LogParts, NodeLayers } from "../layers.ts";
 
 async function sync(path: string): Promise<void> {
   await using file = await open(path, "r");
@@ -36,7 +35,7 @@ export class Forks {
   }
 
   /** Call once log and store are closed. After a crash in between, the fork is found and set aside again. */
-  async setAside(options: WalOptions & { readonly clock: Clock; readonly logger: Logger }): Promise<void> {
+  async setAside(layers: NodeLayers, options: LogParts): Promise<void> {
     const { directory, walName, store } = this.#paths;
     const aside = join(this.#folder, new Date(options.clock.wallMs()).toISOString().replaceAll(":", "-"));
     const [wal, copy] = [join(directory, walName), join(aside, walName)];
@@ -48,7 +47,7 @@ export class Forks {
     await rename(store, join(aside, "store"));
     for (const path of [copy, aside, this.#folder, directory]) await sync(path);
     // Term and vote stay. Without a commit index and a store, the leader may replace the entries.
-    const log = walLogStore(options);
+    const log = layers.log(options);
     try {
       const { hardState, base } = await log.open();
       await log.append({ hardState: { ...hardState, commitIndex: base.index }, entries: [] });

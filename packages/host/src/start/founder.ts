@@ -1,12 +1,12 @@
-import type { Cluster } from "@revoada/cluster";
+import type { ClusterMember } from "@revoada/formation";
 import type { Clock, Logger } from "@revoada/fabric";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
-import { tokenDefaults } from "../control/control.ts";
+import { tokenDefaults } from "../defaults.ts";
 import type { Expectation } from "./expect/expectation.ts";
-import { groupIdOf, type PreparedNode } from "./prepare.ts";
+import { groupIdOf, type PreparedNode } from "./prepared-node.ts";
 
 interface FoundingParts {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterMember;
   readonly node: PreparedNode;
   readonly data: DataDirectory;
   readonly clock: Clock;
@@ -20,20 +20,20 @@ const bootstrapPollMs = 2_000;
 /** Starts discovery. A founder first looks for the other bootstrap nodes. */
 export async function startDiscovery(parts: FoundingParts): Promise<void> {
   const { cluster, node } = parts;
-  const { finding, expectation, origin } = node;
-  finding.shun((id) => cluster.isRunning() && cluster.formation().tombstones.has(id));
+  const { discovery, expectation, origin } = node;
+  discovery.shun((id) => cluster.isRunning() && cluster.formation().tombstones.has(id));
   const isFounder = expectation?.isFounder === true;
-  await finding.meet(isFounder ? expectation.meetingGroup() : groupIdOf(origin.genesis.clusterId));
+  await discovery.meet(isFounder ? expectation.meetingGroup() : groupIdOf(origin.genesis.clusterId));
 }
 
 /** Switches to the cluster's discovery group once all bootstrap nodes have joined. */
 export function meetCluster(parts: FoundingParts): void {
   const { cluster, node, clock, logger } = parts;
-  const { finding, expectation, origin } = node;
+  const { discovery, expectation, origin } = node;
   if (expectation?.isFounder !== true || parts.signal.aborted || !cluster.isRunning()) return;
   if (expectation.nodes.some(({ id }) => !cluster.formation().nodes.has(id)))
     return void clock.schedule(bootstrapPollMs, () => meetCluster(parts));
-  finding.meet(groupIdOf(origin.genesis.clusterId)).catch((error: unknown) => {
+  discovery.meet(groupIdOf(origin.genesis.clusterId)).catch((error: unknown) => {
     logger.error("discovery stopped", { error: String(error) });
   });
 }

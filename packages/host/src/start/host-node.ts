@@ -1,100 +1,86 @@
-import { Cluster, type HistoryLimits } from "@revoada/cluster";
-import type { FabricError, MachineStore } from "@revoada/fabric";
-import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { discardFileStore, fileStore } from "@revoada/catalog/file";
-import type { NodeConfig } from "../../../../apps/node/src/config/config.ts";
-import { defaultStateCheckSeconds } from "../../../../apps/node/src/config/parsers.ts";
+import { resolve } from "node:path";
+import { silentLogger, type FabricError, type FabricFace, type FacePlugin } from "@revoada/fabric";
+import { nodeDisk } from "@revoada/fabric/node";
+import { ReleaseStack } from "@revoada/fabric/util";
+import { ClusterMember, type ClusterDeclaration } from "@revoada/formation";
 import { DataDirectory, dataPaths, readNodeFile } from "../data-directory/data-directory.ts";
-import { FaceDoesNotListenError, NotInitialisedError } from "../errors.ts";
-import { preloadFaces } from "../../../../apps/node/src/faces/load.ts";
-import { Forks } from "./forks.ts";
-import { nodeLayers } from "./layers.ts";
-import { createMetrics } from "../monitoring/metrics.ts";
-import { ReleaseStack } from "../../../fabric/src/util/release-stack.ts";
-import { NodeServices } from "../services.ts";
-import { prepareNode, parseStartRequest } from "./prepare.ts";
-import { rawFace, understoodDeclaration } from "../../../../apps/node/src/daemon/declare.ts";
+import { defaultStateCheckSeconds } from "../defaults.ts";
+import { NotInitialisedError } from "../errors.ts";
+import type { NodeLayers } from "../layers.ts";
 import { AdminEndpoint } from "../monitoring/admin-endpoint.ts";
-import { archiveOf, NodeProcess, rootOf, type RunningNode, type StartOptions } from "../node-process.ts";
+import { createMetrics } from "../monitoring/metrics.ts";
+import { NodeProcess, rootOf, type HostedNode, type NodeParts } from "../node-process.ts";
+import { checkOptions, type NodeOptions } from "../options.ts";
+import { NodeServices } from "../services.ts";
+import { Forks } from "./forks.ts";
+import { memberLayers } from "./layers.ts";
+import { parseJoinToken, prepareNode } from "./prepare.ts";
+import type { PrepareOptions } from "./prepared-node.ts";
 
-export type { NodeEnd, RunningNode, StartOptions } from "../node-process.ts";
+/** What a composer gives the host beside the user's options. */
+export interface HostParts {
+  readonly layers: NodeLayers;
+  /** The plugin for a declared face that none of the node's `faces` serves; undefined if it needs none. */
+  readonly declaredFace?: (face: FabricFace) => Promise<FacePlugin | undefined>;
+}
 
-/**
- * Starts the node of a data directory, creating or joining a cluster if it has none.
- *
- * On failure, everything it acquired is released.
- */
-export async function startNode(options: StartOptions): Promise<RunningNode> {
-  const { config, signal, logger } = options;
-  const asked = await parseStartRequest(config);
-  // The declared face has no network endpoint.
-  if (config.faceListen !== undefined) throw new FaceDoesNotListenError((asked.declaration?.face ?? rawFace).name);
-  const isNew = asked.declaration !== undefined || asked.token !== undefined;
-  if (!isNew && (await readNodeFile(dataPaths(config.dataDir))) === undefined)
-    throw new NotInitialisedError(config.dataDir);
+/** Starts the node of a data directory, founding or joining a cluster if it has none. On failure, everything that it acquired is released. */
+export async function hostNode(options: NodeOptions, { layers, declaredFace }: HostParts): Promise<HostedNode> {
+  checkOptions(options);
+  const config = { ...options, directory: resolve(options.directory) };
+  const { directory, declaration, logger = silentLogger, signal = new AbortController().signal } = config;
+  const token = config.join === undefined ? undefined : parseJoinToken(config.join);
+  if ((declaration ?? token ?? (await readNodeFile(dataPaths(directory)))) === undefined)
+    throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
+  const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
+    const { faces = [], services = [] } = config;
+    const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
+      ? undefined
+      : await declaredFace?.(face);
+    return NodeServices.create(services, declared === undefined ? faces : [declared, ...faces]);
+  };
   // Released in reverse order when the start fails or the node stops.
   const taken = new ReleaseStack();
   try {
-    const data = taken.use(await DataDirectory.open(config.dataDir));
-    const [clock, random, metrics] = [systemClock(), systemRandom(), createMetrics()];
-    const disk = nodeDisk(config.dataDir);
-    // Bind before writing anything, so that a port conflict does not leave a new cluster on disk.
+    // Load and bind before writing anything, so that a missing package or a port conflict does not leave a new cluster on disk.
+    const services = declaration && (await createServices(declaration));
+    const data = taken.use(await DataDirectory.open(directory));
+    const [{ clock, random }, metrics, disk] = [layers, createMetrics(), nodeDisk(directory)];
     const admin = new AdminEndpoint(metrics);
-    taken.use(await admin.open(config.adminListen));
-    await preloadFaces(config.faces ?? []);
-    const node = await prepareNode({ ...asked, data, disk, clock, random, logger, metrics, signal });
-    // The cluster takes ownership of both; closing twice is harmless.
+    if (config.adminListen !== undefined) taken.use(await admin.open(config.adminListen));
+    const parts = { config, layers, token, data, disk, clock, random, logger, metrics, signal };
+    const node = await prepareNode(parts);
+    // The member takes ownership of both; closing twice is harmless.
     taken.defer(() => node.log.store.close());
     taken.defer(() => node.transport.shutdown());
-    taken.use(node.finding);
-    // A damaged store is refilled by the others; the only voter replays its log, or refuses to start.
-    const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
-    const store = (): Promise<MachineStore> =>
-      fileStore({ directory: data.paths.store, damaged: "replace", onDamage, logger, metrics });
-    const forks = new Forks(data.paths);
-    // Runs after the cluster has closed log and store.
-    taken.defer(() => (forks.isFound ? forks.setAside({ disk, clock, random, logger }) : undefined));
-    const own: { process?: NodeProcess } = {};
-    const services = new NodeServices();
-    const layers = nodeLayers({
-      forks,
-      duties: services.duties(random),
-      encryption: services.encryption,
-      nodePolicy: services.nodePolicy(config),
-      largeValues: services.content.values,
-      leaseReads: config.leaseReads ?? false,
-      ...{ node, advertise: config.advertise, history: historyOf(config), store, disk, clock, random, logger, metrics },
-      chain: config.chainArchiveDir === undefined ? undefined : archiveOf(config.chainArchiveDir, config),
-      declarations: (bytes) => understoodDeclaration(bytes, own.process?.config ?? config),
-      onDeclared: (declaration) => own.process?.declared(declaration),
-    });
-    let hasDiverged = false;
-    // Runs after the cluster has closed the store.
-    taken.defer(() => (hasDiverged ? discardFileStore(data.paths.store) : undefined));
-    const onDiverged = (error: FabricError): void => {
-      logger.error("state diverged; discarding the store", { error });
-      hasDiverged = true;
-      onDamage(error);
-    };
-    const intervalMs = 1000 * (config.stateCheckSeconds ?? defaultStateCheckSeconds);
-    const cluster = new Cluster(node.declaration, { ...layers, stateCheck: { intervalMs, onDiverged } });
-    const running = new NodeProcess(
-      { ...options, data, node, clock, random, metrics, cluster, admin, services },
-      taken,
-    );
-    own.process = running;
-    await running.start();
-    void damaged.then((error) => running.fail(error));
-    return running;
+    taken.use(node.discovery);
+    return await run({ ...parts, node, admin, services: services ?? (await createServices(node.declaration)) }, taken);
   } catch (error) {
     await taken.release();
     throw rootOf(error);
   }
 }
 
-function historyOf({ historyRevisions, historySeconds }: NodeConfig): HistoryLimits {
-  return {
-    ...(historyRevisions === undefined ? {} : { keepRevisions: historyRevisions }),
-    ...(historySeconds === undefined ? {} : { keepMs: historySeconds * 1000 }),
+async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: ReleaseStack): Promise<HostedNode> {
+  const { config, layers, data, node, disk, clock, random, logger, metrics } = parts;
+  const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
+  const forks = new Forks(data.paths);
+  let hasDiverged = false;
+  // These run after the member has closed log and store.
+  taken.defer(() => forks.isFound && forks.setAside(layers, { disk, clock, random, logger, metrics }));
+  taken.defer(() => hasDiverged && layers.discardStore(data.paths.store));
+  const onDiverged = (error: FabricError): void => {
+    logger.error("state diverged; discarding the store", { error });
+    hasDiverged = true;
+    onDamage(error);
   };
+  const cluster = new ClusterMember(node.declaration, {
+    ...memberLayers({ ...parts, forks, onDamage }),
+    stateCheck: { intervalMs: config.stateCheckMs ?? 1000 * defaultStateCheckSeconds, onDiverged },
+    onDeclared: (declaration) => running.declared(declaration),
+  });
+  const running: NodeProcess = new NodeProcess({ ...parts, cluster }, taken);
+  await running.start();
+  void damaged.then((error) => running.fail(error));
+  return running;
 }

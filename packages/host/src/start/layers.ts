@@ -1,184 +1,78 @@
-import { catalog, catalogMachine, clusterCatalog } from "@revoada/catalog";
-import {
-  commandCodec,
-  controllersDuty,
-  type ChainLimits,
-  type CatalogLayer,
-  type ClusterDeclaration,
-  type ClusterLayers,
-  type ConsensusParts,
-  type HistoryLimits,
-} from "@revoada/cluster";
-import { raft, walLogStore } from "@revoada/consensus-raft";
-import { withLargeValues, withLargeWrites, type ValueBlobs } from "@revoada/content-p2p/large-values";
-import {
-  type Clock,
-  type Configuration,
-  type Consensus,
-  type Disk,
-  type Duty,
-  type Generation,
-  type Logger,
-  type LogStore,
-  type MachineStore,
-  type Metrics,
-  type NodePolicy,
-  type Random,
-  type ReplicaId,
-} from "@revoada/fabric";
-import { pureRaftFace, remoteFace } from "@revoada/face-pure-raft";
-import { defaultFormats } from "@revoada/format";
-import { gossipMembership } from "@revoada/membership-gossip";
+import { controllersDuty, ClusterDeclaration, type ClusterLayers, type ConsensusParts } from "@revoada/formation";
+import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
+import { remoteFace } from "@revoada/face-pure-raft";
 import { encryptedFace } from "../faces/encrypted-face.ts";
-import type { Encryption } from "../../../access/src/encryption.ts";
+import { archiveOf, topologiesOf } from "../options.ts";
 import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts";
+import type { NodeServices } from "../services.ts";
 import type { Forks } from "./forks.ts";
-import { openedLogStore, walSizes } from "./opened-log.ts";
-import { groupIdOf, type PreparedNode } from "./prepare.ts";
+import { openedLogStore } from "./opened-log.ts";
+import { groupIdOf, type PreparedNode, type PrepareOptions } from "./prepared-node.ts";
 
-/** Options of {@link nodeLayers}. */
-export interface LayerOptions {
+/** Options of {@link memberLayers}. */
+export interface LayerOptions extends PrepareOptions {
   readonly node: PreparedNode;
-  readonly advertise: string | undefined;
-  readonly history: HistoryLimits;
-  /** Archiving of old chain blocks. Undefined keeps them. */
-  readonly chain: ChainLimits | undefined;
-  readonly leaseReads: boolean;
-  readonly store: () => Promise<MachineStore>;
-  /** Decodes a committed declaration. */
-  readonly declarations: (bytes: Uint8Array) => Promise<ClusterDeclaration>;
-  /** Duties of masters beside those of the cluster. */
-  readonly duties: readonly Duty[];
-  readonly encryption: Encryption;
-  readonly nodePolicy: NodePolicy;
-  readonly onDeclared: (declaration: ClusterDeclaration) => void;
-  /** Opens the store for catalog values above 1 MiB. */
-  readonly largeValues: () => Promise<ValueBlobs>;
+  readonly services: NodeServices;
   readonly forks: Forks;
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
+  readonly onDamage: (error: FabricError) => void;
 }
 
-const raftLimits = {
-  // A snapshot flushes the store, which rewrites every leaf that was touched since the last one.
-  minSnapshotIntervalMs: 10_000,
-  appendWindowBytes: 2 * 1024 * 1024,
-  commitNoticeDelayMs: 10,
-  followerApplyIntervalMs: 10,
-  applyUnsyncedAfterMs: 250,
-  commitRecordDelayMs: 250,
-  // Entries that stay cached for long are promoted by the garbage collector. Followers that lag further are served from the log's files.
-  cacheBytes: 16 * 1024,
-};
-
-/** The layers of this node: TLS, gossip, Raft over the write-ahead log, the store in a file, and the raw face. */
-export function nodeLayers(options: LayerOptions): ClusterLayers {
-  const { node, store, clock, random, logger, metrics } = options;
-  const { attestor, transport, origin } = node;
+/** Binds a node's layers to its identity, directory and services. */
+export function memberLayers(options: LayerOptions): ClusterLayers {
+  const { node, config, layers, services, onDamage, clock, random, logger, metrics } = options;
+  const { attestor, transport, origin, discovery } = node;
+  const { encryption } = services;
+  const environment = { clock, random, logger, metrics };
   const hosts = cachedHostAddresses(clock);
-  const addresses = (): readonly string[] => advertisedAddresses(options.advertise, transport.listening(), hosts);
+  const native: FaceFactory = {
+    protocol: node.declaration.face.kind.protocol,
+    create: (parts) => layers.face.create(parts),
+  };
   return {
+    ...environment,
     attestor,
-    clock,
-    random,
-    logger,
-    metrics,
     origin: () => origin,
     freeBytes: () => options.disk.freeBytes(),
     forkedLog: () => options.forks.latest(),
-    store,
-    declarations: options.declarations,
-    onDeclared: options.onDeclared,
+    store: () => layers.store({ ...environment, directory: options.data.paths.store, onDamage }),
+    declarations: async (bytes) => ClusterDeclaration.decode(bytes, await topologiesOf(config)),
     transport: () => transport,
-    membership: ({ declaration, genesis, keys, isKnown, peers }) => {
-      const membership = gossipMembership({
-        identity: node.identity.identity,
-        verifier: { verify: (signer, message, signature) => attestor.verifySignature(signer, message, signature) },
-        transport,
-        clock,
-        random,
-        clusterId: genesis.clusterId,
-        strategy: declaration.strategy.membership,
-        generation: origin.generation,
-        addresses,
-        seeds: () => peers().map((id) => ({ id, addresses: node.finding.addressesOf(id) })),
-        keys: Object.fromEntries(keys),
-        isKnown,
-        logger,
-        metrics,
+    membership(parts) {
+      const membership = layers.membership({
+        ...{ ...parts, ...environment, attestor, generation: origin.generation },
+        addresses: () => advertisedAddresses(config.advertise, transport.listening(), hosts),
+        addressesOf: (peer) => discovery.addressesOf(peer),
       });
-      node.finding.follow(membership, isKnown);
+      discovery.follow(membership, parts.isKnown);
       return membership;
     },
     consensus: (parts) => consensusLayer(options, parts),
-    catalog: () => catalogLayer(options),
-    sharedCatalog: (parts) => withLargeWrites(clusterCatalog({ ...parts, clock, logger }), options.largeValues),
-    nodePolicy: options.nodePolicy,
-    formats: defaultFormats(),
-    ...encryptedFace(pureRaftFace(), options.encryption),
+    catalog() {
+      const layer = layers.catalog({ ...environment, clusterId: origin.genesis.clusterId });
+      return { machine: layer.machine, create: (parts) => services.wrapCatalog(layer.create(parts), "local") };
+    },
+    sharedCatalog: (parts) => services.wrapCatalog(layers.sharedCatalog({ ...parts, ...environment }), "shared"),
+    nodePolicy: services.nodePolicy(),
+    formats: layers.formats,
+    ...encryptedFace(native, encryption),
+    remoteFace,
+    ...(config.policies === undefined ? {} : { policies: config.policies }),
     duties: [
-      controllersDuty(options.history, options.chain),
-      ...options.duties.map((duty) => options.encryption.duty(duty)),
+      controllersDuty(config.history, archiveOf(config)),
+      ...[...services.duties(), ...(config.duties ?? [])].map((duty) => encryption.duty(duty)),
     ],
-    remoteFace: ({ transport: over, replicas }) => remoteFace({ transport: over, replicas }),
   };
 }
 
 function consensusLayer(options: LayerOptions, parts: ConsensusParts): Consensus<Uint8Array, Uint8Array> {
-  const { node, forks, clock, random, logger, metrics } = options;
-  const { attestor, transport } = node;
-  const { declaration, genesis, founding, leaderHint, mayLead, mayPropose } = parts;
-  const consensus = raft({
-    id: attestor.identity.id,
-    transport,
-    clock,
-    random,
-    disk: options.disk,
-    codec: commandCodec,
-    electionTimeoutMs: declaration.strategy.consensus.electionTimeoutMs,
-    snapshotIntervalEntries: declaration.strategy.consensus.snapshotIntervalEntries,
-    limits: raftLimits,
-    coalesceProposals: true,
-    leaseReads: options.leaseReads,
-    ...(founding ? { bootstrap: loneVoter } : {}),
-    logStore: logStores(options, groupIdOf(genesis.clusterId)),
-    groupId: groupIdOf(genesis.clusterId),
-    hintLeader: leaderHint,
-    mayLead,
-    mayPropose,
-    logger,
-    metrics,
-  });
+  const { node, config, layers, forks, disk, clock, random, logger, metrics } = options;
+  const logParts = { disk, clock, random, logger, metrics, groupId: groupIdOf(parts.genesis.clusterId) };
+  // The log that is already open is used first.
+  const opened = [openedLogStore(node.log)];
+  const logStore = (): LogStore => opened.pop() ?? layers.log(logParts);
+  const consensus = layers.consensus({ ...parts, ...logParts, logStore, leaseReads: config.leaseReads ?? false });
   consensus.onChange(({ withheld }) => {
     if (withheld === "forked") forks.isFound = true;
   });
   return consensus;
-}
-
-function loneVoter(self: ReplicaId): Configuration {
-  return { voters: [self], learners: [], generation: 0 as Generation };
-}
-
-/** Returns the already open log first, and reopens it after each failure. */
-function logStores(options: LayerOptions, groupId: Uint8Array): () => LogStore {
-  const { disk, clock, random, logger, metrics } = options;
-  let first: LogStore | undefined = openedLogStore(options.node.log);
-  return () => {
-    const store = first ?? walLogStore({ disk, clock, random, groupId, logger, metrics, ...walSizes });
-    first = undefined;
-    return store;
-  };
-}
-
-/** The catalog's state machine and API. */
-function catalogLayer({ node, largeValues, clock, logger, metrics }: LayerOptions): CatalogLayer {
-  const machine = catalogMachine();
-  const { clusterId } = node.origin.genesis;
-  return {
-    machine,
-    create: (parts) => withLargeValues(catalog({ ...parts, machine, clusterId, clock, logger, metrics }), largeValues),
-  };
 }

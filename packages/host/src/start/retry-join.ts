@@ -1,4 +1,4 @@
-import { takeoverAfterMs } from "@revoada/cluster";
+import { takeoverAfterMs } from "@revoada/formation";
 import { isFabricError, type Clock, type Logger } from "@revoada/fabric";
 
 /** The delay between join attempts. */

@@ -1,5 +1,5 @@
 import { isFabricError } from "@revoada/fabric";
-import type { NodeEnd } from "./host-node.ts";
+import type { NodeEnd } from "../node-process.ts";
 
 /** Limits repairs per process, in case the disk keeps corrupting the store. */
 const maxRepairs = 3;

@@ -2,14 +2,17 @@ import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
 import type { RuntimeInfo } from "@revoada/runtime-cri";
-import type { NodeConfig } from "../../../../apps/node/src/config/config.ts";
+import { isLoopback } from "../peers/addresses.ts";
+import { admitRegistry } from "./crio-registry.ts";
+import type { PodNetworkOptions } from "./options.ts";
+import type { RuntimeContext, RuntimeNetwork, RuntimePlugin } from "./runtime-plugin.ts";
 
 const wellKnownSockets = ["/run/containerd/containerd.sock", "/run/crio/crio.sock"];
 
-type Settings = Pick<NodeConfig, "containers" | "podNetwork" | "cniConfigDir">;
+const removalGraceMs = 10_000;
 
 /** A container runtime that answers. */
-export interface FoundRuntime {
+interface FoundRuntime {
   readonly socket: string;
   readonly info: RuntimeInfo;
 }
@@ -32,9 +35,9 @@ function controlsHostNetwork(): boolean {
 }
 
 /** Why a runtime that nobody named is left alone. */
-async function whyInUse(info: RuntimeInfo, settings: Settings): Promise<string | undefined> {
+async function whyInUse(info: RuntimeInfo, settings: PodNetworkOptions): Promise<string | undefined> {
   if (info.hasForeignPods) return "runs the pods of another orchestrator";
-  if (settings.podNetwork === "off") return undefined;
+  if (settings.mode === "off") return undefined;
   const { foreignCniConfigs } = await import("@revoada/pod-network");
   const [foreign] = await foreignCniConfigs(settings.cniConfigDir ?? info.cniConfigDirectory);
   return foreign === undefined ? undefined : `already has the network ${foreign}`;
@@ -49,7 +52,7 @@ function socketFile(dataDirectory: string): string {
 }
 
 /** Records the runtime that may have containers of this node from now on. */
-export function rememberSocket(dataDirectory: string, socket: string): void {
+function rememberSocket(dataDirectory: string, socket: string): void {
   if (previousSocket(dataDirectory) === socket) return;
   mkdirSync(containerDirectory(dataDirectory), { recursive: true, mode: 0o700 });
   writeFileSync(socketFile(dataDirectory), socket, { flush: true });
@@ -65,11 +68,11 @@ function previousSocket(dataDirectory: string): string | undefined {
  *
  * Rejects if the node has to wait, because the settings name the runtime or because it may still run pods of this node.
  */
-export async function findRuntime(
-  settings: Settings,
+async function findRuntime(
+  containers: string,
+  settings: PodNetworkOptions,
   node: { readonly directory: string; readonly isLoopbackOnly: boolean },
 ): Promise<FoundRuntime | { readonly skipped: string } | undefined> {
-  const { containers = "auto" } = settings;
   if (containers !== "auto") return containers === "off" ? undefined : inspect(containers);
   const mayAdopt = !node.isLoopbackOnly && controlsHostNetwork();
   const previous = previousSocket(node.directory);
@@ -93,6 +96,49 @@ export async function findRuntime(
     }
   }
   return reasons.length === 0 ? undefined : { skipped: reasons.join("; ") };
+}
+
+/** Opens the runtime at a socket, or the machine's own for `auto`. `off` removes the containers of earlier starts. */
+export async function openContainers(socket: string, context: RuntimeContext): ReturnType<RuntimePlugin["open"]> {
+  const { node, directory, transport, address, witness, networkOptions, logger } = context;
+  const { registry } = context.provided;
+  const mirror = registry && (async (): Promise<string> => new URL(await registry.url()).host);
+  if (socket === "off")
+    await removeContainers(directory, removalGraceMs).catch((error: unknown) =>
+      logger.warn("failed to remove the containers of this node", { error }),
+    );
+  const isLoopbackOnly = transport.listening().every(isLoopback) || node.addresses.every(isLoopback);
+  const found = await findRuntime(socket, networkOptions, { directory, isLoopbackOnly });
+  if (found === undefined || "skipped" in found) return found;
+  rememberSocket(directory, found.socket);
+  const { criRuntime } = await import("@revoada/runtime-cri");
+  // Only the agent causes these calls, and it starts after the network.
+  const network = (): RuntimeNetwork => context.network() as RuntimeNetwork;
+  const runtime = await criRuntime({
+    socket: found.socket,
+    directory: containerDirectory(directory),
+    dns: () => network().dns(),
+    networkReady: (pod) => network().assertReady(pod),
+    onHostPorts: () => context.network()?.refresh(),
+    ...(mirror === undefined ? {} : { mirror }),
+    ...{ address, witness, logger },
+  });
+  const { name, version, cniConfigDirectory } = runtime.info;
+  if (name === "cri-o")
+    mirror?.().then(
+      (location) => admitRegistry(location, logger),
+      (error: unknown) => logger.warn("failed to serve the registry for CRI-O", { error: String(error) }),
+    );
+  return {
+    runtime,
+    detail: `${name} ${version}`,
+    problem: () => runtime.problem,
+    containers: {
+      version: `${name}://${version}`,
+      cniDirectory: networkOptions.cniConfigDir ?? cniConfigDirectory,
+      hostPorts: () => runtime.hostPorts(),
+    },
+  };
 }
 
 /** Removes the containers of a node whose agent is not running. Touches nothing if the node never had any. */

@@ -1,42 +1,22 @@
-import type { Cluster } from "@revoada/cluster";
-import {
-  isFabricError,
-  objectCatalog,
-  privateCatalog,
-  type AgentAccess,
-  type ClusterAccess,
-  type ClusterNodes,
-  type Duty,
-  type FormatRegistry,
-  type Random,
-} from "@revoada/fabric";
+import { isFabricError, objectCatalog, privateCatalog, type AgentAccess, type Duty } from "@revoada/fabric";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import type { ClusterOperations } from "@revoada/formation";
 import { foundWorkloads, sleep, type TaskContext, workloadDuty, workloadKeys } from "@revoada/workload";
-import { faceExtensions } from "../faces/extensions.ts";
 import { runFaceControllers } from "../faces/face-controllers.ts";
-import type { FaceHost } from "../faces/face-host.ts";
-import { storedObjectCodec } from "../faces/object-codec.ts";
+import type { ServiceContext } from "../service.ts";
 
 const retryMs = 500;
 
-export interface ControllerParts {
-  readonly cluster: Cluster;
-  readonly nodes: ClusterNodes;
-  readonly access: ClusterAccess;
-  readonly faces: Pick<FaceHost, "settings">;
-  readonly pods: { readonly agents: AgentAccess };
-}
-
 /** The duty that runs the scheduler, the built-in controllers and the controllers of faces. Waits for the node's services. */
-export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRegistry, random: Random): Duty {
+export function controllersOf(node: Promise<ServiceContext>, agents: AgentAccess): Duty {
   return {
     name: "workloads",
     kind: "singleton",
     revokeOnEviction: true,
     async start(context) {
-      const { cluster, nodes, access, faces, pods } = await parts;
+      const { cluster, nodes, access, faces, random } = await node;
       const { catalog, clock, logger } = context;
-      const codec = storedObjectCodec(formats);
-      const extensions = await faceExtensions(faces.settings);
+      const codec = storedObjectCodec(defaultFormats());
       const builtIn = await workloadDuty({
         codec,
         nodes: () => nodes,
@@ -48,10 +28,10 @@ export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRe
         onAuthorityChange: (listener) => access.onChange?.(listener) ?? (() => undefined),
       }).start(context);
       const stop = new AbortController();
-      const faceControllers = runFaceControllers(extensions, {
+      const faceControllers = runFaceControllers(faces, {
         ...{ nodes, access, clock, random, logger },
         objects: objectCatalog(catalog, codec),
-        agents: pods.agents,
+        agents,
         signal: AbortSignal.any([context.signal, stop.signal]),
       });
       return {
@@ -65,7 +45,7 @@ export function controllersOf(parts: Promise<ControllerParts>, formats: FormatRe
 }
 
 /** Marks a new cluster as having no dormant objects, as soon as it accepts writes. */
-export async function markFounded(cluster: Cluster, context: TaskContext): Promise<void> {
+export async function markFounded(cluster: ClusterOperations, context: TaskContext): Promise<void> {
   while (!context.signal.aborted) {
     try {
       return await foundWorkloads(privateCatalog(cluster.catalog(), workloadKeys));

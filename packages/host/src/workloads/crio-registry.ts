@@ -1,7 +1,7 @@
 import { chmod, mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "@revoada/fabric";
-import { writeDurably } from "../files.ts";
+import { writeDurably } from "@revoada/fabric/node";
 
 /**
  * Lets CRI-O pull from the node's registry at `location`, a host and port on loopback.

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
+import { writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
 import {
   isReclaimable,
@@ -23,7 +24,6 @@ import {
   uuidOf,
   valueOf,
 } from "@revoada/workload";
-import { writeDurably } from "../files.ts";
 
 export interface LocalVolumeOptions extends TaskContext {
   readonly node: string;

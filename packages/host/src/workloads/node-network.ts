@@ -24,8 +24,9 @@ import {
   type TaskContext,
   WorkQueue,
 } from "@revoada/workload";
-import type { NodeConfig } from "../../../../apps/node/src/config/config.ts";
-import type { RuntimeReport } from "./pod-runner.ts";
+import { defaultPodRange } from "../defaults.ts";
+import type { RuntimeReport } from "../service.ts";
+import type { PodNetworkOptions } from "./options.ts";
 
 const recheckMs = 10_000;
 const retryMs = 1_000;
@@ -44,9 +45,9 @@ const selectors = [
 
 export interface NodeNetworkOptions extends TaskContext {
   readonly node: { readonly name: string; readonly address: string };
-  readonly config: Pick<NodeConfig, "podNetwork" | "podRange" | "resolvConf" | "registry"> & {
-    readonly adminListen?: string;
-  };
+  readonly config: PodNetworkOptions;
+  /** Addresses of this node that no Service may take. */
+  readonly reserved: readonly string[];
   readonly objects: ObjectCatalog;
   readonly nodes: Pick<ClusterNodes, "list" | "onChange">;
   readonly directory: string;
@@ -56,8 +57,8 @@ export interface NodeNetworkOptions extends TaskContext {
 }
 
 /** The host's network is changed only for a container runtime, or if the settings name a routing mode. */
-function wantsKernel({ config: { podNetwork = "auto" }, cniDirectory }: NodeNetworkOptions): boolean {
-  return podNetwork === "auto" ? cniDirectory !== undefined : podNetwork !== "off";
+function wantsKernel({ config: { mode = "auto" }, cniDirectory }: NodeNetworkOptions): boolean {
+  return mode === "auto" ? cniDirectory !== undefined : mode !== "off";
 }
 
 /** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
@@ -84,7 +85,7 @@ export class NodeNetwork implements AsyncDisposable {
   #hasNoUpstreams = false;
 
   private constructor(options: NodeNetworkOptions, proxyReason: string | undefined) {
-    const { podNetwork: mode = "auto", podRange: range = "10.244.0.0/16" } = options.config;
+    const { mode = "auto", range = defaultPodRange } = options.config;
     this.#options = options;
     this.#proxyReason = proxyReason;
     if (mode !== "off" && proxyReason === undefined) this.#kernel = new KernelNetwork({ ...options, mode, range });
@@ -198,7 +199,7 @@ export class NodeNetwork implements AsyncDisposable {
   }
 
   async #sync(): Promise<void> {
-    const { node, nodes, config, objects, directory, clock, signal, hostPorts } = this.#options;
+    const { node, nodes, reserved, objects, directory, clock, signal, hostPorts } = this.#options;
     // Until then, the rules of the previous process are better than none.
     await this.#informer.synced();
     if (!wantsKernel(this.#options) && existsSync(directory)) {
@@ -227,7 +228,7 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#kernel?.sync({
       ...state,
       hostPorts: hostPorts(),
-      reserved: [...members.flatMap(daemonAddresses), config.adminListen ?? "", ...(config.registry ?? [])],
+      reserved: [...members.flatMap(daemonAddresses), ...reserved],
       upstreams: upstreams ?? [],
     });
   }

@@ -2,24 +2,9 @@ import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  privateCatalog,
-  updateObject,
-  type Address,
-  type AgentAccess,
-  type Catalog,
-  type Clock,
-  type ClusterNodes,
-  type Formation,
-  type Logger,
-  type NodeId,
-  type ObjectCatalog,
-  type Random,
-  type SessionStrategy,
-  type Transport,
-} from "@revoada/fabric";
-import { removeTree, type WitnessedNode } from "@revoada/fabric/runtime";
-import type { CriRuntime } from "@revoada/runtime-cri";
+import { podTokenIssuer } from "@revoada/access";
+import { privateCatalog, updateObject, type AgentAccess, type Formation, type NodeId } from "@revoada/fabric";
+import { removeTree } from "@revoada/fabric/runtime";
 import {
   nodeProblemKeys,
   objectOf,
@@ -29,36 +14,29 @@ import {
   valueOf,
   withRuntimeProblem,
   workloadKeys,
+  type FaceWorkerModule,
   type Node,
   type TaskContext,
 } from "@revoada/workload";
 import {
   agentAccess,
-  defaultUserPolicy,
   nodeAgent,
-  processRuntime,
   serveAgentCalls,
   type NodeAgent,
-  type NodeAgentOptions,
-  type ProcessRuntime,
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
-import type { NodeConfig } from "../../../../apps/node/src/config/config.ts";
-import { agentExtensions } from "../faces/extensions.ts";
-import { version } from "../../../../apps/node/src/version.ts";
-import {
-  containerDirectory,
-  findRuntime,
-  networkDirectory,
-  rememberSocket,
-  removeContainers,
-  removePodNetwork,
-} from "./container-runtime.ts";
-import { admitRegistry } from "./crio-registry.ts";
+import { FacePackageError } from "../errors.ts";
+import { staticManifests } from "../faces/static-manifests.ts";
+import { hostOf } from "../peers/addresses.ts";
+import type { RuntimeReport, ServiceContext } from "../service.ts";
+import { version } from "../version.ts";
+import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
 import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
+import type { PodNetworkOptions } from "./options.ts";
+import type { OpenedRuntime, RuntimeContext, RuntimePlugin } from "./runtime-plugin.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 5_000;
@@ -72,62 +50,23 @@ const runtimeWaitMs = 60_000;
 /** A gossip value has at most 512 bytes. */
 const maxProblemLength = 170;
 
-/** The state of a runtime or of Service forwarding, as `status` shows it. */
-export interface RuntimeReport {
-  readonly name: string;
-  readonly state: "running" | "starting" | "unused";
-  /** The version or mode. */
-  readonly detail?: string;
-  readonly error?: string;
-}
-
 /** The OOM killer spares `Guaranteed` pods, and would pick the daemon before them. Only root can lower its score. */
 function outliveGuaranteedPods(): void {
   writeFile("/proc/self/oom_score_adj", "-999").catch(() => undefined);
 }
 
-export interface PodRunnerOptions {
-  readonly node: {
-    readonly id: NodeId;
-    readonly name: string;
-    readonly addresses: readonly Address[];
-    readonly formerIds?: readonly NodeId[];
-  };
-  readonly processes?: NodeConfig["processes"];
-  readonly config: NodeConfig;
-  readonly nodes: ClusterNodes;
-  readonly tokens?: Pick<NodeAgentOptions, "issueToken" | "onTokenChange">;
-  /** The URL of this node's registry, which mirrors images. */
-  readonly registryUrl?: () => Promise<string>;
-  readonly formation: () => Formation;
-  /** The session settings of the active strategy. */
-  readonly sessions: () => SessionStrategy | undefined;
-  readonly isStalled: () => boolean;
-  /** Sets a gossip key of this node. */
-  readonly gossip: (key: string, value: string) => void;
-  readonly transport: Transport;
-  readonly catalog: Catalog;
-  readonly objects: ObjectCatalog;
-  /** The node's data directory. */
-  readonly directory: string;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
+/** Options of `workloads()`. */
+export interface WorkloadOptions {
+  /** Such as `processes()` and `containers()`. A node without any runs no pods. */
+  readonly runtimes?: readonly RuntimePlugin[] | undefined;
+  /** Needs `@revoada/pod-network`. On by default with `containers()`. */
+  readonly network?: PodNetworkOptions | undefined;
+  /** Pods are evicted when less than this is free. */
+  readonly diskReserveBytes?: number | undefined;
+  readonly memoryReserveBytes?: number | undefined;
 }
 
-/** The directory of a node's process runtime. */
-export function processDirectory(dataDirectory: string): string {
-  return join(dataDirectory, "pods", "processes");
-}
-
-/** The host of `host:port`, without the brackets of an IPv6 address. */
-function hostOf(address: Address): string {
-  return address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
-}
-
-function isLoopback(address: Address): boolean {
-  return /^(127\.|::1$|localhost$)/.test(hostOf(address));
-}
+type PodRunnerOptions = ServiceContext & WorkloadOptions;
 
 /** The calling node's face has authorized the user. Worker-only nodes are not trusted with that, or a compromised one could run commands everywhere. */
 function isTrusted(caller: NodeId, formation: Formation): boolean {
@@ -149,8 +88,7 @@ export class PodRunner implements AsyncDisposable {
   readonly #starting: Promise<void>;
   readonly #reports = new Map<string, RuntimeReport>();
   #address: string;
-  #processes: ProcessRuntime | undefined;
-  #containers: CriRuntime | undefined;
+  readonly #runtimes = new Map<string, OpenedRuntime>();
   #network: NodeNetwork | undefined;
   #agent: NodeAgent | undefined;
   #calls: ServedAgentCalls | undefined;
@@ -166,10 +104,10 @@ export class PodRunner implements AsyncDisposable {
   }
 
   reports(): readonly RuntimeReport[] {
-    const error = this.#containers?.problem;
-    const runtimes = [...this.#reports.values()].map((one) =>
-      one.name === "cri" && error !== undefined ? { ...one, error } : one,
-    );
+    const runtimes = [...this.#reports.values()].map((one) => {
+      const error = this.#runtimes.get(one.name)?.problem?.();
+      return error === undefined ? one : { ...one, error };
+    });
     return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
   }
 
@@ -190,13 +128,10 @@ export class PodRunner implements AsyncDisposable {
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
   async endPrograms(): Promise<void> {
-    const { directory, logger } = this.#options;
+    const { directory, runtimes = [], logger } = this.#options;
     const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
     await (this.#stopping ??= this.#stop());
-    await Promise.all([
-      this.#processes?.shutdown({ graceMs: leaveGraceMs }).catch(report),
-      removeContainers(directory, leaveGraceMs).catch(report),
-    ]);
+    await Promise.all(runtimes.map(async (plugin) => plugin.remove?.(directory, leaveGraceMs).catch(report)));
     await removePodNetwork(directory).catch(report);
     await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
     await removeTree(join(directory, "pods", probeFile)).catch(report);
@@ -204,7 +139,6 @@ export class PodRunner implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await (this.#stopping ??= this.#stop());
-    await this.#processes?.[Symbol.asyncDispose]();
   }
 
   async #stop(): Promise<void> {
@@ -215,7 +149,8 @@ export class PodRunner implements AsyncDisposable {
     const deadline = Promise.withResolvers<void>();
     const cancel = this.#options.clock.schedule(agentStopMs, deadline.resolve);
     await Promise.race([this.#agent?.[Symbol.asyncDispose](), deadline.promise]).finally(cancel);
-    for (const part of [this.#network, this.#containers]) await part?.[Symbol.asyncDispose]();
+    await this.#network?.[Symbol.asyncDispose]();
+    for (const { runtime } of this.#runtimes.values()) await runtime[Symbol.asyncDispose]();
   }
 
   async #start(): Promise<void> {
@@ -224,8 +159,7 @@ export class PodRunner implements AsyncDisposable {
       ({ address }) => address,
       () => this.#address,
     );
-    await this.#open("process", () => this.#openProcesses());
-    await this.#open("cri", () => this.#openContainers());
+    for (const plugin of this.#options.runtimes ?? []) await this.#open(plugin);
     await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
     if (this.#abort.signal.aborted) return;
     this.#startAgent();
@@ -237,15 +171,18 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async #problem(): Promise<string | undefined> {
-    if (this.#options.isStalled()) return "the replica is stalled: its disk may be full, failing or hung";
-    const problem = this.#containers?.problem;
-    return problem === undefined
-      ? directoryProblem(join(this.#options.directory, "pods"))
-      : `the container runtime failed: ${problem}`;
+    if (this.#options.cluster.replica().isStalled())
+      return "the replica is stalled: its disk may be full, failing or hung";
+    for (const [name, opened] of this.#runtimes) {
+      const problem = opened.problem?.();
+      if (problem !== undefined)
+        return `the ${opened.containers === undefined ? name : "container"} runtime failed: ${problem}`;
+    }
+    return directoryProblem(join(this.#options.directory, "pods"));
   }
 
   #announce(problem: keyof typeof nodeProblemKeys, message: string): void {
-    this.#options.gossip(nodeProblemKeys[problem], message.slice(0, maxProblemLength).toWellFormed());
+    this.#options.cluster.gossip().set(nodeProblemKeys[problem], message.slice(0, maxProblemLength).toWellFormed());
   }
 
   /** The node answers gossip, so without this it would keep its pods and get new ones. */
@@ -263,111 +200,69 @@ export class PodRunner implements AsyncDisposable {
   }
 
   /** Retries until the runtime answers. Without it, the agent would take the runtime's pods for stopped. */
-  #open(name: string, open: () => Promise<Omit<RuntimeReport, "name"> | undefined>): Promise<void> {
+  #open(plugin: RuntimePlugin): Promise<void> {
+    const { name } = plugin;
+    const { node, transport, network = {} } = this.#options;
+    const context: RuntimeContext = {
+      ...this.#options,
+      address: this.#address,
+      witness: { id: node.id, addresses: transport.listening() },
+      networkOptions: network,
+      network: () => this.#network,
+    };
+    this.#reports.set(name, { name, state: "starting" });
     return retry("failed to open a runtime", this.#context, async () => {
-      try {
-        const report = await open();
-        if (report !== undefined) this.#reports.set(name, { name, ...report });
-      } catch (error) {
+      const opened = await plugin.open(context).catch((error: unknown) => {
         this.#reports.set(name, { name, state: "starting", error: (error as Error).message });
         throw error;
+      });
+      if (opened === undefined) this.#reports.delete(name);
+      else if ("skipped" in opened)
+        this.#reports.set(name, { name, state: "unused", detail: `not used: ${opened.skipped}` });
+      else {
+        const { detail } = opened;
+        this.#runtimes.set(name, opened);
+        this.#reports.set(name, { name, state: "running", ...(detail === undefined ? {} : { detail }) });
       }
     });
   }
 
-  async #openProcesses(): Promise<Omit<RuntimeReport, "name"> | undefined> {
-    const { config, directory, clock, random } = this.#options;
-    const { processes = "off", processIds = [] } = config;
-    if (processes === "off") return undefined;
-    if (!this.#reports.has("process")) this.#reports.set("process", { name: "process", state: "starting" });
-    const extraIds = processIds
-      .map((range) => range.split("-").map(Number))
-      .map(([from = 1, to = 0]) => ({ from, to }));
-    const searchPath = processes === "own-user" ? process.env["PATH"] : undefined;
-    this.#processes = await processRuntime({
-      directory: processDirectory(directory),
-      users: { allowNodeUser: processes === "own-user", allowedIds: [...defaultUserPolicy.allowedIds, ...extraIds] },
-      ...(searchPath === undefined ? {} : { searchPath }),
-      address: this.#address,
-      witness: this.#witness(),
-      clock,
-      random,
-      logger: this.#options.logger,
-    });
-    const unenforced = (await this.#processes.unenforced?.().catch(() => undefined)) ?? [];
-    return { state: "running", ...(unenforced.length === 0 ? {} : { detail: unenforced.join("; ") }) };
-  }
-
-  async #openContainers(): Promise<Omit<RuntimeReport, "name"> | undefined> {
-    const { node, config, directory, transport, registryUrl, logger } = this.#options;
-    const mirror = registryUrl && (async (): Promise<string> => new URL(await registryUrl()).host);
-    if (config.containers === "off")
-      await removeContainers(directory, leaveGraceMs).catch((error: unknown) =>
-        logger.warn("failed to remove the containers of this node", { error }),
-      );
-    const isLoopbackOnly = transport.listening().every(isLoopback) || node.addresses.every(isLoopback);
-    const found = await findRuntime(config, { directory, isLoopbackOnly });
-    if (found === undefined) return undefined;
-    if ("skipped" in found) return { state: "unused", detail: `not used: ${found.skipped}` };
-    rememberSocket(directory, found.socket);
-    const { criRuntime } = await import("@revoada/runtime-cri");
-    // Only the agent causes these calls, and it starts after the network.
-    const network = (): NodeNetwork => this.#network as NodeNetwork;
-    this.#containers = await criRuntime({
-      socket: found.socket,
-      directory: containerDirectory(directory),
-      address: this.#address,
-      witness: this.#witness(),
-      dns: () => network().dns(),
-      networkReady: (pod) => network().assertReady(pod),
-      onHostPorts: () => this.#network?.refresh(),
-      ...(mirror === undefined ? {} : { mirror }),
-      logger,
-    });
-    if (found.info.name === "cri-o")
-      mirror?.().then(
-        (location) => admitRegistry(location, logger),
-        (error: unknown) => logger.warn("failed to serve the registry for CRI-O", { error: String(error) }),
-      );
-    return { state: "running", detail: `${found.info.name} ${found.info.version}` };
-  }
-
   async #startNetwork(): Promise<void> {
-    const { node, config, objects, nodes } = this.#options;
+    const { node, network: config, objects, nodes, provided } = this.#options;
+    if (config === undefined) return;
     const directory = networkDirectory(this.#options.directory);
-    const isRouter = config.podNetwork === "direct" || config.podNetwork === "vxlan";
+    const isRouter = config.mode === "direct" || config.mode === "vxlan";
     if (!this.#hasRuntime() && !isRouter && !existsSync(directory)) return;
-    const containers = this.#containers;
-    this.#network = await (
-      await import("./node-network.ts")
-    ).NodeNetwork.start({
-      ...this.#context,
+    const containers = this.#containers();
+    const module = await import("./node-network.ts");
+    this.#network = await module.NodeNetwork.start({
+      ...{ ...this.#context, config, objects, nodes, directory },
       node: { name: node.name, address: this.#address },
-      config,
-      objects,
-      nodes,
-      directory,
-      cniDirectory: containers && (config.cniConfigDir ?? containers.info.cniConfigDirectory),
+      reserved: [node.adminListen ?? "", ...(provided.registry?.addresses ?? [])],
+      cniDirectory: containers?.cniDirectory,
       hostPorts: () => containers?.hostPorts() ?? [],
     });
   }
 
   #startAgent(): void {
-    const { node, config, catalog, objects, directory, transport, formation, tokens, clock, random, logger } =
+    const { node, cluster, catalog, objects, directory, transport, access, faces, clock, random, logger } =
       this.#options;
     const volumes = join(directory, "pods", "volumes");
     const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
-    const info = this.#containers?.info;
+    const [opened, containers] = [[...this.#runtimes.values()], this.#containers()];
+    const { diskReserveBytes, memoryReserveBytes } = this.#options;
     if (this.#hasRuntime()) void reclaimVolumes(claims);
     if (this.#hasRuntime()) outliveGuaranteedPods();
     const evictions = {
-      disk: { reserveBytes: config.diskReserve, onPressure: this.#announce.bind(this, "diskPressure") },
-      memory: { reserveBytes: config.memoryReserve, onPressure: this.#announce.bind(this, "memoryPressure") },
+      disk: { reserveBytes: diskReserveBytes, onPressure: this.#announce.bind(this, "diskPressure") },
+      memory: { reserveBytes: memoryReserveBytes, onPressure: this.#announce.bind(this, "memoryPressure") },
     };
     this.#agent = nodeAgent({
-      ...agentExtensions({ faces: config.faces, processes: config.processes, directory }),
+      runsAsNodeUser: opened.some(({ runsAsNodeUser }) => runsAsNodeUser),
+      staticPods: staticManifests(join(directory, "manifests"), faces),
+      loadWorker: (face) => this.#loadWorker(face),
       node: { id: node.id, name: node.name, address: this.#address, formerIds: node.formerIds },
-      runtimes: [this.#processes, this.#containers].filter((runtime) => runtime !== undefined),
+      runtimes: opened.map(({ runtime }) => runtime),
       directory: volumes,
       ...(this.#hasRuntime() ? evictions : {}),
       claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
@@ -376,27 +271,35 @@ export class PodRunner implements AsyncDisposable {
       session: {
         keys: privateCatalog(catalog, workloadKeys),
         leases: catalog.leases,
-        strategy: this.#options.sessions,
+        strategy: () => cluster.declaration.strategy.sessions,
       },
       nodeInfo: {
         kubeletVersion: `revoada-${version}`,
-        ...(info === undefined ? {} : { containerRuntimeVersion: `${info.name}://${info.version}` }),
+        ...(containers === undefined ? {} : { containerRuntimeVersion: containers.version }),
       },
       objects,
-      ...tokens,
+      issueToken: podTokenIssuer(access, clock),
+      onTokenChange: (listener) => access.onChange(listener),
       clock,
       logger,
     });
     const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
-      from === node.id || isTrusted(from, formation());
+      from === node.id || isTrusted(from, cluster.formation());
     this.#calls = serveAgentCalls({ agent: this.#agent, authorize, transport, clock, logger });
   }
 
-  #witness(): WitnessedNode {
-    return { id: this.#options.node.id, addresses: this.#options.transport.listening() };
+  async #loadWorker(face: string): Promise<FaceWorkerModule> {
+    const plugin = this.#options.faces.find(({ name }) => name === face);
+    if (plugin === undefined) throw new FacePackageError(face, "this node's `faces` setting does not list it");
+    if (plugin.worker === undefined) throw new FacePackageError(face, "it has no pod worker");
+    return (await plugin.worker()) as FaceWorkerModule;
+  }
+
+  #containers(): OpenedRuntime["containers"] {
+    return this.#runtimes.values().find(({ containers }) => containers !== undefined)?.containers;
   }
 
   #hasRuntime(): boolean {
-    return this.#processes !== undefined || this.#containers !== undefined;
+    return this.#runtimes.size > 0;
   }
 }

@@ -1,6 +1,8 @@
 import { existsSync } from "node:fs";
-import { processRuntime } from "@revoada/workload/agent";
-import { processDirectory } from "./pod-runner.ts";
+import { join } from "node:path";
+import { defaultUserPolicy, processRuntime } from "@revoada/workload/agent";
+import type { ProcessOptions } from "./options.ts";
+import type { OpenedRuntime, RuntimeContext } from "./runtime-plugin.ts";
 
 /** Stops the processes of a node whose agent is not running, and their supervisor. Touches nothing if the node never had any. */
 export async function stopProcesses(dataDirectory: string, graceMs: number): Promise<void> {
@@ -8,4 +10,26 @@ export async function stopProcesses(dataDirectory: string, graceMs: number): Pro
   if (!existsSync(directory)) return;
   await using runtime = await processRuntime({ directory, address: "127.0.0.1" });
   await runtime.shutdown({ graceMs });
+}
+
+/** The directory of a node's process runtime. */
+export function processDirectory(dataDirectory: string): string {
+  return join(dataDirectory, "pods", "processes");
+}
+
+/** Connects to the node's supervisor, or starts it. */
+export async function openProcesses(
+  { ownUser = false, ids = [] }: ProcessOptions,
+  context: RuntimeContext,
+): Promise<OpenedRuntime> {
+  const { directory, address, witness, clock, random, logger } = context;
+  const searchPath = ownUser ? process.env["PATH"] : undefined;
+  const runtime = await processRuntime({
+    directory: processDirectory(directory),
+    users: { allowNodeUser: ownUser, allowedIds: [...defaultUserPolicy.allowedIds, ...ids] },
+    ...(searchPath === undefined ? {} : { searchPath }),
+    ...{ address, witness, clock, random, logger },
+  });
+  const unenforced = (await runtime.unenforced?.().catch(() => undefined)) ?? [];
+  return { runtime, runsAsNodeUser: ownUser, detail: unenforced.join("; ") || undefined };
 }

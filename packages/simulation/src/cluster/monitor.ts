@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { commandKinds } from "@revoada/cluster";
+import { commandKinds } from "@revoada/formation";
 import {
   replicasOf,
   type AppliedEntry,

@@ -1,7 +1,7 @@
 import { blake3Attestor, ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
 import { catalog, catalogMachine, memoryStore } from "@revoada/catalog";
 import {
-  Cluster,
+  ClusterMember,
   commandCodec,
   joinCluster,
   planRecovery,
@@ -10,7 +10,7 @@ import {
   type ClusterOrigin,
   type ConsensusParts,
   type MembershipParts,
-} from "@revoada/cluster";
+} from "@revoada/formation";
 import { decodeConfiguration, encodeConfiguration, raft, walLogStore, type WalLogStore } from "@revoada/consensus-raft";
 import {
   isFabricError,
@@ -98,7 +98,7 @@ export class SimulatedNode {
   #generation = 0;
   #life = 0;
   #host: VirtualHost | undefined;
-  #cluster: Cluster | undefined;
+  #cluster: ClusterMember | undefined;
   #store: MachineStore | undefined;
   #ends = new Set<(error: unknown) => void>();
   #peers: readonly NodeId[] = [];
@@ -149,7 +149,7 @@ export class SimulatedNode {
     return this.#cluster?.isRunning() === true;
   }
 
-  cluster(): Cluster {
+  cluster(): ClusterMember {
     if (this.#cluster === undefined) throw new Error(`node ${this.index} is down`);
     return this.#cluster;
   }
@@ -342,7 +342,7 @@ export class SimulatedNode {
 
   async #run(boot: Boot): Promise<void> {
     const store = memoryStore();
-    const cluster = new Cluster(this.#world.declaration, this.#layers(boot, store));
+    const cluster = new ClusterMember(this.#world.declaration, this.#layers(boot, store));
     this.#cluster = cluster;
     this.#store = store;
     await cluster.start();

@@ -1,5 +1,5 @@
 import type { AppliedEntry, Consensus, MachineStore, NodeId, ResultDetail, StateMachine } from "@revoada/fabric";
-import type { ClusterMachine } from "@revoada/cluster";
+import type { ClusterMachine } from "@revoada/formation";
 import { hashEveryEntries, type Monitor } from "./monitor.ts";
 
 /** Trees that are not replicated. */

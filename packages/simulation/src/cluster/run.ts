@@ -1,5 +1,5 @@
 import { ed25519Verifier, joinChain, verifySequenceWith } from "@revoada/attest-blake3";
-import { ClusterDeclaration, controllersDuty } from "@revoada/cluster";
+import { ClusterDeclaration, controllersDuty } from "@revoada/formation";
 import { isFabricError, prescribedHomelab, replicasOf, type FabricStrategy, type WatchBatch } from "@revoada/fabric";
 import {
   memoryNetwork,

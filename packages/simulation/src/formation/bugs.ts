@@ -102,14 +102,14 @@ export const formationBugs: readonly FormationBug[] = [
   bug(
     "a switch is confirmed before its shape stands",
     ["confirmed-stands"],
-    "cluster/src/loop/switch-watch.ts",
+    "formation/src/loop/switch-watch.ts",
     "if (missing === undefined)",
     "if (missing === undefined || tookMs >= 0)",
   ),
   bug(
     "a shape that does not stand is waited for for ever",
     ["never-stuck"],
-    "cluster/src/loop/switch-watch.ts",
+    "formation/src/loop/switch-watch.ts",
     "if (tookMs < withinMs) return undefined;",
     "if (tookMs < withinMs || missing !== undefined) return undefined;",
   ),

@@ -11,7 +11,7 @@ import {
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import { SwitchWatch, type ClusterDeclaration } from "@revoada/cluster";
+import { SwitchWatch, type ClusterDeclaration } from "@revoada/formation";
 import {
   givenUpBy,
   nextLeaderAction,

@@ -1,5 +1,5 @@
 import { topology as threeRegions } from "@example/three-regions";
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration } from "@revoada/formation";
 import {
   prescribedHomelab,
   prescribedSolo,

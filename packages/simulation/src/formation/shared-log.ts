@@ -7,7 +7,7 @@ import {
   sealEnvelope,
   type CommandKind,
   type FormationState,
-} from "@revoada/cluster";
+} from "@revoada/formation";
 import {
   silentLogger,
   type Attestor,

@@ -1,4 +1,4 @@
-import { ClusterDeclaration } from "@revoada/cluster";
+import { ClusterDeclaration } from "@revoada/formation";
 import {
   isFabricError,
   quorumSizeOf,

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { ed25519Verifier, joinChain, verifySequenceWith } from "@revoada/attest-blake3";
-import { chainParts, type ClusterDeclaration } from "@revoada/cluster";
+import { chainParts, type ClusterDeclaration } from "@revoada/formation";
 import {
   applyTransition,
   isFabricError,

@@ -13,7 +13,7 @@ import {
 } from "@revoada/fabric";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Manifest } from "../file-formats.ts";

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { ArchivedSegment } from "@revoada/fabric";
-import type { ArchiveReport } from "../../../../../packages/host/src/control/control.ts";
+import type { ArchiveReport } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, numberFlag, show, withNode } from "./common.ts";

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import { exportForm, exportFromJson, exportToJson } from "@revoada/attest-blake3";
-import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { writeDurably } from "../../../../../packages/host/src/files.ts";
+import { writeDurably } from "@revoada/fabric/node";
+import { CliFileError } from "@revoada/host/client";
 import { dataDirectoryFlag } from "../../config/settings.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { readEvidence } from "./chain-verify.ts";

@@ -1,9 +1,10 @@
 import { resolve } from "node:path";
 import { checkpointOf, ed25519Verifier, joinChain, proveNode, verifyProofWith } from "@revoada/attest-blake3";
 import { parseClusterId, parseNodeId, type ClusterId, type NodeId } from "@revoada/fabric";
-import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { writeDurably } from "../../../../../packages/host/src/files.ts";
+import { writeDurably } from "@revoada/fabric/node";
+import { CliFileError } from "@revoada/host/client";
 import { dataDirectoryFlag } from "../../config/settings.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { withNode } from "./common.ts";

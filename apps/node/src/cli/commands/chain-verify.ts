@@ -23,8 +23,8 @@ import {
   type ChainVerdict,
   type ClusterId,
 } from "@revoada/fabric";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { readBounded } from "../../../../../packages/host/src/files.ts";
+import { readBounded } from "@revoada/host/client";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { outputFlag, renderFacts, type Cell } from "../output.ts";

@@ -1,11 +1,11 @@
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
+import { toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
 import { dataDirectoryOf } from "../../config/config.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "../command.ts";
 import { outputFlag, painter, renderValue, type OutputFormat, type Style } from "../output.ts";
-import { toPlain } from "../../../../../packages/host/src/monitoring/status.ts";
 
 /** Flags of all commands that call the daemon. */
 export const clientFlags: readonly FlagSpec[] = [dataDirectoryFlag, outputFlag];

@@ -1,5 +1,6 @@
 import type { ClusterDeclaration } from "@revoada/cluster";
 import { FabricError, isFabricError } from "@revoada/fabric";
+import { toPlain } from "@revoada/host/client";
 import {
   explainConfig,
   loadConfig,
@@ -10,7 +11,6 @@ import {
 import { configSchema } from "../../config/schema.ts";
 import { settings } from "../../config/settings.ts";
 import { declare, foundingOperators } from "../../daemon/declare.ts";
-import { toPlain } from "../../daemon/status.ts";
 import { ConfigInvalidError, FaceDoesNotListenError } from "../../errors.ts";
 import { facePlugin } from "../../face-packages.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -120,9 +120,9 @@ async function checkFaces(sources: ConfigSources): Promise<void> {
 /** The checks with which `up` begins. Tokens and keys may be on the node's machine only, so a missing file is a warning. */
 async function checkStart({ io }: Invocation, config: NodeConfig, declared: ClusterDeclaration): Promise<void> {
   if (config.faceListen !== undefined) throw new FaceDoesNotListenError(declared.face.name);
-  const { parseStartRequest } = await import("../../daemon/prepare.ts");
+  const { entranceOf } = await import("../../daemon/node-options.ts");
   try {
-    const { declaration } = await parseStartRequest(config);
+    const { declaration } = await entranceOf(config);
     if (declaration !== undefined) await foundingOperators(config, declaration);
   } catch (error) {
     if (!isFabricError(error, "CLI_FILE_UNAVAILABLE")) throw error;

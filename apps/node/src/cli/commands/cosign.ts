@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import { parseClusterId, shortId, type Attestor, type ClusterId, type Transition } from "@revoada/fabric";
+import { writeDurably } from "@revoada/fabric/node";
+import { CliFileError, readBounded } from "@revoada/host/client";
 import type { DroppedLine } from "../../client.ts";
-import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { readBounded, writeDurably } from "../../../../../packages/host/src/files.ts";
+import { CliUsageError } from "../../errors.ts";
 import { operatorAttestor } from "../../operator/keys.ts";
 import {
   decodeAnswer,

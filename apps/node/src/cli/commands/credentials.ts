@@ -1,10 +1,8 @@
 import { resolve } from "node:path";
-import type { CredentialLine, KeyReport, RevocationReport } from "../../../../../packages/access/src/credentials.ts";
-import { dayMs, keyKinds } from "../../../../../packages/access/src/signing-record.ts";
+import { dayMs, keyKinds, type CredentialLine, type KeyReport, type RevocationReport } from "@revoada/access";
+import { CliFileTooLargeError, readBounded, toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import { toPlain } from "../../../../../packages/host/src/monitoring/status.ts";
-import { CliFileTooLargeError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { readBounded } from "../../../../../packages/host/src/files.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type Cell, oneLine, renderFacts, renderTable } from "../output.ts";

@@ -1,6 +1,6 @@
 import { formatResourceRef, isFabricError, type ResourceRef, type Revision } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";

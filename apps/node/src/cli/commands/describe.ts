@@ -1,10 +1,10 @@
 import { type ResourceRef, type StoredResource } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
+import { toPlain } from "@revoada/host/client";
 import { objectOf, type Condition, type ContainerStatus, type Event, type Pod } from "@revoada/workload";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { toPlain } from "../../../../../packages/host/src/monitoring/status.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { KnownKind } from "../kinds.ts";

@@ -1,4 +1,4 @@
-import type { DutyReport } from "@revoada/cluster";
+import type { DutyReport } from "@revoada/formation";
 import { shortId } from "@revoada/fabric";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
+import type { EncryptionReport } from "@revoada/access";
 import type { PlainValue } from "@revoada/fabric";
-import type { EncryptionReport } from "../../../../../packages/access/src/encryption.ts";
+import { readBounded } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import { readBounded } from "../../../../../packages/host/src/files.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, show, withNode } from "./common.ts";

@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import type { AgentStream } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import type { CliIo } from "../io.ts";
 import { containerFlag, openPod, podArgument } from "../pods.ts";

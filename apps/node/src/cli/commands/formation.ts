@@ -1,7 +1,6 @@
 import { shortId, type Attestor } from "@revoada/fabric";
+import type { BlockLine, ShiftReport } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import type { BlockLine } from "../../../../../packages/host/src/control/chain-report.ts";
-import type { ShiftReport } from "../../../../../packages/host/src/control/operator-control.ts";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";
@@ -12,7 +11,7 @@ import { operatorCell, operatorHeading, placeOf } from "./place.ts";
 import { minNodesOf, strategyNamed } from "./strategy.ts";
 import { runSwitch, switchFlags } from "./switching.ts";
 
-/** Duplicated from `@revoada/cluster` so that client commands need not load it. */
+/** Duplicated from `@revoada/formation` so that client commands need not load it. */
 const verbs = ["promote", "demote", "reassign", "cordon", "quarantine", "restore", "drain"] as const;
 const roles = ["master", "worker", "observer"] as const;
 

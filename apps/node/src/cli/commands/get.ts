@@ -1,7 +1,7 @@
 import { formatResourceRef, type ResourceFormat, type Revision, type StoredResource } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findKind, isListed, type KnownKind } from "../kinds.ts";

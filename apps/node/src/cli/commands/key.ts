@@ -1,9 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { isFabricError, shortId } from "@revoada/fabric";
+import { DataDirectory, NodeFailedError } from "@revoada/host/client";
 import { connectNode } from "../../client.ts";
-import { DataDirectory } from "../../../../../packages/host/src/data-directory/data-directory.ts";
-import { NodeFailedError } from "../../../../../packages/host/src/errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, directoryOf, durationFlag, show } from "./common.ts";

@@ -1,6 +1,6 @@
 import { formatResourceRef, isFabricError, type Lease, type LeaseId, type ResourceRef } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { ArgumentSpec, CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";

@@ -8,9 +8,9 @@ import {
   type StoredResource,
 } from "@revoada/fabric";
 import { writeJson } from "@revoada/format";
+import { toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import { toPlain } from "../../../../../packages/host/src/monitoring/status.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { findKind, isListed, type KnownKind } from "../kinds.ts";

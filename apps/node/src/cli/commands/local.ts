@@ -1,7 +1,5 @@
 import { blake3Attestor, loadIdentity } from "@revoada/attest-blake3";
-import { dataPaths, readNodeFile } from "../../../../../packages/host/src/data-directory/data-directory.ts";
-import { NotInitialisedError } from "../../../../../packages/host/src/errors.ts";
-import { version } from "../../version.ts";
+import { dataPaths, NotInitialisedError, readNodeFile, version } from "@revoada/host/client";
 import { committedDeclaration } from "../../daemon/declare.ts";
 import { namedOnly } from "../../daemon/topologies.ts";
 import type { CommandSpec } from "../command.ts";

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { isFabricError, shortId, type NodeId, type Transition } from "@revoada/fabric";
-import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { writeDurably } from "../../../../../packages/host/src/files.ts";
+import { writeDurably } from "@revoada/fabric/node";
+import { CliFileError } from "@revoada/host/client";
+import { CliUsageError } from "../../errors.ts";
 import { givenOperatorKey, operatorAttestor, publicFileOf } from "../../operator/keys.ts";
 import { approveTransitions } from "../../operator/sign-off.ts";
 import type { CommandSpec, Invocation } from "../command.ts";

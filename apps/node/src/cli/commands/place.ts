@@ -1,5 +1,5 @@
 import { shortId } from "@revoada/fabric";
-import type { BlockLine } from "../../../../../packages/host/src/control/chain-report.ts";
+import type { BlockLine } from "@revoada/host/client";
 import type { Cell } from "../output.ts";
 
 /** Summarizes the role or seat that a change assigned, or `-`. */

@@ -1,8 +1,8 @@
+import { rotationAdvice } from "@revoada/access";
 import { shortId } from "@revoada/fabric";
-import { rotationAdvice } from "../../../../../packages/access/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { RecoveryReport } from "../../offline/recovery.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { outputFlag } from "../output.ts";

@@ -1,8 +1,9 @@
 import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import { isFabricError } from "@revoada/fabric";
-import { CliFileError, CliUsageError } from "../../../../../packages/host/src/errors.ts";
-import { writeDurably } from "../../../../../packages/host/src/files.ts";
+import { writeDurably } from "@revoada/fabric/node";
+import { CliFileError } from "@revoada/host/client";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, show, withNode } from "./common.ts";

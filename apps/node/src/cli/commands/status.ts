@@ -1,7 +1,6 @@
 import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
+import type { FormationReport, HealthReport, NodeStatus } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import type { HealthReport } from "../../../../../packages/host/src/control/control.ts";
-import type { FormationReport, NodeStatus } from "../../../../../packages/host/src/monitoring/status.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { counted, formatSpan, painter, renderError, renderFacts, renderTable, type Cell } from "../output.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { prescribedStrategies, type FabricStrategy } from "@revoada/fabric";
+import type { DeclarationReport } from "@revoada/host/client";
 import { askedStrategy, strategyInFile } from "../../daemon/declare.ts";
-import type { DeclarationReport } from "../../../../../packages/host/src/control/switch-control.ts";
-import { CliUsageError } from "../../../../../packages/host/src/errors.ts";
+import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { renderFacts, type Cell } from "../output.ts";

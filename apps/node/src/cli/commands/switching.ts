@@ -1,7 +1,7 @@
 import { shortId, type Attestor } from "@revoada/fabric";
+import type { ProgressReport, ShiftLine, SwitchReport } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import type { ProgressReport, ShiftLine, SwitchReport } from "../../../../../packages/host/src/control/switch-control.ts";
-import { SwitchUndoneError, SwitchUnfinishedError } from "../../../../../packages/host/src/errors.ts";
+import { SwitchUndoneError, SwitchUnfinishedError } from "../../errors.ts";
 import type { FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { orderSigned } from "../../operator/sign-off.ts";

@@ -1,4 +1,4 @@
-import type { TokenLine } from "../../../../../packages/host/src/control/operator-control.ts";
+import type { TokenLine } from "@revoada/host/client";
 import type { CommandSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";

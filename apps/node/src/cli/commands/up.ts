@@ -1,6 +1,6 @@
 import type { Logger } from "@revoada/fabric";
-import type { NodeEnd, RunningNode, startNode as StartNodeFunction, StartOptions } from "../../../../../packages/host/src/start/host-node.ts";
-import { runAgain } from "../../../../../packages/host/src/start/run-again.ts";
+import { runAgain } from "@revoada/host";
+import type { NodeEnd, RunningNode, startNode as StartNodeFunction, StartOptions } from "../../daemon/daemon.ts";
 import { loadConfig, type NodeConfig } from "../../config/config.ts";
 import type { LogLevel } from "../../config/settings.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
@@ -49,7 +49,7 @@ async function up(invocation: Invocation): Promise<number> {
   // Imported lazily: this halves the start time of client commands.
   const [{ createLogger }, { startNode }] = await Promise.all([
     import("../../daemon/logger.ts"),
-    import("../../../../../packages/host/src/start/host-node.ts"),
+    import("../../daemon/daemon.ts"),
   ]);
   const logger = createLogger(io, config.logLevel);
   const reread = (): Promise<NodeConfig> => loadConfig(sourcesOf(invocation));

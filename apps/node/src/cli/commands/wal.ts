@@ -9,9 +9,8 @@ import {
 } from "@revoada/consensus-raft";
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
+import { dataPaths, NotInitialisedError, readNodeFile } from "@revoada/host/client";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { dataPaths, readNodeFile } from "../../../../../packages/host/src/data-directory/data-directory.ts";
-import { NotInitialisedError } from "../../../../../packages/host/src/errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { outputFlag } from "../output.ts";

@@ -5,15 +5,15 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { Cluster } from "@revoada/cluster";
+import { ClusterMember } from "@revoada/formation";
 import { silentLogger } from "@revoada/fabric";
-import { startNode } from "../../../../../packages/host/src/start/host-node.ts";
+import { startNode } from "../../../src/daemon/daemon.ts";
 
 const [folder = "", ...outagesMs] = process.argv.slice(2);
-const clusters: Cluster[] = [];
+const clusters: ClusterMember[] = [];
 // A running node does not hand out its cluster.
-const start = Reflect.get(Cluster.prototype, "start");
-Cluster.prototype.start = function (this: Cluster): Promise<void> {
+const start = Reflect.get(ClusterMember.prototype, "start");
+ClusterMember.prototype.start = function (this: ClusterMember): Promise<void> {
   clusters.push(this);
   return start.call(this);
 };

@@ -1,38 +1,19 @@
 import type { Attestor, Genesis, JoinToken } from "@revoada/fabric";
-import type { NodeConfig } from "../../../../../apps/node/src/config/config.ts";
 import type { DataDirectory } from "../../data-directory/data-directory.ts";
 import { ExpectTimeoutError } from "../../errors.ts";
-import { readBounded } from "../../files.ts";
 import { agreeOnGenesis, answerFounder, type ExpectDependencies } from "./protocol.ts";
-import { parseExpectedNodes, type Expectation, type ExpectedNode } from "./expectation.ts";
+import type { Expectation, ExpectedNode } from "./expectation.ts";
 import { decodeExpectRecord, encodeExpectRecord } from "./record.ts";
 
-/** The `--bootstrap-expect` settings. */
+/** The nodes that found a cluster together, and the secret that they share. */
 export interface AskedExpectation {
   readonly count: number;
   readonly nodes: readonly ExpectedNode[];
   readonly secret: Uint8Array;
 }
 
-const maxPeersFileBytes = 64 * 1024;
-const maxSecretFileBytes = 4096;
 /** Machines may boot minutes apart. After a timeout, a restart resumes the bootstrap. */
 export const expectTimeoutMs: number = 10 * 60_000;
-
-/** Reads the `--bootstrap-expect` files, if configured. */
-export async function readExpectation(config: NodeConfig): Promise<AskedExpectation | undefined> {
-  const { bootstrapExpect, expectPeers, expectSecret } = config;
-  if (bootstrapExpect === undefined || expectPeers === undefined || expectSecret === undefined) return undefined;
-  const text = Buffer.from(await readBounded(expectPeers, maxPeersFileBytes)).toString("utf8");
-  const secret = Buffer.from(await readBounded(expectSecret, maxSecretFileBytes))
-    .toString("latin1")
-    .trim();
-  return {
-    count: bootstrapExpect,
-    nodes: parseExpectedNodes(text, expectPeers),
-    secret: Buffer.from(secret, "latin1"),
-  };
-}
 
 /** The join token that all bootstrap nodes derive. */
 export function expectedToken(attestor: Attestor, expectation: Expectation, genesis: Genesis): JoinToken {

@@ -1,5 +1,5 @@
 import { parseObjectValue, type FormatRegistry, type ObjectCodec } from "@revoada/fabric";
-import { decodeStored, encodeStored, storedMayHaveField, storedValue } from "@revoada/format";
+import { decodeStored, encodeStored, storedMayHaveField, storedValue } from "./stored.ts";
 
 /** The encoding of `revoada apply`, shared by all faces. */
 export function storedObjectCodec(formats: FormatRegistry): ObjectCodec {

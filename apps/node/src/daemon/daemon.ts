@@ -1,0 +1,86 @@
+import { existsSync } from "node:fs";
+import { createNode, type Node } from "@revoada/cluster";
+import type { Logger } from "@revoada/fabric";
+import { dataPaths, NameChangedError, NotInitialisedError, readNodeFile, toPlain } from "@revoada/host/client";
+import type { NodeService } from "@revoada/host/plugins";
+import type { NodeConfig } from "../config/config.ts";
+import type { LogLevel } from "../config/settings.ts";
+import { FaceDoesNotListenError, NotReloadableError } from "../errors.ts";
+import { facePlugins } from "../face-packages.ts";
+import { checkDeclaration, checkOperators, foundingOperators, rawFace } from "./declare.ts";
+import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
+import { compareSettings, discoverySettings, logReload, type ReloadReport } from "./reload.ts";
+import { knownTopologies } from "./topologies.ts";
+export type { NodeEnd } from "@revoada/cluster";
+
+/** A running node. */
+export interface RunningNode extends Pick<Node, "status" | "stop" | "leave" | "rotateKey" | "ended"> {
+  /** Applies the reloadable settings. If any setting is invalid, rejects and changes nothing. */
+  reload(): Promise<ReloadReport>;
+}
+
+export interface StartOptions {
+  readonly config: NodeConfig;
+  readonly logger: Logger;
+  /** Abandons a start that is under way. */
+  readonly signal: AbortSignal;
+  /** Rereads the settings. Absent if they cannot be reloaded. */
+  readonly reread?: () => Promise<NodeConfig>;
+  /** Changes the log level. */
+  readonly setLogLevel?: (level: LogLevel) => void;
+}
+
+/** Starts the node that the settings describe. On failure, everything it acquired is released. */
+export async function startNode(options: StartOptions): Promise<RunningNode> {
+  const { signal, logger } = options;
+  let { config } = options;
+  const { declaration, join, expect } = await entranceOf(config);
+  // The declared face has no network endpoint.
+  if (config.faceListen !== undefined) throw new FaceDoesNotListenError(rawFace.name);
+  const isNew = !existsSync(dataPaths(config.dataDir).node);
+  if ((declaration ?? join ?? (await readNodeFile(dataPaths(config.dataDir)))) === undefined)
+    throw new NotInitialisedError(config.dataDir);
+  let reloading: Promise<unknown> = Promise.resolve();
+  const reload = (): Promise<ReloadReport> => {
+    const turn = reloading.then(async () =>
+      reloadNode(await starting, { ...options, config }, (next) => (config = next)),
+    );
+    reloading = turn.catch(() => undefined);
+    return turn;
+  };
+  const settings: NodeService = {
+    name: "settings",
+    create: () => ({ start: ({ control }) => void control.register("reload", async () => toPlain(await reload())) }),
+  };
+  const starting: Promise<Node> = createNode({
+    ...{ ...plainOptionsOf(config), declaration, join, expect, logger, signal },
+    operators: (founded) => foundingOperators(config, founded),
+    faces: await facePlugins(config.faces ?? []),
+    services: [...servicesOf(config), settings],
+    topologies: () => knownTopologies(config.topology, config.topologyPackages),
+    async accept(committed, genesis) {
+      await checkDeclaration(config, committed);
+      if (isNew) await checkOperators(config, genesis, committed);
+    },
+    restarts: false,
+  });
+  return Object.assign(await starting, { reload });
+}
+
+async function reloadNode(
+  node: Node,
+  options: StartOptions,
+  adopt: (config: NodeConfig) => void,
+): Promise<ReloadReport> {
+  const { config, reread, setLogLevel, logger } = options;
+  if (reread === undefined) throw new NotReloadableError();
+  const next = await reread();
+  if (next.name !== undefined && next.name !== node.name) throw new NameChangedError(node.name, next.name);
+  const { taken, report } = await compareSettings(config, next, node.cluster.declaration);
+  if (report.changed.some(({ name }) => discoverySettings.includes(name))) await node.rediscover(discoveryOf(taken));
+  adopt(taken);
+  if (report.changed.some(({ name }) => name === "logLevel")) setLogLevel?.(taken.logLevel);
+  await node.cluster.adoption().again();
+  logReload(logger, report);
+  return report;
+}

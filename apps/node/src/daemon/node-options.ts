@@ -1,0 +1,105 @@
+/** Translates settings into options of `createNode`. */
+import type { HistoryLimits } from "@revoada/formation";
+import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
+import { readBounded } from "@revoada/host/client";
+import {
+  containers,
+  content,
+  dns,
+  libp2p,
+  processes,
+  seeds,
+  workloads,
+  type DiscoverySource,
+  type NodeService,
+} from "@revoada/host/plugins";
+import { looksLikePath, type NodeConfig } from "../config/config.ts";
+import { declare } from "./declare.ts";
+
+const maxPeersFileBytes = 64 * 1024;
+const maxSecretFileBytes = 4096;
+const maxTokenFileBytes = 16 * 1024;
+
+/** Reads how the node comes to its cluster. Rejects with a declaration error, `TOKEN_INVALID` or a file error. */
+export async function entranceOf(config: NodeConfig): Promise<Pick<NodeOptions, "declaration" | "join" | "expect">> {
+  const expect = await readExpectation(config);
+  const declaration = config.bootstrap || expect !== undefined ? await declare(config) : undefined;
+  return { expect, declaration, join: config.join === undefined ? undefined : await readToken(config.join) };
+}
+
+async function readToken(given: string): Promise<string> {
+  const text = looksLikePath(given)
+    ? Buffer.from(await readBounded(given, maxTokenFileBytes)).toString("latin1")
+    : given;
+  parseJoinToken(text);
+  return text;
+}
+
+/** Reads the `--bootstrap-expect` files, if configured. */
+async function readExpectation(config: NodeConfig): Promise<AskedExpectation | undefined> {
+  const { bootstrapExpect, expectPeers, expectSecret } = config;
+  if (bootstrapExpect === undefined || expectPeers === undefined || expectSecret === undefined) return undefined;
+  const text = Buffer.from(await readBounded(expectPeers, maxPeersFileBytes)).toString("utf8");
+  const secret = Buffer.from(await readBounded(expectSecret, maxSecretFileBytes))
+    .toString("latin1")
+    .trim();
+  return {
+    count: bootstrapExpect,
+    nodes: parseExpectedNodes(text, expectPeers),
+    secret: Buffer.from(secret, "latin1"),
+  };
+}
+
+/** The options that need no file to be read. */
+export function plainOptionsOf(config: NodeConfig): NodeOptions {
+  const { listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads, stateCheckSeconds } = config;
+  return {
+    ...{ listen, advertise, adminListen, name, zone, rack, upgradeVersion, leaseReads },
+    directory: config.dataDir,
+    discovery: discoveryOf(config),
+    history: historyOf(config),
+    chainArchive: { directory: config.chainArchiveDir, keepBlocks: config.chainKeepBlocks },
+    stateCheckMs: stateCheckSeconds === undefined ? undefined : 1000 * stateCheckSeconds,
+  };
+}
+
+export function servicesOf(config: NodeConfig): readonly NodeService[] {
+  const { processes: mode = "off", processIds = [], cniConfigDir, resolvConf } = config;
+  const ids = processIds.map((range) => range.split("-").map(Number)).map(([from = 1, to = 0]) => ({ from, to }));
+  const onHost = processes({ ownUser: mode === "own-user", ids });
+  return [
+    content({
+      registry: config.registry,
+      mirrors: config.registryMirrors,
+      quotaBytes: config.contentQuota,
+      uploadBytesPerSecond: config.contentUploadLimit,
+    }),
+    workloads({
+      // With processes off, a node that leaves still stops those of an earlier start.
+      runtimes: [
+        mode === "off" ? { ...onHost, open: async () => undefined } : onHost,
+        containers({ socket: config.containers }),
+      ],
+      network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },
+      diskReserveBytes: config.diskReserve,
+      memoryReserveBytes: config.memoryReserve,
+    }),
+  ];
+}
+
+export function discoveryOf(config: NodeConfig): readonly DiscoverySource[] {
+  const { seeds: addresses = [], discover = [], libp2pListen: listen, libp2pPeers: peers = [] } = config;
+  const mdns = discover.includes("mdns");
+  return [
+    ...(addresses.length > 0 ? [seeds(addresses)] : []),
+    ...discover.filter((source) => source.startsWith("dns:")).map((source) => dns(source.slice("dns:".length))),
+    ...(mdns || listen !== undefined || peers.length > 0 ? [libp2p({ mdns, listen, peers })] : []),
+  ];
+}
+
+function historyOf({ historyRevisions, historySeconds }: NodeConfig): HistoryLimits {
+  return {
+    ...(historyRevisions === undefined ? {} : { keepRevisions: historyRevisions }),
+    ...(historySeconds === undefined ? {} : { keepMs: historySeconds * 1000 }),
+  };
+}

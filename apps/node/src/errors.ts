@@ -1,0 +1,78 @@
+import { FabricError, shortId, type NodeId } from "@revoada/fabric";
+
+/** Invalid command-line usage. */
+export class CliUsageError extends FabricError {}
+
+/** A setting is wrong; the message begins with where it was made: a flag, a variable, or file, line and column. */
+export class ConfigInvalidError extends FabricError {
+  constructor(source: string, message: string) {
+    super("CONFIG_INVALID", `${source}: ${message}`);
+  }
+}
+
+/** No daemon answers for a data directory. */
+export class NodeUnreachableError extends FabricError {
+  constructor(directory: string, why: string, cause?: unknown) {
+    super("NODE_UNREACHABLE", `no node answers for ${directory}: ${why}`, { retryable: true, cause });
+  }
+}
+
+/** A data directory cannot be reset. Nothing was deleted. */
+export class ResetRefusedError extends FabricError {
+  constructor(directory: string, why: string) {
+    super("NODE_RESET_REFUSED", `cannot reset ${directory}: ${why}`);
+  }
+}
+
+/** The cluster's face has no endpoint of its own, so there is nothing to listen. */
+export class FaceDoesNotListenError extends FabricError {
+  constructor(face: string) {
+    super("NODE_FACE_DOES_NOT_LISTEN", `face ${face} has no network endpoint: leave --face-listen out`);
+  }
+}
+
+/** An invalid signing request or response file. */
+export class OperatorFileError extends FabricError {
+  constructor(file: string, why: string) {
+    super("OPERATOR_FILE_INVALID", `${file}: ${why}`);
+  }
+}
+
+/** The key is not an active operator key. */
+export class OperatorKeyError extends FabricError {
+  constructor(key: NodeId, inForce: readonly NodeId[]) {
+    super(
+      "OPERATOR_KEY_UNKNOWN",
+      `${shortId(key)} is not an operator key in force (${inForce.map(shortId).join(", ") || "the cluster has none"})`,
+    );
+  }
+}
+
+/** The node was started programmatically and has no settings to reload. */
+export class NotReloadableError extends FabricError {
+  constructor() {
+    super("NODE_NOT_RELOADABLE", "the settings of this node cannot be read again: it was started by a program");
+  }
+}
+
+/** A declaration switch did not converge in time and was rolled back. */
+export class SwitchUndoneError extends FabricError {
+  constructor(reason: string) {
+    super("CLUSTER_SWITCH_UNDONE", `the switch was taken back: ${reason}`);
+  }
+}
+
+/** Timed out waiting for a declaration switch. */
+export class SwitchUnfinishedError extends FabricError {
+  constructor(waitedMs: number, missing: string | undefined) {
+    const why = missing === undefined ? "" : `: ${missing}`;
+    super("CLUSTER_SWITCH_UNFINISHED", `the new shape does not stand after ${waitedMs} ms${why}`, { retryable: true });
+  }
+}
+
+/** The service of the host cannot be installed or removed. */
+export class ServiceError extends FabricError {
+  constructor(message: string, cause?: unknown) {
+    super("NODE_SERVICE_FAILED", message, { cause });
+  }
+}

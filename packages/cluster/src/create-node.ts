@@ -1,0 +1,92 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { FabricError } from "@revoada/fabric";
+import type { HostedNode, NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
+import { refuseUnknown, type NodeStatus } from "@revoada/host/client";
+import { declaredFace } from "./builtin-faces.ts";
+
+/** Options of {@link createNode}. */
+export interface CreateNodeOptions extends NodeOptions {
+  /** Replaces layers. A function gets the defaults, to wrap them. */
+  readonly layers?: Partial<NodeLayers> | ((defaults: NodeLayers) => Partial<NodeLayers>) | undefined;
+  /** Whether the node starts itself again after a key rotation, or to repair a damaged store or a forked log. Default: true. */
+  readonly restarts?: boolean | undefined;
+}
+
+/** A member of a cluster. Disposing of it is `stop()`. Read `cluster` when you use it: a restart replaces it. */
+export interface Node extends HostedNode, AsyncDisposable {
+  /**
+   * Waits until the cluster has its first shape and a quorum, and this node serves its faces. Rejects with `NODE_NOT_READY` and the reason after
+   * `timeoutMs`, by default a minute, or when a face keeps failing.
+   */
+  ready(options?: { readonly timeoutMs?: number }): Promise<void>;
+}
+
+const readyPollMs = 25;
+/** Lets a face that failed for lack of a leader try again. */
+const faceFailureMs = 5_000;
+
+/**
+ * Starts one durable member: founds a cluster, joins one, or resumes from its directory. Does not wait for other nodes; see {@link Node.ready}.
+ *
+ * @example
+ * ```ts
+ * await using node = await createNode({ directory, listen, join, faces: [kubernetes()], services: [workloads({ runtimes: [processes()] })] });
+ * ```
+ */
+export async function createNode({ layers: own = {}, restarts = true, ...options }: CreateNodeOptions): Promise<Node> {
+  const [{ hostNode, runAgain }, { defaultLayers }] = await Promise.all([
+    import("@revoada/host"),
+    import("./default-layers.ts"),
+  ]);
+  const defaults = defaultLayers();
+  const replaced = typeof own === "function" ? own(defaults) : own;
+  refuseUnknown("layers", replaced, Object.keys(defaults) as (keyof NodeLayers)[]);
+  const parts = { layers: { ...defaults, ...replaced }, declaredFace };
+  let current = await hostNode(options, parts);
+  let restarting: Promise<unknown> | undefined;
+  let runs = 0;
+  const run = async (): Promise<NodeEnd> => {
+    // The cluster may have switched its declaration since the options were compared with it.
+    const again = { ...options, signal: undefined, accept: async () => undefined };
+    if (runs++ > 0) await (restarting = hostNode(again, parts).then((next) => (current = next)));
+    return current.ended;
+  };
+  const stopped = new AbortController();
+  const stop = async (how: "stop" | "discard"): Promise<void> => {
+    stopped.abort();
+    await restarting?.catch(() => undefined);
+    await current[how]();
+  };
+  return {
+    name: current.name,
+    get cluster() {
+      return current.cluster;
+    },
+    ended: (restarts ? runAgain(run, stopped.signal) : run()).catch((error: unknown) => ({ reason: "failed", error })),
+    status: () => current.status(),
+    ready: ({ timeoutMs = 60_000 } = {}) => awaitReady(() => current.status(), timeoutMs),
+    kubeconfig: (order) => current.kubeconfig(order),
+    joinToken: (order) => current.joinToken(order),
+    rediscover: (sources) => current.rediscover(sources).then(() => void (options.discovery = sources)),
+    rotateKey: (order) => current.rotateKey(order),
+    leave: (order) => current.leave(order),
+    stop: () => stop("stop"),
+    discard: () => stop("discard"),
+    [Symbol.asyncDispose]: () => stop("stop"),
+  };
+}
+
+async function awaitReady(status: () => NodeStatus, timeoutMs: number): Promise<void> {
+  const untilMs = performance.now() + timeoutMs;
+  for (let soundMs = performance.now(); ; await sleep(readyPollMs)) {
+    const { condition, awaits, faces, consensus } = status();
+    const isFormed = condition !== "forming" && condition !== "no-quorum" && !consensus.joint;
+    const face = faces.find(({ state }) => state === "failed") ?? faces.find(({ state }) => state === "starting");
+    if (isFormed && face === undefined) return;
+    const nowMs = performance.now();
+    if (!isFormed || face?.state !== "failed") soundMs = nowMs;
+    if (nowMs < Math.min(untilMs, soundMs + faceFailureMs)) continue;
+    const why = isFormed ? `face ${face?.name}: ${face?.error ?? "still starting"}` : (awaits ?? condition);
+    throw new FabricError("NODE_NOT_READY", `the node is not ready: ${why}`, { retryable: true });
+  }
+}

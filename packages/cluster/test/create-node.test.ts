@@ -1,0 +1,119 @@
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import {
+  Cluster,
+  createNode,
+  prescribedHomelab,
+  prescribedSolo,
+  processes,
+  quorum3m,
+  solo,
+  workloads,
+  type NodeLayers,
+  type NodeService,
+} from "@revoada/cluster";
+import { identityFromSeed } from "@revoada/attest-blake3";
+import { systemClock, systemRandom } from "@revoada/fabric/node";
+import type { Duty, Transport } from "@revoada/fabric";
+import { memoryNetwork } from "@revoada/fabric/memory";
+import { defaultPolicies, shapedTopology } from "@revoada/topology";
+import { expect, onTestFinished, test, vi } from "vitest";
+
+const raw = () => Cluster.builder().facePureRaft("raw");
+const declaration = raw().strategy(prescribedSolo()).topology(solo()).declaration();
+const ofThree = raw().strategy(prescribedHomelab()).topology(quorum3m()).declaration();
+const lamp = { kind: "Lamp", name: "desk" };
+const body = "{ apiVersion: v1, kind: Lamp, metadata: { name: desk } }";
+
+function place() {
+  const parent = mkdtempSync(join(tmpdir(), "revoada-test-"));
+  onTestFinished(() => rmSync(parent, { recursive: true }));
+  return { directory: join(parent, "node"), listen: "127.0.0.1:0" };
+}
+
+test("a node resumes from its directory alone, and refuses another declaration", async () => {
+  const where = place();
+  await using first = await createNode({ ...where, declaration, name: "attic" });
+  await first.cluster.apply({ format: "yaml", body });
+  await first.stop();
+  expect(await first.ended).toEqual({ reason: "stopped" });
+  await expect(createNode({ ...where, declaration: ofThree })).rejects.toMatchObject({
+    code: "CLUSTER_DECLARATION_MISMATCH",
+  });
+  await using second = await createNode(where);
+  expect([second.name, (await second.cluster.get(lamp)).ref]).toEqual(["attic", lamp]);
+});
+
+test.for([
+  ["pass `declaration`", {}],
+  ["dataDir", { declaration, dataDir: "data" }],
+  ["raft", { declaration, layers: { raft: () => undefined } }],
+  ["a DNS label", { declaration, name: "Attic" }],
+  ["zone", { declaration, zone: "" }],
+  ["each service once", { declaration, services: [workloads(), workloads()] }],
+  ["token", { join: "rvd1nonsense" }],
+] as const)("invalid options are refused with %j before the directory is made", async ([message, options]) => {
+  const where = place();
+  await expect(createNode({ ...where, ...(options as object) })).rejects.toThrow(message);
+  expect(existsSync(where.directory)).toBe(false);
+});
+
+test("a misspelled option of a service or runtime is refused", () => {
+  expect(() => workloads({ runtime: [] } as never)).toThrow("runtimes");
+  expect(() => processes({ user: "root" } as never)).toThrow("ownUser");
+});
+
+test("a topology, a policy, a duty and a service that are passed as values run, and are disposed of", async () => {
+  const steps = new Set<string>();
+  const begin = (name: string) => (steps.add(name), { [Symbol.asyncDispose]: async () => void steps.delete(name) });
+  const duty: Duty = { name: "test.duty", kind: "singleton", start: async () => begin("duty") };
+  const service: NodeService = { name: "test", create: () => ({ start: ({ node }) => begin(node.name) }) };
+  const decide = vi.fn<() => void>();
+  await using cluster = await raw()
+    .strategy(prescribedHomelab())
+    .topology(shapedTopology({ name: "own", minNodes: 3, targetMasters: (eligible) => eligible }))
+    .nodeOptions({ duties: [duty], services: [service], policies: [{ name: "test", decide }, ...defaultPolicies] })
+    .start();
+  await expect.poll(() => [...steps].toSorted()).toEqual(["duty", "node-1", "node-2", "node-3"]);
+  expect(decide).toHaveBeenCalled();
+  await cluster.shutdown();
+  expect([...steps]).toEqual([]);
+});
+
+test("a replaced layer is used instead of the default", async () => {
+  const network = memoryNetwork({ clock: systemClock(), random: systemRandom() });
+  const made: Transport[] = [];
+  const transport: NodeLayers["transport"] = ({ privateKey }) => {
+    made.push(network.transport(identityFromSeed(privateKey).id));
+    return made.at(-1)!;
+  };
+  await using cluster = await raw()
+    .strategy(prescribedHomelab())
+    .topology(quorum3m())
+    .nodeOptions({ layers: { transport } })
+    .start();
+  await cluster.apply({ format: "yaml", body });
+  expect(cluster.nodes.map((node) => node.status().listen)).toEqual(made.map((one) => one.listening()));
+});
+
+test("with given layers, the builder and startWith start those and no nodes", async () => {
+  await using node = await createNode({ ...place(), declaration });
+  const { layers } = node.cluster.running();
+  const failure = new Error("the given origin was asked");
+  const own = { ...layers, origin: () => Promise.reject(failure) };
+  await expect(Cluster.startWith(declaration, own)).rejects.toBe(failure);
+  await expect(raw().strategy(prescribedSolo()).topology(solo()).layers(own).start()).rejects.toBe(failure);
+});
+
+test("a founder that waits for others says so", async () => {
+  await using node = await createNode({ ...place(), declaration: ofThree });
+  await expect(node.ready({ timeoutMs: 0 })).rejects.toMatchObject({ code: "NODE_NOT_READY" });
+});
+
+test("a node starts itself again under its next key", async () => {
+  await using cluster = await Cluster.startWith(ofThree);
+  const node = cluster.nodes[2]!;
+  const next = await node.rotateKey({ timeoutMs: 20_000 });
+  await expect.poll(() => node.status()).toMatchObject({ id: next, replica: "voter" });
+});

@@ -1,0 +1,40 @@
+/**
+ * What a tool needs to find a node and read its reports. It loads none of the node.
+ *
+ * @packageDocumentation
+ */
+export { refuseUnknown } from "./checks.ts";
+export type { BlobLine, ProviderLine, Removal } from "./content/blob-verbs.ts";
+export type { OperatorReport, PendingReport } from "./control/approval-control.ts";
+export type { BlockLine, ChainReport, ExplainReport } from "./control/chain-report.ts";
+export type { ArchiveReport, HealthReport } from "./control/control.ts";
+export type { ShiftReport, TokenLine } from "./control/operator-control.ts";
+export { toPlain } from "./control/plain.ts";
+export type { PodOrder } from "./control/pod-control.ts";
+export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "./control/switch-control.ts";
+export {
+  DataDirectory,
+  dataPaths,
+  findSocket,
+  isNodeName,
+  readNodeFile,
+  resetMark,
+} from "./data-directory/data-directory.ts";
+export type { NodeFile } from "./data-directory/node-file.ts";
+export { loadPeers } from "./data-directory/peers-file.ts";
+export { defaultListen, defaultPort, defaultStateCheckSeconds } from "./defaults.ts";
+export {
+  CliFileError,
+  CliFileTooLargeError,
+  DataUnavailableError,
+  FacePackageError,
+  NameChangedError,
+  NodeFailedError,
+  NodeLeftError,
+  NotInitialisedError,
+  OtherStoreError,
+  PackageMissingError,
+} from "./errors.ts";
+export { readBounded } from "./files.ts";
+export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } from "./monitoring/status.ts";
+export { version } from "./version.ts";

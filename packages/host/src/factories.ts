@@ -1,0 +1,54 @@
+import { refuseUnknown, requirePackage } from "./checks.ts";
+import type { ContentOptions } from "./content/options.ts";
+import type { NodeService } from "./service.ts";
+import type { ProcessOptions } from "./workloads/options.ts";
+import type { WorkloadOptions } from "./workloads/pod-runner.ts";
+import type { RuntimePlugin } from "./workloads/runtime-plugin.ts";
+
+/** Runs pods: the agent on this node, and the scheduler and controllers on one master. */
+export function workloads(options: WorkloadOptions = {}): NodeService {
+  refuseUnknown("workloads", options, ["runtimes", "network", "diskReserveBytes", "memoryReserveBytes"]);
+  const network = options.network ?? (options.runtimes?.some(({ needsNetwork }) => needsNetwork) ? {} : undefined);
+  if (network !== undefined) {
+    refuseUnknown("workloads.network", network, ["mode", "range", "cniConfigDir", "resolvConf"]);
+    requirePackage("@revoada/pod-network", "the pod network");
+  }
+  return {
+    name: "workloads",
+    create: async () => (await import("./workloads/workload-service.ts")).workloadService({ ...options, network }),
+  };
+}
+
+/** Runs containers that have no image as processes. Anyone who may create pods can then start programs on this machine. */
+export function processes(options: ProcessOptions = {}): RuntimePlugin {
+  refuseUnknown("processes", options, ["ownUser", "ids"]);
+  const load = () => import("./workloads/process-runtime.ts");
+  return {
+    name: "process",
+    open: async (context) => (await load()).openProcesses(options, context),
+    remove: async (directory, graceMs) => (await load()).stopProcesses(directory, graceMs),
+  };
+}
+
+/**
+ * Runs images through the CRI runtime at `socket`. The default, `auto`, takes the machine's runtime if no other orchestrator uses it; `off` only
+ * removes the containers of earlier starts. Needs `@revoada/runtime-cri` and `@revoada/pod-network`.
+ */
+export function containers(options: { readonly socket?: string | undefined } = {}): RuntimePlugin {
+  refuseUnknown("containers", options, ["socket"]);
+  requirePackage("@revoada/runtime-cri", "containers()");
+  const load = () => import("./workloads/container-runtime.ts");
+  return {
+    name: "cri",
+    needsNetwork: true,
+    open: async (context) => (await load()).openContainers(options.socket ?? "auto", context),
+    remove: async (directory, graceMs) => (await load()).removeContainers(directory, graceMs),
+  };
+}
+
+/** Blobs, the image registry, and resources above 1 MiB. Give it to all nodes or to none. Needs `@revoada/content-p2p`. */
+export function content(options: ContentOptions = {}): NodeService {
+  refuseUnknown("content", options, ["registry", "mirrors", "quotaBytes", "uploadBytesPerSecond"]);
+  requirePackage("@revoada/content-p2p", "content()");
+  return { name: "content", create: async () => new (await import("./content/node-content.ts")).NodeContent(options) };
+}

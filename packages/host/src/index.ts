@@ -1,0 +1,26 @@
+/**
+ * Hosts one node over layers that it is given. `createNode` of `@revoada/cluster` supplies them, and is what most programs want.
+ *
+ * @packageDocumentation
+ */
+export { startFormingControl } from "./control/forming-control.ts";
+export type {
+  LogParts,
+  NodeConsensusParts,
+  NodeEnvironment,
+  NodeLayers,
+  NodeMembershipParts,
+  StoreParts,
+  TransportParts,
+} from "./layers.ts";
+export { parseExpectedNodes } from "./start/expect/expectation.ts";
+export type { AskedExpectation } from "./start/expect/together.ts";
+export { hostNode, type HostParts } from "./start/host-node.ts";
+export { openIdentity, parseJoinToken } from "./start/prepare.ts";
+export { groupIdOf } from "./start/prepared-node.ts";
+export { runAgain } from "./start/run-again.ts";
+export type { HostedNode, NodeEnd } from "./node-process.ts";
+export type { FindTopology, NodeOptions } from "./options.ts";
+export { containerDirectory, removeContainers, removePodNetwork } from "./workloads/container-runtime.ts";
+export { keepVolumes } from "./workloads/local-volumes.ts";
+export { processDirectory, stopProcesses } from "./workloads/process-runtime.ts";

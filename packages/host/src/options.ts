@@ -1,0 +1,114 @@
+import {
+  InvalidValueError,
+  type Address,
+  type Duty,
+  type FacePlugin,
+  type Genesis,
+  type Logger,
+  type NodeId,
+  type TopologyStrategy,
+} from "@revoada/fabric";
+import { nodeDisk } from "@revoada/fabric/node";
+import { fileArchive, type ChainLimits, type ClusterDeclaration, type HistoryLimits } from "@revoada/formation";
+import { topologyByName, type Policy } from "@revoada/topology";
+import { refuseUnknown } from "./checks.ts";
+import { isNodeName } from "./data-directory/data-directory.ts";
+import type { DiscoverySource } from "./peers/sources.ts";
+import type { NodeService } from "./service.ts";
+import type { AskedExpectation } from "./start/expect/together.ts";
+
+/** What a node is made of, and how it comes to its cluster. */
+export interface NodeOptions {
+  /** The data directory. It is created if needed. If it belongs to a cluster, the node resumes there. */
+  readonly directory: string;
+  /** Founds this cluster, unless `join` is given. A node that joins or resumes compares it with the committed one. */
+  readonly declaration?: ClusterDeclaration | undefined;
+  /** A join token. The founder writes one to the file `join-token` in its directory. */
+  readonly join?: string | undefined;
+  /** Founds the cluster together with these nodes, which all start with the same options. */
+  readonly expect?: AskedExpectation | undefined;
+  /** The operator keys of a new cluster whose strategy requires signatures. A function is called on the founder only. */
+  readonly operators?:
+    | readonly NodeId[]
+    | ((declaration: ClusterDeclaration) => Promise<readonly NodeId[]>)
+    | undefined;
+  /** `host:port` for peers. Default: that of the last start, else `127.0.0.1:7400`. */
+  readonly listen?: Address | undefined;
+  /** The address that peers dial, if it is not `listen`. */
+  readonly advertise?: Address | undefined;
+  /** Serves `/healthz` and `/metrics` there. */
+  readonly adminListen?: Address | undefined;
+  /** A DNS label. Default: that of the last start, else the host's name with a part of the node's id. */
+  readonly name?: string | undefined;
+  readonly zone?: string | undefined;
+  readonly rack?: string | undefined;
+  /** The version that upgrade migration compares. Default: that of this release. */
+  readonly upgradeVersion?: string | undefined;
+  readonly faces?: readonly FacePlugin[] | undefined;
+  /** Such as `workloads()` and `content()`. A node with a face has `workloads()` without runtimes by default. */
+  readonly services?: readonly NodeService[] | undefined;
+  /** Work for the masters. Must be the same on every node. */
+  readonly duties?: readonly Duty[] | undefined;
+  /** How the formation loop decides, in order. Must be the same on every node. */
+  readonly policies?: readonly Policy[] | undefined;
+  /** Finds peers whose addresses have changed, such as `seeds()` and `libp2p()`. */
+  readonly discovery?: readonly DiscoverySource[] | undefined;
+  /** The topologies that this node may follow. Default: that of `declaration`, and the built-in ones. */
+  readonly topologies?: (() => Promise<FindTopology>) | undefined;
+  /** Replaces the comparison with `declaration` when the node joins or resumes. A rejection fails the start. */
+  readonly accept?: ((committed: ClusterDeclaration, genesis: Genesis) => Promise<void>) | undefined;
+  readonly history?: HistoryLimits | undefined;
+  /** Where old blocks of the chain are archived, and how many stay. Without a directory, all stay. */
+  readonly chainArchive?:
+    | { readonly directory?: string | undefined; readonly keepBlocks?: number | undefined }
+    | undefined;
+  /** Lets the leader answer reads without asking a majority, which relies on the rates of clocks. */
+  readonly leaseReads?: boolean | undefined;
+  /** The time between comparisons of the replicas' states. Default: an hour. */
+  readonly stateCheckMs?: number | undefined;
+  /** Default: silent. */
+  readonly logger?: Logger | undefined;
+  /** Abandons a start that is under way. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Finds a topology by its name; throws `TOPOLOGY_UNKNOWN` for a name that it does not know. */
+export type FindTopology = (name: string, options?: { readonly minNodes?: number }) => TopologyStrategy;
+
+const optionNames: readonly (keyof NodeOptions)[] = [
+  ...(["directory", "declaration", "join", "expect", "operators", "listen", "advertise", "adminListen"] as const),
+  ...(["name", "zone", "rack", "upgradeVersion", "faces", "services", "duties", "policies", "discovery"] as const),
+  ...(["topologies", "accept", "history", "chainArchive", "leaseReads", "stateCheckMs", "logger", "signal"] as const),
+];
+
+/** Checks what no layer checks before the data directory is written. Throws `FABRIC_INVALID_VALUE`. */
+export function checkOptions(options: NodeOptions): void {
+  refuseUnknown("node", options, optionNames);
+  const { directory, name, services = [], stateCheckMs = 1 } = options;
+  if (typeof directory !== "string" || directory === "") throw new InvalidValueError("directory", directory, "a path");
+  if (name !== undefined && !isNodeName(name)) throw new InvalidValueError("name", name, "a DNS label");
+  for (const place of ["zone", "rack"] as const)
+    if (!/^.{1,64}$/.test(options[place] ?? "default"))
+      throw new InvalidValueError(place, options[place], "1 to 64 characters");
+  if (!(stateCheckMs > 0)) throw new InvalidValueError("stateCheckMs", stateCheckMs, "a positive number");
+  const repeated = services.find((one, index) => services.findIndex((other) => other.name === one.name) < index);
+  if (repeated !== undefined) throw new InvalidValueError("services", repeated.name, "each service once");
+}
+
+/** The topologies that a node may follow now. */
+export async function topologiesOf({ topologies, declaration }: NodeOptions): Promise<FindTopology> {
+  if (topologies !== undefined) return topologies();
+  const own = declaration?.topology;
+  return (name, options = {}) =>
+    own?.name === name && (options.minNodes ?? own.minNodes) === own.minNodes ? own : topologyByName(name, options);
+}
+
+/** The archive in a directory, by default the configured one. */
+export function archiveOf(
+  { chainArchive = {} }: NodeOptions,
+  directory: string | undefined = chainArchive.directory,
+): ChainLimits | undefined {
+  if (directory === undefined) return undefined;
+  const { keepBlocks } = chainArchive;
+  return { sink: fileArchive(nodeDisk(directory), directory), ...(keepBlocks === undefined ? {} : { keepBlocks }) };
+}

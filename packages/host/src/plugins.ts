@@ -1,0 +1,18 @@
+/**
+ * The services, runtimes and discovery sources that a node can be given. Each loads its code when the node starts.
+ *
+ * @packageDocumentation
+ */
+export type { ContentOptions } from "./content/options.ts";
+export { containers, content, processes, workloads } from "./factories.ts";
+export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
+export type { NodePrograms, NodeService, Provided, ServiceContext, ServiceInstance } from "./service.ts";
+export type { PodNetworkOptions, ProcessOptions } from "./workloads/options.ts";
+export type { WorkloadOptions } from "./workloads/pod-runner.ts";
+export type {
+  OpenedRuntime,
+  PodHostPort,
+  RuntimeContext,
+  RuntimeNetwork,
+  RuntimePlugin,
+} from "./workloads/runtime-plugin.ts";

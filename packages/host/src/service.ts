@@ -1,0 +1,96 @@
+import type { ClusterKeys } from "@revoada/access";
+import type {
+  Address,
+  AgentAccess,
+  Catalog,
+  ClusterAccess,
+  ClusterNodes,
+  ContentRouter,
+  Control,
+  Duty,
+  FacePlugin,
+  NodeId,
+  ObjectCatalog,
+  Transport,
+} from "@revoada/fabric";
+import type { ClusterOperations } from "@revoada/formation";
+import type { NodeEnvironment } from "./layers.ts";
+
+/** Something that runs on one node for as long as the node does. One value may serve several nodes and starts. */
+export interface NodeService {
+  readonly name: string;
+  /** Called at each start, before the node has a cluster. Loads code and acquires nothing. A rejection fails the start. */
+  create(): ServiceInstance | Promise<ServiceInstance>;
+}
+
+/** A service during one run of one node. */
+export interface ServiceInstance {
+  /** Called once the member runs, with or without a quorum. The result is disposed of when the node stops. */
+  start(context: ServiceContext): AsyncDisposable | void;
+  /** Work that it adds for the masters. */
+  readonly duties?: readonly Duty[];
+  /** Wraps the catalog of this node's replica (`local`), or the one that works without a replica too (`shared`). */
+  wrapCatalog?<T extends Catalog>(catalog: T, which: "local" | "shared"): T;
+  /** What it offers to the node and the other services. */
+  readonly provides?: Provided;
+}
+
+/** What services offer each other. */
+export interface Provided {
+  readonly programs?: NodePrograms;
+  /** The node's image registry: its configured addresses, and a URL on loopback that needs no token for pulls. */
+  readonly registry?: { readonly addresses: readonly Address[]; url(): Promise<string> };
+}
+
+/** The programs of a node. */
+export interface NodePrograms {
+  /** Logs, commands and ports of pods, on whatever node they run. */
+  readonly agents: AgentAccess;
+  readonly podRange: string | undefined;
+  readonly diskReserveBytes: number | undefined;
+  reports(): readonly RuntimeReport[];
+  /** The node stops and will come back. */
+  prepareStop(): Promise<void>;
+  /** Stops all programs for good. Their volumes stay. */
+  end(): Promise<void>;
+}
+
+/** The state of a runtime or of Service forwarding, as `status` shows it. */
+export interface RuntimeReport {
+  readonly name: string;
+  readonly state: "running" | "starting" | "unused";
+  /** The version or mode. */
+  readonly detail?: string;
+  readonly error?: string;
+}
+
+/** The node that a service runs on. */
+export interface ServiceContext extends NodeEnvironment {
+  readonly node: {
+    readonly id: NodeId;
+    readonly name: string;
+    /** The ids before its last key rotations. */
+    readonly formerIds: readonly NodeId[];
+    readonly addresses: readonly Address[];
+    readonly advertise: Address | undefined;
+    readonly adminListen: Address | undefined;
+  };
+  /** The data directory. */
+  readonly directory: string;
+  readonly cluster: ClusterOperations;
+  readonly nodes: ClusterNodes;
+  readonly access: ClusterAccess & Pick<ClusterKeys, "issuePodToken" | "isCurrentToken" | "onChange">;
+  readonly transport: Transport;
+  /** Finds nothing unless a discovery source has a DHT. */
+  readonly dht: ContentRouter;
+  /** The methods of the control socket. */
+  readonly control: Control;
+  readonly faces: readonly FacePlugin[];
+  /** Encrypts and decrypts Secrets. Calls wait while another machine may have taken this node's name. */
+  readonly catalog: Catalog;
+  /** The objects of that catalog. Only `get` decrypts. */
+  readonly objects: ObjectCatalog;
+  readonly provided: Provided;
+  /** Aborts once the services have stopped. */
+  readonly signal: AbortSignal;
+}

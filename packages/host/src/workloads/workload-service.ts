@@ -1,0 +1,33 @@
+import type { AgentAccess } from "@revoada/fabric";
+import { registerPodControl } from "../control/pod-control.ts";
+import type { ServiceContext, ServiceInstance } from "../service.ts";
+import { controllersOf, markFounded } from "./controllers.ts";
+import { PodRunner, type WorkloadOptions } from "./pod-runner.ts";
+
+/** Runs the node's agent, and the scheduler and controllers while this node holds their duty. */
+export function workloadService(options: WorkloadOptions): ServiceInstance {
+  const node = Promise.withResolvers<ServiceContext>();
+  let pods: PodRunner | undefined;
+  const agents: AgentAccess = { open: (...call) => node.promise.then(() => (pods as PodRunner).agents.open(...call)) };
+  return {
+    duties: [controllersOf(node.promise, agents)],
+    provides: {
+      programs: {
+        agents,
+        podRange: options.network?.range,
+        diskReserveBytes: options.diskReserveBytes,
+        reports: () => pods?.reports() ?? [],
+        prepareStop: async () => pods?.prepareStop(),
+        end: async () => pods?.endPrograms(),
+      },
+    },
+    start(context) {
+      const { cluster, control, nodes } = context;
+      if (cluster.origin().founding) void markFounded(cluster, context);
+      registerPodControl(control, { nodes, agents });
+      pods = new PodRunner({ ...context, ...options });
+      node.resolve(context);
+      return pods;
+    },
+  };
+}
