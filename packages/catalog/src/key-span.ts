@@ -1,4 +1,5 @@
-import { commonLength, compareBytes } from "./core/bytes.ts";
+import { compareBytes } from "@revoada/fabric/util";
+import { commonLength } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";
 

@@ -1,6 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
 import { type CatalogEntry, type ClusterId, copyBytes, type StoreReader } from "@revoada/fabric";
-import { compareBytes, concatBytes, equalBytes, readUint32, writeUint32 } from "./core/bytes.ts";
+import { compareBytes, concatBytes, equalBytes, readUint32, writeUint32 } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./core/cbor.ts";
 import type { StagedEntry } from "./core/command.ts";
 import { catalogLimits, keyFault } from "./core/limits.ts";
@@ -61,7 +61,7 @@ export function* writeSnapshot(
     return bytes;
   };
   const header = { revision: state.revision, ...(clusterId === undefined ? {} : { clusterId }) };
-  yield hashed(concatBytes(preamble(), frame(kinds.header, encodeCanonical(header))));
+  yield hashed(concatBytes([preamble(), frame(kinds.header, encodeCanonical(header))]));
   let pending: CatalogEntry[] = [];
   let size = 0;
   let count = 0;
@@ -137,7 +137,7 @@ export class SnapshotReader {
   }
 
   #push(chunk: Uint8Array): void {
-    this.#buffer = this.#buffer.length === 0 ? copyBytes(chunk) : concatBytes(this.#buffer, chunk);
+    this.#buffer = this.#buffer.length === 0 ? copyBytes(chunk) : concatBytes([this.#buffer, chunk]);
     if (!this.#begun && !this.#begin()) return;
     while (this.#next());
   }

@@ -1,5 +1,6 @@
 import type { CatalogEntry, Clock, Revision, WatchBatch } from "@revoada/fabric";
-import { boundsOf, compareBytes, inRange, type KeyRange } from "./core/bytes.ts";
+import { compareBytes } from "@revoada/fabric/util";
+import { boundsOf, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 import type { KeySpan } from "./key-span.ts";
 import type { ReadPacer } from "./read-pacer.ts";

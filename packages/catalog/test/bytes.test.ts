@@ -1,5 +1,5 @@
+import { readCounter, writeCounter } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
-import { readCounter, writeCounter } from "../src/core/bytes.ts";
 
 test.each([0, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 33 - 1, 2 ** 48 + 2 ** 31, Number.MAX_SAFE_INTEGER])(
   "the counter %i is stored as a big-endian 64-bit integer",

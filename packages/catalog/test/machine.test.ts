@@ -1,13 +1,13 @@
 import { catalogMachine, memoryStore } from "@revoada/catalog";
 import type { ApplyContext, MachineStore } from "@revoada/fabric";
 import fc from "fast-check";
+import { compareBytes } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 import { encodeChunk, encodeCommand, type CatalogCommand } from "../src/core/command.ts";
 import { firstDigest } from "../src/core/restoring.ts";
 import { nextDigest } from "../src/restore-digest.ts";
 import { decodeOutcome, type CommandOutcome } from "../src/core/result.ts";
 import { parseVersionKey, versionBound, versionKey } from "../src/core/store-keys.ts";
-import { compareBytes } from "../src/core/bytes.ts";
 import { put, text } from "./support.ts";
 
 const context = { writable: true } as ApplyContext;

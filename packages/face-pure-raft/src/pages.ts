@@ -17,6 +17,7 @@ import {
   type Consistency,
   type StoredResource,
 } from "@revoada/fabric";
+import { compareBytes, keyAfter } from "@revoada/fabric/util";
 import { decodeStored, storedBody, type StoredValue } from "@revoada/format";
 import { FaceInvalidPageTokenError } from "./errors.ts";
 import { decodePageToken, encodePageToken } from "./page-token.ts";
@@ -111,11 +112,11 @@ export async function readPage(
   const most = checkLimit(request.limit, limits.items);
   const position = request.next === undefined ? undefined : decodePageToken(request.next);
   const { start, end } = resourceRange(selector);
-  if (position !== undefined && (compare(position.after, start) < 0 || compare(position.after, end) >= 0)) {
+  if (position !== undefined && (compareBytes(position.after, start) < 0 || compareBytes(position.after, end) >= 0)) {
     throw new FaceInvalidPageTokenError("is of another selector");
   }
   let after = position?.after;
-  let from = after === undefined ? start : successor(after);
+  let from = after === undefined ? start : keyAfter(after);
   let revision: Revision | undefined = position?.revision ?? firstRevision;
   let batch = Math.min(firstBatch, most + 1);
   let bytes = 0;
@@ -141,17 +142,17 @@ export async function readPage(
       const ref = findResourceRef(entry.key);
       const matches = ref !== undefined && matchesSelector(selector, ref);
       const item = matches ? listedResourceOf(formats, entry, { format, ref }) : undefined;
-      if (matches && item === undefined) from = successor(entry.key);
+      if (matches && item === undefined) from = keyAfter(entry.key);
       else if (item !== undefined) {
         bytes += item.body.length;
         const full = items.length === most || (bytes > limits.bytes && items.length > 0);
         if (full && after !== undefined) return { revision, ...age, items, next: encodePageToken({ revision, after }) };
         items.push(item);
-        from = successor(entry.key);
-      } else if (compare(entry.key, from) >= 0) from = nextMatchingKey(selector, entry.key) ?? end;
+        from = keyAfter(entry.key);
+      } else if (compareBytes(entry.key, from) >= 0) from = nextMatchingKey(selector, entry.key) ?? end;
       after = entry.key;
     }
-    if (!range.more || range.entries.length === 0 || compare(from, end) >= 0) return { revision, ...age, items };
+    if (!range.more || range.entries.length === 0 || compareBytes(from, end) >= 0) return { revision, ...age, items };
     batch = nextBatch(range.entries, limits.bytes);
     // Other events are handled between two batches.
     await new Promise<void>((resolve) => clock.nextTurn(resolve));
@@ -169,15 +170,4 @@ function checkLimit(limit: number | undefined, most: number): number {
   if (limit === undefined) return most;
   if (Number.isSafeInteger(limit) && limit >= 1) return Math.min(limit, most);
   throw new InvalidValueError("limit", limit, "a whole number from 1");
-}
-
-function compare(one: Uint8Array, other: Uint8Array): number {
-  return Buffer.compare(one, other);
-}
-
-/** The least key above another. */
-function successor(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1);
-  next.set(key);
-  return next;
 }

@@ -1,5 +1,5 @@
+import { toHex } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
-import { toHex } from "../src/core/bytes.ts";
 import { encodeFrame } from "../src/core/frames.ts";
 import { encodeRecord, encodeVerdict } from "../src/core/items.ts";
 import { clusterId, identityOf } from "./identities.ts";

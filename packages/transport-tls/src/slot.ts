@@ -1,4 +1,5 @@
 import type { AdmissionPolicy, NodeId, Protocol, TransportChannel, TransportEvent } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import { Connection, type ConnectionHost } from "./connection.ts";
 import { backoffMs } from "./core/backoff.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
@@ -232,7 +233,7 @@ export class Slot implements WatchedChannel {
     const settlement = settle({
       localIsLower: this.#host.localId < this.peer,
       dial: this.#dial?.stage ?? "none",
-      live: live && { dialledHere: live.wire.dialledHere, sameSession: equal(live.session, inbound.session) },
+      live: live && { dialledHere: live.wire.dialledHere, sameSession: equalBytes(live.session, inbound.session) },
     });
     switch (settlement) {
       case "welcome":
@@ -312,7 +313,7 @@ export class Slot implements WatchedChannel {
     this.#dial = new Dial(target, this.#host.dialOptions(), {
       session: this.#host.session,
       admits: () => this.#admitted(),
-      isLive: (binding) => this.#live !== undefined && equal(this.#live.wire.binding, binding),
+      isLive: (binding) => this.#live !== undefined && equalBytes(this.#live.wire.binding, binding),
       done: (outcome) => this.#onDialled(outcome),
     });
   }
@@ -424,8 +425,4 @@ export class Slot implements WatchedChannel {
     this.#cancelRetry?.();
     this.#cancelRetry = undefined;
   }
-}
-
-function equal(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && left.every((byte, index) => byte === right[index]);
 }

@@ -2,8 +2,9 @@ import { connect as connectTcp, createServer as createTcpServer, type AddressInf
 import { randomBytes } from "node:crypto";
 import { fork } from "node:child_process";
 import type { NodeId, Transport } from "@revoada/fabric";
+import { writeUint32 } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
-import { encodeControl, kinds, writeUint32 } from "../src/core/frame.ts";
+import { encodeControl, kinds } from "../src/core/frame.ts";
 import { decodeGreeting, encodeHello } from "../src/core/greeting.ts";
 import { credentials, foreignServer, Foreigner, otherCredentials } from "./foreign.ts";
 import { bulk, bytes, echo, Events, gossip, Nodes, portOf, text, until } from "./harness.ts";

@@ -1,5 +1,6 @@
 import type { Block, BlockInput, FormationCommand, Generation, Hash, LogIndex, Term } from "@revoada/fabric";
-import { copyBytes, decodeViews, encodeCanonical, equalBytes } from "./canonical.ts";
+import { equalBytes } from "@revoada/fabric/util";
+import { copyBytes, decodeViews, encodeCanonical } from "./canonical.ts";
 import { stateCommitter } from "./chain-state.ts";
 import type { StateCommitter } from "./chain-state.ts";
 import { readCommand } from "./command.ts";

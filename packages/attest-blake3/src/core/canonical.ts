@@ -1,5 +1,5 @@
 import { describeValue } from "@revoada/fabric";
-import { encode, encodeInto } from "cborg";
+import { encodeCbor } from "@revoada/fabric/cbor";
 import { NotCanonicalError } from "../errors.ts";
 import { decodeStrictly } from "./decode-strictly.ts";
 
@@ -30,20 +30,7 @@ const defaultMaxDepth = 16;
  */
 export function encodeCanonical(value: CanonicalValue): Uint8Array {
   checkValue(value, defaultMaxDepth);
-  return encodeShortly(value) ?? copyBytes(encode(value));
-}
-
-/** Most records have a few hundred bytes: they are written here and copied from here, without a list of pieces in between. */
-const scratch = new Uint8Array(4096);
-
-/** The encoding of a value that `scratch` has room for. */
-function encodeShortly(value: CanonicalValue): Uint8Array | undefined {
-  try {
-    return scratch.slice(0, encodeInto(value, scratch).written);
-  } catch {
-    // Either the buffer was too small or the value has no encoding; the slower encoder finds out which.
-    return undefined;
-  }
+  return copyBytes(encodeCbor(value));
 }
 
 /**
@@ -74,15 +61,6 @@ function decodeBounded(
 /** Copies into new memory. `Buffer.slice` would return a view, possibly of a shared pool. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
-}
-
-/** Compares bytes. Not constant-time, so do not use it for secrets. */
-export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
-  if (left.length !== right.length) return false;
-  for (let index = 0; index < left.length; index += 1) {
-    if (left[index] !== right[index]) return false;
-  }
-  return true;
 }
 
 function checkValue(value: unknown, depthLeft: number): void {

@@ -1,5 +1,5 @@
 import type { ChainHead } from "@revoada/fabric";
-import { equalBytes } from "./canonical.ts";
+import { equalBytes } from "@revoada/fabric/util";
 import type { ChainRecord } from "./chain-file.ts";
 import type { ChainVerifier } from "./chain-verifier.ts";
 import { readCheckpoint } from "./checkpoint.ts";

@@ -1,5 +1,6 @@
 import type { ClusterId, FormationCommand, Hash, NodeId, SignatureVerifier } from "@revoada/fabric";
 import { genesisFormation, isFabricError, replicasOf } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import { ChainInvalidError } from "../errors.ts";
 import { splitBlock } from "./block.ts";
 import type { ChainRecord } from "./chain-file.ts";
@@ -10,7 +11,7 @@ import { stateCommitter } from "./chain-state.ts";
 import { ChainVerifier, committedBy } from "./chain-verifier.ts";
 import type { OpenedCheckpoint } from "./checkpoint.ts";
 import { openCheckpoint, readCheckpoint } from "./checkpoint.ts";
-import { copyBytes, equalBytes } from "./canonical.ts";
+import { copyBytes } from "./canonical.ts";
 import { shiftsNode } from "./command.ts";
 import { faultOf, refuse } from "./faults.ts";
 import { idBytes } from "./hash.ts";

@@ -1,8 +1,8 @@
 import type { ChainFault, ChainVerdict, ClusterId, Hash, SignatureVerifier } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import { ChainInvalidError } from "../errors.ts";
 import { readBlock } from "./block.ts";
-import { equalBytes } from "./canonical.ts";
 import type { ChainRecord } from "./chain-file.ts";
 import { checkExport } from "./chain-export.ts";
 import { encodeChainFile } from "./chain-file.ts";

@@ -1,8 +1,9 @@
 import type { ClusterId, Hash, Identity, JoinToken, NodeId, SignatureVerifier, TokenRecord } from "@revoada/fabric";
 import { InvalidValueError, isFabricError } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import { NotCanonicalError, TokenInvalidError } from "../errors.ts";
 import { fromBase64url, toBase64url } from "./base64url.ts";
-import { copyBytes, encodeCanonical, equalBytes } from "./canonical.ts";
+import { copyBytes, encodeCanonical } from "./canonical.ts";
 import { domainOf, FieldList, idList, openRecord } from "./fields.ts";
 import { hashBytes, hexOf, idBytes } from "./hash.ts";
 

@@ -10,6 +10,7 @@ import type {
   SignatureVerifier,
 } from "@revoada/fabric";
 import { shortId } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import type { OpenedCheckpoint } from "./checkpoint.ts";
 import { openCheckpoint, readCheckpoint } from "./checkpoint.ts";
 import type { ChainRecord } from "./chain-file.ts";
@@ -17,7 +18,6 @@ import { encodeChainFile } from "./chain-file.ts";
 import { checkExport } from "./chain-export.ts";
 import type { ChainReader } from "./open-chain.ts";
 import { openChain } from "./open-chain.ts";
-import { equalBytes } from "./canonical.ts";
 import { ChainVerifier } from "./chain-verifier.ts";
 import { blockHash, readBlock } from "./block.ts";
 import { faultOf, refuse } from "./faults.ts";

@@ -1,8 +1,8 @@
 import type { ClusterId, Hash, NodeId, NodeRecord, SignatureVerifier } from "@revoada/fabric";
 import { genesisFormation, shortId } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import type { HeaderFields } from "./block.ts";
 import { readHeader } from "./block.ts";
-import { equalBytes } from "./canonical.ts";
 import type { StateFields } from "./chain-state.ts";
 import { stateCommitter } from "./chain-state.ts";
 import { openCheckpoint } from "./checkpoint.ts";

@@ -5,7 +5,8 @@ import {
   type CatalogTransaction,
   type Compare,
 } from "@revoada/fabric";
-import { compareBytes, inRange } from "./bytes.ts";
+import { compareBytes } from "@revoada/fabric/util";
+import { inRange } from "./bytes.ts";
 import { catalogLimits, keyFault, rangeFault } from "./limits.ts";
 import type { Refusal } from "./result.ts";
 

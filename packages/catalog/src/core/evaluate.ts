@@ -6,7 +6,8 @@ import type {
   OperationResult,
   StoreReader,
 } from "@revoada/fabric";
-import { boundsOf, compareBytes, equalBytes, type KeyRange } from "./bytes.ts";
+import { compareBytes, equalBytes } from "@revoada/fabric/util";
+import { boundsOf, type KeyRange } from "./bytes.ts";
 import type { ConditionalPut } from "./conditional-put.ts";
 import { fenceRefusal, leaseNotFound, readLease } from "./lease-records.ts";
 import { catalogLimits } from "./limits.ts";

@@ -9,7 +9,7 @@ import {
   type StoreReader,
   type StoreTransaction,
 } from "@revoada/fabric";
-import { readCounter, writeCounter } from "./bytes.ts";
+import { readCounter, writeCounter } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isCounter } from "./cbor.ts";
 import { decodeLease, leaseFields, type Refusal } from "./result.ts";
 import { dutiesTree, leaseKeysTree, leasesKey, leasesTree, metaTree } from "./store-keys.ts";

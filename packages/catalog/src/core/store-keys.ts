@@ -1,5 +1,6 @@
 import { allocateBytes, copyBytes } from "@revoada/fabric";
-import { countZeros, readCounter, readUint32, writeCounter, writeUint32 } from "./bytes.ts";
+import { readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
+import { countZeros } from "./bytes.ts";
 
 /**
  * The names of the catalog's trees.

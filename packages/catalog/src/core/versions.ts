@@ -5,7 +5,7 @@
  * every 16th version, because an entry in the versions tree is a random write. A version without a link always has its predecessor in the tree.
  */
 import { InvariantError, type StoreRange, type StoreReader } from "@revoada/fabric";
-import { compareBytes, equalBytes, successor } from "./bytes.ts";
+import { compareBytes, equalBytes, keyAfter } from "@revoada/fabric/util";
 import {
   type CatalogState,
   type CurrentRecord,
@@ -119,7 +119,7 @@ function* indexedKeys(
     }
     if (open !== undefined) yield open;
     if (open === undefined || scanned <= maxScannedVersions) return undefined;
-    start = successor(versionKey(open.key, Number.MAX_SAFE_INTEGER));
+    start = keyAfter(versionKey(open.key, Number.MAX_SAFE_INTEGER));
   }
 }
 

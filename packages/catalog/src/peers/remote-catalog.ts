@@ -20,7 +20,7 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { successor } from "../core/bytes.ts";
+import { keyAfter } from "@revoada/fabric/util";
 import { encodeCanonical } from "../core/cbor.ts";
 import { checkTransaction, writes } from "../core/check-transaction.ts";
 import { encodeCommand } from "../core/command.ts";
@@ -125,11 +125,7 @@ class AskedCatalog implements RemoteCatalog {
     while (more && entries.length < limit && bytes < maxBytes) {
       const last = entries.at(-1) as CatalogEntry;
       const rest = { limit: limit - entries.length, maxBytes: maxBytes - bytes, count: false };
-      const page = await this.#page(
-        { ...request, start: successor(last.key), revision: first.revision },
-        rest,
-        options,
-      );
+      const page = await this.#page({ ...request, start: keyAfter(last.key), revision: first.revision }, rest, options);
       // A page always includes its first entry, so the size limit is checked again here.
       const [next] = page.entries;
       if (next !== undefined && bytes + sizeOf([next]) > maxBytes) break;

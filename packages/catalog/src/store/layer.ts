@@ -1,5 +1,5 @@
 import type { StoreRange, StoreReader } from "@revoada/fabric";
-import { compareBytes } from "../core/bytes.ts";
+import { compareBytes } from "@revoada/fabric/util";
 import type { SortedEntry, SortedRange } from "../core/sorted-map.ts";
 
 /** `null` marks a deletion. */

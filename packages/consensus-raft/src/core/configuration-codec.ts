@@ -1,5 +1,6 @@
 import type { Configuration, NodeId, ReplicaId, StoreId } from "@revoada/fabric";
 import { InvalidValueError, parseGeneration } from "@revoada/fabric";
+import { toHex, writeHex } from "@revoada/fabric/util";
 import { checkConfiguration, maxReplicas } from "./configuration.ts";
 
 /*
@@ -12,16 +13,6 @@ const headerBytes = 2 + 8 + 6;
 const idBytes = 32;
 const storeBytes = 16;
 const replicaBytes = idBytes + storeBytes;
-
-function writeHex(hex: string, target: Uint8Array, offset: number): void {
-  for (let at = 0; at < hex.length; at += 2) target[offset + at / 2] = Number.parseInt(hex.slice(at, at + 2), 16);
-}
-
-function readHex(bytes: Uint8Array, offset: number, length: number): string {
-  let hex = "";
-  for (let at = offset; at < offset + length; at += 1) hex += (bytes[at] as number).toString(16).padStart(2, "0");
-  return hex;
-}
 
 /** Encodes a configuration as the payload of its log entry. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
@@ -62,8 +53,8 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
     const list: ReplicaId[] = [];
     for (let at = 0; at < count; at += 1, offset += replicaBytes) {
       list.push({
-        id: readHex(bytes, offset, idBytes) as NodeId,
-        storeId: readHex(bytes, offset + idBytes, storeBytes) as StoreId,
+        id: toHex(bytes, offset, offset + idBytes) as NodeId,
+        storeId: toHex(bytes, offset + idBytes, offset + idBytes + storeBytes) as StoreId,
       });
     }
     return list;

@@ -1,9 +1,10 @@
 import { type NodeId, parseStoreId, type StoreId } from "@revoada/fabric";
+import { cborMajor, CborWriter, maxHeadBytes } from "@revoada/fabric/cbor";
 import type { Message, MessageBody, RepairState } from "../core/types.ts";
 import { RaftBadFrameError } from "../errors.ts";
 import { checkVersion, ForeignFrameError, frameVersion } from "./cbor.ts";
 import { decodeEntries, entriesBytes, type EntriesEncoder } from "./entries.ts";
-import { ItemReader, ItemWriter, maxHeadBytes } from "./items.ts";
+import { ItemReader } from "./items.ts";
 
 const tags = [
   "vote-request",
@@ -25,28 +26,36 @@ const frameFields = 5;
 const fieldCounts = [6, 4, 6, 7, 5, 4, 2] as const;
 const maxMessageHeadBytes = 8 * maxHeadBytes;
 
-function writeMessage(out: ItemWriter, message: Message, encoder: EntriesEncoder): ItemWriter {
+const allocate = (length: number): Buffer => Buffer.allocUnsafe(length);
+
+/** Appends a byte string that the caller must fill. */
+function reserveBytes(out: CborWriter<Buffer>, length: number): Buffer {
+  const start = out.head(cborMajor.bytes, length).skip(length);
+  return out.bytes.subarray(start, out.length);
+}
+
+function writeMessage(out: CborWriter<Buffer>, message: Message, encoder: EntriesEncoder): CborWriter<Buffer> {
   const tag = tags.indexOf(message.type);
   out
     .list(fieldCounts[tag] as number)
-    .counter(tag)
-    .counter(message.term);
+    .number(tag)
+    .number(message.term);
   switch (message.type) {
     case "vote-request":
-      return out.boolean(message.pre).boolean(message.transfer).counter(message.lastIndex).counter(message.lastTerm);
+      return out.boolean(message.pre).boolean(message.transfer).number(message.lastIndex).number(message.lastTerm);
     case "vote-response":
       return out.boolean(message.pre).boolean(message.granted);
     case "append":
-      out.counter(message.prevIndex).counter(message.prevTerm).counter(message.commit);
-      encoder.encode(message.entries, out.reserveBytes(entriesBytes(message.entries)));
+      out.number(message.prevIndex).number(message.prevTerm).number(message.commit);
+      encoder.encode(message.entries, reserveBytes(out, entriesBytes(message.entries)));
       return out;
     case "append-response":
-      out.boolean(message.success).counter(message.index).counter(message.hintIndex).counter(message.hintTerm);
-      return out.counter(repairStates.indexOf(message.repair));
+      out.boolean(message.success).number(message.index).number(message.hintIndex).number(message.hintTerm);
+      return out.number(repairStates.indexOf(message.repair));
     case "heartbeat":
-      return out.counter(message.round).counter(message.commit).counter(message.repairIndex);
+      return out.number(message.round).number(message.commit).number(message.repairIndex);
     case "heartbeat-response":
-      return out.counter(message.round).counter(repairStates.indexOf(message.repair));
+      return out.number(message.round).number(repairStates.indexOf(message.repair));
     case "timeout-now":
       return out;
   }
@@ -63,10 +72,10 @@ export function encodeMessages(
   let capacity = (1 + frameFields) * maxHeadBytes + groupId.length + fromStore.length + toStore.length;
   for (const message of messages)
     capacity += maxMessageHeadBytes + (message.type === "append" ? entriesBytes(message.entries) : 0);
-  const out = new ItemWriter(capacity);
-  out.list(frameFields).counter(frameVersion).bytes(groupId).ascii(fromStore).ascii(toStore).list(messages.length);
+  const out = new CborWriter(capacity, allocate);
+  out.list(frameFields).number(frameVersion).byteString(groupId).text(fromStore).text(toStore).list(messages.length);
   for (const message of messages) writeMessage(out, message, encoder);
-  return out.finish();
+  return out.bytes.subarray(0, out.length);
 }
 
 type Route = Pick<Message, "from" | "fromStore" | "to" | "toStore">;

@@ -4,6 +4,7 @@
  */
 import { hash } from "node:crypto";
 import { FabricError, privateCatalog, type Catalog, type Revision } from "@revoada/fabric";
+import { uint32Bytes } from "@revoada/fabric/util";
 import { ByteReader } from "../byte-reader.ts";
 import { recordOwner, Records } from "../cluster/records.ts";
 import { maxLargeValueBytes, parseValueHold, type ValueBlobs } from "./reference.ts";
@@ -12,12 +13,6 @@ type Options = Parameters<Catalog["snapshot"]>[0];
 
 const magic = Buffer.from("RVDVALS\u0001");
 const chunkBytes = 262_144;
-
-function uint32(value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(value);
-  return bytes;
-}
 
 function invalid(reason: string): FabricError {
   return new FabricError("CATALOG_SNAPSHOT_INVALID", `the snapshot is invalid: ${reason}`);
@@ -48,10 +43,10 @@ async function* writeValues(
   yield magic;
   for (const blob of hashes) {
     const value = await (await blobs()).read(blob, signal);
-    yield Buffer.concat([uint32(value.length), hash("sha256", value, "buffer")]);
+    yield Buffer.concat([uint32Bytes(value.length), hash("sha256", value, "buffer")]);
     for (let at = 0; at < value.length; at += chunkBytes) yield value.subarray(at, at + chunkBytes);
   }
-  yield Buffer.concat([uint32(0), uint32(hashes.size)]);
+  yield Buffer.concat([uint32Bytes(0), uint32Bytes(hashes.size)]);
 }
 
 export async function restoreWithValues(

@@ -1,4 +1,4 @@
-import { decode, encode, rfc8949EncodeOptions } from "cborg";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
 import { FieldReader, InvalidValueError, parseNodeId, type Address, type NodeId } from "@revoada/fabric";
 
 /** The addresses that a node publishes. */
@@ -26,31 +26,31 @@ export interface SignedWhereabouts {
 
 /** The signed bytes: the node and its addresses, bound to one group. */
 export function messageOf(body: Uint8Array, context: Uint8Array): Uint8Array {
-  return encode([domain, context, body], rfc8949EncodeOptions);
+  return encodeCbor([domain, context, body]);
 }
 
 /** The signed part of a message. Surplus addresses are left out. */
 export function encodeBody({ id, addresses }: Whereabouts): Uint8Array {
-  return encode({ id, addresses: addresses.slice(0, maxAddresses) }, rfc8949EncodeOptions);
+  return encodeCbor({ id, addresses: addresses.slice(0, maxAddresses) });
 }
 
 /** Encodes a message for the wire. */
 export function encodeWhereabouts(body: Uint8Array, signature: Uint8Array): Uint8Array {
-  return encode({ version: 1, body, signature }, rfc8949EncodeOptions);
+  return encodeCbor({ version: 1, body, signature });
 }
 
 /** Parses a message. Throws `FABRIC_INVALID_VALUE`. The signature is checked by the caller. */
 export function decodeWhereabouts(bytes: Uint8Array, context: Uint8Array): SignedWhereabouts {
   if (bytes.length > maxWhereaboutsBytes)
     throw new InvalidValueError("whereabouts", bytes, `at most ${maxWhereaboutsBytes} bytes`);
-  const outer = new FieldReader(decodeStrictly(bytes, "whereabouts"), "whereabouts");
+  const outer = new FieldReader(decodeCbor(bytes), "whereabouts");
   const [version, body, signature] = [outer.take("version"), outer.take("body"), outer.take("signature")];
   outer.finish();
   if (version !== 1) throw new InvalidValueError("whereabouts.version", version, "1");
   if (!(body instanceof Uint8Array)) throw new InvalidValueError("whereabouts.body", body, "bytes");
   if (!(signature instanceof Uint8Array) || signature.length !== signatureLength)
     throw new InvalidValueError("whereabouts.signature", signature, `${signatureLength} bytes`);
-  const fields = new FieldReader(decodeStrictly(body, "whereabouts.body"), "whereabouts.body");
+  const fields = new FieldReader(decodeCbor(body), "whereabouts.body");
   const whereabouts = { id: parseNodeId(fields.take("id"), fields.at("id")), addresses: addressesOf(fields) };
   fields.finish();
   return { whereabouts, message: messageOf(body, context), signature };
@@ -65,12 +65,4 @@ function addressesOf(fields: FieldReader): readonly Address[] {
 
 function isAddress(value: unknown): boolean {
   return typeof value === "string" && value.length <= maxAddressLength && addressPattern.test(value);
-}
-
-function decodeStrictly(bytes: Uint8Array, path: string): unknown {
-  try {
-    return decode(bytes, { strict: true, rejectDuplicateMapKeys: true, allowIndefinite: false, allowUndefined: false });
-  } catch (error) {
-    throw new InvalidValueError(path, bytes, `canonical CBOR (${error instanceof Error ? error.message : "?"})`);
-  }
 }

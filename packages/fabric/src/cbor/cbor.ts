@@ -2,22 +2,19 @@
  * Deterministic CBOR (RFC 8949 §4.2.1, with 64-bit floats) for plain data. Every write is encoded and decoded several times on every replica, and
  * general-purpose libraries either are not deterministic or allocate per token. The tests of `@revoada/format` compare the bytes with cborg's.
  */
-import { copyBytes, decodeUtf8, viewBytes, writeAscii } from "../util/bytes.ts";
+import { copyBytes, viewBytes } from "../util/bytes.ts";
 import { compareBytes } from "../util/compare-bytes.ts";
 import { InvalidValueError } from "../errors.ts";
+import { cborMajor, cborSimple } from "./head.ts";
+import { CborReader } from "./reader.ts";
+import { CborWriter } from "./writer.ts";
 
-const major = { unsigned: 0, negative: 1, bytes: 2, text: 3, array: 4, map: 5 } as const;
-const simple = { false: 0xf4, true: 0xf5, null: 0xf6, float16: 0xf9, float32: 0xfa, float64: 0xfb } as const;
 const maxDepth = 1_000;
-const maxHeadBytes = 9;
 const scratchBytes = 65_536;
-/** Room for the fields that follow a long string. */
-const tailBytes = 4_096;
-/** Up to this length a loop is faster than a call to `TextEncoder`. */
-const shortText = 128;
+/** A grown buffer with at most this much unused room is returned without a copy. */
+const maxSpareBytes = 8_192;
 
 const utf8 = new TextEncoder();
-const word = new DataView(new ArrayBuffer(8));
 
 interface Field {
   readonly key: string;
@@ -25,24 +22,22 @@ interface Field {
 }
 
 class Writer {
-  bytes = new Uint8Array(scratchBytes);
-  length = 0;
+  readonly out = new CborWriter(scratchBytes, (length) => new Uint8Array(length));
   /** The fields of the maps that are being written, outermost first. */
   readonly #fields: Field[] = [];
 
   value(value: unknown, depth: number): void {
-    this.#reserve(maxHeadBytes);
     if (typeof value === "number") this.#number(value);
-    else if (typeof value === "string") this.#text(value);
-    else if (typeof value === "boolean") this.bytes[this.length++] = value ? simple.true : simple.false;
+    else if (typeof value === "string") this.out.text(value);
+    else if (typeof value === "boolean") this.out.boolean(value);
     else if (typeof value === "bigint") this.#bigint(value);
     else if (typeof value !== "object") throw new InvalidValueError("value", value, "plain data");
-    else if (value === null) this.bytes[this.length++] = simple.null;
+    else if (value === null) this.out.byte(cborSimple.null);
     else if (depth >= maxDepth) throw new InvalidValueError("value", value, `at most ${maxDepth} levels`);
     else if (Array.isArray(value)) {
-      this.#head(major.array, value.length);
+      this.out.list(value.length);
       for (let index = 0; index < value.length; index++) this.value(value[index], depth + 1);
-    } else if (value instanceof Uint8Array) this.#string(major.bytes, value);
+    } else if (value instanceof Uint8Array) this.out.byteString(value);
     else this.#map(value as Readonly<Record<string, unknown>>, depth);
   }
 
@@ -59,76 +54,24 @@ class Writer {
     if (start === end && Object.prototype.toString.call(fields) !== "[object Object]")
       throw new InvalidValueError("value", fields, "plain data");
     if (end - start > 1) sortFields(stack, start);
-    this.#head(major.map, end - start);
+    this.out.head(cborMajor.map, end - start);
     for (let index = start; index < end; index++) {
       const { key, value } = stack[index] as Field;
-      this.#text(key);
+      this.out.text(key);
       this.value(value, depth + 1);
     }
     while (stack.length > start) stack.pop();
   }
 
   #number(value: number): void {
-    if (Number.isSafeInteger(value))
-      return value < 0 ? this.#head(major.negative, -1 - value) : this.#head(major.unsigned, value);
-    if (!Number.isFinite(value)) throw new InvalidValueError("value", value, "a finite number");
-    word.setFloat64(0, value);
-    this.#word(simple.float64);
+    if (Number.isSafeInteger(value)) this.out.integer(value);
+    else if (Number.isFinite(value)) this.out.float(value);
+    else throw new InvalidValueError("value", value, "a finite number");
   }
 
   #bigint(value: bigint): void {
-    if (Number.isSafeInteger(Number(value))) return this.#number(Number(value));
-    const argument = value < 0n ? -1n - value : value;
-    if (argument >> 64n !== 0n) throw new InvalidValueError("value", value, "an integer of at most 64 bits");
-    word.setBigUint64(0, argument);
-    this.#word(((value < 0n ? major.negative : major.unsigned) << 5) | 27);
-  }
-
-  /** Assumes ASCII, where the length in bytes is known in advance, and starts over if the text is not. */
-  #text(text: string): void {
-    const { length } = text;
-    this.#reserve(maxHeadBytes + length);
-    const start = this.length;
-    this.#head(major.text, length);
-    const { bytes, length: at } = this;
-    const read =
-      length > shortText ? utf8.encodeInto(text, bytes.subarray(at, at + length)).read : writeAscii(text, bytes, at);
-    if (read === length) this.length += read;
-    else {
-      this.length = start;
-      this.#string(major.text, utf8.encode(text));
-    }
-  }
-
-  #string(type: number, content: Uint8Array): void {
-    this.#reserve(maxHeadBytes + content.length);
-    this.#head(type, content.length);
-    this.bytes.set(content, this.length);
-    this.length += content.length;
-  }
-
-  #head(type: number, argument: number): void {
-    if (argument < 24) this.bytes[this.length++] = (type << 5) | argument;
-    else if (argument <= 0xffff_ffff) {
-      const size = argument <= 0xff ? 0 : argument <= 0xffff ? 1 : 2;
-      this.bytes[this.length++] = (type << 5) | (24 + size);
-      for (let shift = (8 << size) - 8; shift >= 0; shift -= 8) this.bytes[this.length++] = argument >>> shift;
-    } else {
-      word.setBigUint64(0, BigInt(argument));
-      this.#word((type << 5) | 27);
-    }
-  }
-
-  #word(initial: number): void {
-    this.bytes[this.length++] = initial;
-    for (let index = 0; index < 8; index++) this.bytes[this.length++] = word.getUint8(index);
-  }
-
-  #reserve(count: number): void {
-    if (this.length + count <= this.bytes.length) return;
-    const larger = new Uint8Array(Math.max(2 * this.bytes.length, this.length + count + tailBytes));
-    larger.set(this.bytes.subarray(0, this.length));
-    this.bytes = larger;
+    if (Number.isSafeInteger(Number(value))) this.out.integer(Number(value));
+    else this.out.bigint(value);
   }
 }
 
@@ -174,123 +117,73 @@ let idleWriter: Writer | undefined;
 export function encodeCbor(value: unknown): Uint8Array {
   const writer = idleWriter ?? new Writer();
   idleWriter = undefined;
-  const scratch = writer.bytes;
-  writer.length = 0;
+  const scratch = writer.out.bytes;
+  writer.out.length = 0;
   writer.value(value, 0);
-  const { bytes, length } = writer;
-  writer.bytes = scratch;
+  const { bytes, length } = writer.out;
+  writer.out.bytes = scratch;
   idleWriter = writer;
-  const isNearlyFull = bytes.length - length <= 2 * tailBytes;
+  const isNearlyFull = bytes.length - length <= maxSpareBytes;
   return bytes !== scratch && isNearlyFull ? bytes.subarray(0, length) : copyBytes(bytes, 0, length);
 }
 
-class Reader {
-  readonly #bytes: Uint8Array;
-  readonly #sharesBytes: boolean;
-  #offset = 0;
+function fault(reason: string, { bytes, offset }: CborReader): Error {
+  return new InvalidValueError("CBOR", bytes, `plain data (${reason} at byte ${offset})`);
+}
 
-  constructor(bytes: Uint8Array, sharesBytes: boolean) {
-    this.#bytes = bytes;
-    this.#sharesBytes = sharesBytes;
-  }
+function readDocument(bytes: Uint8Array, sharesBytes: boolean): unknown {
+  const from = new CborReader(bytes, fault);
+  const value = readValue(from, 0, sharesBytes);
+  from.finish();
+  return value;
+}
 
-  document(): unknown {
-    const value = this.#value(0);
-    return this.#offset === this.#bytes.length ? value : this.#fail("the end");
+function readValue(from: CborReader, depth: number, sharesBytes: boolean): unknown {
+  const initial = from.byte();
+  const major = initial >> 5;
+  if (major > cborMajor.map) return readSimple(from, initial);
+  const argument = from.shortestArgument(initial);
+  switch (major) {
+    case cborMajor.unsigned:
+      return argument <= Number.MAX_SAFE_INTEGER ? argument : from.lastUint64();
+    case cborMajor.negative:
+      return argument < Number.MAX_SAFE_INTEGER ? -1 - argument : -1n - from.lastUint64();
+    case cborMajor.bytes:
+      return (sharesBytes ? viewBytes : copyBytes)(from.bytes, from.take(argument), from.offset);
+    case cborMajor.text:
+      return from.text(argument);
+    default:
+      if (depth >= maxDepth) from.fail(`more than ${maxDepth} levels`);
+      return major === cborMajor.array
+        ? readArray(from, argument, depth + 1, sharesBytes)
+        : readMap(from, argument, depth + 1, sharesBytes);
   }
+}
 
-  #value(depth: number): unknown {
-    const initial = this.#bytes[this.#take(1)] as number;
-    const type = initial >> 5;
-    if (type > major.map) return this.#simple(initial);
-    const argument = this.#argument(initial & 31);
-    switch (type) {
-      case major.unsigned:
-        return argument <= Number.MAX_SAFE_INTEGER ? argument : this.#lastWord().getBigUint64(0);
-      case major.negative:
-        return argument < Number.MAX_SAFE_INTEGER ? -1 - argument : -1n - this.#lastWord().getBigUint64(0);
-      case major.bytes:
-        return this.#byteString(this.#take(argument));
-      case major.text:
-        return decodeUtf8(this.#bytes, this.#take(argument), this.#offset);
-      default:
-        if (depth >= maxDepth) this.#fail(`at most ${maxDepth} levels`);
-        return type === major.array ? this.#array(argument, depth + 1) : this.#map(argument, depth + 1);
-    }
-  }
+function readArray(from: CborReader, count: number, depth: number, sharesBytes: boolean): unknown[] {
+  // oxlint-disable-next-line unicorn/no-new-array -- growing is slow; the bounds keep false counts harmless
+  const items = new Array<unknown>(Math.min(count, depth <= 2 ? 1_024 : 16));
+  for (let index = 0; index < count; index++) items[index] = readValue(from, depth, sharesBytes);
+  return items;
+}
 
-  #byteString(start: number): Uint8Array {
-    return this.#sharesBytes
-      ? viewBytes(this.#bytes, start, this.#offset)
-      : copyBytes(this.#bytes, start, this.#offset);
+function readMap(from: CborReader, count: number, depth: number, sharesBytes: boolean): Record<string, unknown> {
+  const fields: Record<string, unknown> = {};
+  for (let index = 0; index < count; index++) {
+    const key = readValue(from, depth, sharesBytes);
+    if (typeof key !== "string" || Object.hasOwn(fields, key)) from.fail("a key is not a unique text");
+    const value = readValue(from, depth, sharesBytes);
+    if (key !== "__proto__") fields[key] = value;
+    else Object.defineProperty(fields, key, { value, configurable: true, enumerable: true, writable: true });
   }
+  return fields;
+}
 
-  #array(count: number, depth: number): unknown[] {
-    // oxlint-disable-next-line unicorn/no-new-array -- growing is slow; the bounds keep false counts harmless
-    const items = new Array<unknown>(Math.min(count, depth <= 2 ? 1_024 : 16));
-    for (let index = 0; index < count; index++) items[index] = this.#value(depth);
-    return items;
-  }
-
-  #map(count: number, depth: number): Record<string, unknown> {
-    const fields: Record<string, unknown> = {};
-    for (let index = 0; index < count; index++) {
-      const key = this.#value(depth);
-      if (typeof key !== "string" || Object.hasOwn(fields, key)) this.#fail("a unique text key");
-      const value = this.#value(depth);
-      if (key !== "__proto__") fields[key] = value;
-      else Object.defineProperty(fields, key, { value, configurable: true, enumerable: true, writable: true });
-    }
-    return fields;
-  }
-
-  #simple(initial: number): boolean | number | null {
-    if (initial === simple.null) return null;
-    if (initial === simple.true || initial === simple.false) return initial === simple.true;
-    const value = this.#float(initial);
-    return Number.isFinite(value) ? value : this.#fail("a finite number");
-  }
-
-  #float(initial: number): number {
-    if (initial < simple.float16 || initial > simple.float64) this.#fail("plain data");
-    const width = 2 << (initial - simple.float16);
-    this.#take(width);
-    const bits = this.#lastWord(width);
-    if (initial !== simple.float16) return initial === simple.float32 ? bits.getFloat32(0) : bits.getFloat64(0);
-    const half = bits.getUint16(0);
-    const [exponent, fraction] = [(half >> 10) & 31, half & 1023];
-    if (exponent === 31) return Number.NaN;
-    return (half >> 15 === 1 ? -1 : 1) * (exponent === 0 ? 2 * fraction : 1024 + fraction) * 2 ** (exponent - 25);
-  }
-
-  /** Inexact above 2^53. */
-  #argument(additional: number): number {
-    if (additional < 24) return additional;
-    if (additional > 27) this.#fail("a definite length");
-    const width = 1 << (additional - 24);
-    let value = 0;
-    for (let at = this.#take(width); at < this.#offset; at++) value = value * 256 + (this.#bytes[at] as number);
-    const least = width === 1 ? 24 : width === 8 ? 0x1_0000_0000 : 1 << (4 * width);
-    return value >= least ? value : this.#fail("the shortest form of an integer");
-  }
-
-  #lastWord(width = 8): DataView {
-    for (let index = 0; index < width; index++)
-      word.setUint8(index, this.#bytes[this.#offset - width + index] as number);
-    return word;
-  }
-
-  /** Advances by `count` bytes and returns where they start. */
-  #take(count: number): number {
-    const start = this.#offset;
-    if (count > this.#bytes.length - start) this.#fail(`${count} more bytes`);
-    this.#offset += count;
-    return start;
-  }
-
-  #fail(expected: string): never {
-    throw new InvalidValueError("CBOR", this.#bytes, `${expected} at byte ${this.#offset}`);
-  }
+function readSimple(from: CborReader, initial: number): boolean | number | null {
+  if (initial === cborSimple.null) return null;
+  if (initial === cborSimple.true || initial === cborSimple.false) return initial === cborSimple.true;
+  const value = from.float(initial);
+  return Number.isFinite(value) ? value : from.fail("a number is not finite");
 }
 
 /**
@@ -298,10 +191,10 @@ class Reader {
  * integers, non-finite floats, duplicate or non-text keys, and trailing bytes. The order of keys is not checked.
  */
 export function decodeCbor(bytes: Uint8Array): unknown {
-  return new Reader(bytes, false).document();
+  return readDocument(bytes, false);
 }
 
 /** Like {@link decodeCbor}, but byte strings may be views into `bytes`. */
 export function decodeCborInPlace(bytes: Uint8Array): unknown {
-  return new Reader(bytes, true).document();
+  return readDocument(bytes, true);
 }

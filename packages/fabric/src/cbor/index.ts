@@ -5,3 +5,6 @@
  */
 export { beginsWithByteOrderMark } from "./cbor-text.ts";
 export { decodeCbor, decodeCborInPlace, encodeCbor } from "./cbor.ts";
+export { cborMajor, cborSimple, maxHeadBytes } from "./head.ts";
+export { CborReader } from "./reader.ts";
+export { CborWriter } from "./writer.ts";

@@ -1,5 +1,6 @@
 import { describeValue, FabricError, isFabricError } from "../errors.ts";
 import type { Clock } from "../seams/clock.ts";
+import { equalBytes } from "../util/compare-bytes.ts";
 
 /** One requirement on an implementation. Works with any test runner: `test(name, run)`. */
 export interface ContractCase {
@@ -133,19 +134,6 @@ export async function collect<T>(items: AsyncIterable<T>): Promise<readonly T[]>
   return collected;
 }
 
-/** Concatenates chunks. */
-export function concatenated(chunks: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const chunk of chunks) length += chunk.length;
-  const all = new Uint8Array(length);
-  let offset = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return all;
-}
-
 /** A stream over existing chunks. */
 export async function* streamOf<T>(items: Iterable<T>): AsyncGenerator<T> {
   for (const item of items) yield item;
@@ -188,7 +176,7 @@ function isPlain(value: unknown): value is Record<string, unknown> {
 function difference(actual: unknown, expected: unknown, path: string): string | undefined {
   if (Object.is(actual, expected)) return undefined;
   if (actual instanceof Uint8Array && expected instanceof Uint8Array) {
-    return sameBytes(actual, expected) ? undefined : path;
+    return equalBytes(actual, expected) ? undefined : path;
   }
   if (actual instanceof Map && expected instanceof Map) return difference([...actual], [...expected], path);
   if (actual instanceof Set && expected instanceof Set) return difference([...actual], [...expected], path);
@@ -199,12 +187,6 @@ function difference(actual: unknown, expected: unknown, path: string): string | 
   if (!isPlain(actual) || !isPlain(expected)) return path;
   const keys = new Set([...Object.keys(actual), ...Object.keys(expected)]);
   return firstDifference([...keys].map((key) => [actual[key], expected[key], `${path}.${key}`] as const));
-}
-
-function sameBytes(actual: Uint8Array, expected: Uint8Array): boolean {
-  if (actual.length !== expected.length) return false;
-  for (let index = 0; index < actual.length; index += 1) if (actual[index] !== expected[index]) return false;
-  return true;
 }
 
 function firstDifference(pairs: readonly (readonly [unknown, unknown, string])[]): string | undefined {

@@ -1,3 +1,4 @@
+import { equalBytes } from "../util/compare-bytes.ts";
 import { maxDeclarationBytes, maxSwitchMs, type Declared, type Formation, type Transition } from "./formation.ts";
 import { nextFormation } from "./succession.ts";
 import { IllegalTransitionError } from "./transition-errors.ts";
@@ -27,15 +28,11 @@ function declaredAnew(declared: Declared, transition: Extract<Transition, { verb
   if (!Number.isSafeInteger(withinMs) || withinMs < 1 || withinMs > maxSwitchMs)
     throw new IllegalTransitionError(transition, `${String(withinMs)} ms to stand, expected 1 to ${maxSwitchMs}`);
   if (declared.pending !== undefined) throw new IllegalTransitionError(transition, "another switch is under way");
-  if (sameBytes(declared.declaration, declaration)) return declared;
+  if (equalBytes(declared.declaration, declaration)) return declared;
   return { declaration, pending: { previous: declared.declaration, withinMs } };
 }
 
 function concluded(declared: Declared, transition: Extract<Transition, { verb: "confirm" | "revert" }>): Declared {
   if (declared.pending === undefined) throw new IllegalTransitionError(transition, "no switch is under way");
   return { declaration: transition.verb === "confirm" ? declared.declaration : declared.pending.previous };
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, position) => byte === b[position]);
 }

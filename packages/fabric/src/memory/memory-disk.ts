@@ -1,3 +1,4 @@
+import { concatBytes } from "../util/bytes.ts";
 import { checkDiskNumber, DiskError, parseDiskPath } from "../util/disk-errors.ts";
 import { InvalidValueError } from "../errors.ts";
 import type { Random } from "../seams/clock.ts";
@@ -231,7 +232,7 @@ class InMemoryDisk implements MemoryDisk {
         return file.read(offset, length);
       },
       write: async (offset, buffers) => {
-        const bytes = joined(buffers);
+        const bytes = concatBytes(buffers);
         checkRange(offset, bytes.length);
         await before({ kind: "write", path, bytes: bytes.length });
         this.#write(path, file, offset, bytes);
@@ -337,18 +338,6 @@ function parentOf(key: string): string {
 function checkRange(offset: number, length: number): void {
   checkDiskNumber("offset", offset);
   checkDiskNumber("length", length);
-}
-
-function joined(buffers: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const buffer of buffers) length += buffer.length;
-  const all = new Uint8Array(length);
-  let at = 0;
-  for (const buffer of buffers) {
-    all.set(buffer, at);
-    at += buffer.length;
-  }
-  return all;
 }
 
 /** An empty disk in memory. */

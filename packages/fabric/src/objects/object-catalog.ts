@@ -1,4 +1,4 @@
-import { compareBytes } from "../util/compare-bytes.ts";
+import { compareBytes, keyAfter } from "../util/compare-bytes.ts";
 import { FabricError, InvalidValueError } from "../errors.ts";
 import type { Revision } from "../ids.ts";
 import { mapAsync } from "../util/map-async.ts";
@@ -66,13 +66,6 @@ class DecodedObject implements CatalogObject {
   }
 }
 
-/** The smallest key above this one. */
-function after(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1);
-  next.set(key);
-  return next;
-}
-
 /** The objects of a catalog, over its keys and values. */
 export function objectCatalog(
   catalog: Pick<Catalog, "revision" | "get" | "range" | "txn" | "watch">,
@@ -107,7 +100,7 @@ class KeyedObjects implements ObjectCatalog {
     const isExact = selectsWholeRange(selector);
     const isCounted = count && isExact && limit !== undefined;
     const items: CatalogObject[] = [];
-    let start = last === undefined ? range.start : after(resourceKey(last));
+    let start = last === undefined ? range.start : keyAfter(resourceKey(last));
     let at = revision;
     let bytes = 0;
     for (;;) {
@@ -175,7 +168,7 @@ class KeyedObjects implements ObjectCatalog {
         continue;
       }
       items.push(new DecodedObject(ref, entry, this.#codec));
-      next = after(entry.key);
+      next = keyAfter(entry.key);
       if (items.length >= limit) return { next, rest: entries.length - index - 1 };
     }
     return { next, rest: 0 };

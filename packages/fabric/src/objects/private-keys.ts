@@ -1,4 +1,5 @@
 import type { CatalogEntry, CatalogOperation, PrivateCatalog } from "../seams/catalog.ts";
+import { concatBytes } from "../util/bytes.ts";
 
 /**
  * The first byte of private keys. Resource keys begin with the length of a group, at most 253, so no list, watch or count of resources sees them.
@@ -10,16 +11,9 @@ function prefixOf(owner: string): Uint8Array {
   return Uint8Array.from([privateMark, ...new TextEncoder().encode(owner), 0]);
 }
 
-function joined(prefix: Uint8Array, key: Uint8Array): Uint8Array {
-  const whole = new Uint8Array(prefix.length + key.length);
-  whole.set(prefix);
-  whole.set(key, prefix.length);
-  return whole;
-}
-
 /** The full catalog key for a private one, for transactions that also involve resources. */
 export function privateKey(owner: string, key: Uint8Array): Uint8Array {
-  return joined(prefixOf(owner), key);
+  return concatBytes([prefixOf(owner), key]);
 }
 
 /**
@@ -29,7 +23,7 @@ export function privateKey(owner: string, key: Uint8Array): Uint8Array {
  */
 export function privateCatalog(catalog: PrivateCatalog, owner: string): PrivateCatalog {
   const prefix = prefixOf(owner);
-  const outer = (key: Uint8Array): Uint8Array => joined(prefix, key);
+  const outer = (key: Uint8Array): Uint8Array => concatBytes([prefix, key]);
   const inner = (entry: CatalogEntry): CatalogEntry => ({ ...entry, key: entry.key.subarray(prefix.length) });
   const outerRange = <Range extends { readonly start: Uint8Array; readonly end?: Uint8Array }>(
     range: Range,

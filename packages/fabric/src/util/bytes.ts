@@ -94,3 +94,16 @@ function decodeAndRemember(bytes: Uint8Array, start: number, end: number, slot: 
   recentTexts[slot] = text;
   return text;
 }
+
+/** Joins byte strings in new memory. */
+export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
+  let length = 0;
+  for (const part of parts) length += part.length;
+  const bytes = new Uint8Array(length);
+  let at = 0;
+  for (const part of parts) {
+    bytes.set(part, at);
+    at += part.length;
+  }
+  return bytes;
+}

@@ -4,8 +4,11 @@
  * @packageDocumentation
  */
 export { onAbort, reusableAbortController } from "./abort.ts";
-export { allocateBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
+export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
+export { allocateBytes, concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
 export { FieldReader } from "./check.ts";
+export { compareBytes, equalBytes, keyAfter } from "./compare-bytes.ts";
+export { fromHex, toHex, writeHex } from "./hex.ts";
 export { HintFeed } from "./hint-feed.ts";
 export { mapAsync } from "./map-async.ts";
 export { pacedChunks } from "./paced-chunks.ts";

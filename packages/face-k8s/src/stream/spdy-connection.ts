@@ -1,3 +1,4 @@
+import { uint32Bytes } from "@revoada/fabric/util";
 import { ByteQueue } from "./byte-queue.ts";
 import { SpdyHeaderCodec, type SpdyHeaders } from "./spdy-headers.ts";
 import type { Wire } from "./wire.ts";
@@ -57,12 +58,6 @@ function controlFrame(type: number, payload: Buffer): Buffer {
   return Buffer.concat([frameHead(0x80030000 + type, 0, payload.length), payload]);
 }
 
-function word(value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(value);
-  return bytes;
-}
-
 /** The subset of a SPDY/3.1 server that Kubernetes clients use: client-initiated streams, no flow control. */
 export class SpdyConnection {
   readonly #wire: Wire;
@@ -115,7 +110,7 @@ export class SpdyConnection {
     const queue = new ByteQueue();
     if ((flags & finished) !== 0) queue.end();
     this.#incoming.set(id, queue);
-    const reply = Buffer.concat([word(id), await codec.encode(new Map())]);
+    const reply = Buffer.concat([uint32Bytes(id), await codec.encode(new Map())]);
     await this.#wire.write(controlFrame(frameTypes.synReply, reply));
     this.#onStream({
       headers,

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { decodeWire, WireFault } from "../wire/decode.ts";
-import { WireWriter } from "../wire/encode.ts";
+import { takeWritten, wireWriter, writeFrame } from "../wire/encode.ts";
 import { ControlClosedError, ControlProtocolError, ControlTooLargeError } from "./errors.ts";
 import { FrameReader, maxFrameBytes, preface } from "./frame-reader.ts";
 import { minItemBytes, stepBytes, type WorkSlices } from "./work-slices.ts";
@@ -30,7 +30,7 @@ export class FramedSocket {
   readonly #socket: Socket;
   readonly #reader = new FrameReader();
   readonly #events: FramedSocketEvents;
-  readonly #unsent = new WireWriter();
+  readonly #unsent = wireWriter();
   #closed = false;
   #isBlocked = false;
   #fault: Error | undefined;
@@ -72,7 +72,7 @@ export class FramedSocket {
     const start = unsent.length;
     if (start === 0) process.nextTick(this.#flush);
     try {
-      const length = unsent.frame(message);
+      const length = writeFrame(unsent, message);
       if (length > maxFrameBytes) throw new ControlTooLargeError(length, maxFrameBytes);
     } catch (error) {
       unsent.length = start;
@@ -85,7 +85,7 @@ export class FramedSocket {
 
   /** Writes the frames of this tick with one system call. */
   readonly #flush = (): void => {
-    const bytes = this.#unsent.take();
+    const bytes = takeWritten(this.#unsent);
     if (bytes.length > 0 && this.#socket.writable) this.#isBlocked = !this.#socket.write(bytes);
   };
 

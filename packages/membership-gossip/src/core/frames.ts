@@ -1,6 +1,7 @@
 import type { ClusterId } from "@revoada/fabric";
-import { fromHex } from "./bytes.ts";
-import { FrameReader, FrameWriter } from "./frame-bytes.ts";
+import { CborWriter } from "@revoada/fabric/cbor";
+import { fromHex } from "@revoada/fabric/util";
+import { FrameReader, writeEight, writePrefix } from "./frame-bytes.ts";
 import type { ItemSpan } from "./item-memory.ts";
 import type { SignedItem } from "./items.ts";
 import { limits } from "./limits.ts";
@@ -74,51 +75,51 @@ function bytesOf(clusterId: ClusterId): Uint8Array {
   return lastCluster.bytes;
 }
 
-function writeItems(to: FrameWriter, items: readonly SignedItem[]): void {
+function writeItems(to: CborWriter, items: readonly SignedItem[]): void {
   to.list(items.length);
   for (const { payload, signature } of items) {
     to.list(2);
-    to.bytes(payload);
-    to.bytes(signature);
+    to.byteString(payload);
+    to.byteString(signature);
   }
 }
 
-function writeDigest(to: FrameWriter, frame: Extract<Frame, { type: "digest" }>): void {
+function writeDigest(to: CborWriter, frame: Extract<Frame, { type: "digest" }>): void {
   to.list(frame.complete.length);
-  for (const bucket of frame.complete) to.counter(bucket);
+  for (const bucket of frame.complete) to.integer(bucket);
   to.list(frame.entries.length);
   for (const { prefix, generation, incarnation, version, tagHigh, tagLow } of frame.entries) {
     to.list(5);
-    to.prefix(prefix);
-    to.counter(generation);
-    to.counter(incarnation);
-    to.counter(version);
-    to.eight(tagHigh, tagLow);
+    writePrefix(to, prefix);
+    to.integer(generation);
+    to.integer(incarnation);
+    to.integer(version);
+    writeEight(to, tagHigh, tagLow);
   }
   to.list(frame.graves.length);
   for (const { prefix, generation, incarnation } of frame.graves) {
     to.list(3);
-    to.prefix(prefix);
-    to.counter(generation);
-    to.counter(incarnation);
+    writePrefix(to, prefix);
+    to.integer(generation);
+    to.integer(incarnation);
   }
   writeItems(to, frame.items);
 }
 
-function writeWants(to: FrameWriter, wants: readonly Wish[]): void {
+function writeWants(to: CborWriter, wants: readonly Wish[]): void {
   to.list(wants.length);
   for (const { prefix, pages } of wants) {
     to.list(2);
-    to.prefix(prefix);
+    writePrefix(to, prefix);
     to.list(pages.length);
-    for (const page of pages) to.counter(page);
+    for (const page of pages) to.integer(page);
   }
 }
 
-function writeBody(to: FrameWriter, frame: Frame): void {
+function writeBody(to: CborWriter, frame: Frame): void {
   switch (frame.type) {
     case "open":
-      to.bytes(frame.buckets);
+      to.byteString(frame.buckets);
       writeItems(to, frame.items);
       return;
     case "digest":
@@ -133,24 +134,25 @@ function writeBody(to: FrameWriter, frame: Frame): void {
       writeItems(to, frame.items);
       return;
     case "beat":
-      to.counter(frame.generation);
-      to.counter(frame.incarnation);
-      to.counter(frame.sequence);
+      to.integer(frame.generation);
+      to.integer(frame.incarnation);
+      to.integer(frame.sequence);
       return;
     case "watch":
   }
 }
 
-const writer = new FrameWriter();
+const writer = new CborWriter(1_024, (length) => new Uint8Array(length));
 
 /** One frame as bytes, in CBOR: version, cluster, kind, body. */
 export function encodeFrame(clusterId: ClusterId, frame: Frame): Uint8Array {
+  writer.length = 0;
   writer.list(3 + arity[frame.type]);
-  writer.counter(frameVersion);
-  writer.bytes(bytesOf(clusterId));
-  writer.counter(kinds[frame.type]);
+  writer.integer(frameVersion);
+  writer.byteString(bytesOf(clusterId));
+  writer.integer(kinds[frame.type]);
   writeBody(writer, frame);
-  return writer.take();
+  return writer.bytes.slice(0, writer.length);
 }
 
 /** Looks up an already decoded item by its bytes. Implemented by `ItemMemory`. */

@@ -1,6 +1,7 @@
-import { encode } from "cborg";
+import { encodeCbor } from "@revoada/fabric/cbor";
+import { fromHex } from "@revoada/fabric/util";
 import type { Address, ClusterId, NodeId } from "@revoada/fabric";
-import { fromHex, utf8Length } from "./bytes.ts";
+import { utf8Length } from "./bytes.ts";
 import { limits } from "./limits.ts";
 import { Refusal } from "./refusal.ts";
 import { asBytes, asCounter, asList, asNodeId, asText, asTuple, decodeStrictly } from "./shape.ts";
@@ -83,7 +84,7 @@ function sorted(keys: ReadonlyMap<string, string>): (readonly [string, string])[
 
 /** The bytes of a head that the owner signs. Deterministic: arrays only, keys sorted. */
 export function encodeRecord(clusterId: ClusterId, record: GossipRecord): Uint8Array {
-  return encode([
+  return encodeCbor([
     recordDomain,
     formatVersion,
     fromHex(clusterId),
@@ -101,7 +102,7 @@ export function encodeRecord(clusterId: ClusterId, record: GossipRecord): Uint8A
 
 /** The bytes of a further page that the owner signs. */
 export function encodePage(clusterId: ClusterId, page: Page): Uint8Array {
-  return encode([
+  return encodeCbor([
     pageDomain,
     formatVersion,
     fromHex(clusterId),
@@ -115,7 +116,7 @@ export function encodePage(clusterId: ClusterId, page: Page): Uint8Array {
 
 /** The bytes that the observer signs. */
 export function encodeVerdict(clusterId: ClusterId, verdict: Verdict): Uint8Array {
-  return encode([
+  return encodeCbor([
     verdictDomain,
     formatVersion,
     fromHex(clusterId),

@@ -1,24 +1,14 @@
-import { decode } from "cborg";
+import { decodeCbor } from "@revoada/fabric/cbor";
+import { toHex } from "@revoada/fabric/util";
 import type { NodeId } from "@revoada/fabric";
-import { toHex } from "./bytes.ts";
 import { Refusal } from "./refusal.ts";
-
-const strictOptions = {
-  strict: true,
-  allowIndefinite: false,
-  allowUndefined: false,
-  allowInfinity: false,
-  allowNaN: false,
-  allowBigInt: false,
-  rejectDuplicateMapKeys: true,
-} as const;
 
 /** Decodes untrusted bytes, with memory use bounded by the input size. */
 export function decodeStrictly(bytes: Uint8Array, maxBytes: number): readonly unknown[] {
   if (bytes.length > maxBytes) throw new Refusal("oversize", `${bytes.length} bytes where ${maxBytes} are allowed`);
   let value: unknown;
   try {
-    value = decode(bytes, strictOptions);
+    value = decodeCbor(bytes);
   } catch (error) {
     throw new Refusal("malformed", error instanceof Error ? error.message : "undecodable");
   }

@@ -1,5 +1,6 @@
 import { request } from "node:http";
 import type { Socket } from "node:net";
+import { uint32Bytes } from "@revoada/fabric/util";
 
 const headerBytes = 8;
 /** The control bit and protocol version 3. */
@@ -20,12 +21,6 @@ export interface SpdyStream {
   readonly ended: Promise<void>;
 }
 
-function uint32(value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(value);
-  return bytes;
-}
-
 /** A stored deflate block (RFC 1951, 3.2.4). */
 function storedBlock(bytes: Buffer): Buffer {
   const head = Buffer.alloc(5);
@@ -36,9 +31,9 @@ function storedBlock(bytes: Buffer): Buffer {
 
 function headerBlock(headers: Readonly<Record<string, string>>): Buffer {
   const entries = Object.entries(headers);
-  const texts = entries.flat().flatMap((text) => [uint32(text.length), Buffer.from(text, "latin1")]);
+  const texts = entries.flat().flatMap((text) => [uint32Bytes(text.length), Buffer.from(text, "latin1")]);
   // The empty block is a sync flush, without which the server waits for more.
-  return Buffer.concat([Buffer.concat([uint32(entries.length), ...texts]), Buffer.alloc(0)].map(storedBlock));
+  return Buffer.concat([Buffer.concat([uint32Bytes(entries.length), ...texts]), Buffer.alloc(0)].map(storedBlock));
 }
 
 /**
@@ -72,7 +67,12 @@ export class SpdyClient {
     const [accepted, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     this.#streams.set(id, { receive, accept: accepted.resolve, end: ended.resolve });
     // After the id: no associated stream, priority or slot. All header blocks form one zlib stream.
-    const body = Buffer.concat([uint32(id), Buffer.alloc(6), ...(id === 1 ? [zlibHeader] : []), headerBlock(headers)]);
+    const body = Buffer.concat([
+      uint32Bytes(id),
+      Buffer.alloc(6),
+      ...(id === 1 ? [zlibHeader] : []),
+      headerBlock(headers),
+    ]);
     void this.#send(controlPrefix * 2 ** 16 + frameType.synStream, 0, body);
     // The server drops data that arrives before its reply.
     const writable = Promise.race([accepted.promise, ended.promise]);
@@ -92,7 +92,7 @@ export class SpdyClient {
   }
 
   #send(firstWord: number, flags: number, body: Uint8Array): Promise<void> {
-    const frame = Buffer.concat([uint32(firstWord), uint32(flags * 2 ** 24 + body.length), body]);
+    const frame = Buffer.concat([uint32Bytes(firstWord), uint32Bytes(flags * 2 ** 24 + body.length), body]);
     return new Promise((resolve) => void this.#socket.write(frame, () => resolve()));
   }
 

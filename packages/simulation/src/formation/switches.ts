@@ -12,13 +12,10 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import type { SeededRandom } from "@revoada/fabric/memory";
+import { equalBytes } from "@revoada/fabric/util";
 import { require } from "../violation.ts";
 import { shapes } from "./scenario.ts";
 import type { FormationTotals } from "./totals.ts";
-
-function sameBytes(left: Uint8Array, right: Uint8Array): boolean {
-  return Buffer.compare(left, right) === 0;
-}
 
 /** Switches the declaration during faults and checks the outcome. */
 export class Switches {
@@ -80,7 +77,7 @@ export class Switches {
       return;
     }
     this.#totals.revertedSwitches += 1;
-    const isBack = pending !== undefined && sameBytes(is.declaration, pending.previous);
+    const isBack = pending !== undefined && equalBytes(is.declaration, pending.previous);
     require(isBack, "taken-back-means-back", () =>
       "what is in force after a switch was taken back is not what was before it");
     this.#leftOver = Math.max(0, replicasOf(after, "voter").length - quorumSizeOf(this.inForce(after).strategy));
@@ -97,7 +94,7 @@ export class Switches {
   }
 
   #understand(bytes: Uint8Array): ClusterDeclaration {
-    const found = this.#known.find((declaration) => sameBytes(declaration.encode(), bytes));
+    const found = this.#known.find((declaration) => equalBytes(declaration.encode(), bytes));
     require(found !== undefined, "declared-is-known", () => "nobody has ever declared what is in force");
     return found as ClusterDeclaration;
   }

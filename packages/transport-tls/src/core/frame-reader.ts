@@ -1,5 +1,6 @@
+import { readUint32 } from "@revoada/fabric/util";
 import { ProtocolViolationError } from "../errors.ts";
-import { prefixBytes, readUint32, segmentHeadBytes } from "./frame.ts";
+import { prefixBytes, segmentHeadBytes } from "./frame.ts";
 
 /**
  * Receives the body of a frame: a view into the input, or a separate buffer if the frame arrived in pieces.

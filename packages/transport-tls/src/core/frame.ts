@@ -7,6 +7,7 @@
  *
  * Integers are big-endian. A payload is never copied here: decoding gives views, encoding writes the header only.
  */
+import { readUint32, writeUint32 } from "@revoada/fabric/util";
 import { ProtocolViolationError } from "../errors.ts";
 
 /** The largest payload of a request, response, one-way message or stream message. */
@@ -75,22 +76,6 @@ const utf8Encoder = new TextEncoder();
 /** True for 1 to 128 printable ASCII characters without a space. */
 export function isProtocolName(name: string): boolean {
   return protocolNamePattern.test(name);
-}
-
-/** Writes `value` at `offset`, big-endian. */
-export function writeUint32(target: Uint8Array, offset: number, value: number): void {
-  target[offset] = value >>> 24;
-  target[offset + 1] = (value >>> 16) & 0xff;
-  target[offset + 2] = (value >>> 8) & 0xff;
-  target[offset + 3] = value & 0xff;
-}
-
-/** Reads a big-endian unsigned 32-bit integer. The caller has checked the bounds. */
-export function readUint32(source: Uint8Array, offset: number): number {
-  return (
-    (source[offset] as number) * 0x1000000 +
-    (((source[offset + 1] as number) << 16) | ((source[offset + 2] as number) << 8) | (source[offset + 3] as number))
-  );
 }
 
 function writeUint16(target: Uint8Array, offset: number, value: number): void {

@@ -9,8 +9,9 @@
  *
  * The session is random per start of a transport: another one tells that the peer has restarted.
  */
+import { writeUint32 } from "@revoada/fabric/util";
 import { ProtocolViolationError } from "../errors.ts";
-import { prefixBytes, writeUint32 } from "./frame.ts";
+import { prefixBytes } from "./frame.ts";
 
 /** The only version of the frame format so far. */
 export const frameVersion = 1;

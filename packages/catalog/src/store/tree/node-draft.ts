@@ -1,4 +1,4 @@
-import { writeUint32 } from "../../core/bytes.ts";
+import { writeUint32 } from "@revoada/fabric/util";
 import { headBytes, keyHeadBytes, type TreeNode } from "./node.ts";
 
 const firstBytes = 8_192;

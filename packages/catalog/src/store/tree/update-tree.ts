@@ -1,4 +1,4 @@
-import { compareBytes } from "../../core/bytes.ts";
+import { compareBytes } from "@revoada/fabric/util";
 import { extendMask, isMaskable, isMasked } from "./deletion-mask.ts";
 import { NodeDraft } from "./node-draft.ts";
 import { decodeRef, encodeRef, type NodeRef, type TreeNode } from "./node.ts";

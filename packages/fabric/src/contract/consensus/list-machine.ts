@@ -6,7 +6,8 @@ import type {
   MachineSnapshot,
   StateMachine,
 } from "../../seams/consensus.ts";
-import { bytesOf, collect, concatenated, ContractViolation, streamOf, textOf } from "../case.ts";
+import { concatBytes } from "../../util/bytes.ts";
+import { bytesOf, collect, ContractViolation, streamOf, textOf } from "../case.ts";
 
 /** A command that fails a machine with {@link ListMachine.isFragile} set. */
 export const poison = "poison";
@@ -49,7 +50,7 @@ export class ListMachine implements StateMachine<Uint8Array, Uint8Array> {
   }
 
   async restore(position: MachinePosition, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const commands = JSON.parse(textOf(concatenated(await collect(chunks)))) as string[];
+    const commands = JSON.parse(textOf(concatBytes(await collect(chunks)))) as string[];
     this.commands = commands;
     this.#index = position.index;
     this.#term = position.term;

@@ -1,6 +1,7 @@
 import type { ContentHash } from "../../ids.ts";
 import type { ContentStore } from "../../seams/content-store.ts";
-import { collect, concatenated, type ContractTime, streamOf } from "../case.ts";
+import { concatBytes } from "../../util/bytes.ts";
+import { collect, type ContractTime, streamOf } from "../case.ts";
 
 /** Three empty stores on three nodes that find each other's blobs. */
 export interface ContentStoreFixture extends AsyncDisposable {
@@ -46,7 +47,7 @@ export function store(
 
 /** Reads a whole blob. */
 export async function load({ time }: ContentStoreFixture, at: ContentStore, hash: ContentHash): Promise<Uint8Array> {
-  return concatenated(await time.run(collect(at.read(hash, { signal: never }))));
+  return concatBytes(await time.run(collect(at.read(hash, { signal: never }))));
 }
 
 /** A hash that no blob of the kit has. */

@@ -1,6 +1,7 @@
 import type { AgentFrame, AgentStream } from "../../seams/agent.ts";
 import type { PodRuntime, RunPod, RunSpec, RunStatus } from "../../seams/pod-runtime.ts";
-import { check, concatenated, type ContractTime, textOf } from "../case.ts";
+import { concatBytes } from "../../util/bytes.ts";
+import { check, type ContractTime, textOf } from "../case.ts";
 
 /** A runtime that holds no pods, on a machine with a POSIX shell. */
 export interface PodRuntimeFixture extends AsyncDisposable {
@@ -49,7 +50,7 @@ export function endOf(runtime: PodRuntime, { name, run }: RunSpec): Promise<RunS
 
 /** The concatenated text of one channel's frames. */
 export function textOn(channel: AgentFrame["channel"], frames: readonly AgentFrame[]): string {
-  return textOf(concatenated(frames.filter((frame) => frame.channel === channel).map(({ bytes }) => bytes)));
+  return textOf(concatBytes(frames.filter((frame) => frame.channel === channel).map(({ bytes }) => bytes)));
 }
 
 /** All frames, each within bounded time. */
