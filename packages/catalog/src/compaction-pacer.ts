@@ -1,4 +1,5 @@
 import type { Clock } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import type { RevisionEvents } from "./recent-revisions.ts";
 
 /** Records per compaction command. Every replica applies one without yielding to the event loop. */
@@ -29,7 +30,7 @@ export class CompactionPacer {
       if (await step()) return;
       const pauseMs = this.#changes < busyChanges ? Math.min(2 * (this.#clock.monotonicMs() - startMs), maxPauseMs) : 0;
       this.#changes = 0;
-      if (pauseMs > 0) await new Promise<void>((resolve) => this.#clock.schedule(pauseMs, resolve));
+      if (pauseMs > 0) await sleep(pauseMs, { clock: this.#clock });
     }
   }
 }

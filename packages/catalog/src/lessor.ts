@@ -9,6 +9,7 @@ import {
   type StoreReader,
   type Term,
 } from "@revoada/fabric";
+import { sleep, waitAtMost } from "@revoada/fabric/util";
 import { readLease, readLeases } from "./core/lease-records.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { CatalogLeaseNotFoundError, LeaseNotLeaderError, LeaseUndecidedError } from "./errors.ts";
@@ -113,15 +114,7 @@ export class Lessor {
     { signal, timeoutMs = defaultWaitMs }: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
   ): Promise<void> {
     if (work === undefined) return;
-    let give = (): void => undefined;
-    const over = new Promise<void>((resolve) => {
-      give = resolve;
-    });
-    const cancel = this.#options.clock.schedule(timeoutMs, give);
-    signal?.addEventListener("abort", give, { once: true });
-    await Promise.race([work, over]);
-    cancel();
-    signal?.removeEventListener("abort", give);
+    await waitAtMost(timeoutMs, work, { clock: this.#options.clock, signal });
     signal?.throwIfAborted();
   }
 
@@ -155,7 +148,7 @@ export class Lessor {
       } catch (error) {
         logger.debug("lease expiry is paused until leadership is confirmed", { term, error: String(error) });
       }
-      await new Promise<void>((resolve) => void clock.schedule(minTickMs, resolve));
+      await sleep(minTickMs, { clock });
     }
     if (!wanted()) return;
     this.#term = term;
@@ -248,7 +241,7 @@ export class Lessor {
         if (isFabricError(error, "CATALOG_EXPIRY_REFUSED")) return;
         logger.debug("failed to expire leases; retrying", { term, error: String(error) });
       }
-      await new Promise<void>((resolve) => void clock.schedule(retryMs, resolve));
+      await sleep(retryMs, { clock });
     }
   }
 }

@@ -15,6 +15,7 @@ import {
   type Revision,
   type StoreReader,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isCounter } from "./core/cbor.ts";
 import type { CatalogCommand } from "./core/command.ts";
 import { leaseNotFound, readDuties, readLease, readLeaseKeys, readLeases } from "./core/lease-records.ts";
@@ -156,7 +157,7 @@ export class LocalLeases implements Leases {
         const mayChange = isFabricError(error) && error.retryable && clock.monotonicMs() + askAgainMs < endMs;
         if (!mayChange || signal?.aborted === true) throw error;
       }
-      await new Promise<void>((resolve) => void clock.schedule(askAgainMs, resolve));
+      await sleep(askAgainMs, { clock });
     }
   }
 

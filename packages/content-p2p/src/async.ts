@@ -1,43 +1,5 @@
-import { type Clock, onAbort } from "@revoada/fabric";
+import type { Clock } from "@revoada/fabric";
 import { ContentError } from "./errors.ts";
-
-/** Runs tasks with the same key one after the other. */
-export class KeyedMutex {
-  readonly #tails = new Map<string, Promise<unknown>>();
-
-  async run<T>(key: string, task: () => Promise<T>): Promise<T> {
-    const result = (this.#tails.get(key) ?? Promise.resolve()).then(task, task);
-    this.#tails.set(key, result);
-    try {
-      return await result;
-    } finally {
-      if (this.#tails.get(key) === result) this.#tails.delete(key);
-    }
-  }
-
-  async idle(): Promise<void> {
-    while (this.#tails.size > 0) await Promise.allSettled(this.#tails.values());
-  }
-}
-
-/** Calls `listener` when the signal aborts, or at once if it already has. Returns a function that removes the listener. */
-export function whenAborted(signal: AbortSignal, listener: () => void): () => void {
-  if (signal.aborted) listener();
-  return onAbort(signal, listener);
-}
-
-/** Waits for a promise, but rejects as soon as the signal aborts. */
-export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const remove = whenAborted(signal, () => reject(signal.reason as Error));
-    promise.finally(remove).then(resolve, reject);
-  });
-}
-
-export async function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  await abortable(promise, signal).finally(clock.schedule(delayMs, resolve));
-}
 
 /** Reports `CONTENT_TIMEOUT` when it has not been fed for `timeoutMs`. */
 export class Watchdog {

@@ -9,8 +9,9 @@ import {
   type NodeId,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { unlessAborted } from "@revoada/fabric/util";
 import type { ContentOptions, FetchOptions, PeerContent, Provider, PutOptions, RangeOptions } from "./api.ts";
-import { abortable, type ByteSource } from "./async.ts";
+import type { ByteSource } from "./async.ts";
 import { ContentError } from "./errors.ts";
 import { Bans } from "./exchange/bans.ts";
 import type { FetchContext } from "./exchange/context.ts";
@@ -113,7 +114,7 @@ export class ContentNode implements PeerContent {
     })();
     try {
       for (;;) {
-        const next = await abortable(chunks.next(), signal);
+        const next = await unlessAborted(chunks.next(), signal);
         if (next.done === true) break;
         await writer.write(next.value);
       }

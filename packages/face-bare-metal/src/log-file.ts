@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { appendFile, open, writeFile } from "node:fs/promises";
-import { Notifier } from "./notifier.ts";
+import { Notifier } from "@revoada/fabric/util";
 import { load, save } from "./process/saved.ts";
 
 const chunkBytes = 64 * 1024;

@@ -1,8 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { ObjectTransaction } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
+import { BurstLimit } from "@revoada/workload/controller";
 import { expect, test } from "vitest";
-import { BurstLimit } from "../src/state/burst-limit.ts";
 import { plain } from "../src/state/plain.ts";
 import { Store } from "../src/state/store.ts";
 import type { Transaction } from "../src/state/transaction.ts";

@@ -14,6 +14,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import { ChangeFeed } from "./change-feed.ts";
 import { GossipCore } from "./core/core.ts";
 import type { Effect } from "./core/effects.ts";
@@ -391,12 +392,7 @@ class GossipMembership implements Membership {
         timeoutMs: options.timeoutMs,
       }),
     );
-    let cancel = (): void => {};
-    const deadline = new Promise<void>((resolve) => {
-      cancel = this.#options.clock.schedule(options.timeoutMs, resolve);
-    });
-    await Promise.race([Promise.allSettled(farewells), deadline]);
-    cancel();
+    await waitAtMost(options.timeoutMs, Promise.allSettled(farewells), { clock: this.#options.clock });
   }
 
   forget(id: NodeId): void {

@@ -1,4 +1,5 @@
 import type { Clock, NodeId, Transport, TransportEvent } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import type { GossipCore } from "./core/core.ts";
 
 const knocksNeeded = 2;
@@ -82,7 +83,7 @@ export class PortProber {
 
   async #run(id: NodeId, life: { readonly generation: number; readonly incarnation: number }): Promise<void> {
     for (let knock = 0; knock < knocksNeeded; knock++) {
-      if (knock > 0) await this.#pause();
+      if (knock > 0) await sleep(this.#options.pauseMs, { clock: this.#options.clock, signal: this.#abort.signal });
       if (this.#abort.signal.aborted) return;
       const result = await this.#probe(id);
       if (result !== "refused") return;
@@ -98,18 +99,6 @@ export class PortProber {
     } catch {
       return "unreachable";
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        cancel();
-        this.#abort.signal.removeEventListener("abort", finish);
-        resolve();
-      };
-      const cancel = this.#options.clock.schedule(this.#options.pauseMs, finish);
-      this.#abort.signal.addEventListener("abort", finish, { once: true });
-    });
   }
 
   stop(): void {

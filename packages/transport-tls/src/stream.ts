@@ -1,4 +1,5 @@
 import { type Duplex, isFabricError, type NodeId, type ReceiveOptions } from "@revoada/fabric";
+import { Notifier } from "@revoada/fabric/util";
 import type { Failure, SegmentHead } from "./core/frame.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { messageCost, segmentBytes, segmentCost } from "./core/segment.ts";
@@ -68,7 +69,7 @@ export class PeerStream implements Duplex {
   readonly #incoming: Incoming[] = [];
   #assembly: Assembly | undefined;
   #largeHeldBytes = 0;
-  #wakers: (() => void)[] = [];
+  readonly #changed = new Notifier();
   #closing: Promise<void> | undefined;
   #localEnded = false;
   #remoteEnded = false;
@@ -108,7 +109,7 @@ export class PeerStream implements Duplex {
       } else if (this.#remoteEnded) {
         return;
       } else {
-        await new Promise<void>((resolve) => this.#wakers.push(resolve));
+        await this.#changed.next();
       }
     }
   }
@@ -201,7 +202,7 @@ export class PeerStream implements Duplex {
     if (complete) {
       this.#assembly = undefined;
       this.#incoming.push({ message: buffer ?? joined(assembly.parts), largeBytes: assembly.largeBytes });
-      this.#wake();
+      this.#changed.notify();
     }
     return buffer === undefined ? "keeps" : "done";
   }
@@ -221,7 +222,7 @@ export class PeerStream implements Duplex {
       throw new ProtocolViolationError(`stream ${this.id} ended twice or within a message`);
     }
     this.#remoteEnded = true;
-    this.#wake();
+    this.#changed.notify();
     this.#releaseIfOver();
   }
 
@@ -240,7 +241,7 @@ export class PeerStream implements Duplex {
     this.#incoming.length = 0;
     this.#assembly = undefined;
     for (const waiting of this.#outgoing.splice(0)) waiting.reject(error);
-    this.#wake();
+    this.#changed.notify();
     this.#carrier.release(this);
     this.#carrier.freeLarge(this.#largeHeldBytes);
     this.#largeHeldBytes = 0;
@@ -321,13 +322,6 @@ export class PeerStream implements Duplex {
     const { onOpened } = this;
     this.onOpened = undefined;
     onOpened?.(error);
-  }
-
-  #wake(): void {
-    const wakers = this.#wakers;
-    if (wakers.length === 0) return;
-    this.#wakers = [];
-    for (const wake of wakers) wake();
   }
 
   #releaseIfOver(): void {

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { type Burst, BurstLimit } from "./faces/burst-limit.ts";
 export {
   admissionSelectors,
   admitFacePod,

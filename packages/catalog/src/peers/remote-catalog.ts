@@ -20,7 +20,7 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { keyAfter } from "@revoada/fabric/util";
+import { keyAfter, sleep } from "@revoada/fabric/util";
 import { encodeCanonical } from "../core/cbor.ts";
 import { checkTransaction, writes } from "../core/check-transaction.ts";
 import { encodeCommand } from "../core/command.ts";
@@ -37,7 +37,7 @@ import {
   messageBytes,
   optional,
 } from "./messages.ts";
-import { resumingStream, pause } from "./resuming-stream.ts";
+import { resumingStream } from "./resuming-stream.ts";
 import { RemoteLeases } from "./remote-leases.ts";
 import { isLoss, ReplicaPool } from "./replica-pool.ts";
 import { inPieces } from "./serve-catalog.ts";
@@ -218,7 +218,7 @@ class AskedCatalog implements RemoteCatalog {
         for await (const duties of resumingStream(stream)) if (duties !== null) this.#leases.setDuties(duties);
       } catch {
         // Keep the last known values and retry, perhaps at another replica.
-        await pause(this.#clock, followAgainMs, signal);
+        await sleep(followAgainMs, { clock: this.#clock, signal });
       }
     }
   }

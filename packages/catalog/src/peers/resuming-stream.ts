@@ -1,4 +1,5 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { isLoss, type ReplicaPool } from "./replica-pool.ts";
 
 const firstPauseMs = 20;
@@ -31,21 +32,7 @@ export async function* resumingStream(options: LastingStreamOptions): AsyncGener
       if (signal.aborted) return;
       if (!isLoss(error) && !(isFabricError(error) && error.retryable)) throw error;
     }
-    await pause(clock, pauseMs, signal);
+    await sleep(pauseMs, { clock, signal });
     pauseMs = Math.min(2 * pauseMs, longestPauseMs);
   }
-}
-
-/** Resolves after a delay, or when the signal aborts. */
-export function pause(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      cancel();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const cancel = clock.schedule(delayMs, end);
-    signal.addEventListener("abort", end, { once: true });
-    if (signal.aborted) end();
-  });
 }

@@ -12,6 +12,7 @@ import {
   type Term,
   type TransportEvent,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { RaftCore } from "../core/raft-core.ts";
 import type { Effect, Event, MessageBody } from "../core/types.ts";
 import { RaftBadFrameError, RaftLogForkedError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
@@ -563,9 +564,7 @@ export class Replica<Command, Result> {
     await this.#runner.idle();
     await this.#store.close().catch((error: unknown) => logger.warn("failed to close the log", { error }));
     for (let delayMs = electionTimeoutMs; !this.#stopped; delayMs = Math.min(2 * delayMs, maxReopenDelayMs)) {
-      await new Promise<void>((resolve) => {
-        clock.schedule(delayMs, resolve);
-      });
+      await sleep(delayMs, { clock });
       if (this.#stopped) return;
       try {
         this.#opening = this.open();

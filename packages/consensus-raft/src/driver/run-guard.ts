@@ -8,6 +8,7 @@ import {
   type ReplicaId,
   type StoreId,
 } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import { replicasOf, voteResult } from "../core/configuration.ts";
 import { renewTimeouts, RunRegister, type Run, type RunAnswer, type RunClaim } from "../core/runs.ts";
 import type { TermStart } from "../core/types.ts";
@@ -233,13 +234,10 @@ export class RunGuard {
   /** Waits for the disk for one election timeout at most, because the peer takes no part until it has the answer. */
   async #saveRunOf(peer: NodeId): Promise<void> {
     const { clock, electionTimeoutMs, logger } = this.#options;
-    const { promise: over, resolve } = Promise.withResolvers<void>();
-    const cancel = clock.schedule(electionTimeoutMs, resolve);
-    void this.#save()
-      .catch((error: unknown) => logger.warn("failed to record a peer's start", { peer: shortId(peer), error }))
-      .then(resolve);
-    await over;
-    cancel();
+    const saved = this.#save().catch((error: unknown) =>
+      logger.warn("failed to record a peer's start", { peer: shortId(peer), error }),
+    );
+    await waitAtMost(electionTimeoutMs, saved, { clock });
   }
 
   /** Retries a failed save, so that the peers' runs and the outdated flag survive a restart. */

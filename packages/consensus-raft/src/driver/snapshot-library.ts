@@ -1,4 +1,5 @@
 import type { Clock, LogBase, MachineSnapshot } from "@revoada/fabric";
+import { Notifier } from "@revoada/fabric/util";
 import { RaftBadSnapshotError, RaftStoppedError } from "../errors.ts";
 import { SnapshotFile, type SnapshotPlace } from "./snapshot-files.ts";
 
@@ -30,7 +31,7 @@ export class OutgoingSnapshot {
   failure: unknown;
   users = 0;
   usedMs: number;
-  #waiting: (() => void)[] = [];
+  readonly #growth = new Notifier();
 
   constructor(id: string, file: SnapshotFile, nowMs: number, fill: (grown: () => void) => Promise<void>) {
     this.id = id;
@@ -54,15 +55,7 @@ export class OutgoingSnapshot {
 
   /** Resolves when the file grows, completes or fails. */
   async grown(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
-    await new Promise<void>((resolve) => {
-      const wake = (): void => {
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      this.#waiting.push(wake);
-      signal.addEventListener("abort", wake);
-    });
+    await this.#growth.next(signal);
     signal.throwIfAborted();
   }
 

@@ -9,6 +9,7 @@ import {
   type StoreId,
   type Transport,
 } from "@revoada/fabric";
+import { sleepOrThrow } from "@revoada/fabric/util";
 import type { Effect, Event } from "../core/types.ts";
 import { RaftBadSnapshotError } from "../errors.ts";
 import type { RaftLimits } from "./options.ts";
@@ -130,20 +131,7 @@ export class SnapshotSender {
     const failures = this.#trouble.get(to)?.failures ?? 0;
     if (failures === 0) return;
     const delayMs = Math.min(electionTimeoutMs * 2 ** Math.min(failures - 1, 20), limits.snapshotStallMs / 2);
-    await this.#sleep(delayMs, signal);
-  }
-
-  async #sleep(delayMs: number, signal: AbortSignal): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const cancel = this.#dependencies.clock.schedule(delayMs, done);
-      function done(): void {
-        cancel();
-        signal.removeEventListener("abort", done);
-        resolve();
-      }
-      signal.addEventListener("abort", done);
-    });
-    signal.throwIfAborted();
+    await sleepOrThrow(delayMs, { clock: this.#dependencies.clock, signal });
   }
 
   /** Waits for its turn. A waiting transfer does not count as stalled while those before it make progress. */
@@ -303,7 +291,7 @@ export class SnapshotSender {
         throw new RaftBadSnapshotError(`the receiver is at ${offset} of ${file.length}`);
       if (offset !== seen) this.#progressed(to);
       seen = offset;
-      await this.#sleep(this.#dependencies.electionTimeoutMs, signal);
+      await sleepOrThrow(this.#dependencies.electionTimeoutMs, { clock: this.#dependencies.clock, signal });
     }
   }
 

@@ -7,6 +7,7 @@ import {
   type LogStore,
   type Metrics,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import type { Effect } from "../core/types.ts";
 import { RaftStoppedError } from "../errors.ts";
 
@@ -167,9 +168,7 @@ export class WriteQueue {
       } catch (error) {
         if (!isFabricError(error, "LOG_FULL") || this.#dead) throw error;
         this.#metrics.count("revoada_raft_disk_full_total");
-        await new Promise<void>((resolve) => {
-          this.#clock.schedule(retryFullMs, resolve);
-        });
+        await sleep(retryFullMs, { clock: this.#clock });
       }
     }
   }

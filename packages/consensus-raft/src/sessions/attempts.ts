@@ -1,4 +1,5 @@
 import { isFabricError, type Clock, type Committed } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { RaftNoQuorumError, RaftOutcomeUnknownError, RaftSessionSequenceError } from "../errors.ts";
 import type { Answer } from "./answer.ts";
 import type { Envelope } from "./core/envelope.ts";
@@ -68,25 +69,6 @@ export async function untilAnswered<Command, Result>(
       if (isFabricError(error, "RAFT_OUTCOME_UNKNOWN")) wasUnknown = true;
       else if (!isFabricError(error, ...passing)) throw definiteUnless(wasUnknown, error);
     }
-    await pause(clock, Math.min(pauseMs, Math.max(0, deadlineMs - clock.monotonicMs())), signal);
+    await sleep(Math.min(pauseMs, Math.max(0, deadlineMs - clock.monotonicMs())), { clock, signal });
   }
-}
-
-/** Waits for a delay, an abort or a wake-up. */
-export function pause(
-  clock: Clock,
-  delayMs: number,
-  signal: AbortSignal | undefined,
-  onWake: (wake: () => void) => void = () => {},
-): Promise<void> {
-  return new Promise((resolve) => {
-    const over = (): void => {
-      cancel();
-      signal?.removeEventListener("abort", over);
-      resolve();
-    };
-    const cancel = clock.schedule(delayMs, over);
-    signal?.addEventListener("abort", over, { once: true });
-    onWake(over);
-  });
 }

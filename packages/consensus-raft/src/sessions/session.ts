@@ -1,4 +1,5 @@
 import { isFabricError, type Committed, type LogIndex, type Term } from "@revoada/fabric";
+import { Notifier, waitAtMost } from "@revoada/fabric/util";
 import { checkTimeout } from "../driver/options.ts";
 import {
   RaftBackpressureError,
@@ -8,14 +9,7 @@ import {
   RaftSessionSequenceError,
 } from "../errors.ts";
 import type { Answer } from "./answer.ts";
-import {
-  definiteUnless,
-  pause,
-  untilAnswered,
-  type CallBounds,
-  type SessionDependencies,
-  type Settled,
-} from "./attempts.ts";
+import { definiteUnless, untilAnswered, type CallBounds, type SessionDependencies, type Settled } from "./attempts.ts";
 import type { Envelope } from "./core/envelope.ts";
 import type { SessionLimits } from "./core/limits.ts";
 
@@ -84,7 +78,7 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
   readonly #settled = new Set<number>();
   readonly #waiters = new Set<Waiter>();
   #underWay = 0;
-  #idle: (() => void)[] = [];
+  readonly #idle = new Notifier();
   #closing: Promise<void> | undefined;
   #expired = false;
 
@@ -218,7 +212,7 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
     const { clock } = this.#ground;
     const leftMs = Math.max(0, bounds.deadlineMs - clock.monotonicMs());
     // Pending commands may have later deadlines than this call.
-    if (this.#underWay > 0) await pause(clock, leftMs, bounds.signal, (wake) => this.#idle.push(wake));
+    if (this.#underWay > 0) await waitAtMost(leftMs, this.#idle.next(), { clock, signal: bounds.signal });
     // An expired session counts as closed.
     await untilAnswered(this.#ground, () => ({ kind: "close", session: this.id }), bounds);
     this.#expired = true;

@@ -1,7 +1,7 @@
 import type { RequestListener } from "node:http";
 import { privateCatalog, type Catalog, type PrivateCatalog } from "@revoada/fabric";
+import { sleepOrThrow } from "@revoada/fabric/util";
 import type { ContentOptions, PeerContent } from "../api.ts";
-import { sleep } from "../async.ts";
 import { ContentNode } from "../content-node.ts";
 import { messageOf } from "../errors.ts";
 import type { ValueBlobs } from "../large-values/reference.ts";
@@ -100,7 +100,7 @@ async function maintain(
   let [seen, repairAtMs] = ["", 0];
   while (!signal.aborted) {
     try {
-      await sleep(clock, checkMs, signal);
+      await sleepOrThrow(checkMs, { clock, signal });
       const alive = options.members().filter(({ isAlive }) => isAlive);
       const view = JSON.stringify(alive);
       if (view !== seen) repairAtMs = Math.min(repairAtMs, clock.monotonicMs() + checkMs);

@@ -1,5 +1,5 @@
 import { parseContentHash, shortId, type ContentHash, type FieldReader, type NodeId } from "@revoada/fabric";
-import { abortable, sleep } from "../async.ts";
+import { sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import type { ContentNode } from "../content-node.ts";
 import { ContentError, messageOf } from "../errors.ts";
 import { encode, withStream, type MessageStream } from "../exchange/wire.ts";
@@ -50,7 +50,8 @@ export class Replicator {
       throw error;
     }
     const committed = commit();
-    const linger = (): Promise<void> => sleep(this.#node.context.clock, unknownOutcomeMs, this.#node.signal);
+    const linger = (): Promise<void> =>
+      sleepOrThrow(unknownOutcomeMs, { clock: this.#node.context.clock, signal: this.#node.signal });
     void committed.then(() => undefined, linger).then(release, release);
     return committed;
   }
@@ -149,7 +150,7 @@ export class Replicator {
         stream.clearDeadline();
         await stream.receive();
         resolve();
-        await abortable(released, signal);
+        await unlessAborted(released, signal);
       }).catch(reject);
     });
   }

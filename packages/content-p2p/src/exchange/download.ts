@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { ContentHash, FieldReader, NodeId } from "@revoada/fabric";
-import { abortable } from "../async.ts";
+import { unlessAborted } from "@revoada/fabric/util";
 import { ContentError } from "../errors.ts";
 import { maxBlobBytes } from "../hash/tree.ts";
 import type { BlobFile } from "../store/blob-file.ts";
@@ -94,7 +94,7 @@ export class Download {
 
   /** Waits until more of the blob has arrived or the download has ended. Rejects if it failed. */
   async progress(signal: AbortSignal): Promise<void> {
-    await abortable(this.#progress.promise, signal);
+    await unlessAborted(this.#progress.promise, signal);
     if (this.#isOver) await this.done;
   }
 

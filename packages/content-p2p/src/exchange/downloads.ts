@@ -1,6 +1,6 @@
 import type { ContentHash } from "@revoada/fabric";
+import { unlessAborted } from "@revoada/fabric/util";
 import type { FetchOptions } from "../api.ts";
-import { abortable } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { BlobFile } from "../store/blob-file.ts";
 import type { FetchContext } from "./context.ts";
@@ -51,7 +51,7 @@ export class Downloads {
       waitFor: (group) => until((file) => group === undefined || file.has(group), group),
       async complete() {
         const file = await until(({ missingGroups }) => missingGroups === 0);
-        if (joined !== undefined) await abortable(joined.done, signal);
+        if (joined !== undefined) await unlessAborted(joined.done, signal);
         await store.updateState(file);
         return file;
       },

@@ -8,7 +8,7 @@ import {
   type NodeId,
   type PeerContext,
 } from "@revoada/fabric";
-import { sleep } from "../async.ts";
+import { sleepOrThrow } from "@revoada/fabric/util";
 import { ContentError } from "../errors.ts";
 import { groupBytes } from "../hash/blake3.ts";
 import type { BlobFile } from "../store/blob-file.ts";
@@ -197,7 +197,7 @@ export class Server {
       const message = bytes.subarray(at, at + groupBytes);
       const nowMs = clock.monotonicMs();
       this.#nextSendMs = Math.max(this.#nextSendMs, nowMs - burstMs) + (1000 * message.length) / uploadBytesPerSecond;
-      if (this.#nextSendMs > nowMs) await sleep(clock, this.#nextSendMs - nowMs, signal);
+      if (this.#nextSendMs > nowMs) await sleepOrThrow(this.#nextSendMs - nowMs, { clock, signal });
       await stream.send(message);
       metrics.count("revoada_content_sent_bytes_total", message.length);
     }

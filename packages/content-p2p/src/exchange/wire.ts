@@ -23,7 +23,8 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
-import { Watchdog, whenAborted } from "../async.ts";
+import { whenAborted } from "@revoada/fabric/util";
+import { Watchdog } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { BlobFile } from "../store/blob-file.ts";
 

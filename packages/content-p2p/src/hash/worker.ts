@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { KeyedMutex } from "../async.ts";
+import { KeyedMutex } from "@revoada/fabric/util";
 import { groupBytes, hashGroups } from "./blake3.ts";
 
 /** The most that is hashed in one call. */

@@ -1,5 +1,6 @@
 import { isFabricError, parseContentHash, parseNodeId, type NodeId } from "@revoada/fabric";
-import { KeyedMutex, readAll } from "../async.ts";
+import { KeyedMutex } from "@revoada/fabric/util";
+import { readAll } from "../async.ts";
 import { placement, type ContentMember } from "../cluster/placement.ts";
 import type { Records } from "../cluster/records.ts";
 import type { Replicator } from "../cluster/replicator.ts";

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { isFabricError } from "@revoada/fabric";
-import { KeyedMutex } from "../async.ts";
+import { KeyedMutex } from "@revoada/fabric/util";
 import { messageOf } from "../errors.ts";
 import { bodyOf, reply, type Backend, type Call } from "./http.ts";
 import { parseDigest, parseRepository, RegistryError } from "./oci.ts";

@@ -1,5 +1,5 @@
 import type { Clock, ContentHash, Logger } from "@revoada/fabric";
-import { sleep } from "../async.ts";
+import { sleepOrThrow } from "@revoada/fabric/util";
 import { messageOf } from "../errors.ts";
 import type { BlobStore } from "./blob-store.ts";
 
@@ -56,7 +56,7 @@ export class Scrubber {
     for (const hash of this.#queue) {
       try {
         const isStored = store.stat(hash) !== undefined;
-        if (isStored && !(await store.verify(hash, () => sleep(clock, pauseMs, signal)))) await repair(hash);
+        if (isStored && !(await store.verify(hash, () => sleepOrThrow(pauseMs, { clock, signal })))) await repair(hash);
       } catch (error) {
         if (!signal.aborted) logger.warn("failed to verify or repair a blob", { hash, error: messageOf(error) });
       }

@@ -13,6 +13,7 @@ import type {
   WatchBatch,
   PrivateCatalog,
 } from "../seams/catalog.ts";
+import { Notifier } from "../util/notifier.ts";
 
 /** The keys of a catalog and its whole history, in this process. */
 export interface MemoryCatalog extends PrivateCatalog {
@@ -34,7 +35,7 @@ class KeptInMemory implements MemoryCatalog {
   /** Every version of every key, the newest last; a deletion has no entry. */
   readonly #versions = new Map<string, { readonly revision: number; readonly entry?: CatalogEntry }[]>();
   readonly #history: { readonly revision: Revision; readonly events: readonly CatalogEvent[] }[] = [];
-  readonly #waiting = new Set<() => void>();
+  readonly #changed = new Notifier();
   #revision = 1;
   #floor = 0;
 
@@ -44,7 +45,7 @@ class KeptInMemory implements MemoryCatalog {
 
   compact(revision: Revision): void {
     this.#floor = Math.max(this.#floor, revision);
-    for (const wake of this.#waiting) wake();
+    this.#changed.notify();
   }
 
   async get(key: Uint8Array): Promise<CatalogEntry | undefined> {
@@ -73,7 +74,7 @@ class KeptInMemory implements MemoryCatalog {
     if (events.length > 0) {
       this.#revision = next;
       this.#history.push({ revision: next, events });
-      for (const wake of this.#waiting) wake();
+      this.#changed.notify();
     }
     return { succeeded, revision: this.revision(), results };
   }
@@ -100,20 +101,8 @@ class KeptInMemory implements MemoryCatalog {
         if (own.length > 0) yield { type: "events", revision, events: own };
         if (signal.aborted) return;
       }
-      if (next > this.#revision) await this.#change(signal);
+      if (next > this.#revision) await this.#changed.next(signal);
     }
-  }
-
-  #change(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        this.#waiting.delete(wake);
-        signal.removeEventListener("abort", wake);
-        resolve();
-      };
-      this.#waiting.add(wake);
-      signal.addEventListener("abort", wake);
-    });
   }
 
   #at(name: string, revision: number): CatalogEntry | undefined {

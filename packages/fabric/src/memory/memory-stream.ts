@@ -1,6 +1,7 @@
 import { type FabricError, isFabricError } from "../errors.ts";
 import type { NodeId } from "../ids.ts";
 import type { Duplex } from "../seams/transport.ts";
+import { Notifier } from "../util/notifier.ts";
 import { type Frame, messageBytes } from "./frames.ts";
 import { backpressureError, closedError, maxPayloadBytes, tooLargeError } from "./transport-errors.ts";
 
@@ -30,7 +31,7 @@ export class MemoryStream implements Duplex {
   readonly #incoming: Uint8Array[] = [];
   #outgoingBytes = 0;
   #uncreditedBytes = 0;
-  #wakers: (() => void)[] = [];
+  readonly #changed = new Notifier();
   #closing: Promise<void> | undefined;
   #localEnded = false;
   #remoteEnded = false;
@@ -66,7 +67,7 @@ export class MemoryStream implements Duplex {
       } else if (this.#remoteEnded) {
         return;
       } else {
-        await new Promise<void>((resolve) => this.#wakers.push(resolve));
+        await this.#changed.next();
       }
     }
   }
@@ -86,7 +87,7 @@ export class MemoryStream implements Duplex {
   onData(message: Uint8Array): void {
     if (this.#broken !== undefined) return;
     this.#incoming.push(message);
-    this.#wake();
+    this.#changed.notify();
   }
 
   onCredit(bytes: number): void {
@@ -96,7 +97,7 @@ export class MemoryStream implements Duplex {
 
   onEnd(): void {
     this.#remoteEnded = true;
-    this.#wake();
+    this.#changed.notify();
     this.#releaseIfOver();
   }
 
@@ -106,7 +107,7 @@ export class MemoryStream implements Duplex {
     this.#broken = error;
     this.#incoming.length = 0;
     for (const waiting of this.#outgoing.splice(0)) waiting.reject(error);
-    this.#wake();
+    this.#changed.notify();
     this.#carrier.release(this.id);
   }
 
@@ -139,10 +140,6 @@ export class MemoryStream implements Duplex {
       this.#carrier.push({ type: "stream-data", id: this.id, payload: next.message });
       next.resolve();
     }
-  }
-
-  #wake(): void {
-    for (const wake of this.#wakers.splice(0)) wake();
   }
 
   #releaseIfOver(): void {

@@ -55,3 +55,17 @@ export function reusableAbortController(): AbortController {
   void new AbortGroup(controller.signal, true);
   return controller;
 }
+
+/** Calls `listener` when the signal aborts, or at once if it already has. Returns a function that removes the listener. */
+export function whenAborted(signal: AbortSignal, listener: () => void): () => void {
+  if (signal.aborted) listener();
+  return onAbort(signal, listener);
+}
+
+/** Waits for a promise, but rejects as soon as the signal aborts. The work itself is not stopped. */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const remove = whenAborted(signal, () => reject(signal.reason as Error));
+    promise.finally(remove).then(resolve, reject);
+  });
+}

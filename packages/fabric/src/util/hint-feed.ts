@@ -1,4 +1,5 @@
 import type { AddressHint } from "../seams/discovery.ts";
+import { Notifier } from "./notifier.ts";
 
 const limitUnlessTold = 1024;
 
@@ -62,7 +63,7 @@ class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHin
     this.#waiting.clear();
     this.end();
   };
-  #wake: (() => void) | undefined;
+  readonly #changed = new Notifier();
   #isOver = false;
 
   constructor(found: readonly AddressHint[], signal: AbortSignal, onEnd: (reader: HintReader) => void) {
@@ -85,9 +86,7 @@ class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHin
         return { done: false, value: first[1] };
       }
       if (this.#isOver) return { done: true, value: undefined };
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
+      await this.#changed.next();
     }
   }
 
@@ -98,7 +97,7 @@ class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHin
 
   take(hint: AddressHint, limit: number): void {
     keep(this.#waiting, hint, limit);
-    this.#rouse();
+    this.#changed.notify();
   }
 
   /** Closes the feed. Queued hints can still be read. */
@@ -107,11 +106,6 @@ class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHin
     this.#isOver = true;
     this.#signal.removeEventListener("abort", this.#abort);
     this.#onEnd(this);
-    this.#rouse();
-  }
-
-  #rouse(): void {
-    this.#wake?.();
-    this.#wake = undefined;
+    this.#changed.notify();
   }
 }

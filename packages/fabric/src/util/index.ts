@@ -3,16 +3,19 @@
  *
  * @packageDocumentation
  */
-export { onAbort, reusableAbortController } from "./abort.ts";
+export { onAbort, reusableAbortController, unlessAborted, whenAborted } from "./abort.ts";
 export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
 export { allocateBytes, concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
 export { FieldReader } from "./check.ts";
 export { compareBytes, equalBytes, keyAfter } from "./compare-bytes.ts";
 export { fromHex, toHex, writeHex } from "./hex.ts";
 export { HintFeed } from "./hint-feed.ts";
+export { KeyedMutex } from "./keyed-mutex.ts";
 export { mapAsync } from "./map-async.ts";
+export { Notifier } from "./notifier.ts";
 export { pacedChunks } from "./paced-chunks.ts";
 export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { SerialMap } from "./serial-map.ts";
 export { hint, suggest } from "./suggest.ts";
+export { sleep, sleepOrThrow, waitAtMost, type WaitContext } from "./wait.ts";

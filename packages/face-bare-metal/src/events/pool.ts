@@ -1,6 +1,6 @@
 import type { Logger } from "@revoada/fabric";
+import { Notifier } from "@revoada/fabric/util";
 import type { ProcessConfig } from "../config/process-config.ts";
-import { Notifier } from "../notifier.ts";
 
 /** Events arrive in batches from a whole cluster, which would overflow supervisord's default of 10. */
 const minBufferSize = 1000;

@@ -1,4 +1,4 @@
-import { Notifier } from "../notifier.ts";
+import { Notifier } from "@revoada/fabric/util";
 
 const maxResultBytes = 64 * 1024;
 

@@ -1,11 +1,11 @@
 import type { Random, Revision } from "@revoada/fabric";
+import { KeyedMutex } from "@revoada/fabric/util";
 import { nodePortBlock, nodePortRange, refOf } from "@revoada/workload";
 import { type FieldError, invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt, untyped } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
 import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
-import { KeyedLock } from "../write/keyed-lock.ts";
 import { type Commit, commitWithShared } from "../write/shared-state.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
@@ -21,7 +21,7 @@ export class NodePorts implements AdmissionPlugin {
   readonly #store: Store;
   readonly #random: Random;
   /** This server's allocations in one block would otherwise keep conflicting with each other. */
-  readonly #lock = new KeyedLock();
+  readonly #lock = new KeyedMutex();
 
   constructor(services: Informer, store: Store, random: Random) {
     this.#services = services;

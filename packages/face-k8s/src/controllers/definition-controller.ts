@@ -1,10 +1,10 @@
+import { KeyedMutex } from "@revoada/fabric/util";
 import { timestamp, type TaskContext, WorkQueue } from "@revoada/workload";
 import { equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { cleanupFinalizer, customKinds, isEstablished } from "../kinds/custom-kinds.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
-import { KeyedLock } from "../write/keyed-lock.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";
 import { controllerOptions, controllerTarget } from "./system-user.ts";
 
@@ -26,7 +26,7 @@ export function serveDefinitions(parts: DefinitionDependencies, options: TaskCon
   const inGroup = definitions.groupBy((definition) => [groupOf(definition)]);
   const controller = new DefinitionController(parts, inGroup);
   // One at a time per API group, so that two definitions cannot both be granted the same names.
-  const lock = new KeyedLock();
+  const lock = new KeyedMutex();
   const queue = new WorkQueue(options, async (key) => {
     const outcome = await lock.run(key.slice(key.indexOf(".")), () => controller.reconcile(key, options.signal));
     return outcome === "waiting" ? cleanupPauseMs : undefined;

@@ -1,10 +1,12 @@
+import { Notifier } from "@revoada/fabric/util";
+
 /** A single-reader byte queue that blocks writers above `limitBytes`. */
 export class ByteQueue {
   readonly #limitBytes: number;
   readonly #chunks: Uint8Array[] = [];
   #length = 0;
   #isEnded = false;
-  #changed = Promise.withResolvers<void>();
+  readonly #changed = new Notifier();
 
   constructor(limitBytes: number = 1024 * 1024) {
     this.#limitBytes = limitBytes;
@@ -15,14 +17,14 @@ export class ByteQueue {
     if (this.#isEnded || bytes.length === 0) return;
     this.#chunks.push(bytes);
     this.#length += bytes.length;
-    this.#notify();
-    while (this.#length > this.#limitBytes && !this.#isEnded) await this.#changed.promise;
+    this.#changed.notify();
+    while (this.#length > this.#limitBytes && !this.#isEnded) await this.#changed.next();
   }
 
   /** Ends the queue; buffered data can still be read. */
   end(): void {
     this.#isEnded = true;
-    this.#notify();
+    this.#changed.notify();
   }
 
   async *read(): AsyncGenerator<Uint8Array, void, undefined> {
@@ -30,16 +32,10 @@ export class ByteQueue {
       const chunk = this.#chunks.shift();
       if (chunk !== undefined) {
         this.#length -= chunk.length;
-        this.#notify();
+        this.#changed.notify();
         yield chunk;
       } else if (this.#isEnded) return;
-      else await this.#changed.promise;
+      else await this.#changed.next();
     }
-  }
-
-  #notify(): void {
-    const { resolve } = this.#changed;
-    this.#changed = Promise.withResolvers<void>();
-    resolve();
   }
 }

@@ -1,45 +1,32 @@
 import type { Clock } from "@revoada/fabric";
-import { KeyedLock } from "./keyed-lock.ts";
+import { KeyedMutex } from "@revoada/fabric/util";
+import { type Burst, BurstLimit } from "@revoada/workload/controller";
 
-const writesPerBurst = 32;
-/** The pause after a burst, as a share of its duration. That is long enough for a read and a write through a follower, whatever the latency. */
-const pauseShare = 0.25;
-const maxPauseMs = 1_000;
-
-/**
- * Runs this server's compare-and-swaps of one object in order, and pauses between bursts. Without the pauses, a busy server on the leader would win
- * every race against the other servers and the controllers.
- */
+/** Runs this server's compare-and-swaps of one object in order, and pauses between bursts. */
 export class Turns {
-  readonly #clock: Clock;
-  readonly #lock = new KeyedLock();
-  readonly #bursts = new Map<string, { startMs: number; writes: number; queued: number }>();
+  readonly #limit: BurstLimit;
+  readonly #lock = new KeyedMutex();
+  readonly #queues = new Map<string, { length: number; burst?: Burst }>();
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#limit = new BurstLimit({ clock });
   }
 
   isBusy(key: string): boolean {
-    return this.#bursts.has(key);
+    return this.#queues.has(key);
   }
 
   async run<Result>(key: string, write: () => Promise<Result>): Promise<Result> {
-    const clock = this.#clock;
-    const burst = this.#bursts.get(key) ?? { startMs: clock.monotonicMs(), writes: 0, queued: 0 };
-    this.#bursts.set(key, burst);
-    burst.queued += 1;
+    const queue = this.#queues.get(key) ?? { length: 0 };
+    this.#queues.set(key, queue);
+    queue.length += 1;
     try {
       return await this.#lock.run(key, async () => {
-        if (burst.writes === writesPerBurst) {
-          const pauseMs = Math.min(pauseShare * (clock.monotonicMs() - burst.startMs), maxPauseMs);
-          await new Promise<void>((resolve) => clock.schedule(pauseMs, resolve));
-          [burst.startMs, burst.writes] = [clock.monotonicMs(), 0];
-        }
-        burst.writes += 1;
+        queue.burst = await this.#limit.extend(queue.burst);
         return write();
       });
     } finally {
-      if (--burst.queued === 0) this.#bursts.delete(key);
+      if (--queue.length === 0) this.#queues.delete(key);
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { Burst, BurstLimit } from "./burst-limit.ts";
+import type { Burst, BurstLimit } from "@revoada/workload/controller";
 import { observedState, scopesOf, type State } from "./state.ts";
 import { schemas, type TableName } from "./tables.ts";
 import type { Operation } from "./transaction.ts";

@@ -1,8 +1,8 @@
 import type { ObjectCatalog, ObjectTransaction, ObjectWrite, Random, Revision } from "@revoada/fabric";
 import { sleep, type TaskContext } from "@revoada/workload";
+import type { BurstLimit } from "@revoada/workload/controller";
 import { fail } from "../errors.ts";
 import { apiVersion } from "../names.ts";
-import type { BurstLimit } from "./burst-limit.ts";
 import { deriveJobRows } from "./derive.ts";
 import { Mirror } from "./mirror.ts";
 import { PendingCommits } from "./pending-commits.ts";

@@ -1,6 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { Clock, Face, Logger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { waitAtMost } from "@revoada/fabric/util";
 import { ControlBusyError } from "./errors.ts";
 import { FramedSocket, type FramedSocketEvents } from "./framed-socket.ts";
 import type { ControlRegistry } from "./registry.ts";
@@ -118,18 +119,9 @@ class SocketServer implements ControlServer {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     const answered = Promise.all([...this.#open].map(([framed, session]) => this.#finishOne(framed, session)));
     // A hanging method must not block the shutdown.
-    await this.#within(graceMs, Promise.all([answered, closed]));
+    await waitAtMost(graceMs, Promise.all([answered, closed]), { clock: this.#clock });
     for (const framed of this.#open.keys()) framed.destroy();
     await closed;
-  }
-
-  async #within(limitMs: number, work: Promise<unknown>): Promise<void> {
-    let cancel = (): void => {};
-    const late = new Promise<void>((resolve) => {
-      cancel = this.#clock.schedule(limitMs, resolve);
-    });
-    await Promise.race([work, late]);
-    cancel();
   }
 
   async #finishOne(framed: FramedSocket, session: Session): Promise<void> {

@@ -7,6 +7,7 @@ import {
   type Fence,
   type FencingToken,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { fencedValue } from "./fenced-writes.ts";
 import type { SimulatedNode } from "./node.ts";
 import type { Totals } from "./totals.ts";
@@ -72,7 +73,7 @@ export class DutyWorkload {
     for (let late = 0; late < stubbornWrites && !this.#stopped; late += signal.aborted ? 1 : 0) {
       await this.#writeOnce(node, context, token);
       // A dead process's timers never fire, which ends this loop.
-      await new Promise<void>((resolve) => void clock.schedule(writeEveryMs, resolve));
+      await sleep(writeEveryMs, { clock });
     }
   }
 

@@ -1,5 +1,6 @@
 import { isFabricError, type JoinToken, type LimitedRole, type NodeId } from "@revoada/fabric";
 import type { SeededRandom, VirtualClock } from "@revoada/fabric/memory";
+import { sleep } from "@revoada/fabric/util";
 import type { SimulatedNode } from "./node.ts";
 import type { Totals } from "./totals.ts";
 
@@ -85,7 +86,7 @@ export class Operators {
       } catch {
         // No quorum, or the answer was lost: retry with a new token.
         if (!node.belongs) node.crash("nothing-lost");
-        await this.#pause();
+        await sleep(retryMs, { clock: this.#options.clock });
       }
     }
     totals.newcomers += 1;
@@ -100,15 +101,11 @@ export class Operators {
       .finally(() => this.#busy.delete(node.index));
   }
 
-  #pause(): Promise<void> {
-    return new Promise((resolve) => void this.#options.clock.schedule(retryMs, resolve));
-  }
-
   async #rotate(node: SimulatedNode): Promise<void> {
     const { note, totals, restart } = this.#options;
     const before = node.id;
     note(before, "is to have another key");
-    while (!(await this.#tryToRotate(node, before))) await this.#pause();
+    while (!(await this.#tryToRotate(node, before))) await sleep(retryMs, { clock: this.#options.clock });
     if (node.id === before) return note(before, "keeps its key");
     totals.rotations += 1;
     note(node.id, `is the next key of ${before.slice(-8)}`);
@@ -133,7 +130,7 @@ export class Operators {
   async #remove(node: SimulatedNode): Promise<void> {
     const { note, totals, nodes, replace, restart } = this.#options;
     note(node.id, "is to be removed");
-    while (!(await this.#tryToRemove(node))) await this.#pause();
+    while (!(await this.#tryToRemove(node))) await sleep(retryMs, { clock: this.#options.clock });
     totals.removals += 1;
     note(node.id, "was removed permanently");
     this.#ghosts.push(node);

@@ -7,6 +7,7 @@ import {
   type Logger,
   type NodeId,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import type { MachineClock } from "./machine-clock.ts";
 import type { NodeCatalog } from "./node-catalog.ts";
 
@@ -31,15 +32,11 @@ export class DutyHolder {
     this.#options = options;
   }
 
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => void this.#options.clock.schedule(delayMs, resolve));
-  }
-
   /** Runs until the process dies. */
   async live(): Promise<void> {
     const { catalog, duty, id, logger } = this.#options;
     for (;;) {
-      await this.#pause(pollMs);
+      await sleep(pollMs, { clock: this.#options.clock });
       if (catalog.leases.duties().some((held) => held.duty === duty.name)) continue;
       try {
         const beforeMs = this.#options.clock.monotonicMs();
@@ -73,7 +70,7 @@ export class DutyHolder {
       isHeld: () => clock.monotonicMs() < untilMs,
     });
     while (clock.monotonicMs() < untilMs) {
-      await this.#pause(renewMs);
+      await sleep(renewMs, { clock: this.#options.clock });
       const beforeMs = clock.monotonicMs();
       try {
         const renewed = await catalog.leases.keepAlive(lease, { timeoutMs: renewMs });

@@ -9,6 +9,7 @@ import {
   type Term,
 } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/memory";
+import { sleep } from "@revoada/fabric/util";
 import type { Network } from "./network.ts";
 
 const clusterId = "0".repeat(64) as ClusterId;
@@ -97,7 +98,7 @@ export class SharedLog {
       leadership,
       readBarrier: () => this.#roundTrip(name, clock),
       propose: async (command) => {
-        if (this.slowDisks > 0) await new Promise<void>((resolve) => void clock.schedule(slowCommitMs, resolve));
+        if (this.slowDisks > 0) await sleep(slowCommitMs, { clock });
         await this.#roundTrip(name, clock);
         return this.#apply(command);
       },
@@ -130,7 +131,7 @@ export class SharedLog {
 
   /** Simulates a quorum round that confirms leadership. */
   async #roundTrip(name: string, clock: Clock): Promise<void> {
-    await new Promise<void>((resolve) => void clock.schedule(1, resolve));
+    await sleep(1, { clock });
     if (this.#leader?.name !== name) throw new LeaseNotLeaderError();
     if (!this.#network.hasMajority(name))
       throw new FabricError("RAFT_NO_QUORUM", "the leader has no majority", { retryable: true });

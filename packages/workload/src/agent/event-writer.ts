@@ -1,4 +1,5 @@
 import { type Clock, isFabricError, type Logger, type ObjectCatalog, updateObject } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../events/event-record.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import type { Event } from "../types/core.ts";
@@ -55,7 +56,7 @@ export class EventWriter {
       } catch (error) {
         this.#logger.debug("failed to write event", { reason: record.reason, error });
         if (isFabricError(error) && error.retryable) {
-          await new Promise<void>((resolve) => this.#clock.schedule(retryMs, resolve));
+          await sleep(retryMs, { clock: this.#clock });
           continue;
         }
       }

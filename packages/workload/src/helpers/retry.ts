@@ -1,4 +1,7 @@
 import { type Clock, isFabricError, type Logger } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
+
+export { sleep };
 
 const minRetryMs = 100;
 const maxRetryMs = 5_000;
@@ -9,20 +12,6 @@ export interface TaskContext {
   readonly logger: Logger;
   /** Stops the task. */
   readonly signal: AbortSignal;
-}
-
-/** Resolves after `delayMs`, or as soon as the signal aborts. */
-export function sleep(delayMs: number, { clock, signal }: Omit<TaskContext, "logger">): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const cancel = clock.schedule(delayMs, finish);
-    signal.addEventListener("abort", finish);
-    function finish(): void {
-      cancel();
-      signal.removeEventListener("abort", finish);
-      resolve();
-    }
-  });
 }
 
 /** The exponential back-off after `failures` earlier failures. */

@@ -1,5 +1,6 @@
 import { statfsSync } from "node:fs";
 import type { PodRuntime, RuntimeStorage } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import {
   chooseVictim,
   type DiskUnit,
@@ -15,7 +16,6 @@ import { reserveOf, shortageAt } from "./disk-usage.ts";
 import { evictablePods, evictPod } from "./evict-pod.ts";
 import { measurePods, runtimeWaitMs } from "./pod-disk-usage.ts";
 import type { PodWorker } from "../pods/pod-worker.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 
 const pollMs = 1_000;
 const limitsMs = 10_000;

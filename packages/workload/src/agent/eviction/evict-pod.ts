@@ -1,9 +1,9 @@
+import { waitAtMost } from "@revoada/fabric/util";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { isCritical } from "../../core/agent/eviction.ts";
 import type { Verdict } from "../../core/agent/pod-status.ts";
 import type { TaskContext } from "../../helpers/retry.ts";
 import type { PodWorker } from "../pods/pod-worker.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 
 /** Deleting a large volume can take this long. */
 const evictionWaitMs = 60_000;

@@ -1,12 +1,12 @@
 import { freemem, totalmem } from "node:os";
 import type { PodRuntime } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import { chooseMemoryVictim, memoryRequestOf } from "../../core/agent/memory-eviction.ts";
 import { retry, sleep, type TaskContext } from "../../helpers/retry.ts";
 import { evictablePods, evictPod } from "./evict-pod.ts";
 import { runtimeWaitMs } from "./pod-disk-usage.ts";
 import type { PodWorker } from "../pods/pod-worker.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 
 const pollMs = 1_000;
 /** Pressure outlasts the shortage by this long, so that an evicted pod's replacement goes elsewhere. */

@@ -1,9 +1,9 @@
 import type { PodRuntime } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import type { DiskUnit, DiskUse } from "../../core/agent/eviction.ts";
 import type { TaskContext } from "../../helpers/retry.ts";
 import { deviceOf, measureDirectories } from "./disk-usage.ts";
 import type { PodWorker } from "../pods/pod-worker.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 
 /** A hung runtime must not hold up the eviction of other pods. */
 export const runtimeWaitMs = 2_000;

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { type PodNetwork, type PodRuntime, PodRuntimeError, type RunStatus } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import {
   fencingTokenAnnotation,
   formatPorts,
@@ -20,7 +21,6 @@ import type { Pod, PodStatus } from "../../types/pod.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
 import { removeDirectory } from "../volumes/pod-volumes.ts";
-import { waitAtMost } from "../wait-at-most.ts";
 
 /** The delay before a failed step is retried. */
 export const retryMs = 2_000;

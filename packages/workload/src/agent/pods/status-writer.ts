@@ -7,6 +7,7 @@ import {
   type ObjectValue,
   updateObject,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 
 /** The most statuses in one transaction. */
 const maxBatch = 100;
@@ -64,7 +65,7 @@ export class StatusWriter {
       } catch (error) {
         this.#logger.warn("failed to write pod statuses", { pods: batch.length, error });
         for (const uid of batch) this.#dirty.add(uid);
-        await new Promise<void>((resolve) => this.#clock.schedule(retryMs, resolve));
+        await sleep(retryMs, { clock: this.#clock });
       }
     }
     this.#isBusy = false;

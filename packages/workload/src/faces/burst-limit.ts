@@ -1,4 +1,4 @@
-import { sleep, type TaskContext } from "@revoada/workload";
+import { sleep, type WaitContext } from "@revoada/fabric/util";
 
 /** Commits of which each has waited for the previous one. */
 export interface Burst {
@@ -7,15 +7,15 @@ export interface Burst {
 }
 
 const maxCommits = 32;
-/** The pause after a burst, as a share of its duration. */
+/** The pause after a burst, as a share of its duration. That is long enough for a read and a write through a follower, whatever the latency. */
 const pauseShare = 0.25;
 const maxPauseMs = 1_000;
 
-/** Pauses between bursts. Without that, a busy server on the leader would win every race for a row against the other servers. */
+/** Pauses between bursts. Without that, a busy server on the leader would win every race for an object against the other servers and the controllers. */
 export class BurstLimit {
-  readonly #context: TaskContext;
+  readonly #context: WaitContext;
 
-  constructor(context: TaskContext) {
+  constructor(context: WaitContext) {
     this.#context = context;
   }
 
