@@ -1,4 +1,5 @@
 import type { Clock } from "@revoada/fabric";
+import { type ByteSource, collectChunks } from "@revoada/fabric/util";
 import { ContentError } from "./errors.ts";
 
 /** Reports `CONTENT_TIMEOUT` when it has not been fed for `timeoutMs`. */
@@ -27,17 +28,8 @@ export class Watchdog {
   }
 }
 
-/** Bytes in chunks. */
-export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-
 /** Reads a source into memory. Rejects with `CONTENT_TOO_LARGE` beyond `maxBytes`. */
 export async function readAll(source: ByteSource, what: string, maxBytes: number): Promise<Buffer> {
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of source) {
-    size += chunk.length;
-    if (size > maxBytes) throw new ContentError("CONTENT_TOO_LARGE", `${what} is larger than ${maxBytes} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks, size);
+  const tooLarge = (): Error => new ContentError("CONTENT_TOO_LARGE", `${what} is larger than ${maxBytes} bytes`);
+  return Buffer.concat(await collectChunks(source, maxBytes, tooLarge));
 }

@@ -9,9 +9,8 @@ import {
   type NodeId,
 } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { unlessAborted } from "@revoada/fabric/util";
+import { type ByteSource, unlessAborted } from "@revoada/fabric/util";
 import type { ContentOptions, FetchOptions, PeerContent, Provider, PutOptions, RangeOptions } from "./api.ts";
-import type { ByteSource } from "./async.ts";
 import { ContentError } from "./errors.ts";
 import { Bans } from "./exchange/bans.ts";
 import type { FetchContext } from "./exchange/context.ts";

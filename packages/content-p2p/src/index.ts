@@ -6,7 +6,7 @@
  * @packageDocumentation
  */
 export type { ContentOptions, FetchOptions, PeerContent, Provider, PutOptions, RangeOptions } from "./api.ts";
-export type { ByteSource } from "./async.ts";
+export type { ByteSource } from "@revoada/fabric/util";
 export { openContent } from "./content-node.ts";
 export { ContentError, type ContentErrorCode } from "./errors.ts";
 export type { ContentTransport } from "./exchange/wire.ts";

@@ -1,5 +1,5 @@
 import type { ContentHash } from "@revoada/fabric";
-import type { ByteSource } from "../async.ts";
+import type { ByteSource } from "@revoada/fabric/util";
 import { ContentError } from "../errors.ts";
 import { groupBytes, hashGroup } from "./blake3.ts";
 import { HashTree, maxBlobBytes } from "./tree.ts";

@@ -4,8 +4,8 @@
  */
 import { hash } from "node:crypto";
 import { FabricError, privateCatalog, type Catalog, type Revision } from "@revoada/fabric";
+import { ByteReader } from "@revoada/fabric/node";
 import { uint32Bytes } from "@revoada/fabric/util";
-import { ByteReader } from "../byte-reader.ts";
 import { recordOwner, Records } from "../cluster/records.ts";
 import { maxLargeValueBytes, parseValueHold, type ValueBlobs } from "./reference.ts";
 

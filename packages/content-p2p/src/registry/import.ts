@@ -1,6 +1,7 @@
 /** Imports the archives of `docker save`, `podman save`, `ctr image export` and `skopeo copy`. */
 import type { ContentHash } from "@revoada/fabric";
-import { readAll, type ByteSource } from "../async.ts";
+import type { ByteSource } from "@revoada/fabric/util";
+import { readAll } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { Backend } from "./http.ts";
 import {
@@ -19,7 +20,7 @@ import {
   type ImageName,
   type Manifest,
 } from "./oci.ts";
-import { compressionOf, normalizePath, readTar } from "./tar.ts";
+import { compressionOf, normalizePath, readArchive } from "./tar.ts";
 import { withUpload, type DigestedBlob } from "./upload.ts";
 
 /** An image that was imported. */
@@ -63,7 +64,7 @@ class Archive {
 
   async unpack(source: ByteSource): Promise<void> {
     let entries = 0;
-    for await (const entry of readTar(source)) {
+    for await (const entry of readArchive(source)) {
       if (++entries > maxEntries) throw invalid(`the archive has more than ${maxEntries} files; is it an image?`);
       this.#files.set(entry.path, "body" in entry ? await this.#store(entry.body) : entry.target);
     }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
+import type { ByteSource } from "@revoada/fabric/util";
 import type { PeerContent } from "../api.ts";
-import type { ByteSource } from "../async.ts";
 import type { BlobRef, BlobWriter } from "../store/blob-writer.ts";
 import { checkDigest, digestOf } from "./oci.ts";
 

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { ByteReader } from "./byte-reader.ts";
 export { type DirectoryLock, DirectoryLockedError, lockDirectory } from "./lock-directory.ts";
 export { type Download, download, type DownloadOptions } from "./download.ts";
 export { freeBytesAt } from "./free-bytes.ts";
@@ -13,3 +14,4 @@ export { nodeDisk } from "./node-disk.ts";
 export { systemClock } from "./system-clock.ts";
 export { systemRandom } from "./system-random.ts";
 export { replaceDurably, writeDurably } from "./durable-file.ts";
+export { readTar, type TarEntry } from "./tar.ts";

@@ -7,6 +7,7 @@ export { onAbort, reusableAbortController, unlessAborted, whenAborted } from "./
 export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
 export { allocateBytes, concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
 export { FieldReader } from "./check.ts";
+export { type ByteSource, collectChunks } from "./chunks.ts";
 export { compareBytes, equalBytes, keyAfter } from "./compare-bytes.ts";
 export { fromHex, toHex, writeHex } from "./hex.ts";
 export { HintFeed } from "./hint-feed.ts";

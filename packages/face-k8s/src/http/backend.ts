@@ -1,5 +1,6 @@
 /** HTTP requests from the API server to webhooks, extension servers and pods. */
 import type { IncomingMessage, RequestOptions } from "node:http";
+import { collectChunks } from "@revoada/fabric/util";
 import { nodeHttp } from "./node-http.ts";
 import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
@@ -69,14 +70,8 @@ function send(connection: Duplex, options: RequestOptions, body: string | undefi
 export async function requestJson(connection: Duplex, options: RequestOptions, body?: Json): Promise<Json> {
   try {
     const response = await send(connection, options, body && JSON.stringify(body));
-    const chunks: Buffer[] = [];
-    let length = 0;
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      length += chunk.length;
-      if (length > maxResponseBytes) throw new Error(`the response exceeds ${maxResponseBytes} bytes`);
-      chunks.push(chunk);
-    }
-    const text = Buffer.concat(chunks).toString();
+    const tooLarge = (): Error => new Error(`the response exceeds ${maxResponseBytes} bytes`);
+    const text = Buffer.concat(await collectChunks(response, maxResponseBytes, tooLarge)).toString();
     if (response.statusCode !== 200) throw new Error(`bad status ${response.statusCode}: ${text.slice(0, 200)}`);
     const parsed: unknown = JSON.parse(text);
     if (!isMap(parsed)) throw new Error("the response is not a JSON object");

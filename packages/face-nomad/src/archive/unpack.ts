@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { promisify } from "node:util";
 import { crc32, gunzip, inflateRaw } from "node:zlib";
+import { ByteReader, readTar } from "@revoada/fabric/node";
 
 /** A regular file of an archive. `path` is relative and stays inside the destination. */
 export interface ArchiveFile {
@@ -41,28 +42,12 @@ async function* entries(format: string, archive: Buffer, maxBytes: number): Asyn
   } else throw new Error(`the archive format "${format}" is not supported: use tar, tar.gz, tgz or zip`);
 }
 
-/** POSIX ustar, with the long names of pax and GNU tar. */
-function* tarEntries(archive: Buffer): Generator<ArchiveFile> {
-  let longName: string | undefined;
-  for (let offset = 0; archive[offset];) {
-    const header = archive.subarray(offset, (offset += tarBlockBytes));
-    const text = (start: number, length: number): string => untilNul(header.subarray(start, start + length));
-    const octal = (start: number, length: number): number => Number.parseInt(text(start, length), 8);
-    const [size, type] = [octal(124, 12), text(156, 1)];
-    const checksum = header.reduce((sum, byte, index) => sum + (index >= 148 && index < 156 ? 0x20 : byte), 0);
-    const bytes = archive.subarray(offset, offset + size);
-    if (checksum !== octal(148, 8) || bytes.length !== size) throw new Error("invalid tar archive");
-    offset += Math.ceil(size / tarBlockBytes) * tarBlockBytes;
-    const prefix = text(257, 6) === "ustar" ? text(345, 155) : "";
-    if (type === "0" || type === "")
-      yield { path: longName ?? `${prefix}/${text(0, 100)}`, mode: octal(100, 8), bytes };
-    if (type === "x") longName = /^\d+ path=(.*)$/m.exec(bytes.toString())?.[1];
-    else longName = type === "L" ? untilNul(bytes) : undefined;
+async function* tarEntries(archive: Buffer): AsyncGenerator<ArchiveFile> {
+  const invalid = (reason = "it is truncated"): Error => new Error(`invalid tar archive: ${reason}`);
+  for await (const entry of readTar(new ByteReader([archive], invalid), invalid)) {
+    // The archive is one chunk, so a body is at most one view of it.
+    if (entry.type === "file") yield { ...entry, bytes: (await Array.fromAsync(entry.body))[0] ?? Buffer.alloc(0) };
   }
-}
-
-function untilNul(bytes: Buffer): string {
-  return bytes.toString().split("\0", 1).join("");
 }
 
 /** Reads the central directory (APPNOTE 4.3.12), which has the Unix modes that executables need. */

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { download } from "@revoada/fabric/node";
+import { collectChunks } from "@revoada/fabric/util";
 import { unpack } from "../archive/unpack.ts";
 import { mapValues } from "../decode.ts";
 import { quote } from "../errors.ts";
@@ -28,14 +29,8 @@ async function readUrl(url: URL, headers: Record<string, string>, signal: AbortS
     response.body.destroy();
     throw new Error(`bad response code: ${response.status}`);
   }
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of response.body as AsyncIterable<Uint8Array>) {
-    size += chunk.length;
-    if (size > maxBytes) throw new Error(`the file is larger than ${maxBytes} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const tooLarge = (): Error => new Error(`the file is larger than ${maxBytes} bytes`);
+  return Buffer.concat(await collectChunks(response.body, maxBytes, tooLarge));
 }
 
 function verify(bytes: Uint8Array, checksum: string): void {

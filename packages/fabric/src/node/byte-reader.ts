@@ -1,4 +1,4 @@
-import { readAll, type ByteSource } from "./async.ts";
+import type { ByteSource } from "../util/chunks.ts";
 
 /** Reads a stream in parts of a given length. */
 export class ByteReader {
@@ -38,8 +38,8 @@ export class ByteReader {
     }
   }
 
-  read(length: number): Promise<Buffer> {
-    return readAll(this.stream(length), "a part", length);
+  async read(length: number): Promise<Buffer> {
+    return Buffer.concat(await Array.fromAsync(this.stream(length)));
   }
 
   /** Releases the source, without waiting for one that has stalled. */
