@@ -20,12 +20,12 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { keyAfter, sleep } from "@revoada/fabric/util";
+import { keyAfter, mapAsync, sleep } from "@revoada/fabric/util";
 import { encodeCanonical } from "../core/cbor.ts";
 import { checkTransaction, writes } from "../core/check-transaction.ts";
 import { encodeCommand } from "../core/command.ts";
 import { decodeOutcome } from "../core/result.ts";
-import { CatalogOutcomeUnknownError, CatalogProtocolError } from "../errors.ts";
+import { CatalogProtocolError } from "../errors.ts";
 import { errorOf } from "../refusal.ts";
 import {
   BatchReader,
@@ -39,7 +39,7 @@ import {
 } from "./messages.ts";
 import { resumingStream } from "./resuming-stream.ts";
 import { RemoteLeases } from "./remote-leases.ts";
-import { isLoss, ReplicaPool } from "./replica-pool.ts";
+import { catalogPool, type CatalogPool } from "./replica-pool.ts";
 import { inPieces } from "./serve-catalog.ts";
 import { readTimeoutMs, transitMs, writeTimeoutMs } from "./timeouts.ts";
 
@@ -80,7 +80,7 @@ export function remoteCatalog(options: RemoteCatalogOptions): RemoteCatalog {
 class AskedCatalog implements RemoteCatalog {
   readonly leases: Leases;
   readonly #leases: RemoteLeases;
-  readonly #pool: ReplicaPool;
+  readonly #pool: CatalogPool;
   readonly #clock: Clock;
   readonly #life = new AbortController();
   #figures: CatalogCounters = { revision: 0, compactedRevision: 0, keys: 0, history: 0 };
@@ -92,7 +92,7 @@ class AskedCatalog implements RemoteCatalog {
 
   constructor({ transport, replicas, clock = systemClock() }: RemoteCatalogOptions) {
     this.#clock = clock;
-    this.#pool = new ReplicaPool({ transport, replicas, onCounters: (figures) => this.#learn(figures) });
+    this.#pool = catalogPool(transport, replicas, (figures) => this.#learn(figures));
     this.#leases = new RemoteLeases(this.#pool);
     this.leases = this.#leases;
     void this.#follow();
@@ -182,22 +182,11 @@ class AskedCatalog implements RemoteCatalog {
       if (options[name] !== undefined)
         throw new InvalidValueError(name, options[name], "none on a node without a replica");
     }
-    const stream = await this.#pool.open("restore", [], options.signal);
-    const answer = this.#pool.items(stream, options.signal).next();
-    const refused = answer.then(() => new CatalogProtocolError("an answer before the snapshot was sent"));
-    refused.catch(() => undefined);
-    let isSent = false;
-    try {
-      for await (const chunk of inPieces(chunks)) await Promise.race([stream.send(encodeCanonical([chunk])), refused]);
-      isSent = true;
-      await stream.send(encodeCanonical([null]));
-      return counterOf((await answer).value) as Revision;
-    } catch (error) {
-      stream.abort(error);
-      // The replica starts the restore only after the last chunk.
-      if (isSent && isLoss(error)) throw new CatalogOutcomeUnknownError("restore", { cause: error });
-      throw error;
-    }
+    return this.#pool.upload(
+      { verb: "restore", parameters: [], signal: options.signal },
+      { messages: mapAsync(inPieces(chunks), (chunk) => encodeCanonical([chunk])), last: encodeCanonical([null]) },
+      (answer) => counterOf(answer) as Revision,
+    );
   }
 
   close(): void {

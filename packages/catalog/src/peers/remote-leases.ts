@@ -12,17 +12,17 @@ import {
 import { decodeLease } from "../core/result.ts";
 import { CatalogProtocolError } from "../errors.ts";
 import { bytesOf, counterOf, dutyOf, listOf } from "./messages.ts";
-import type { ReplicaPool } from "./replica-pool.ts";
+import type { CatalogPool } from "./replica-pool.ts";
 import { transitMs, writeTimeoutMs } from "./timeouts.ts";
 
 /** The lease API of a remote catalog. */
 export class RemoteLeases implements Leases {
   readonly supported = true;
-  readonly #pool: ReplicaPool;
+  readonly #pool: CatalogPool;
   readonly #listeners = new Set<() => void>();
   #duties: readonly HeldDuty[] = [];
 
-  constructor(pool: ReplicaPool) {
+  constructor(pool: CatalogPool) {
     this.#pool = pool;
   }
 

@@ -1,12 +1,12 @@
 import { type Clock, isFabricError } from "@revoada/fabric";
 import { sleep } from "@revoada/fabric/util";
-import { isLoss, type ReplicaPool } from "./replica-pool.ts";
+import type { CatalogPool } from "./replica-pool.ts";
 
 const firstPauseMs = 20;
 const longestPauseMs = 1_000;
 
 export interface LastingStreamOptions {
-  readonly pool: ReplicaPool;
+  readonly pool: CatalogPool;
   readonly clock: Clock;
   readonly verb: string;
   /** The parameters with which the stream resumes at the next replica. */
@@ -30,7 +30,7 @@ export async function* resumingStream(options: LastingStreamOptions): AsyncGener
       }
     } catch (error) {
       if (signal.aborted) return;
-      if (!isLoss(error) && !(isFabricError(error) && error.retryable)) throw error;
+      if (!pool.isLoss(error) && !(isFabricError(error) && error.retryable)) throw error;
     }
     await sleep(pauseMs, { clock, signal });
     pauseMs = Math.min(2 * pauseMs, longestPauseMs);

@@ -17,6 +17,7 @@ export { Notifier } from "./notifier.ts";
 export { pacedChunks } from "./paced-chunks.ts";
 export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
+export { ReplicaPool, type ReplicaPoolOptions, type ReplicaReply, type ReplicaRequest } from "./replica-pool.ts";
 export { SerialMap } from "./serial-map.ts";
 export { hint, suggest } from "./suggest.ts";
 export { sleep, sleepOrThrow, waitAtMost, type WaitContext } from "./wait.ts";

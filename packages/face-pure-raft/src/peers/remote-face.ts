@@ -1,5 +1,4 @@
 import {
-  type Duplex,
   type Face,
   type FaceLeases,
   type FaceManifest,
@@ -13,13 +12,14 @@ import {
   type Revision,
   type Transport,
 } from "@revoada/fabric";
-import { FaceNotRunningError, FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
+import { mapAsync, type ReplicaPool } from "@revoada/fabric/util";
+import { FaceNotRunningError } from "../errors.ts";
 import { linkSignals } from "../link-signals.ts";
 import { encodeWire } from "../wire/encode.ts";
 import { parseAnswer, writeVerbs } from "../wire/answer.ts";
 import { inPieces, parseChunk, parseWatchEvent, unaryVerbs, watchParameters } from "../wire/verbs.ts";
 import { stateEvents } from "../watch-events.ts";
-import { isLoss, ReplicaPool } from "./replica-pool.ts";
+import { facePool } from "./replica-pool.ts";
 import { WatchPosition } from "./watch-position.ts";
 
 export interface RemoteFaceOptions {
@@ -56,17 +56,18 @@ export function remoteFace(options: RemoteFaceOptions): Face {
 class RemoteFace implements Face {
   readonly manifest: FaceManifest;
   readonly leases: FaceLeases;
-  readonly #pool: ReplicaPool;
+  readonly #pool: ReplicaPool<unknown>;
   readonly #verbs: Pick<Face, "apply" | "get" | "list" | "delete">;
   #life: AbortController | undefined;
   #subscribers = 0;
+  #resources = 0;
 
   constructor({ transport, replicas, manifest = rawManifest, timeoutMs = defaultTimeoutMs }: RemoteFaceOptions) {
     this.manifest = manifest;
-    this.#pool = new ReplicaPool({ transport, replicas, timeoutMs });
+    this.#pool = facePool(transport, replicas, (count) => (this.#resources = count));
     const { leases, ...verbs } = unaryVerbs(async (verb, parameters, signal) => {
       this.#requireRunning();
-      return this.#pool.ask(verb, parameters, { isWrite: writeVerbs.has(verb), signal });
+      return this.#pool.ask({ verb, parameters, isWrite: writeVerbs.has(verb), signal, timeoutMs });
     });
     this.leases = leases;
     this.#verbs = verbs;
@@ -144,13 +145,15 @@ class RemoteFace implements Face {
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
     this.#requireRunning();
-    const stream = await this.#pool.open("restore", {}, options.signal);
-    const upload = new Upload(stream, this.#pool.items(stream, options.signal));
-    return upload.run(chunks);
+    return this.#pool.upload(
+      { verb: "restore", parameters: {}, signal: options.signal },
+      { messages: mapAsync(inPieces(chunks), (chunk) => encodeWire(["chunk", chunk])), last: encodeWire(["end"]) },
+      (answer) => parseAnswer("restore", () => parseRevision(answer)),
+    );
   }
 
   counts(): { readonly resources: number; readonly subscribers: number } {
-    return { resources: this.#pool.resources, subscribers: this.#subscribers };
+    return { resources: this.#resources, subscribers: this.#subscribers };
   }
 
   /** Lists the state first, then streams from its revision. */
@@ -180,7 +183,8 @@ class RemoteFace implements Face {
           if (position.take(event)) yield event;
         }
       } catch (error) {
-        if (signal.aborted || fruitless >= maxEmptyStreams || !mayGoOn(error)) throw error;
+        const mayGoOn = this.#pool.isLoss(error) || isFabricError(error, "FACE_NOT_RUNNING", "FACE_BUSY");
+        if (signal.aborted || fruitless >= maxEmptyStreams || !mayGoOn) throw error;
       }
       const { openReset } = position;
       // The state after the reset may be incomplete, so it is sent again.
@@ -192,46 +196,5 @@ class RemoteFace implements Face {
   #requireRunning(): AbortController {
     if (this.#life === undefined) throw new FaceNotRunningError(this.manifest.face.name);
     return this.#life;
-  }
-}
-
-function mayGoOn(error: unknown): boolean {
-  return isLoss(error) || isFabricError(error, "FACE_NOT_RUNNING", "FACE_BUSY");
-}
-
-/** A snapshot upload, which the replica may reject at any point. */
-class Upload {
-  readonly #stream: Duplex;
-  readonly #answer: Promise<unknown>;
-  #sentAll = false;
-
-  constructor(stream: Duplex, items: AsyncGenerator<unknown, unknown, undefined>) {
-    this.#stream = stream;
-    this.#answer = items.next().then(({ done, value }) => {
-      if (done !== true) throw new FaceProtocolError("a stream item in place of a response");
-      return value;
-    });
-    this.#answer.catch(() => {});
-  }
-
-  async run(chunks: AsyncIterable<Uint8Array>): Promise<Revision> {
-    const refused = this.#answer.then(() => {
-      if (!this.#sentAll) throw new FaceProtocolError("an answer before all was sent");
-    });
-    refused.catch(() => {});
-    try {
-      for await (const chunk of inPieces(chunks)) {
-        await Promise.race([this.#stream.send(encodeWire(["chunk", chunk])), refused]);
-      }
-      this.#sentAll = true;
-      await Promise.race([this.#stream.send(encodeWire(["end"])), refused]);
-      const answer = await this.#answer;
-      return parseAnswer("restore", () => parseRevision(answer));
-    } catch (error) {
-      this.#stream.abort(error);
-      // The replica starts the restore only after the last chunk.
-      if (this.#sentAll && isLoss(error)) throw new OutcomeUnknownError("restore", { cause: error });
-      throw error;
-    }
   }
 }
