@@ -56,12 +56,3 @@ export function slug(text: string): string {
 export function objectName(text: string): string {
   return isDnsLabel(text) ? text : `${slug(text)}-${digest(text).slice(0, 20)}`;
 }
-
-export function hostAndPort(host: string, port: number): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
-}
-
-export function splitAddress(address: string): { readonly host: string; readonly port: number } {
-  const colon = address.lastIndexOf(":");
-  return { host: address.slice(0, colon).replaceAll(/[[\]]/g, ""), port: Number(address.slice(colon + 1)) };
-}

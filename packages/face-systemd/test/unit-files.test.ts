@@ -1,3 +1,4 @@
+import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
 import { podsOfUnitFiles } from "@revoada/face-systemd/boot";
 import { isUnitFile, objectsOfFile, warningsOfFile } from "@revoada/face-systemd/files";
 import { parseResourceRef } from "@revoada/fabric";
@@ -10,7 +11,6 @@ import { FileSet } from "../src/unit-file/file-set.ts";
 import { matchesGlob } from "../src/unit-file/glob.ts";
 import { renderForHost } from "../src/unit-file/host-unit.ts";
 import { disable, enable, type FileChange, mask, unitFileState } from "../src/unit-file/install.ts";
-import { dayMs, fromParts, toParts } from "../src/unit-file/utc.ts";
 import { fileSet, service } from "./support.ts";
 
 const read = (text: string, name = "web.service") => readDefinition(name, [{ path: name, text }]);
@@ -100,8 +100,8 @@ test.for([
 test("date arithmetic agrees with Date from 1970 to 2200", () => {
   const instants = Array.from({ length: 12_000 }, (_, week) => week * (7 * dayMs + 61_000));
   const parts = instants.map((atMs) => new Date(atMs).toISOString().split(/\D/, 6).map(Number));
-  expect(instants.map(toParts)).toEqual(parts);
-  expect(parts.map(fromParts)).toEqual(instants);
+  expect(instants.map(toUtcParts)).toEqual(parts);
+  expect(parts.map(fromUtcParts)).toEqual(instants);
 });
 
 describe("applying a file", () => {

@@ -1,6 +1,6 @@
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
 import { type Address, type Clock, type NodeId, shortId, type TransportChannel } from "@revoada/fabric";
-import { parseAddress } from "./address.ts";
+import { parseAddress } from "@revoada/fabric/util";
 import { proofOf } from "./certificate.ts";
 import { systemCode, TimeoutError, UnreachableError, WrongPeerError } from "./errors.ts";
 import type { TransportLimits } from "./limits.ts";

@@ -1,7 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import { connect } from "node:tls";
 import type { Address, Clock, NodeId, Random } from "@revoada/fabric";
-import { parseAddress } from "./address.ts";
+import { parseAddress } from "@revoada/fabric/util";
 import { loadPrivateKey, proofOf, selfSigned } from "./certificate.ts";
 import { systemCode } from "./errors.ts";
 import { alpnOfChannel } from "./wire.ts";

@@ -1,7 +1,8 @@
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket, type TlsOptions } from "node:tls";
 import type { Address, Clock, Logger, Metrics, NodeId } from "@revoada/fabric";
-import { formatAddress, parseAddress, sourceOf } from "./address.ts";
+import { formatAddress, parseAddress } from "@revoada/fabric/util";
+import { sourceOf } from "./address.ts";
 import { proofOf } from "./certificate.ts";
 import type { TrafficLoad } from "./core/traffic-load.ts";
 import { AddressInUseError, ListenFailedError, systemCode } from "./errors.ts";

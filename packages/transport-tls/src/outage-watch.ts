@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import type { Address, Clock, NodeId, ProbeResult } from "@revoada/fabric";
-import { formatAddress, parseAddress } from "./address.ts";
+import { formatAddress, parseAddress } from "@revoada/fabric/util";
 
 /** One channel to a peer, as the watch sees it. */
 export interface WatchedChannel {

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { Address, Clock, ProbeResult } from "@revoada/fabric";
-import { parseAddress } from "./address.ts";
+import { parseAddress } from "@revoada/fabric/util";
 import { systemCode } from "./errors.ts";
 import type { SocketSet } from "./socket-set.ts";
 

@@ -22,7 +22,7 @@ import {
   type TransportChannel,
   type TransportEvent,
 } from "@revoada/fabric";
-import { parseAddress } from "./address.ts";
+import { parseAddress } from "@revoada/fabric/util";
 import { loadPrivateKey, nodeIdOfKey, selfSigned } from "./certificate.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { sessionBytes } from "./core/greeting.ts";

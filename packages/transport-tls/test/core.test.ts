@@ -1,6 +1,6 @@
 import fc from "fast-check";
+import { formatAddress, parseAddress } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
-import { formatAddress, parseAddress } from "../src/address.ts";
 import { backoffMs } from "../src/core/backoff.ts";
 import {
   dataHeaderBytes,

@@ -281,14 +281,18 @@ describe("the time after", () => {
     ["midnight", "@midnight", undefined, "2026-01-01T00:30:00Z", "2026-01-02T00:00:00.000Z"],
     ["an interval below a second", "@every 500ms", undefined, "2026-01-01T00:30:00Z", "2026-01-01T00:30:01.000Z"],
     ["a macro", "@daily", undefined, "2026-01-01T00:30:00Z", "2026-01-02T00:00:00.000Z"],
+    ["a fraction of a second", "@every 1500ms", undefined, "2026-01-01T00:30:00Z", "2026-01-01T00:30:01.000Z"],
     ["an interval", "@every 1h30m", undefined, "2026-01-01T00:30:00Z", "2026-01-01T02:00:00.000Z"],
   ])("%s", (_title, schedule, zone, after, expected) => {
     expect(new Date(nextTime(schedule, zone, Date.parse(after)) ?? 0).toISOString()).toBe(expected);
   });
 
-  test.each(["never", "* * * *", "@every soon", "0 0 * * * *"])("the schedule %j is refused", (schedule) => {
-    expect(() => nextTime(schedule, undefined, 0)).toThrow();
-  });
+  test.each(["never", "* * * *", "@every soon", "@every 5min", "@every -5m", "0 0 * * * *"])(
+    "the schedule %j is refused",
+    (schedule) => {
+      expect(() => nextTime(schedule, undefined, 0)).toThrow();
+    },
+  );
 });
 
 test("a daemon set has one pod on each node that it selects, and follows new labels", async () => {

@@ -1,5 +1,6 @@
 import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
 import { FieldReader, InvalidValueError, parseNodeId, type Address, type NodeId } from "@revoada/fabric";
+import { parseAddress } from "@revoada/fabric/util";
 
 /** The addresses that a node publishes. */
 export interface Whereabouts {
@@ -12,8 +13,6 @@ export const maxWhereaboutsBytes: number = 8 * 1024;
 
 const domain = "revoada/whereabouts/1";
 const maxAddresses = 16;
-const addressPattern = /^(?:\[[0-9a-fA-F:.]+(?:%[\w.-]+)?\]|[\w.-]+):\d{1,5}$/;
-const maxAddressLength = 261;
 const signatureLength = 64;
 
 /** A parsed message whose signature has not been verified. */
@@ -58,11 +57,8 @@ export function decodeWhereabouts(bytes: Uint8Array, context: Uint8Array): Signe
 
 function addressesOf(fields: FieldReader): readonly Address[] {
   const value = fields.take("addresses");
-  const fits = Array.isArray(value) && value.length <= maxAddresses && value.every(isAddress);
+  const fits =
+    Array.isArray(value) && value.length <= maxAddresses && value.every((one) => parseAddress(one) !== undefined);
   if (!fits) throw new InvalidValueError(fields.at("addresses"), value, `at most ${maxAddresses} of host:port`);
   return value as readonly Address[];
-}
-
-function isAddress(value: unknown): boolean {
-  return typeof value === "string" && value.length <= maxAddressLength && addressPattern.test(value);
 }

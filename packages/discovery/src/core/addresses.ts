@@ -1,20 +1,9 @@
 import type { Address } from "@revoada/fabric";
-
-const maxAddressLength = 261;
-const pattern = /^(?:\[([0-9a-fA-F:.]+(?:%[\w.-]+)?)\]|([\w.-]+)):(\d{1,5})$/;
+import { parseAddress } from "@revoada/fabric/util";
 
 /** `host:port` or `[v6]:port`, with a port that can be dialled. */
 export function isAddress(value: unknown): value is Address {
-  if (typeof value !== "string" || value.length > maxAddressLength) return false;
-  const match = pattern.exec(value);
-  if (match === null) return false;
-  const port = Number(match[3]);
-  return port >= 1 && port <= 65_535 && (match[1] === undefined || match[1].includes(":"));
-}
-
-/** An IP and a port as an address; IPv6 in brackets. */
-export function formatAddress(host: string, port: number): Address {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return (parseAddress(value)?.port ?? 0) > 0;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Address } from "@revoada/fabric";
-import { formatAddress, isUnicast } from "./addresses.ts";
+import { formatAddress } from "@revoada/fabric/util";
+import { isUnicast } from "./addresses.ts";
 
 /** The most addresses that one lookup returns; further ones are ignored. */
 export const maxAddresses = 64;

@@ -9,6 +9,7 @@
  * @packageDocumentation
  */
 import type { AddressHint, Discovery } from "../seams/discovery.ts";
+import { parseAddress } from "../util/host-port.ts";
 import { check, type ContractCase, contractCases, type ContractTime, equal } from "./case.ts";
 
 export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
@@ -22,8 +23,6 @@ export interface DiscoveryFixture extends AsyncDisposable {
 }
 
 type Body = (fixture: DiscoveryFixture) => Promise<void>;
-
-const usable = /^(?:\[[0-9a-fA-F:.]+(?:%[\w.-]+)?\]|[\w.-]+):\d{1,5}$/;
 
 /** A stream that is read in the background. */
 class Reading {
@@ -57,7 +56,7 @@ const cases: Readonly<Record<string, Body>> = {
     for (const { source, addresses } of reading.hints) {
       check(source.length > 0, "a hint has no source");
       check(addresses.length > 0, "a hint has no address");
-      for (const address of addresses) check(usable.test(address), `${address} is not host:port`);
+      for (const address of addresses) check(parseAddress(address) !== undefined, `${address} is not host:port`);
     }
     check(fixture.source.name.length > 0, "the source has no name");
   },

@@ -8,6 +8,7 @@ import { randomBytes } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
+import { splitAddress } from "../util/host-port.ts";
 
 const questionMagic = Buffer.from("RVW1?");
 const answerMagic = Buffer.from("RVW1!");
@@ -22,11 +23,6 @@ export interface WitnessedNode {
 
 /** `refused`: the machine is up, and nothing there listens. */
 export type WitnessAnswer = "running" | "refused" | "silent";
-
-function split(address: string): { readonly host: string; readonly port: number } {
-  const colon = address.lastIndexOf(":");
-  return { host: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
-}
 
 /** Answers {@link askWitness}. It keeps no process alive. */
 export class Witness {
@@ -49,7 +45,7 @@ export class Witness {
   }
 
   #listen(id: string, address: string): Socket {
-    const { host, port } = split(address);
+    const { host, port } = splitAddress(address);
     const expected = Buffer.concat([questionMagic, Buffer.from(id)]);
     // The process runtime and the container runtime each have a witness. The answer of either will do.
     const socket = createSocket({ type: isIPv6(host) ? "udp6" : "udp4", reuseAddr: true });
@@ -64,7 +60,7 @@ export class Witness {
 }
 
 async function askAt(id: string, address: string, signal: AbortSignal): Promise<WitnessAnswer> {
-  const { host, port } = split(address);
+  const { host, port } = splitAddress(address);
   const found = await lookup(host, { order: "ipv4first" });
   if (signal.aborted) return "silent";
   const body = Buffer.concat([Buffer.from(id), randomBytes(nonceBytes)]);

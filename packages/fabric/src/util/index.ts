@@ -9,8 +9,10 @@ export { allocateBytes, concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewByte
 export { FieldReader } from "./check.ts";
 export { type ByteSource, collectChunks } from "./chunks.ts";
 export { compareBytes, equalBytes, keyAfter } from "./compare-bytes.ts";
+export { readDuration, writeDuration } from "./go-duration.ts";
 export { fromHex, toHex, writeHex } from "./hex.ts";
 export { HintFeed } from "./hint-feed.ts";
+export { formatAddress, type HostPort, parseAddress, splitAddress } from "./host-port.ts";
 export { KeyedMutex } from "./keyed-mutex.ts";
 export { mapAsync } from "./map-async.ts";
 export { Notifier } from "./notifier.ts";
@@ -20,4 +22,5 @@ export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { ReplicaPool, type ReplicaPoolOptions, type ReplicaReply, type ReplicaRequest } from "./replica-pool.ts";
 export { SerialMap } from "./serial-map.ts";
 export { hint, suggest } from "./suggest.ts";
+export { dayMs, fromUtcParts, toUtcParts } from "./utc.ts";
 export { sleep, sleepOrThrow, waitAtMost, type WaitContext } from "./wait.ts";

@@ -1,13 +1,14 @@
 /**
  * Reads the bodies that kubectl and client-go send as `application/vnd.kubernetes.protobuf`.
  */
+import { writeDuration } from "@revoada/fabric/util";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { BodyInvalidError } from "./errors.ts";
 import type { Json } from "../api/object.ts";
 import { ProtobufReader, type WireType } from "./protobuf-wire.ts";
 import { shapeBody } from "./shape.ts";
-import { writeDuration, writeMicroseconds, writeSeconds } from "./times.ts";
+import { writeMicroseconds, writeSeconds } from "./times.ts";
 import type { FieldSchema, ScalarName, TypeReference } from "./type-table.ts";
 
 /** The magic prefix: `k8s` and a zero byte. */

@@ -1,10 +1,11 @@
 /** Encodes responses for clients that accept only protobuf. */
+import { readDuration } from "@revoada/fabric/util";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { isMap, type Json } from "../api/object.ts";
 import { protobufMagic } from "./protobuf-decode.ts";
 import { ProtobufWriter } from "./protobuf-wire.ts";
-import { readDuration, timeParts } from "./times.ts";
+import { timeParts } from "./times.ts";
 import type { FieldSchema, ScalarName, TypeReference } from "./type-table.ts";
 
 const schemaType = "apiextensions.v1.JSONSchemaProps";

@@ -1,8 +1,9 @@
 /** Parsing and normalization of scalar types. */
+import { readDuration, writeDuration } from "@revoada/fabric/util";
 import { BodyInvalidError } from "./errors.ts";
 import { isMap } from "../api/object.ts";
 import { readQuantity, writeQuantity } from "@revoada/workload";
-import { normalMicroTime, normalTime, readDuration, writeDuration } from "./times.ts";
+import { normalMicroTime, normalTime } from "./times.ts";
 import type { ScalarName } from "./type-table.ts";
 
 /** A field's location for messages: `DeploymentSpec.spec.replicas`. */

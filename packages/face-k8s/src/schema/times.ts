@@ -1,4 +1,4 @@
-/** Canonical times and durations. */
+/** Canonical times. */
 
 const timePattern =
   /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:[.,](\d{1,9})\d*)?(?:[Zz]|([+-])(\d{2}):(\d{2}))$/;
@@ -7,16 +7,8 @@ const timePattern =
 function readTime(text: string): { readonly seconds: number; readonly nanos: number } | undefined {
   const match = timePattern.exec(text);
   if (match === null) return undefined;
-  const [, year, month, day, hour, minute, second, fraction = "", sign, zoneHour = "0", zoneMinute = "0"] = match;
-  const parts = [year, month, day, hour, minute, second].map(Number) as [
-    number,
-    number,
-    number,
-    number,
-    number,
-    number,
-  ];
-  const [y, mo, d, h, mi, s] = parts;
+  const [y = 0, mo = 0, d = 0, h = 0, mi = 0, s = 0] = match.slice(1, 7).map(Number);
+  const [fraction = "", sign, zoneHour = "0", zoneMinute = "0"] = match.slice(7);
   const date = new Date(Date.UTC(y, mo - 1, d, h, mi, s));
   // Date.UTC maps years below 100 to the 1900s.
   date.setUTCFullYear(y, mo - 1, d);
@@ -52,47 +44,4 @@ export function normalMicroTime(text: string): string | undefined {
 /** Seconds and nanoseconds of a time in normal form, as protobuf has them. */
 export function timeParts(text: string): { readonly seconds: number; readonly nanos: number } {
   return readTime(text) ?? { seconds: 0, nanos: 0 };
-}
-
-const durationUnits: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1_000n,
-  µs: 1_000n,
-  μs: 1_000n,
-  ms: 1_000_000n,
-  s: 1_000_000_000n,
-  m: 60_000_000_000n,
-  h: 3_600_000_000_000n,
-};
-
-/** Parses a Go duration such as `1h30m` into nanoseconds; undefined if it is invalid. */
-export function readDuration(text: string): bigint | undefined {
-  if (!/^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/.test(text)) return undefined;
-  let total = 0n;
-  for (const [, whole = "", decimals = "", unit = ""] of text.matchAll(/(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/g)) {
-    total += (BigInt(`${whole}${decimals}`) * (durationUnits[unit] ?? 0n)) / 10n ** BigInt(decimals.length);
-  }
-  return text.startsWith("-") ? -total : total;
-}
-
-function withFraction(value: bigint, unit: bigint): string {
-  const digits = String(unit).length - 1;
-  const fraction = String(value % unit)
-    .padStart(digits, "0")
-    .replace(/0+$/, "");
-  return fraction === "" ? `${value / unit}` : `${value / unit}.${fraction}`;
-}
-
-/** Writes a duration as Go does: `1h30m0s`, `1.5s`, `20ms`. */
-export function writeDuration(nanos: bigint): string {
-  if (nanos === 0n) return "0s";
-  const sign = nanos < 0n ? "-" : "";
-  const size = nanos < 0n ? -nanos : nanos;
-  if (size < 1_000n) return `${sign}${size}ns`;
-  if (size < 1_000_000n) return `${sign}${withFraction(size, 1_000n)}µs`;
-  if (size < 1_000_000_000n) return `${sign}${withFraction(size, 1_000_000n)}ms`;
-  const minutes = size / 60_000_000_000n;
-  const seconds = withFraction(size % 60_000_000_000n, 1_000_000_000n);
-  const hours = minutes >= 60n ? `${minutes / 60n}h` : "";
-  return `${sign}${hours}${minutes > 0n ? `${minutes % 60n}m` : ""}${seconds}s`;
 }

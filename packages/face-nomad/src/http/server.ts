@@ -6,9 +6,9 @@ import type { AddressInfo, Socket } from "node:net";
 import { join } from "node:path";
 import type { ServedFaceContext, StartedFace } from "@revoada/fabric";
 import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { formatAddress, splitAddress } from "@revoada/fabric/util";
 import { BurstLimit } from "@revoada/workload/controller";
 import { prepareBootstrap } from "../api/acl.ts";
-import { hostAndPort, splitAddress } from "../names.ts";
 import { syncNodes } from "../scheduler/nodes.ts";
 import type { NomadSettings } from "../settings.ts";
 import { createDefaults } from "../state/defaults.ts";
@@ -91,7 +91,7 @@ export async function startServer(given: ServedFaceContext, settings: NomadSetti
     });
     if (settings.acl) prepareBootstrap(api);
     const server = await listen(api);
-    const url = `${settings.tls ? "https" : "http"}://${hostAndPort(settings.host, (server.address() as AddressInfo).port)}`;
+    const url = `${settings.tls ? "https" : "http"}://${formatAddress(settings.host, (server.address() as AddressInfo).port)}`;
     return {
       endpoints: [{ type: "tcp", url }],
       async [Symbol.asyncDispose]() {

@@ -1,5 +1,6 @@
+import { formatAddress } from "@revoada/fabric/util";
 import { type Fields, mapValues } from "../decode.ts";
-import { hostAndPort, region } from "../names.ts";
+import { region } from "../names.ts";
 import { propertiesOf } from "./nodes.ts";
 import { cpuMHzOf, innerPort } from "./pods.ts";
 import type { Allocation, ClientNode, Job } from "../state/records.ts";
@@ -18,7 +19,7 @@ type Entry = readonly [name: string, value: string | number];
 
 function portEntries({ group, allocation }: Assignment): readonly Entry[] {
   return allocation.ports.flatMap((port) => {
-    const [inner, address] = [innerPort(group, port), hostAndPort(port.HostIP, port.Value)];
+    const [inner, address] = [innerPort(group, port), formatAddress(port.HostIP, port.Value)];
     const values = {
       PORT: inner,
       ALLOC_PORT: inner,

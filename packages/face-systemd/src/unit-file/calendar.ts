@@ -1,4 +1,4 @@
-import { dayMs, fromParts, toParts } from "./utc.ts";
+import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
 import { SettingError } from "./words.ts";
 
 /** `from`, `from..to`, `from/step` or `from..to/step`. */
@@ -98,7 +98,7 @@ function parseRange(text: string, index: number, isFromEnd: boolean): Range {
 
 export function parseCalendar(text: string): Calendar {
   if (/^@\d{1,10}$/.test(text)) {
-    const parts = toParts(Number(text.slice(1)) * 1000);
+    const parts = toUtcParts(Number(text.slice(1)) * 1000);
     return parseCalendar(`${parts.slice(0, 3).join("-")} ${parts.slice(3).join(":")} UTC`);
   }
   const given = text.split(/\s+/);
@@ -146,9 +146,9 @@ function matchesDay(
   { weekdays, fields, isFromEnd }: Calendar,
   [year = 0, month = 1, day = 1]: readonly number[],
 ): boolean {
-  const end = (fromParts([year, month + 1]) - fromParts([year, month])) / dayMs + 1;
+  const end = (fromUtcParts([year, month + 1]) - fromUtcParts([year, month])) / dayMs + 1;
   // The epoch was a Thursday.
-  const weekday = (fromParts([year, month, day]) / dayMs + 3) % 7;
+  const weekday = (fromUtcParts([year, month, day]) / dayMs + 3) % 7;
   const mirrored = ({ from, to, step }: Range): Range => ({ from: end - (to ?? from), to: to && end - from, step });
   const ranges = (fields[2] ?? []).map((range) => (isFromEnd ? mirrored(range) : range));
   return weekdays.includes(weekday) && matchesField(ranges, day);
@@ -160,13 +160,13 @@ function matchesField(field: Field, value: number): boolean {
 
 /** The first matching local time from `fromMs` on. Local times are represented as if they were UTC. */
 function nextLocalMs(calendar: Calendar, fromMs: number): number | undefined {
-  for (let atMs = fromMs; atMs < fromParts([2200]);) {
-    const parts = toParts(atMs);
+  for (let atMs = fromMs; atMs < fromUtcParts([2200]);) {
+    const parts = toUtcParts(atMs);
     const mismatch = parts.findIndex((value, index) =>
       index === 2 ? !matchesDay(calendar, parts) : !matchesField(calendar.fields[index] ?? [], value),
     );
     if (mismatch < 0) return atMs;
-    atMs = fromParts(parts.slice(0, mismatch + 1).with(mismatch, (parts[mismatch] ?? 0) + 1));
+    atMs = fromUtcParts(parts.slice(0, mismatch + 1).with(mismatch, (parts[mismatch] ?? 0) + 1));
   }
   return undefined;
 }

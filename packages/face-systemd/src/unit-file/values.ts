@@ -1,4 +1,4 @@
-import { dayMs } from "./utc.ts";
+import { dayMs } from "@revoada/fabric/util";
 import { SettingError } from "./words.ts";
 
 export function parseBoolean(text: string): boolean {

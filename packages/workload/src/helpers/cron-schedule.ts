@@ -1,4 +1,5 @@
 /** The parser of CronJob schedules, for validation and for the controller. Its messages are those of Kubernetes. */
+import { readDuration } from "@revoada/fabric/util";
 
 /** An interval, or the values of minute, hour, day, month and weekday. A field that restricts nothing is `"*"`. */
 export type CronSchedule = { readonly everyMs: number } | { readonly fields: readonly ("*" | readonly number[])[] };
@@ -27,9 +28,8 @@ const descriptors: ReadonlyMap<string, string> = new Map([
   ["@midnight", "0 0 * * *"],
   ["@hourly", "0 * * * *"],
 ]);
-const unitsMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 3.6e6 };
 /** The longest duration of Go. */
-const maxEveryMs = 2 ** 63 / 1e6;
+const maxEveryNs = 2n ** 63n - 1n;
 
 function readNumber(text: string, { names, min }: Range): number | string {
   const named = names.indexOf(text.toLowerCase());
@@ -64,13 +64,12 @@ function readPart(part: string, range: Range): readonly number[] | string | unde
   return values;
 }
 
-/** Intervals count in whole seconds, and are at least one. */
+/** Intervals have a unit and no sign, count in whole seconds, and are at least one. */
 function readEvery(text: string): CronSchedule | string {
-  const parts = [...text.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/gy)];
-  const totalMs = parts.reduce((sum, [, amount, unit = ""]) => sum + Number(amount) * (unitsMs[unit] ?? 0), 0);
-  if (parts.length === 0 || parts.map(([part]) => part).join("") !== text || totalMs > maxEveryMs)
+  const ns = /^[+-]|^0$/.test(text) ? undefined : readDuration(text);
+  if (ns === undefined || ns > maxEveryNs)
     return `failed to parse duration @every ${text}: time: invalid duration ${JSON.stringify(text)}`;
-  return { everyMs: Math.max(1, Math.floor(totalMs / 1000)) * 1000 };
+  return { everyMs: Math.max(1, Number(ns / 1_000_000_000n)) * 1000 };
 }
 
 /** Parses five fields, a descriptor such as `@hourly`, or `@every 90m`. Returns the error as a string. */

@@ -1,6 +1,7 @@
 import { isIP, isIPv4, isIPv6 } from "node:net";
+import { readDuration } from "@revoada/fabric/util";
 import { checkLabelName, checkSubdomainName } from "../../api/names.ts";
-import { normalTime, readDuration } from "../../schema/times.ts";
+import { normalTime } from "../../schema/times.ts";
 
 /** True for an absolute URL or path. */
 export function isUrl(text: string): boolean {

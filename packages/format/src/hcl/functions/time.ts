@@ -1,17 +1,7 @@
+import { readDuration } from "@revoada/fabric/util";
 import { HclValueError } from "../errors.ts";
 import type { HclFunction } from "../scope.ts";
 import { stringFunction } from "./strings.ts";
-
-const unitsNs: Readonly<Record<string, number>> = {
-  ns: 1,
-  us: 1e3,
-  µs: 1e3,
-  μs: 1e3,
-  ms: 1e6,
-  s: 1e9,
-  m: 60e9,
-  h: 3600e9,
-};
 
 export const timeFunctions: Readonly<Record<string, HclFunction>> = {
   formatdate: stringFunction(formatDate),
@@ -23,19 +13,13 @@ export const timeFunctions: Readonly<Record<string, HclFunction>> = {
 
 /** Parses a Go duration such as `1h30m` to nanoseconds. Throws an {@link HclValueError}. */
 export function parseDurationNs(text: string): number {
-  const unsigned = text.replace(/^[+-]/, "");
-  if (unsigned === "0") return 0;
-  let [totalNs, parsed] = [0, 0];
-  for (const [part, amount, unit = ""] of unsigned.matchAll(/(\d+(?:\.\d*)?|\.\d+)([^\d.]*)/gy)) {
-    const unitNs = unitsNs[unit];
-    if (typeof unitNs !== "number")
+  const ns = Number(readDuration(text));
+  if (Math.abs(ns) < 2 ** 63) return ns;
+  for (const [, unit] of text.matchAll(/(?:^[+-])?(?:\d+(?:\.\d*)?|\.\d+)([^\d.]*)/gy)) {
+    if (readDuration(`1${unit}`) === undefined)
       throw new HclValueError(`time: ${unit === "" ? "missing unit" : `unknown unit "${unit}"`} in duration "${text}"`);
-    totalNs += Math.round(Number(amount) * unitNs);
-    parsed += part.length;
   }
-  if (parsed === 0 || parsed < unsigned.length || totalNs >= 2 ** 63)
-    throw new HclValueError(`time: invalid duration "${text}"`);
-  return text.startsWith("-") ? -totalNs : totalNs;
+  throw new HclValueError(`time: invalid duration "${text}"`);
 }
 
 /** Splits a timestamp into its zone and its wall-clock time, which `local` holds in its UTC fields. */

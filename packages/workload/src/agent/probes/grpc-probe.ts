@@ -1,5 +1,5 @@
 import { connect } from "node:http2";
-import { isIPv6 } from "node:net";
+import { formatAddress } from "@revoada/fabric/util";
 
 /** `HealthCheckResponse.ServingStatus` of `grpc.health.v1`. */
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
@@ -20,7 +20,7 @@ function encodeRequest(service: string): Buffer {
 
 /** Calls the standard gRPC health service without TLS. Rejects unless it answers `SERVING`. */
 export async function checkGrpcHealth(host: string, port: number, service: string, signal: AbortSignal): Promise<void> {
-  const session = connect(`http://${isIPv6(host) ? `[${host}]` : host}:${port}`);
+  const session = connect(`http://${formatAddress(host, port)}`);
   // A session error also fails the request.
   session.on("error", () => undefined);
   try {

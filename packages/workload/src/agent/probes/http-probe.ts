@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import { isIPv6 } from "node:net";
+import { formatAddress } from "@revoada/fabric/util";
 import type { HttpGetAction } from "../../types/container.ts";
 
 /** Kubelet's limits. */
@@ -47,7 +47,7 @@ export async function httpStatus(
   signal: AbortSignal,
 ): Promise<number> {
   const { path = "", scheme = "HTTP" } = action;
-  let url = new URL(`${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}/${path.replace(/^\//, "")}`);
+  let url = new URL(`${scheme}://${formatAddress(host, port)}/${path.replace(/^\//, "")}`);
   for (let count = 0; count < maxRequests; count += 1) {
     const response = await get(url, headersOf(action), signal);
     await discardBody(response);
