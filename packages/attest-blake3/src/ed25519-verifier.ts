@@ -2,6 +2,7 @@ import type { KeyObject } from "node:crypto";
 import { createPublicKey, verify } from "node:crypto";
 // Types alone: the threads that check signatures load this file and nothing else.
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
+import { setBounded } from "@revoada/fabric/util";
 
 /** DER of SubjectPublicKeyInfo for ed25519 (RFC 8410), up to where the 32 bytes of the key begin. */
 export const spkiPrefix: Buffer = Buffer.from("302a300506032b6570032100", "hex");
@@ -48,19 +49,11 @@ export function ed25519Verifier(): SignatureVerifier {
       if (!(message instanceof Uint8Array) || hasSmallOrder(signature)) return false;
       const key = keys.get(signer) ?? publicKeyOf(signer);
       if (key === undefined) return false;
-      if (!keys.has(signer)) remember(keys, signer, key);
+      if (!keys.has(signer)) setBounded(keys, signer, key, maxCachedKeys);
       looked.set(signature);
       return verify(null, message, key, looked);
     },
   };
-}
-
-function remember(keys: Map<NodeId, KeyObject>, signer: NodeId, key: KeyObject): void {
-  if (keys.size >= maxCachedKeys) {
-    const oldest = keys.keys().next();
-    if (oldest.done !== true) keys.delete(oldest.value);
-  }
-  keys.set(signer, key);
 }
 
 function publicKeyOf(signer: NodeId): KeyObject | undefined {

@@ -4,6 +4,7 @@ import { link, open, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Identity } from "@revoada/fabric";
 import { isFabricError } from "@revoada/fabric";
+import { syncDirectory } from "@revoada/fabric/node";
 import { equalBytes } from "@revoada/fabric/util";
 import { copyBytes } from "./core/canonical.ts";
 import { hashBytes } from "./core/hash.ts";
@@ -128,7 +129,7 @@ async function createKeyFile(path: string, bytes: Uint8Array): Promise<boolean> 
     } finally {
       await unlink(temporary);
     }
-    await syncFolder(dirname(path));
+    await syncDirectory(dirname(path));
     return true;
   } catch (error) {
     throw new KeyUnavailableError(path, "create", error);
@@ -147,17 +148,6 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   } finally {
     await file.close();
     if (!written) await unlink(path);
-  }
-}
-
-async function syncFolder(path: string): Promise<void> {
-  // Windows cannot open a folder to flush it; its file systems journal the names themselves.
-  if (process.platform === "win32") return;
-  const folder = await open(path, "r");
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
   }
 }
 

@@ -27,10 +27,6 @@ export class ContentError extends FabricError {
   }
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 /** Rethrows a failed system call as a typed error, and any other error unchanged. */
 export function throwStorageError(error: unknown): never {
   const { code, syscall, message } = error as NodeJS.ErrnoException;

@@ -11,6 +11,7 @@ import {
   type Logger,
   type Metrics,
 } from "@revoada/fabric";
+import { setBounded } from "@revoada/fabric/util";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";
@@ -300,8 +301,8 @@ class Libp2pSource implements Libp2pDiscovery {
     const kind = isKnown ? "known" : "unknown";
     const isAtDialLimit = this.#dialling[kind] >= (isKnown ? maxKnownDials : maxUnknownDials);
     if (plain.length === 0 || isAtDialLimit || network.getConnections().length >= targetConnections) return;
-    remember(this.#dialledMs, key, nowMs);
-    remember(this.#sources, key, source);
+    setBounded(this.#dialledMs, key, nowMs, maxRemembered);
+    setBounded(this.#sources, key, source, maxRemembered);
     this.#dialling[kind] += 1;
     void this.#track(
       this.#dial(network, id, plain).finally(() => {
@@ -350,7 +351,7 @@ class Libp2pSource implements Libp2pDiscovery {
     const key = connection.remotePeer.toString();
     // Peers that do not listen yet are asked again at the next search.
     if (addresses.length === 0) return;
-    remember(this.#exchangedMs, key, this.#options.clock.monotonicMs());
+    setBounded(this.#exchangedMs, key, this.#options.clock.monotonicMs(), maxRemembered);
     const source = connection.direction === "outbound" ? (this.#sources.get(key) ?? "libp2p") : "libp2p";
     this.#logger.debug("received addresses of a node", { node: shortId(id), addresses });
     void this.content.flush();
@@ -360,13 +361,4 @@ class Libp2pSource implements Libp2pDiscovery {
 
 function withoutPeer(address: Multiaddr): string {
   return address.toString().replace(/\/p2p\/.*$/, "");
-}
-
-/** Sets an entry, and evicts the oldest if the map is full. */
-function remember<V>(map: Map<string, V>, key: string, value: V): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size <= maxRemembered) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
 }

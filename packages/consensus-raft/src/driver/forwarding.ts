@@ -1,5 +1,6 @@
 import type { NodeId, Protocol } from "@revoada/fabric";
 import { isFabricError, shortId } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { RaftBadCommandError, RaftOutcomeUnknownError } from "../errors.ts";
 import {
   answerAheadMs,
@@ -112,7 +113,7 @@ function whyBad<Command>(
     // An undecodable command in the log would stop every replica.
     command = codec.decodeCommand(bytes);
   } catch (error) {
-    return new RaftBadCommandError(describe(error), error);
+    return new RaftBadCommandError(messageOf(error), error);
   }
   return mayPropose?.(peer, command) === false
     ? new RaftBadCommandError(`${shortId(peer)} may not propose it`)
@@ -129,12 +130,8 @@ function successOf<Result>(
   try {
     return { ok: true, index, term, result: options.codec.encodeResult(result) };
   } catch (error) {
-    return refusalOf(new RaftOutcomeUnknownError(`its result could not be encoded: ${describe(error)}`));
+    return refusalOf(new RaftOutcomeUnknownError(`its result could not be encoded: ${messageOf(error)}`));
   }
-}
-
-function describe(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function refusalOf(error: unknown): ForwardedOutcome {

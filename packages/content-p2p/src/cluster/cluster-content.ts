@@ -1,9 +1,8 @@
 import type { RequestListener } from "node:http";
 import { privateCatalog, type Catalog, type PrivateCatalog } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
+import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
 import type { ContentOptions, PeerContent } from "../api.ts";
 import { ContentNode } from "../content-node.ts";
-import { messageOf } from "../errors.ts";
 import type { ValueBlobs } from "../large-values/reference.ts";
 import type { RegistryAuth } from "../registry/auth.ts";
 import { selectOrphans } from "../registry/garbage.ts";

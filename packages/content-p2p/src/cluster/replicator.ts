@@ -1,7 +1,7 @@
 import { parseContentHash, shortId, type ContentHash, type FieldReader, type NodeId } from "@revoada/fabric";
-import { sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
+import { messageOf, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import type { ContentNode } from "../content-node.ts";
-import { ContentError, messageOf } from "../errors.ts";
+import { ContentError } from "../errors.ts";
 import { encode, withStream, type MessageStream } from "../exchange/wire.ts";
 import { parseValueHold } from "../large-values/reference.ts";
 import { placement, type ContentMember } from "./placement.ts";

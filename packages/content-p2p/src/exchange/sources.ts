@@ -1,5 +1,6 @@
 import { contentProtocol, isFabricError, shortId, type ContentHash, type NodeId } from "@revoada/fabric";
-import { ContentError, messageOf } from "../errors.ts";
+import { messageOf } from "@revoada/fabric/util";
+import { ContentError } from "../errors.ts";
 import type { FetchContext } from "./context.ts";
 import { Source } from "./source.ts";
 import { encode, requestStatus } from "./wire.ts";

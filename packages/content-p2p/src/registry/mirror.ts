@@ -1,11 +1,11 @@
 import { isFabricError, parseContentHash, parseNodeId, type NodeId } from "@revoada/fabric";
-import { KeyedMutex } from "@revoada/fabric/util";
+import { KeyedMutex, messageOf, setBounded } from "@revoada/fabric/util";
 import { readAll } from "../async.ts";
 import { placement, type ContentMember } from "../cluster/placement.ts";
 import type { Records } from "../cluster/records.ts";
 import type { Replicator } from "../cluster/replicator.ts";
 import type { ContentNode } from "../content-node.ts";
-import { ContentError, messageOf } from "../errors.ts";
+import { ContentError } from "../errors.ts";
 import { decode, encode, readInteger, withStream } from "../exchange/wire.ts";
 import { maxBlobBytes } from "../hash/tree.ts";
 import { digestOf, isDigest, maxManifestBytes, parseDigest, parseRepository, RegistryError } from "./oci.ts";
@@ -174,9 +174,7 @@ export class Mirror {
     await this.#records.commit({ put: [[key, value]] }).catch((error: unknown) => {
       if (!isFabricError(error, "CLUSTER_NODE_RESTRICTED"))
         return this.#node.context.logger.warn("failed to record mirrored content", { key, error: messageOf(error) });
-      const [oldest = ""] = this.#unrecorded.keys();
-      this.#unrecorded.delete(this.#unrecorded.size < maxUnrecorded ? key : oldest);
-      this.#unrecorded.set(key, value);
+      setBounded(this.#unrecorded, key, value, maxUnrecorded);
     });
   }
 }

@@ -1,7 +1,8 @@
 import type { Clock } from "@revoada/fabric";
 import { type Download, download } from "@revoada/fabric/node";
+import { messageOf } from "@revoada/fabric/util";
 import { readAll, Watchdog } from "../async.ts";
-import { ContentError, messageOf } from "../errors.ts";
+import { ContentError } from "../errors.ts";
 import { manifestTypes, RegistryError } from "./oci.ts";
 
 /** A response of another registry. Its body fails with `CONTENT_UPSTREAM_FAILED` if it stalls or breaks off. */

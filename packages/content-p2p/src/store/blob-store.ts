@@ -2,13 +2,12 @@ import { randomUUID } from "node:crypto";
 import { open, readdir, rename, rm, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, ContentHash, Logger, Metrics } from "@revoada/fabric";
-import { freeBytesAt, lockDirectory, makeDirectories, type DirectoryLock } from "@revoada/fabric/node";
+import { type DirectoryLock, freeBytesAt, lockDirectory, makeDirectories, syncDirectory } from "@revoada/fabric/node";
 import { KeyedMutex } from "@revoada/fabric/util";
 import { ContentError, throwStorageError } from "../errors.ts";
 import type { HashTree } from "../hash/tree.ts";
 import { BlobFile, blobSizeOf } from "./blob-file.ts";
 import { blobWriter, type BlobRef, type BlobWriter } from "./blob-writer.ts";
-import { syncDirectory } from "./files.ts";
 import { readTags, writeTags } from "./tags.ts";
 
 /** A blob in the local store. */

@@ -1,4 +1,4 @@
-import { open, type FileHandle } from "node:fs/promises";
+import type { FileHandle } from "node:fs/promises";
 import { throwStorageError } from "../errors.ts";
 
 /** Unsynced data of one file is limited to about this, because a long flush delays every other fsync on the disk, such as a Raft log's. */
@@ -20,13 +20,4 @@ export async function readAt(file: FileHandle, buffer: Buffer, position: number)
     at += bytesRead;
   }
   return buffer;
-}
-
-export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
 }

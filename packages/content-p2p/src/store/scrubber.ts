@@ -1,6 +1,5 @@
 import type { Clock, ContentHash, Logger } from "@revoada/fabric";
-import { sleepOrThrow } from "@revoada/fabric/util";
-import { messageOf } from "../errors.ts";
+import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
 import type { BlobStore } from "./blob-store.ts";
 
 export interface ScrubberOptions {

@@ -1,8 +1,9 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { parseContentHash, type ContentHash } from "@revoada/fabric";
-import { ContentError, messageOf } from "../errors.ts";
-import { syncDirectory } from "./files.ts";
+import { syncDirectory } from "@revoada/fabric/node";
+import { messageOf } from "@revoada/fabric/util";
+import { ContentError } from "../errors.ts";
 
 const version = 1;
 

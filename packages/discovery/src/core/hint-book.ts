@@ -1,4 +1,5 @@
 import type { Address, AddressHint, NodeId } from "@revoada/fabric";
+import { setBounded } from "@revoada/fabric/util";
 import { isAddress } from "./addresses.ts";
 
 /** The limits of a book. Each source has its own, so a flooded one does not affect the others. */
@@ -52,11 +53,11 @@ export class HintBook {
     if (usable.length === 0) return false;
     if (hint.id === undefined) {
       const isNews = usable.some((address) => !page.strangers.has(address));
-      for (const address of usable) remember(page.strangers, address, nowMs, strangersPerSource);
+      for (const address of usable) setBounded(page.strangers, address, nowMs, strangersPerSource);
       return isNews;
     }
     const before = page.nodes.get(hint.id)?.addresses;
-    remember(page.nodes, hint.id, { addresses: usable, seenMs: nowMs }, nodesPerSource);
+    setBounded(page.nodes, hint.id, { addresses: usable, seenMs: nowMs }, nodesPerSource);
     return before?.join(" ") !== usable.join(" ");
   }
 
@@ -95,13 +96,4 @@ export class HintBook {
     this.#pages.set(source, page);
     return page;
   }
-}
-
-/** Moves an entry to the end. Where there are too many, the one that was not seen for the longest time is dropped. */
-function remember<K, V>(map: Map<K, V>, key: K, value: V, limit: number): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size <= limit) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
 }

@@ -1,6 +1,7 @@
 import { describeValue, FabricError, isFabricError } from "../errors.ts";
 import type { Clock } from "../seams/clock.ts";
 import { equalBytes } from "../util/compare-bytes.ts";
+import { isRecord } from "../util/values.ts";
 
 /** One requirement on an implementation. Works with any test runner: `test(name, run)`. */
 export interface ContractCase {
@@ -161,15 +162,11 @@ function expectCode(error: unknown, codes: readonly string[], what: string): Fab
 function show(value: unknown): string {
   if (value instanceof Uint8Array && value.length <= 32) return `bytes [${[...value].join(" ")}]`;
   if (Array.isArray(value) && value.length <= 16) return `[${value.map(show).join(", ")}]`;
-  if (isPlain(value)) {
+  if (isRecord(value)) {
     const fields = Object.entries(value).map(([key, field]) => `${key}: ${show(field)}`);
     return `{${fields.join(", ")}}`.slice(0, 400);
   }
   return describeValue(value);
-}
-
-function isPlain(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
 }
 
 /** The path at which two values first differ; undefined if they do not. */
@@ -184,7 +181,7 @@ function difference(actual: unknown, expected: unknown, path: string): string | 
     if (actual.length !== expected.length) return path;
     return firstDifference(expected.map((item, index) => [actual[index], item, `${path}[${index}]`] as const));
   }
-  if (!isPlain(actual) || !isPlain(expected)) return path;
+  if (!isRecord(actual) || !isRecord(expected)) return path;
   const keys = new Set([...Object.keys(actual), ...Object.keys(expected)]);
   return firstDifference([...keys].map((key) => [actual[key], expected[key], `${path}.${key}`] as const));
 }

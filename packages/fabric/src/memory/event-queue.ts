@@ -1,3 +1,5 @@
+import { Heap } from "../util/heap.ts";
+
 /** A scheduled callback. */
 export interface QueuedEvent<Owner> {
   readonly owner: Owner;
@@ -21,26 +23,26 @@ function precedes<Owner>(left: QueuedEvent<Owner>, right: QueuedEvent<Owner>): b
 
 /** A binary heap of events in the order (moment, kind, due time, call). Cancelled ones are dropped when met. */
 export class EventQueue<Owner> {
-  #heap: QueuedEvent<Owner>[] = [];
+  readonly #heap = new Heap<QueuedEvent<Owner>>(precedes);
   #sequence = 0;
   #cancelled = 0;
 
   /** Events that are not cancelled. */
   get size(): number {
-    return this.#heap.length - this.#cancelled;
+    return this.#heap.size - this.#cancelled;
   }
 
   add(owner: Owner, atMs: number, kind: QueuedEvent<Owner>["kind"], callback: () => void): QueuedEvent<Owner> {
     this.#sequence += 1;
     const event = { owner, kind, dueMs: atMs, sequence: this.#sequence, callback, atMs, cancelled: false };
-    this.#push(event);
+    this.#heap.push(event);
     return event;
   }
 
   /** Returns the next event without removing it. */
   peek(): QueuedEvent<Owner> | undefined {
-    while (this.#heap[0]?.cancelled === true) this.#pop();
-    return this.#heap[0];
+    while (this.#heap.peek()?.cancelled === true) this.#pop();
+    return this.#heap.peek();
   }
 
   /** Removes the event that {@link peek} returned. */
@@ -54,70 +56,27 @@ export class EventQueue<Owner> {
   postpone(event: QueuedEvent<Owner>, atMs: number): void {
     this.#pop();
     event.atMs = atMs;
-    this.#push(event);
+    this.#heap.push(event);
   }
 
   cancel(event: QueuedEvent<Owner>): void {
     if (event.cancelled) return;
     event.cancelled = true;
     this.#cancelled += 1;
-    if (this.#cancelled > 1024 && this.#cancelled > this.#heap.length / 2) this.#compact();
+    if (this.#cancelled > 1024 && this.#cancelled > this.#heap.size / 2) this.cancelWhere(() => false);
   }
 
   cancelWhere(predicate: (event: QueuedEvent<Owner>) => boolean): void {
-    for (const event of this.#heap) {
-      if (!event.cancelled && predicate(event)) {
-        event.cancelled = true;
-        this.#cancelled += 1;
-      }
-    }
-    this.#compact();
-  }
-
-  #compact(): void {
-    const kept = this.#heap.filter((event) => !event.cancelled);
-    this.#heap = [];
+    this.#heap.retain((event) => {
+      event.cancelled ||= predicate(event);
+      return !event.cancelled;
+    });
     this.#cancelled = 0;
-    for (const event of kept) this.#push(event);
-  }
-
-  #push(event: QueuedEvent<Owner>): void {
-    const heap = this.#heap;
-    let place = heap.length;
-    heap.push(event);
-    while (place > 0) {
-      const parent = (place - 1) >> 1;
-      const above = heap[parent] as QueuedEvent<Owner>;
-      if (!precedes(event, above)) break;
-      heap[place] = above;
-      place = parent;
-    }
-    heap[place] = event;
   }
 
   #pop(): QueuedEvent<Owner> | undefined {
-    const heap = this.#heap;
-    const first = heap[0];
-    const last = heap.pop();
-    if (first === undefined || last === undefined) return undefined;
-    if (first.cancelled) this.#cancelled -= 1;
-    if (heap.length > 0) this.#sift(last);
+    const first = this.#heap.pop();
+    if (first?.cancelled === true) this.#cancelled -= 1;
     return first;
-  }
-
-  #sift(event: QueuedEvent<Owner>): void {
-    const heap = this.#heap;
-    let place = 0;
-    for (;;) {
-      let child = 2 * place + 1;
-      if (child >= heap.length) break;
-      const right = heap[child + 1];
-      if (right !== undefined && precedes(right, heap[child] as QueuedEvent<Owner>)) child += 1;
-      const below = heap[child] as QueuedEvent<Owner>;
-      if (!precedes(below, event)) break;
-      heap[place] = below;
-      place = child;
-    }
-    heap[place] = event;
   }
 }

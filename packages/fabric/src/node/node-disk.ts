@@ -6,6 +6,7 @@ import { InvalidValueError } from "../errors.ts";
 import type { Disk, DiskFile } from "../seams/disk.ts";
 import { freeBytesAt } from "./free-bytes.ts";
 import { makeDirectories } from "./make-directories.ts";
+import { syncDirectory } from "./sync-directory.ts";
 
 /** System errors that callers can act on; all others are `DISK_IO`. */
 const codes: Readonly<Record<string, DiskErrorCode>> = {
@@ -47,16 +48,6 @@ async function statOrUndefined(path: string): Promise<{ readonly size: number; i
     const code = (error as { readonly code?: unknown }).code;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;
     throw error;
-  }
-}
-
-/** Makes the names in a directory durable. */
-async function syncNames(directory: string): Promise<void> {
-  const handle = await open(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }
 
@@ -267,7 +258,7 @@ class NodeDisk implements Disk {
       if (first === undefined) return;
       // Directories may be created above the disk's root, where `syncDirectory` does not reach.
       for (let made = target; ; made = dirname(made)) {
-        await syncNames(dirname(made));
+        await syncDirectory(dirname(made));
         if (made === first || made === dirname(made)) return;
       }
     });
@@ -275,7 +266,7 @@ class NodeDisk implements Disk {
 
   async syncDirectory(path: string): Promise<void> {
     const full = this.#place(path);
-    return attempt(path, "fsync", () => syncNames(full));
+    return attempt(path, "fsync", () => syncDirectory(full));
   }
 
   freeBytes(): Promise<number> {

@@ -1,4 +1,5 @@
 import { InvalidValueError } from "../errors.ts";
+import { isRecord } from "./values.ts";
 
 /** Reads the fields of an untrusted object and rejects unknown ones. Errors name the dotted path. */
 export class FieldReader {
@@ -7,11 +8,9 @@ export class FieldReader {
   readonly #seen: string[] = [];
 
   constructor(value: unknown, path: string) {
-    if (typeof value !== "object" || value === null || Array.isArray(value) || value instanceof Uint8Array) {
-      throw new InvalidValueError(path, value, "an object");
-    }
+    if (!isRecord(value)) throw new InvalidValueError(path, value, "an object");
     this.#path = path;
-    this.#fields = value as Readonly<Record<string, unknown>>;
+    this.#fields = value;
   }
 
   /** The dotted path of a field. */

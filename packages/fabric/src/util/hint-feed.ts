@@ -1,5 +1,6 @@
 import type { AddressHint } from "../seams/discovery.ts";
 import { Notifier } from "./notifier.ts";
+import { setBounded } from "./set-bounded.ts";
 
 const limitUnlessTold = 1024;
 
@@ -21,7 +22,7 @@ export class HintFeed {
   /** Publishes a hint. At the limit, evicts the least recently seen one. */
   offer(hint: AddressHint): void {
     if (this.#isOver || hint.addresses.length === 0) return;
-    keep(this.#found, hint, this.#limit);
+    setBounded(this.#found, subjectOf(hint), hint, this.#limit);
     for (const reader of this.#readers) reader.take(hint, this.#limit);
   }
 
@@ -43,16 +44,6 @@ export class HintFeed {
 /** The deduplication key of a hint. */
 function subjectOf({ id, addresses }: AddressHint): string {
   return id ?? addresses.toSorted().join(" ");
-}
-
-/** Maps keep their insertion order, so a deleted and inserted entry is last. */
-function keep(hints: Map<string, AddressHint>, hint: AddressHint, limit: number): void {
-  const subject = subjectOf(hint);
-  hints.delete(subject);
-  hints.set(subject, hint);
-  if (hints.size <= limit) return;
-  const [oldest] = hints.keys();
-  if (oldest !== undefined) hints.delete(oldest);
 }
 
 class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHint> {
@@ -96,7 +87,7 @@ class HintReader implements AsyncIterable<AddressHint>, AsyncIterator<AddressHin
   }
 
   take(hint: AddressHint, limit: number): void {
-    keep(this.#waiting, hint, limit);
+    setBounded(this.#waiting, subjectOf(hint), hint, limit);
     this.#changed.notify();
   }
 

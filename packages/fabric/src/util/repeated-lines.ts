@@ -1,5 +1,6 @@
 import type { Clock } from "../seams/clock.ts";
 import type { LogFields, Logger } from "../seams/logger.ts";
+import { setBounded } from "./set-bounded.ts";
 
 export interface RepeatedLinesOptions {
   readonly logger: Logger;
@@ -70,11 +71,7 @@ export class RepeatedLines {
     const known = this.#said.get(name);
     if (known !== undefined) return known;
     const made = new Map<string, Said>();
-    if (this.#said.size >= maxMessages) {
-      const [oldest] = this.#said.keys();
-      if (oldest !== undefined) this.#said.delete(oldest);
-    }
-    this.#said.set(name, made);
+    setBounded(this.#said, name, made, maxMessages);
     return made;
   }
 

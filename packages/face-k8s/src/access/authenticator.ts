@@ -2,6 +2,7 @@ import type { IncomingMessage } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import { TLSSocket } from "node:tls";
 import type { ClusterAccess } from "@revoada/fabric";
+import { setBounded } from "@revoada/fabric/util";
 import { mapAt, textAt, type KubeObject } from "../api/object.ts";
 import { unauthorized } from "../api/status.ts";
 import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./user.ts";
@@ -145,8 +146,7 @@ export class Authenticator {
     const claims = await this.#access.verifyToken(token);
     if (claims === undefined) return undefined;
     const expiresMs = typeof claims["exp"] === "number" ? claims["exp"] * 1000 : nowMs;
-    if (cache.size >= maxKnownTokens) cache.delete(cache.keys().next().value as string);
-    cache.set(token, { claims, untilMs: Math.min(expiresMs, nowMs + knownTokenMs) });
+    setBounded(cache, token, { claims, untilMs: Math.min(expiresMs, nowMs + knownTokenMs) }, maxKnownTokens);
     return claims;
   }
 

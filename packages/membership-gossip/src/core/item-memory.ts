@@ -1,3 +1,4 @@
+import { setBounded } from "@revoada/fabric/util";
 import type { Item, SignedItem } from "./items.ts";
 import { KnownItem } from "./subject.ts";
 import { tagHighOf, wordAt } from "./tags.ts";
@@ -45,11 +46,7 @@ export class ItemMemory {
   /** Caches a decoded item. */
   remember(signed: SignedItem, item: Item): KnownItem {
     const known = new KnownItem(signed, item);
-    const name = tagHighOf(signed);
-    this.#items.delete(name);
-    this.#items.set(name, known);
-    const oldest = this.#items.keys().next();
-    if (this.#items.size > this.#max && oldest.done !== true) this.#items.delete(oldest.value);
+    setBounded(this.#items, tagHighOf(signed), known, this.#max);
     return known;
   }
 }
