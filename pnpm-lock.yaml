@@ -511,9 +511,6 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.4.0
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
       crc:
         specifier: 'catalog:'
         version: 4.3.2
@@ -524,6 +521,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      cborg:
+        specifier: 'catalog:'
+        version: 6.1.5
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -703,9 +703,6 @@ importers:
       '@noble/hashes':
         specifier: 'catalog:'
         version: 2.4.0
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
       datastore-core:
         specifier: 'catalog:'
         version: 12.0.1
@@ -725,6 +722,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      cborg:
+        specifier: 'catalog:'
+        version: 6.1.5
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -978,10 +978,6 @@ importers:
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/membership-gossip:
-    dependencies:
-      cborg:
-        specifier: 'catalog:'
-        version: 6.1.5
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^
@@ -989,6 +985,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      cborg:
+        specifier: 'catalog:'
+        version: 6.1.5
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

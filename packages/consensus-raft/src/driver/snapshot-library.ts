@@ -37,11 +37,11 @@ export class OutgoingSnapshot {
     this.id = id;
     this.file = file;
     this.usedMs = nowMs;
-    this.written = fill(() => this.#grown()).then(
-      () => this.#grown(),
+    this.written = fill(() => this.#growth.notify()).then(
+      () => this.#growth.notify(),
       (error: unknown) => {
         this.failure = error;
-        this.#grown();
+        this.#growth.notify();
         throw error;
       },
     );
@@ -57,12 +57,6 @@ export class OutgoingSnapshot {
   async grown(signal: AbortSignal): Promise<void> {
     await this.#growth.next(signal);
     signal.throwIfAborted();
-  }
-
-  #grown(): void {
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const resolve of waiting) resolve();
   }
 }
 

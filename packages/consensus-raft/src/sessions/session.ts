@@ -161,10 +161,7 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
       if (!this.#hasRoom) break;
       waiter.enter(this.#take());
     }
-    if (this.#underWay > 0) return;
-    const idle = this.#idle;
-    this.#idle = [];
-    for (const resolve of idle) resolve();
+    if (this.#underWay === 0) this.#idle.notify();
   }
 
   #refuseWaiters(): void {

@@ -39,7 +39,9 @@ export class ByteReader {
   }
 
   async read(length: number): Promise<Buffer> {
-    return Buffer.concat(await Array.fromAsync(this.stream(length)));
+    const parts: Uint8Array[] = [];
+    for await (const part of this.stream(length)) parts.push(part);
+    return Buffer.concat(parts);
   }
 
   /** Releases the source, without waiting for one that has stalled. */

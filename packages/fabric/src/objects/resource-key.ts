@@ -188,7 +188,7 @@ export function nextMatchingKey(selector: ResourceSelector, key: Uint8Array): Ui
     else {
       const bytes: number[] = [];
       pushPart(bytes, part);
-      const order = compareBytes(bytes, key.subarray(start, end));
+      const order = compareBytes(new Uint8Array(bytes), key.subarray(start, end));
       if (order > 0) return Uint8Array.from([...key.subarray(0, start), ...bytes]);
       if (order < 0) return open === undefined ? undefined : Uint8Array.from([...key.subarray(0, open), 255]);
     }

@@ -1,4 +1,4 @@
-/** Compares byte strings in lexicographic order. The bytes before `from` must be equal. */
+/** Compares byte strings in lexicographic order, which is the catalog's key order. The bytes before `from` must be equal. */
 export function compareBytes(left: Uint8Array, right: Uint8Array, from = 0): number {
   const length = Math.min(left.length, right.length);
   for (let index = from; index < length; index++) {

@@ -45,8 +45,11 @@ async function* entries(format: string, archive: Buffer, maxBytes: number): Asyn
 async function* tarEntries(archive: Buffer): AsyncGenerator<ArchiveFile> {
   const invalid = (reason = "it is truncated"): Error => new Error(`invalid tar archive: ${reason}`);
   for await (const entry of readTar(new ByteReader([archive], invalid), invalid)) {
+    if (entry.type !== "file") continue;
     // The archive is one chunk, so a body is at most one view of it.
-    if (entry.type === "file") yield { ...entry, bytes: (await Array.fromAsync(entry.body))[0] ?? Buffer.alloc(0) };
+    let bytes: Uint8Array = Buffer.alloc(0);
+    for await (const part of entry.body) bytes = part;
+    yield { path: entry.path, mode: entry.mode, bytes };
   }
 }
 
