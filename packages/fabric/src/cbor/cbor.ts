@@ -118,10 +118,9 @@ export function encodeCbor(value: unknown): Uint8Array {
   const writer = idleWriter ?? new Writer();
   idleWriter = undefined;
   const scratch = writer.out.bytes;
-  writer.out.length = 0;
   writer.value(value, 0);
   const { bytes, length } = writer.out;
-  writer.out.bytes = scratch;
+  writer.out.reset(scratch);
   idleWriter = writer;
   const isNearlyFull = bytes.length - length <= maxSpareBytes;
   return bytes !== scratch && isNearlyFull ? bytes.subarray(0, length) : copyBytes(bytes, 0, length);

@@ -1,6 +1,6 @@
 import { InvalidValueError } from "../errors.ts";
 import { writeAscii } from "../util/bytes.ts";
-import { cborMajor, cborSimple } from "./head.ts";
+import { cborMajor, cborSimple, maxHeadBytes } from "./head.ts";
 
 /** Room for the fields that follow a long string. */
 const tailBytes = 4_096;
@@ -12,28 +12,41 @@ const word = new DataView(new ArrayBuffer(8));
 
 /** Appends CBOR items to a buffer that grows. Heads have their shortest form. */
 export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
-  /** The buffer. Growing replaces it. */
-  bytes: Bytes;
   /** The bytes written so far. Setting it back discards the later ones. */
   length = 0;
+  #bytes: Bytes;
+  /** The length of `#bytes`, which is slower to read from arrays of several classes. */
+  #capacity: number;
   readonly #allocate: (length: number) => Bytes;
 
   constructor(capacity: number, allocate: (length: number) => Bytes) {
-    this.bytes = allocate(capacity);
+    this.#bytes = allocate(capacity);
+    this.#capacity = capacity;
     this.#allocate = allocate;
+  }
+
+  /** The buffer. Growing replaces it. */
+  get bytes(): Bytes {
+    return this.#bytes;
+  }
+
+  /** Starts over in `bytes`. */
+  reset(bytes: Bytes): void {
+    this.#bytes = bytes;
+    this.#capacity = bytes.length;
+    this.length = 0;
   }
 
   /** Appends `count` bytes that the caller must fill, and returns where they start. */
   skip(count: number): number {
     const start = this.length;
-    if (start + count > this.bytes.length) this.#grow(count);
+    this.#reserve(count);
     this.length = start + count;
     return start;
   }
 
   byte(value: number): this {
-    const at = this.skip(1);
-    this.bytes[at] = value;
+    this.#reserve(1)[this.length++] = value;
     return this;
   }
 
@@ -57,6 +70,7 @@ export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
 
   /** Writes a number as cbor-x does: as a float beyond 32 bits, because it decodes such integers as `bigint`. */
   number(value: number): this {
+    if (value >>> 0 === value) return this.head(cborMajor.unsigned, value);
     return Number.isInteger(value) && Math.abs(value) <= 0xffff_ffff ? this.integer(value) : this.float(value);
   }
 
@@ -81,8 +95,9 @@ export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
   text(text: string): this {
     const { length } = text;
     const start = this.length;
-    const at = this.head(cborMajor.text, length).skip(length);
-    const { bytes } = this;
+    const bytes = this.#reserve(maxHeadBytes + length);
+    const at = this.head(cborMajor.text, length).length;
+    this.length = at + length;
     const read =
       length > shortText ? utf8.encodeInto(text, bytes.subarray(at, at + length)).read : writeAscii(text, bytes, at);
     if (read === length) return this;
@@ -103,9 +118,11 @@ export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
       return this.#word((major << 5) | 27);
     }
     const size = argument <= 0xff ? 0 : argument <= 0xffff ? 1 : 2;
-    let at = this.skip(1 + (1 << size));
-    this.bytes[at++] = (major << 5) | (24 + size);
-    for (let shift = (8 << size) - 8; shift >= 0; shift -= 8) this.bytes[at++] = argument >>> shift;
+    const bytes = this.#reserve(maxHeadBytes);
+    let at = this.length;
+    bytes[at++] = (major << 5) | (24 + size);
+    for (let shift = (8 << size) - 8; shift >= 0; shift -= 8) bytes[at++] = argument >>> shift;
+    this.length = at;
     return this;
   }
 
@@ -115,9 +132,15 @@ export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
     return this;
   }
 
-  #grow(count: number): void {
+  #reserve(count: number): Bytes {
+    return this.length + count <= this.#capacity ? this.#bytes : this.#grow(count);
+  }
+
+  #grow(count: number): Bytes {
     const larger = this.#allocate(Math.max(2 * this.bytes.length, this.length + count + tailBytes));
     larger.set(this.bytes.subarray(0, this.length));
-    this.bytes = larger;
+    this.#bytes = larger;
+    this.#capacity = larger.length;
+    return larger;
   }
 }

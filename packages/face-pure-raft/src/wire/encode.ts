@@ -3,10 +3,11 @@ import { cborMajor, cborSimple, CborWriter } from "@revoada/fabric/cbor";
 const firstBytes = 1_024;
 /** A larger buffer is released after use. */
 const keptBytes = 128 * 1024;
+const allocate = (length: number): Buffer => Buffer.allocUnsafe(length);
 
 /** A buffer for {@link writeFrame}, so that the frames of a batch need no buffers of their own. */
 export function wireWriter(): CborWriter<Buffer> {
-  return new CborWriter(firstBytes, (length) => Buffer.allocUnsafe(length));
+  return new CborWriter(firstBytes, allocate);
 }
 
 /** Appends a value after its length in 4 big-endian bytes, and returns that length. */
@@ -22,8 +23,7 @@ export function writeFrame(out: CborWriter<Buffer>, value: unknown): number {
 export function takeWritten(out: CborWriter<Buffer>): Uint8Array {
   const bytes = Buffer.allocUnsafe(out.length);
   out.bytes.copy(bytes, 0, 0, out.length);
-  out.length = 0;
-  if (out.bytes.length > keptBytes) out.bytes = Buffer.allocUnsafe(firstBytes);
+  out.reset(out.bytes.length > keptBytes ? allocate(firstBytes) : out.bytes);
   return bytes;
 }
 
