@@ -8,6 +8,7 @@ const tailBytes = 4_096;
 const shortText = 128;
 
 const utf8 = new TextEncoder();
+const shortBytes = new Uint8Array(3 * shortText);
 const word = new DataView(new ArrayBuffer(8));
 
 /** Appends CBOR items to a buffer that grows. Heads have their shortest form. */
@@ -99,10 +100,13 @@ export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
     const at = this.head(cborMajor.text, length).length;
     this.length = at + length;
     const read =
-      length > shortText ? utf8.encodeInto(text, bytes.subarray(at, at + length)).read : writeAscii(text, bytes, at);
+      length > shortText
+        ? utf8.encodeInto(text, new Uint8Array(bytes.buffer, bytes.byteOffset + at, length)).read
+        : writeAscii(text, bytes, at);
     if (read === length) return this;
     this.length = start;
-    return this.#string(cborMajor.text, utf8.encode(text));
+    if (length > shortText) return this.#string(cborMajor.text, utf8.encode(text));
+    return this.#string(cborMajor.text, shortBytes.subarray(0, utf8.encodeInto(text, shortBytes).written));
   }
 
   #string(major: number, content: Uint8Array): this {
