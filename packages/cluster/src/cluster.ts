@@ -126,12 +126,12 @@ export class ClusterBuilder {
     return this.face({ name, kind: { protocol: "pure-raft" } });
   }
 
-  /** The Kubernetes API, for clients of version 1.34. */
+  /** The Kubernetes API. The declaration's version, 1.34, is only a label: see `prescribedKubernetes`. */
   faceKubernetesPrescribed(): this {
     return this.face(prescribedKubernetes("1.34"));
   }
 
-  /** Nomad's HTTP API, for clients of version 1.6. */
+  /** Nomad's HTTP API. */
   faceNomad(): this {
     return this.face({ name: "nomad", kind: { protocol: "nomad", version: "1.6" } });
   }

@@ -52,6 +52,14 @@ test("the verbs move to another node when the first one stops", async () => {
   await expect(cluster.kubeconfig()).rejects.toMatchObject({ code: "FACE_NO_KUBERNETES" });
 });
 
+test("apply puts the kinds of a face into the default namespace, and refuses a body with an invalid one", async () => {
+  await using cluster = await one().faceKubernetesPrescribed().start();
+  const plain = body.replace(", namespace: default", "");
+  const invalid = `${plain}\n---\n{ apiVersion: v1, kind: Pod, metadata: { name: empty }, spec: {} }`;
+  await expect(cluster.apply({ format: "yaml", body: invalid })).rejects.toThrow("spec.containers");
+  expect(await cluster.apply({ format: "yaml", body: plain })).toMatchObject([{ ref: lamp, outcome: "created" }]);
+});
+
 test("a second start is refused, and a start after a shutdown begins empty", async () => {
   await using cluster = await one().start();
   await cluster.apply({ format: "yaml", body });

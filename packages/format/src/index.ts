@@ -17,6 +17,7 @@ export { jsonFormat, writeJson } from "./json.ts";
 export { nativeFormat } from "./native.ts";
 export { maxDepth, maxDocumentBytes, maxDocuments } from "./plain.ts";
 export { defaultFormats, formatRegistry } from "./registry.ts";
+export { inNamespace } from "./in-namespace.ts";
 export { storedObjectCodec } from "./object-codec.ts";
 export { decodeStored, encodeStored, storedBody, storedMayHaveField, type StoredValue, storedValue } from "./stored.ts";
 export { decodeText } from "./text.ts";

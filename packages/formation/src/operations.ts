@@ -93,12 +93,14 @@ export abstract class ClusterOperations {
     return this.running().sharedCatalog;
   }
 
-  apply(
+  async apply(
     { body, ...input }: Omit<Parameters<Face["apply"]>[0], "body"> & { readonly body: Uint8Array | string },
     options?: Parameters<Face["apply"]>[1],
   ): Promise<readonly AppliedResource[]> {
     const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
-    return this.#on((face) => face.apply({ ...input, body: bytes }, options));
+    const prepared = this.#layers.prepareBody?.({ ...input, body: bytes }, this.catalog());
+    const stored = prepared === undefined ? bytes : await prepared;
+    return this.face().apply({ ...input, body: stored }, options);
   }
 
   get(...input: Parameters<Face["get"]>): Promise<StoredResource> {

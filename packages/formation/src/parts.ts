@@ -127,6 +127,8 @@ export interface ClusterLayers {
   readonly formats: FormatRegistry;
   /** Faces by the protocol that they speak. */
   readonly faces: readonly FaceFactory[];
+  /** Checks and completes what the member's own `apply` is given, and resolves with the body to store. */
+  readonly prepareBody?: ((input: Parameters<Face["apply"]>[0], catalog: Catalog) => Promise<Uint8Array>) | undefined;
   /** Serves this node's face to peers; the returned function withdraws it. */
   readonly serveFace?: (parts: ServeFaceParts) => () => void;
   /**

@@ -190,6 +190,10 @@ export class NodeServices implements AsyncDisposable {
     await (this.#ending ??= this.#provided.programs?.end());
   }
 
+  get plugins(): readonly FacePlugin[] {
+    return this.#plugins;
+  }
+
   get access(): ClusterKeys {
     return this.#require().access;
   }

@@ -7,6 +7,7 @@ import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts"
 import type { NodeServices } from "../services.ts";
 import type { Forks } from "./forks.ts";
 import { openedLogStore } from "./opened-log.ts";
+import { prepareBody } from "./prepare-body.ts";
 import { groupIdOf, type PreparedNode, type PrepareOptions } from "./prepared-node.ts";
 
 /** Options of {@link memberLayers}. */
@@ -56,6 +57,7 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     formats: layers.formats,
     ...encryptedFace(native, encryption),
     remoteFace,
+    prepareBody: prepareBody(services.plugins, layers.formats, logger),
     ...(config.policies === undefined ? {} : { policies: config.policies }),
     duties: [
       controllersDuty(config.history, archiveOf(config)),

@@ -6,12 +6,11 @@ import {
   resourceKey,
   type AppliedResource,
   type ObjectValue,
-  type PlainValue,
   type ResourceDocument,
   type ResourceFormat,
   type ResourceRef,
 } from "@revoada/fabric";
-import { defaultFormats, encodeStored } from "@revoada/format";
+import { defaultFormats, encodeStored, inNamespace } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
@@ -39,14 +38,6 @@ const outcomeStyles: Readonly<Record<AppliedResource["outcome"], Style>> = {
   updated: "yellow",
   unchanged: "dim",
 };
-
-/** Sets the namespace in both the reference and the metadata. */
-function inNamespace(document: ResourceDocument, namespace: string): ResourceDocument {
-  const { ref, value } = document;
-  const fields = value as Readonly<Record<string, PlainValue>>;
-  const metadata = { ...(fields["metadata"] as Readonly<Record<string, PlainValue>>), namespace };
-  return { ref: { ...ref, namespace }, value: { ...fields, metadata } };
-}
 
 async function exists(node: NodeClient, ref: ResourceRef, signal: AbortSignal): Promise<boolean> {
   try {
