@@ -411,6 +411,22 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  examples/durable-cluster:
+    dependencies:
+      '@revoada/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   examples/face-config-http:
     devDependencies:
       '@revoada/fabric':
@@ -424,6 +440,25 @@ importers:
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
   examples/fenced-store:
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  examples/kubernetes-in-tests:
+    dependencies:
+      '@kubernetes/client-node':
+        specifier: 'catalog:'
+        version: 2.0.2(bare-buffer@3.7.4)(supports-color@10.2.2)
+      '@revoada/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@revoada/face-k8s':
+        specifier: workspace:^
+        version: link:../../packages/face-k8s
     devDependencies:
       '@types/node':
         specifier: 'catalog:'

@@ -67,6 +67,8 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
 const narrowed: Readonly<Record<string, readonly string[]>> = {
   "examples/raft-alone": ["fabric", "consensus-raft"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],
+  "examples/durable-cluster": ["fabric", "cluster"],
+  "examples/kubernetes-in-tests": ["cluster", "face-k8s"],
   "examples/face-config-http": ["fabric"],
   "examples/topology-three-regions": ["fabric", "topology"],
 };
