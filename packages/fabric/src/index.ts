@@ -41,9 +41,10 @@ export type { ResourceFormat, ResourceRef, ResourceSelector, ResourceWatchEvent 
 export type { AgentAccess, AgentCall, AgentFrame, AgentStream, FaceUser, PodName } from "./seams/agent.ts";
 export type { ArchivedSegment, ArchiveOrder, ArchiveSink, DutyChain } from "./seams/archive.ts";
 export type {
-  ApprovalStatement, Attestor, Block, BlockInput, ChainBase, ChainFault, ChainFollower, ChainHead, ChainHop,
-  ChainRecord, ChainRecovery, ChainState, ChainTip, ChainVerdict, Cosignature, ExportVerdict, FollowOptions, Genesis,
-  GenesisInput, JoinToken, OperatorVerdict, Seal, SealSignature, TokenRecord,
+  ApprovalAttestor, ApprovalStatement, Attestor, Block, BlockAttestor, BlockInput, ChainAttestor, ChainBase, ChainFault,
+  ChainFollower, ChainHead, ChainHop, ChainRecord, ChainRecovery, ChainState, ChainTip, ChainVerdict, Cosignature,
+  ExportVerdict, FollowOptions, Genesis, GenesisInput, JoinToken, OperatorVerdict, Seal, SealAttestor, SealSignature,
+  Signer, TokenAttestor, TokenRecord,
 } from "./seams/attestor.ts";
 export type {
   Catalog, CatalogEntry, CatalogEvent, CatalogOperation, CatalogTransaction, Compare, Consistency, OperationResult,
@@ -97,7 +98,8 @@ export {
   type HeldPod, type MemoryMountOptions, type PodNetwork, type PodRuntime, PodRuntimeError, type PodRuntimeErrorCode,
   type PodRuntimeManifest, type RequestedUser, type RunExecOptions, type RunImageMount, type RunLimits,
   type RunLogOptions, type RunMount, type RunPod, type RunPort, type RunProcess, type RunResizeOptions, type RunSpec,
-  type RunStartOptions, type RunStatus, type RuntimeStorage, type RunUsage, type RunUser,
+  type RunStartOptions, type RunStatus, type RuntimeLifecycle, type RuntimeResources, type RuntimeStorage,
+  type RuntimeStreams, type RuntimeWatchdog, type RunUsage, type RunUser,
 } from "./seams/pod-runtime.ts";
 export type {
   RegistryCredential, RunContainer, RunIsolation, RunPathRule, RunSandbox, RunSecurity, SandboxDns, SecurityProfile,
@@ -110,8 +112,8 @@ export type {
   TopologyPackage, TopologyPackageOptions, TopologyStrategy, TopologyViolation,
 } from "./seams/topology-strategy.ts";
 export type {
-  Address, AdmissionPolicy, Duplex, PeerContext, PeerStatistics, ProbeResult, Protocol, ProtocolHandler, ReceiveOptions,
-  Transport, TransportChannel, TransportEvent,
+  Address, AdmissionPolicy, Duplex, Messenger, PeerContext, PeerStatistics, ProbeResult, Protocol, ProtocolHandler,
+  ReceiveOptions, Transport, TransportChannel, TransportEvent,
 } from "./seams/transport.ts";
 
 export * from "./deprecated.ts";

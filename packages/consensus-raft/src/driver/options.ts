@@ -1,17 +1,17 @@
 import {
-  silentLogger,
-  silentMetrics,
-  InvalidValueError,
   type Clock,
   type Configuration,
   type Disk,
+  InvalidValueError,
   type Logger,
   type LogStore,
+  type Messenger,
   type Metrics,
   type NodeId,
   type Random,
   type ReplicaId,
-  type Transport,
+  silentLogger,
+  silentMetrics,
 } from "@revoada/fabric";
 import type { SessionLimits } from "../sessions/core/limits.ts";
 import { defaultCoreLimits, type CoreLimits } from "../core/types.ts";
@@ -88,7 +88,7 @@ export interface RaftLimits extends CoreLimits {
 export interface RaftOptions<Command, Result> {
   /** This node's id, as authenticated by the transport. */
   readonly id: NodeId;
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly clock: Clock;
   readonly random: Random;
   /** Holds the log, unless `logStore` does, and snapshots. */

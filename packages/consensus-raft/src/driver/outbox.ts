@@ -1,4 +1,4 @@
-import type { Metrics, NodeId, Protocol, ReplicaId, StoreId, Transport } from "@revoada/fabric";
+import type { Messenger, Metrics, NodeId, Protocol, ReplicaId, StoreId } from "@revoada/fabric";
 import type { Message } from "../core/types.ts";
 import { EntriesEncoder } from "../wire/entries.ts";
 import { encodeMessages, maxMessagesPerFrame } from "../wire/messages.ts";
@@ -11,14 +11,14 @@ const frameBytes = 1024 * 1024;
 
 /** Collects the messages of one turn and sends each peer as few frames as possible. */
 export class Outbox {
-  readonly #transport: Transport;
+  readonly #transport: Messenger;
   readonly #groupId: Uint8Array;
   readonly #storeId: StoreId;
   readonly #metrics: Metrics;
   readonly #encoder = new EntriesEncoder();
   #messages: Message[] = [];
 
-  constructor(transport: Transport, groupId: Uint8Array, storeId: StoreId, metrics: Metrics) {
+  constructor(transport: Messenger, groupId: Uint8Array, storeId: StoreId, metrics: Metrics) {
     this.#transport = transport;
     this.#groupId = groupId;
     this.#storeId = storeId;

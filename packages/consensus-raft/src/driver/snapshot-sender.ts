@@ -1,13 +1,13 @@
 import { crc32 } from "node:zlib";
 import {
-  isFabricError,
   type Clock,
+  isFabricError,
   type Logger,
+  type Messenger,
   type Metrics,
   type NodeId,
   type ReplicaId,
   type StoreId,
-  type Transport,
 } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import type { Effect, Event } from "../core/types.ts";
@@ -24,7 +24,7 @@ import type { OutgoingSnapshot, SnapshotLibrary } from "./snapshot-library.ts";
 
 /** Dependencies of {@link SnapshotSender}. */
 export interface SenderDependencies {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly clock: Clock;
   readonly groupId: Uint8Array;
   readonly electionTimeoutMs: number;

@@ -4,13 +4,13 @@ import {
   type Disk,
   type LogBase,
   type Logger,
+  type Messenger,
   type Metrics,
   type NodeId,
   pacedChunks,
   type PeerContext,
   type Random,
   type StoreId,
-  type Transport,
 } from "@revoada/fabric";
 import { RaftBadFrameError } from "../errors.ts";
 import type { MachineRunner } from "./machine-runner.ts";
@@ -29,7 +29,7 @@ import { SnapshotSender } from "./snapshot-sender.ts";
 /** Dependencies of {@link Snapshots}. */
 export interface SnapshotDependencies extends SnapshotPlace {
   readonly id: NodeId;
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly clock: Clock;
   readonly random: Random;
   readonly disk: Disk;

@@ -1,28 +1,17 @@
-import type {
-  Address,
-  AdmissionPolicy,
-  Duplex,
-  NodeId,
-  PeerStatistics,
-  ProbeResult,
-  Protocol,
-  ProtocolHandler,
-  Transport,
-  TransportEvent,
-} from "@revoada/fabric";
+import type { Duplex, Messenger, NodeId, Protocol, ProtocolHandler, TransportEvent } from "@revoada/fabric";
 import { raftProtocol } from "../driver/outbox.ts";
 import { hostProtocol } from "./host-frame.ts";
 
 /** The host's side of a {@link GroupTransport}. */
 export interface SharedTransport {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   /** Sends a frame of a group with those of the others. */
   post(to: NodeId, frame: Uint8Array): void;
   handle(protocol: Protocol, handler: ProtocolHandler): () => void;
 }
 
 /** One group's view of its host's transport, which multiplexes all groups. */
-export class GroupTransport implements Transport {
+export class GroupTransport implements Messenger {
   readonly localId: NodeId;
   readonly #shared: SharedTransport;
 
@@ -54,38 +43,7 @@ export class GroupTransport implements Transport {
     return this.#shared.transport.open(peer, hostProtocol(protocol), options);
   }
 
-  listening(): readonly Address[] {
-    return this.#shared.transport.listening();
-  }
-
-  setAddresses(peer: NodeId, addresses: readonly Address[]): void {
-    this.#shared.transport.setAddresses(peer, addresses);
-  }
-
-  redial(peer: NodeId): void {
-    this.#shared.transport.redial(peer);
-  }
-
-  setAdmission(policy: AdmissionPolicy): void {
-    this.#shared.transport.setAdmission(policy);
-  }
-
-  probe(peer: NodeId, options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<ProbeResult> {
-    return this.#shared.transport.probe(peer, options);
-  }
-
   onEvent(listener: (event: TransportEvent) => void): () => void {
     return this.#shared.transport.onEvent(listener);
   }
-
-  statistics(): readonly PeerStatistics[] {
-    return this.#shared.transport.statistics();
-  }
-
-  /** The host's owner starts and stops the transport. */
-  async start(): Promise<void> {}
-
-  async shutdown(): Promise<void> {}
-
-  async [Symbol.asyncDispose](): Promise<void> {}
 }

@@ -1,4 +1,4 @@
-import type { Metrics, NodeId, Transport } from "@revoada/fabric";
+import type { Messenger, Metrics, NodeId } from "@revoada/fabric";
 import {
   encodeHostFrame,
   groupsProtocol,
@@ -17,11 +17,11 @@ export interface HostMessageSource {
 
 /** Batches the frames of all groups per turn and peer. */
 export class HostOutbox {
-  readonly #transport: Transport;
+  readonly #transport: Messenger;
   readonly #metrics: Metrics;
   readonly #frames = new Map<NodeId, Uint8Array[]>();
 
-  constructor(transport: Transport, metrics: Metrics) {
+  constructor(transport: Messenger, metrics: Metrics) {
     this.#transport = transport;
     this.#metrics = metrics;
   }

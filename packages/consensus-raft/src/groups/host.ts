@@ -1,16 +1,16 @@
 import {
-  InvalidValueError,
-  silentLogger,
-  silentMetrics,
   type Clock,
   type Consensus,
   type Disk,
+  InvalidValueError,
   type Logger,
   type LogStore,
+  type Messenger,
   type Metrics,
   type NodeId,
   type Random,
-  type Transport,
+  silentLogger,
+  silentMetrics,
 } from "@revoada/fabric";
 import type { HostedReplica, HostLink, Ticks } from "../driver/host-link.ts";
 import type { RaftLimits, RaftOptions } from "../driver/options.ts";
@@ -35,7 +35,7 @@ import { Switchboard } from "./switchboard.ts";
 export interface RaftHostOptions {
   /** This node's id, as authenticated by the transport. */
   readonly id: NodeId;
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly clock: Clock;
   readonly random: Random;
   /** Holds the logs and snapshots of all groups, each in places of its own. */

@@ -1,4 +1,4 @@
-import type { Metrics, NodeId, PeerContext, Protocol, ProtocolHandler, Transport } from "@revoada/fabric";
+import type { Messenger, Metrics, NodeId, PeerContext, Protocol, ProtocolHandler } from "@revoada/fabric";
 import { RaftBadFrameError, RaftUnknownGroupError } from "../errors.ts";
 import { raftProtocol } from "../driver/outbox.ts";
 import { decodeHostFrame, groupKey, groupOf, groupsProtocol, hostProtocol, type HostMessage } from "./host-frame.ts";
@@ -20,14 +20,14 @@ export interface SwitchboardOwner {
 
 /** Shares one set of protocols among all groups of a host. Each frame names its group. */
 export class Switchboard {
-  readonly #transport: Transport;
+  readonly #transport: Messenger;
   readonly #metrics: Metrics;
   readonly #owner: SwitchboardOwner;
   readonly #lines = new Map<string, Line>();
   readonly #receivers = new Map<string, ProtocolHandler>();
   readonly #withdraw: () => void;
 
-  constructor(transport: Transport, metrics: Metrics, owner: SwitchboardOwner) {
+  constructor(transport: Messenger, metrics: Metrics, owner: SwitchboardOwner) {
     this.#transport = transport;
     this.#metrics = metrics;
     this.#owner = owner;

@@ -268,15 +268,15 @@ export interface FollowOptions {
   readonly from?: Uint8Array;
 }
 
-/**
- * Signing, linking and checking, for one identity. Everything is deterministic but key generation; nothing here touches a disk
- * or a network. Decoding refuses with `CHAIN_INVALID` or `TOKEN_INVALID`.
- */
-export interface Attestor {
+/** One key, with the signature scheme and the hash of its cluster. */
+export interface Signer {
   readonly identity: Identity;
   verifySignature(signer: NodeId, message: Uint8Array, signature: Uint8Array): boolean;
   hash(bytes: Uint8Array): Hash;
+}
 
+/** Makes and opens genesis, formation commands and their blocks. */
+export interface BlockAttestor extends Signer {
   createGenesis(input: GenesisInput): Genesis;
   /** Decodes and checks a genesis: its form and its founder's signature. */
   openGenesis(bytes: Uint8Array): Genesis;
@@ -288,6 +288,14 @@ export interface Attestor {
   /** Decodes a command and checks the signatures of its proposer and of keys that name a successor. */
   openCommand(bytes: Uint8Array): FormationCommand;
 
+  /** The block of one transition. Deterministic: every replica makes the same bytes. */
+  makeBlock(input: BlockInput): Block;
+  /** The hash by which the next block and seals refer to a block. Throws `CHAIN_INVALID` for a malformed block. */
+  blockHash(bytes: Uint8Array): Hash;
+}
+
+/** Operators' signatures: approvals before a change, cosignatures after it. */
+export interface ApprovalAttestor extends Signer {
   /** The canonical bytes of the statement that an operator approves. */
   encodeApproval(statement: ApprovalStatement): Uint8Array;
   /** Decodes and checks the form of such bytes. */
@@ -302,12 +310,10 @@ export interface Attestor {
   encodeCosignature(cosignature: Cosignature): Uint8Array;
   /** Decodes a cosignature and checks that the key which it names made it for this cluster. */
   openCosignature(bytes: Uint8Array, clusterId: ClusterId): Cosignature;
+}
 
-  /** The block of one transition. Deterministic: every replica makes the same bytes. */
-  makeBlock(input: BlockInput): Block;
-  /** The hash by which the next block and seals refer to a block. Throws `CHAIN_INVALID` for a malformed block. */
-  blockHash(bytes: Uint8Array): Hash;
-
+/** Voters' signatures under a head, and the seals made of them. */
+export interface SealAttestor extends Signer {
   /** This identity's signature under a head. */
   signHead(clusterId: ClusterId, head: ChainHead): SealSignature;
   /** True for a signature under this head by the key that it names. */
@@ -318,7 +324,10 @@ export interface Attestor {
   readSeal(bytes: Uint8Array): Seal;
   /** Decodes a seal and checks that the leader and a majority of the voters signed it. */
   openSeal(bytes: Uint8Array, clusterId: ClusterId, voters: ReadonlySet<NodeId>): Seal;
+}
 
+/** Follows, verifies, condenses and exports whole chains. */
+export interface ChainAttestor extends Signer {
   /** Encodes a chain file: genesis, blocks, seals and cosignatures in order. With a base, its hops and checkpoint replace the blocks below. */
   exportChain(parts: {
     readonly genesis: Uint8Array;
@@ -352,7 +361,10 @@ export interface Attestor {
 
   /** A follower of the cluster that this genesis founded. Throws `CHAIN_INVALID`. */
   follow(genesis: Uint8Array, clusterId: ClusterId, options?: FollowOptions): ChainFollower;
+}
 
+/** Join tokens and the proofs of their possession. */
+export interface TokenAttestor {
   createToken(input: {
     readonly clusterId: ClusterId;
     readonly addresses: readonly string[];
@@ -376,3 +388,9 @@ export interface Attestor {
     proof: Uint8Array,
   ): boolean;
 }
+
+/**
+ * Signing, linking and checking, for one identity. Everything is deterministic but key generation; nothing here touches a disk
+ * or a network. Decoding refuses with `CHAIN_INVALID` or `TOKEN_INVALID`.
+ */
+export interface Attestor extends BlockAttestor, ApprovalAttestor, SealAttestor, ChainAttestor, TokenAttestor {}

@@ -231,13 +231,8 @@ export type RunLogOptions = Omit<Extract<AgentCall, { readonly verb: "logs" }>, 
 /** Options of {@link PodRuntime.exec}. */
 export type RunExecOptions = Pick<Extract<AgentCall, { readonly verb: "exec" }>, "command" | "stdin" | "tty">;
 
-/**
- * Runs the programs of pods on one node. The agent decides when they start and restart.
- *
- * Programs outlive this object and the daemon; the next instance finds them with `pods()`. Calls reject with
- * `RUNTIME_UNAVAILABLE` while the runtime is unreachable.
- */
-export interface PodRuntime extends AsyncDisposable {
+/** Starts and stops pods and their programs. */
+export interface RuntimeLifecycle {
   readonly manifest: PodRuntimeManifest;
   /** Explains why this runtime cannot run the program. Returns undefined if it can. */
   refusal(program: Pick<RunSpec, "image" | "command">): string | undefined;
@@ -254,8 +249,6 @@ export interface PodRuntime extends AsyncDisposable {
   stop(pod: string, program: string, options: { readonly graceMs: number; readonly signal?: string }): Promise<void>;
   /** Sends a signal such as `SIGHUP` to the main process. Rejects with `RUNTIME_NOT_RUNNING`. */
   signal(pod: string, program: string, signal: string): Promise<void>;
-  /** Changes the CPU and memory of a running program. Without this method, a resize restarts it. Rejects with `RUNTIME_NOT_RUNNING`. */
-  resize?(pod: string, program: string, options: RunResizeOptions): Promise<void>;
   /** Frees the ports and the address of a finished pod. Its logs remain until `remove`. */
   release(pod: string): Promise<void>;
   /** Kills the pod's programs and deletes its logs. Ignores unknown pods. */
@@ -267,6 +260,10 @@ export interface PodRuntime extends AsyncDisposable {
    * reports changes of a running program, such as `hasLostLogs`.
    */
   onExit(listener: (status: RunStatus | undefined) => void, onNotice?: (status: RunStatus) => void): () => void;
+}
+
+/** Connects a client or a probe to a program. */
+export interface RuntimeStreams {
   /** The output of the latest or the previous run. Rejects with `RUNTIME_NOT_RUNNING` if there was no such run. */
   logs(pod: string, program: string, options: RunLogOptions, signal: AbortSignal): AsyncIterable<AgentFrame>;
   /** Runs a command beside the program: same user, environment, limits. It ends with the program, and when the stream is disposed of. */
@@ -275,13 +272,23 @@ export interface PodRuntime extends AsyncDisposable {
   attach(pod: string, program: string, options: { readonly stdin: boolean }): Promise<AgentStream>;
   /** A connection to a port of the pod, by its number in the pod. */
   forward(pod: string, containerPort: number): Promise<AgentStream>;
+}
+
+/** Measures and changes the CPU, memory and disk space of programs. */
+export interface RuntimeResources {
   statistics(): Promise<readonly RunUsage[]>;
   readonly storage?: RuntimeStorage | undefined;
+  /** Changes the CPU and memory of a running program. Without this method, a resize restarts it. Rejects with `RUNTIME_NOT_RUNNING`. */
+  resize?(pod: string, program: string, options: RunResizeOptions): Promise<void>;
   /**
    * Mounts a tmpfs on an empty directory, with its mode and owner, for use as the source of a {@link RunMount}. It outlasts
    * the daemon; `removeTree` unmounts it. Rejects with `RUNTIME_UNSUPPORTED`, whose message is the reason.
    */
   mountMemory?(directory: string, options: MemoryMountOptions): Promise<void>;
+}
+
+/** Stops singletons before another node may start them. */
+export interface RuntimeWatchdog extends Pick<RuntimeLifecycle, "manifest"> {
   /**
    * The node may run exclusive programs until `untilNs`, an absolute `process.hrtime.bigint()`. They are killed 3 s before it and get SIGTERM
    * `graceMs` earlier (default: 2 s), whatever their own grace period, also while this process is dead or stopped.
@@ -293,6 +300,15 @@ export interface PodRuntime extends AsyncDisposable {
    */
   setPatience?(pod: string, patienceMs: number): Promise<void>;
 }
+
+/**
+ * Runs the programs of pods on one node. The agent decides when they start and restart.
+ *
+ * Programs outlive this object and the daemon; the next instance finds them with `pods()`. Calls reject with
+ * `RUNTIME_UNAVAILABLE` while the runtime is unreachable.
+ */
+export interface PodRuntime
+  extends RuntimeLifecycle, RuntimeStreams, RuntimeResources, RuntimeWatchdog, AsyncDisposable {}
 
 export type PodRuntimeErrorCode =
   | "RUNTIME_UNAVAILABLE"

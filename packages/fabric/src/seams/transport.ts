@@ -85,19 +85,9 @@ export interface PeerStatistics {
   readonly roundTripMs?: number;
 }
 
-/**
- * Messages between nodes that have proven their keys to each other.
- *
- * Every queue is bounded in bytes; when it is full, calls reject with `TRANSPORT_BACKPRESSURE`. Other rejections: `TRANSPORT_NO_ADDRESS` for peers
- * without a known address, `TRANSPORT_UNREACHABLE`, `TRANSPORT_WRONG_PEER` if another key answers, `TRANSPORT_NOT_ADMITTED`. If the answer to a
- * request is lost, it rejects with `TRANSPORT_CLOSED`, or `TRANSPORT_TIMEOUT` at its deadline; the other side may have acted.
- */
-export interface Transport extends AsyncDisposable {
+/** What a protocol needs of a {@link Transport}. Addresses, admission, start and shutdown are left to the transport's owner. */
+export interface Messenger {
   readonly localId: NodeId;
-  /** Addresses under which this node listens, with real ports. Empty before `start`. */
-  listening(): readonly Address[];
-  /** Listens. A second start of a started transport does nothing. */
-  start(): Promise<void>;
   /** Sends a request and waits for the answer, at most `timeoutMs` (10,000 by default). At most 16 MiB each way. */
   request(
     peer: NodeId,
@@ -110,6 +100,22 @@ export interface Transport extends AsyncDisposable {
   open(peer: NodeId, protocol: Protocol, options?: { readonly signal?: AbortSignal }): Promise<Duplex>;
   /** Offers a protocol; the returned function withdraws it. A second offer of one name throws `TRANSPORT_DUPLICATE_PROTOCOL`. */
   handle(protocol: Protocol, handler: ProtocolHandler): () => void;
+  /** Calls `listener` for each event until the returned function is called. */
+  onEvent(listener: (event: TransportEvent) => void): () => void;
+}
+
+/**
+ * Messages between nodes that have proven their keys to each other.
+ *
+ * Every queue is bounded in bytes; when it is full, calls reject with `TRANSPORT_BACKPRESSURE`. Other rejections: `TRANSPORT_NO_ADDRESS` for peers
+ * without a known address, `TRANSPORT_UNREACHABLE`, `TRANSPORT_WRONG_PEER` if another key answers, `TRANSPORT_NOT_ADMITTED`. If the answer to a
+ * request is lost, it rejects with `TRANSPORT_CLOSED`, or `TRANSPORT_TIMEOUT` at its deadline; the other side may have acted.
+ */
+export interface Transport extends Messenger, AsyncDisposable {
+  /** Addresses under which this node listens, with real ports. Empty before `start`. */
+  listening(): readonly Address[];
+  /** Listens. A second start of a started transport does nothing. */
+  start(): Promise<void>;
   /** Sets a peer's addresses. An empty list forgets them. Open connections stay. */
   setAddresses(peer: NodeId, addresses: readonly Address[]): void;
   /**
@@ -123,8 +129,6 @@ export interface Transport extends AsyncDisposable {
   setAdmission(policy: AdmissionPolicy): void;
   /** Dials once, outside of the pool, to learn whether the peer listens. */
   probe(peer: NodeId, options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<ProbeResult>;
-  /** Calls `listener` for each event until the returned function is called. */
-  onEvent(listener: (event: TransportEvent) => void): () => void;
   statistics(): readonly PeerStatistics[];
   /** Closes all connections and rejects pending calls with `TRANSPORT_CLOSED`. */
   shutdown(): Promise<void>;

@@ -1,4 +1,4 @@
-import type { PodRuntime, PrivateCatalog } from "@revoada/fabric";
+import type { PrivateCatalog, RuntimeWatchdog } from "@revoada/fabric";
 import { encodePatience, type NodePatience, parsePatience, patienceKey } from "../contract/patience.ts";
 import { retry, sleep, type TaskContext } from "../helpers/retry.ts";
 
@@ -9,7 +9,7 @@ const sessionPollMs = 250;
 export interface PatienceKeeperOptions extends TaskContext {
   readonly nodeName: string;
   readonly keys: PrivateCatalog;
-  readonly runtimes: readonly PodRuntime[];
+  readonly runtimes: readonly RuntimeWatchdog[];
   /** What each singleton of this node is offered, including 0. */
   readonly offered: () => NodePatience;
   readonly hasSession: () => boolean;

@@ -8,8 +8,8 @@ import {
   type Leases,
   type Logger,
   type NodeId,
-  type PodRuntime,
   type PrivateCatalog,
+  type RuntimeWatchdog,
   type SessionTimings,
 } from "@revoada/fabric";
 import { killBeforeEndMs } from "@revoada/fabric/runtime";
@@ -37,7 +37,7 @@ export interface SessionLeaseOptions {
   readonly keys: PrivateCatalog;
   readonly leases: Leases;
   readonly timings: () => SessionTimings;
-  readonly runtimes: readonly PodRuntime[];
+  readonly runtimes: readonly RuntimeWatchdog[];
   readonly clock: Clock;
   readonly logger: Logger;
   /** `process.hrtime.bigint()`: all processes of the machine share it. */

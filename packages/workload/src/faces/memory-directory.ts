@@ -1,9 +1,9 @@
-import { isFabricError, type PodRuntime } from "@revoada/fabric";
+import { isFabricError, type RuntimeResources } from "@revoada/fabric";
 import { isMemoryMount } from "@revoada/fabric/runtime";
 
 /** Puts an existing directory into memory unless it is there. Resolves with the reason if it stays on disk. */
 export async function keepInMemory(
-  runtime: PodRuntime | undefined,
+  runtime: RuntimeResources | undefined,
   directory: string,
   sizeBytes: number,
 ): Promise<string | undefined> {

@@ -7,8 +7,8 @@ import {
   type Duplex,
   type FaceUser,
   isFabricError,
+  type Messenger,
   type NodeId,
-  type Transport,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { encodeMessage, encodeOpening, parseMessage } from "../../core/agent/call-messages.ts";
@@ -20,7 +20,7 @@ const answerTimeoutMs = 15_000;
 
 /** Options of {@link agentAccess}. */
 export interface AgentAccessOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   /** This node's own agent; undefined while it has none. */
   readonly local?: () => ServedAgentCalls | undefined;
   readonly clock?: Clock;
@@ -59,7 +59,7 @@ function endingWith(signal: AbortSignal, stream: AgentStream): AgentStream {
 }
 
 async function openRemote(
-  transport: Transport,
+  transport: Messenger,
   clock: Clock,
   node: NodeId,
   {
@@ -98,7 +98,7 @@ async function openRemote(
   }
 }
 
-async function connect(transport: Transport, node: NodeId, signal: AbortSignal | undefined): Promise<Duplex> {
+async function connect(transport: Messenger, node: NodeId, signal: AbortSignal | undefined): Promise<Duplex> {
   try {
     return await transport.open(node, agentProtocol, signal === undefined ? {} : { signal });
   } catch (error) {

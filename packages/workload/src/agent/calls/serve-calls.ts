@@ -3,14 +3,14 @@ import {
   type AgentStream,
   type Clock,
   type Duplex,
-  type FaceUser,
   FabricError,
+  type FaceUser,
   isFabricError,
   type Logger,
+  type Messenger,
   type NodeId,
   type Protocol,
   silentLogger,
-  type Transport,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { encodeMessage, parseMessage, parseOpening } from "../../core/agent/call-messages.ts";
@@ -37,7 +37,7 @@ export interface AgentRequest {
 /** Options of {@link serveAgentCalls}. */
 export interface ServeAgentCallsOptions {
   readonly agent: Pick<NodeAgent, "open">;
-  readonly transport: Transport;
+  readonly transport: Messenger;
   /** Called for every call, including those of this node's own faces. */
   readonly authorize: (request: AgentRequest) => Promise<boolean>;
   readonly clock?: Clock;

@@ -1,5 +1,5 @@
 import { statfsSync } from "node:fs";
-import type { PodRuntime, RuntimeStorage } from "@revoada/fabric";
+import type { RuntimeResources, RuntimeStorage } from "@revoada/fabric";
 import { waitAtMost } from "@revoada/fabric/util";
 import {
   chooseVictim,
@@ -34,7 +34,7 @@ export interface DiskOptions {
 
 interface DiskManagerOptions extends DiskOptions, TaskContext {
   readonly directory: string;
-  readonly runtimes: readonly PodRuntime[];
+  readonly runtimes: readonly RuntimeResources[];
   readonly workers: () => readonly PodWorker[];
 }
 

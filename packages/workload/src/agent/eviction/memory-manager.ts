@@ -1,5 +1,5 @@
 import { freemem, totalmem } from "node:os";
-import type { PodRuntime } from "@revoada/fabric";
+import type { RuntimeResources } from "@revoada/fabric";
 import { waitAtMost } from "@revoada/fabric/util";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import { chooseMemoryVictim, memoryRequestOf } from "../../core/agent/memory-eviction.ts";
@@ -25,7 +25,7 @@ export interface MemoryOptions {
 }
 
 interface MemoryManagerOptions extends MemoryOptions, TaskContext {
-  readonly runtimes: readonly PodRuntime[];
+  readonly runtimes: readonly RuntimeResources[];
   readonly workers: () => readonly PodWorker[];
 }
 

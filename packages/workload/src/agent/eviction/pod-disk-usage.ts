@@ -1,4 +1,4 @@
-import type { PodRuntime } from "@revoada/fabric";
+import type { RuntimeResources } from "@revoada/fabric";
 import { waitAtMost } from "@revoada/fabric/util";
 import type { DiskUnit, DiskUse } from "../../core/agent/eviction.ts";
 import type { TaskContext } from "../../helpers/retry.ts";
@@ -9,7 +9,7 @@ import type { PodWorker } from "../pods/pod-worker.ts";
 export const runtimeWaitMs = 2_000;
 
 interface MeasureContext extends TaskContext {
-  readonly runtimes: readonly PodRuntime[];
+  readonly runtimes: readonly RuntimeResources[];
 }
 
 /** The size of each pod's directories and layers that exist and are accepted by `counts`. */

@@ -1,4 +1,4 @@
-import { isFabricError, type PodRuntime, type RunLimits } from "@revoada/fabric";
+import { isFabricError, type RunLimits, type RuntimeResources } from "@revoada/fabric";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import type { SizeFacts } from "../../core/agent/pod-status.ts";
 import { changedResources, needsRestart, type ResizeObstacle, resizeObstacle } from "../../core/agent/resize.ts";
@@ -118,7 +118,7 @@ export class PodSizes {
     return changedResources(this.#granted.get(name) ?? {}, this.#inEffect.get(name) ?? {});
   }
 
-  async #resize(worker: ContainerWorker, runtime: PodRuntime): Promise<void> {
+  async #resize(worker: ContainerWorker, runtime: RuntimeResources): Promise<void> {
     const container = this.sized(worker.spec);
     const { name, resources = {} } = container;
     if (runtime.resize === undefined || needsRestart(container, this.#changed(name))) {
@@ -134,7 +134,11 @@ export class PodSizes {
   }
 
   /** The kernel would kill a container whose limit falls below what it uses. */
-  async #assertMemoryFits(name: string, { memoryBytes = Infinity }: RunLimits, runtime: PodRuntime): Promise<void> {
+  async #assertMemoryFits(
+    name: string,
+    { memoryBytes = Infinity }: RunLimits,
+    runtime: RuntimeResources,
+  ): Promise<void> {
     const before = limitsOf({ name, resources: this.#inEffect.get(name) ?? {} }).memoryBytes ?? Infinity;
     if (memoryBytes >= before) return;
     const usage = (await runtime.statistics()).find(({ pod, program }) => pod === this.#worker.uid && program === name);

@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import type { AgentStream, Clock, PodNetwork, PodRuntime } from "@revoada/fabric";
+import type { AgentStream, Clock, PodNetwork, RuntimeStreams } from "@revoada/fabric";
 import { expander } from "../../core/agent/expand.ts";
 import { messageOf } from "../../helpers/errors.ts";
 import type { Container, LifecycleHandler, Probe } from "../../types/container.ts";
@@ -19,7 +19,7 @@ export interface ActionResult {
 
 /** The container that an action applies to. */
 export interface ActionTarget {
-  readonly runtime: PodRuntime;
+  readonly runtime: RuntimeStreams;
   readonly pod: string;
   readonly container: Container;
   readonly network: PodNetwork;
