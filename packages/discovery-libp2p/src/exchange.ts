@@ -2,17 +2,17 @@ import type { Connection, Ed25519PrivateKey, Stream } from "@libp2p/interface";
 import { lpStream } from "@libp2p/utils";
 import { InvalidValueError, type Address } from "@revoada/fabric";
 import {
-  decodeWhereabouts,
+  decodePeerRecord,
   encodeBody,
-  encodeWhereabouts,
-  maxWhereaboutsBytes,
+  encodePeerRecord,
+  maxPeerRecordBytes,
   messageOf,
-  type Whereabouts,
-} from "./core/whereabouts.ts";
+  type PeerRecord,
+} from "./core/peer-record.ts";
 import { keyOf, nodeIdOf, nodeIdOfKey } from "./keys.ts";
 
 /** Both sides send their addresses: one message each, the dialler first. */
-export const whereaboutsProtocol = "/revoada/whereabouts/1";
+export const peerRecordProtocol = "/revoada/whereabouts/1";
 
 /** One node's side of the address exchange. */
 export class Exchange {
@@ -27,8 +27,8 @@ export class Exchange {
   }
 
   /** Sends this node's addresses to a peer and returns the peer's. Rejects if the answer is invalid or late. */
-  async ask(connection: Connection, signal: AbortSignal): Promise<Whereabouts> {
-    const stream = await connection.newStream(whereaboutsProtocol, { signal });
+  async ask(connection: Connection, signal: AbortSignal): Promise<PeerRecord> {
+    const stream = await connection.newStream(peerRecordProtocol, { signal });
     return this.#speak(stream, connection, signal, async (words) => {
       await words.say();
       return words.hear();
@@ -36,7 +36,7 @@ export class Exchange {
   }
 
   /** Receives a peer's addresses and answers with this node's. */
-  async answer(stream: Stream, connection: Connection, signal: AbortSignal): Promise<Whereabouts> {
+  async answer(stream: Stream, connection: Connection, signal: AbortSignal): Promise<PeerRecord> {
     return this.#speak(stream, connection, signal, async (words) => {
       const heard = await words.hear();
       await words.say();
@@ -48,9 +48,9 @@ export class Exchange {
     stream: Stream,
     connection: Connection,
     signal: AbortSignal,
-    conversation: (words: { say(): Promise<void>; hear(): Promise<Whereabouts> }) => Promise<Whereabouts>,
-  ): Promise<Whereabouts> {
-    const words = lpStream(stream, { maxDataLength: maxWhereaboutsBytes, maxBufferSize: 4 * maxWhereaboutsBytes });
+    conversation: (words: { say(): Promise<void>; hear(): Promise<PeerRecord> }) => Promise<PeerRecord>,
+  ): Promise<PeerRecord> {
+    const words = lpStream(stream, { maxDataLength: maxPeerRecordBytes, maxBufferSize: 4 * maxPeerRecordBytes });
     try {
       const heard = await conversation({
         say: async () => words.write(await this.#own(), { signal }),
@@ -66,16 +66,16 @@ export class Exchange {
 
   async #own(): Promise<Uint8Array> {
     const body = encodeBody({ id: nodeIdOfKey(this.#privateKey.publicKey), addresses: this.#addresses() });
-    return encodeWhereabouts(body, await this.#privateKey.sign(messageOf(body, this.#context)));
+    return encodePeerRecord(body, await this.#privateKey.sign(messageOf(body, this.#context)));
   }
 
   /** A node may publish only its own addresses, and signs them. */
-  async #verify(bytes: Uint8Array, connection: Connection): Promise<Whereabouts> {
-    const { whereabouts, message, signature } = decodeWhereabouts(bytes, this.#context);
+  async #verify(bytes: Uint8Array, connection: Connection): Promise<PeerRecord> {
+    const { record, message, signature } = decodePeerRecord(bytes, this.#context);
     const peer = nodeIdOf(connection.remotePeer);
-    if (whereabouts.id !== peer) throw new InvalidValueError("whereabouts.body.id", whereabouts.id, `${peer}`);
-    if (!(await keyOf(whereabouts.id).verify(message, signature)))
-      throw new InvalidValueError("whereabouts.signature", signature, "a signature of this node in this group");
-    return whereabouts;
+    if (record.id !== peer) throw new InvalidValueError("record.body.id", record.id, `${peer}`);
+    if (!(await keyOf(record.id).verify(message, signature)))
+      throw new InvalidValueError("record.signature", signature, "a signature of this node in this group");
+    return record;
   }
 }

@@ -15,10 +15,10 @@ import { setBounded } from "@revoada/fabric/util";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";
-import type { Whereabouts } from "./core/whereabouts.ts";
+import type { PeerRecord } from "./core/peer-record.ts";
 import { cidOf, DhtRouter } from "./dht-router.ts";
 import { DiscoveryListenError, DiscoveryOptionsError } from "./errors.ts";
-import { Exchange, whereaboutsProtocol } from "./exchange.ts";
+import { Exchange, peerRecordProtocol } from "./exchange.ts";
 import { nodeIdOf, privateKeyOf } from "./keys.ts";
 import { createNetwork, isPlain } from "./network.ts";
 import type { Libp2pDiscoveryOptions } from "./options.ts";
@@ -156,7 +156,7 @@ class Libp2pSource implements Libp2pDiscovery {
     const privateKey = await privateKeyOf(this.#options.privateKey);
     const network = await this.#createNetwork(privateKey);
     this.#exchange = new Exchange(privateKey, this.#rendezvous.context, this.#options.addresses);
-    await network.handle(whereaboutsProtocol, (stream, connection) => this.#track(this.#answer(stream, connection)), {
+    await network.handle(peerRecordProtocol, (stream, connection) => this.#track(this.#answer(stream, connection)), {
       maxInboundStreams: 4,
       maxOutboundStreams: 4,
     });
@@ -347,7 +347,7 @@ class Libp2pSource implements Libp2pDiscovery {
     this.#onAddresses(connection, await exchange.answer(stream, connection, this.#deadline(exchangeMs)));
   }
 
-  #onAddresses(connection: Connection, { id, addresses }: Whereabouts): void {
+  #onAddresses(connection: Connection, { id, addresses }: PeerRecord): void {
     const key = connection.remotePeer.toString();
     // Peers that do not listen yet are asked again at the next search.
     if (addresses.length === 0) return;

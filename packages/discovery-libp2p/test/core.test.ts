@@ -6,12 +6,12 @@ import { describe, expect, test } from "vitest";
 import { multiaddrOf } from "../src/core/endpoint.ts";
 import { rendezvousOf } from "../src/core/rendezvous.ts";
 import {
-  decodeWhereabouts,
+  decodePeerRecord,
   encodeBody,
-  encodeWhereabouts,
-  maxWhereaboutsBytes,
+  encodePeerRecord,
+  maxPeerRecordBytes,
   messageOf,
-} from "../src/core/whereabouts.ts";
+} from "../src/core/peer-record.ts";
 import { keyOf } from "../src/keys.ts";
 import { isPlain } from "../src/network.ts";
 
@@ -123,13 +123,13 @@ describe("a signed address record", () => {
   const { context } = rendezvousOf(group);
   const body = encodeBody({ id, addresses: ["10.0.0.1:7400", "[fd00::1]:7400"] });
   const signature = new Uint8Array(sign(null, messageOf(body, context), privateKey));
-  const bytes = encodeWhereabouts(body, signature);
+  const bytes = encodePeerRecord(body, signature);
 
   /** True if the bytes parse and are signed by the node that they name. */
   const isValid = async (given: Uint8Array, in_: Uint8Array = context): Promise<boolean> => {
     try {
-      const { whereabouts, message, signature: signed } = decodeWhereabouts(given, in_);
-      return await keyOf(whereabouts.id).verify(message, signed);
+      const { record, message, signature: signed } = decodePeerRecord(given, in_);
+      return await keyOf(record.id).verify(message, signed);
     } catch (error) {
       expect(error).toEqual(invalid);
       return false;
@@ -137,7 +137,7 @@ describe("a signed address record", () => {
   };
 
   test("round-trips, and its signature is valid only in its group", async () => {
-    expect(decodeWhereabouts(bytes, context).whereabouts).toEqual({
+    expect(decodePeerRecord(bytes, context).record).toEqual({
       id,
       addresses: ["10.0.0.1:7400", "[fd00::1]:7400"],
     });
@@ -156,10 +156,10 @@ describe("a signed address record", () => {
 
   test("is encoded with at most sixteen addresses, and refused with more", () => {
     const many = Array.from({ length: 40 }, (_, index) => `10.0.0.1:${index + 1}`);
-    const short = encodeWhereabouts(encodeBody({ id, addresses: many }), signature);
-    expect(decodeWhereabouts(short, context).whereabouts.addresses).toHaveLength(16);
-    const long = encodeWhereabouts(encode({ id, addresses: many }), signature);
-    expect(() => decodeWhereabouts(long, context)).toThrow(invalid);
+    const short = encodePeerRecord(encodeBody({ id, addresses: many }), signature);
+    expect(decodePeerRecord(short, context).record.addresses).toHaveLength(16);
+    const long = encodePeerRecord(encode({ id, addresses: many }), signature);
+    expect(() => decodePeerRecord(long, context)).toThrow(invalid);
   });
 
   const wrong: Readonly<Record<string, unknown>> = {
@@ -176,18 +176,18 @@ describe("a signed address record", () => {
     "a field too many in its body": { version: 1, body: encode({ id, addresses: [], more: 1 }), signature },
   };
   test.each(Object.entries(wrong))("with %s is refused", (_, value) => {
-    expect(() => decodeWhereabouts(encode(value), context)).toThrow(invalid);
+    expect(() => decodePeerRecord(encode(value), context)).toThrow(invalid);
   });
 
   test("that is too long is refused before it is read", () => {
-    expect(() => decodeWhereabouts(new Uint8Array(maxWhereaboutsBytes + 1), context)).toThrow(invalid);
+    expect(() => decodePeerRecord(new Uint8Array(maxPeerRecordBytes + 1), context)).toThrow(invalid);
   });
 
   test("of random bytes never crashes the decoder", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (given) => {
         try {
-          decodeWhereabouts(given, context);
+          decodePeerRecord(given, context);
           return true;
         } catch (error) {
           return (error as { code?: string }).code === "FABRIC_INVALID_VALUE";

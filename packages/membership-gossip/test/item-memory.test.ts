@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { decodeFrame, encodeFrame } from "../src/core/frames.ts";
 import { ItemMemory } from "../src/core/item-memory.ts";
 import { encodeVerdict, type SignedItem, type Verdict } from "../src/core/items.ts";
-import { RememberingReader } from "../src/core/reader.ts";
+import { CachingReader } from "../src/core/reader.ts";
 import { Refusal } from "../src/core/refusal.ts";
 import { clusterId, identityOf, otherClusterId } from "./identities.ts";
 import { fc } from "./property.ts";
@@ -26,13 +26,13 @@ function verdictOf(sequence: number): { readonly verdict: Verdict; readonly sign
 
 const newsOf = (...items: readonly SignedItem[]): Uint8Array => encodeFrame(clusterId, { type: "news", items });
 
-function itemsOf(reader: RememberingReader, bytes: Uint8Array): readonly SignedItem[] {
+function itemsOf(reader: CachingReader, bytes: Uint8Array): readonly SignedItem[] {
   const frame = reader.frame(bytes, clusterId);
   return frame.type === "news" ? frame.items : [];
 }
 
 test("a recently decoded item is returned as the same object from the next frame", () => {
-  const reader = new RememberingReader();
+  const reader = new CachingReader();
   const { verdict, signed } = verdictOf(1);
   const [first] = itemsOf(reader, newsOf(signed));
   const read = reader.item(first as SignedItem, clusterId);
@@ -45,7 +45,7 @@ test("a recently decoded item is returned as the same object from the next frame
 });
 
 test("an item that differs from a known one in a single bit is another item", () => {
-  const reader = new RememberingReader();
+  const reader = new CachingReader();
   const { signed } = verdictOf(1);
   const known = reader.item(signed, clusterId).signed;
   const bits = 8 * (signed.payload.length + signed.signature.length);
@@ -81,7 +81,7 @@ test("a full cache evicts the oldest items", () => {
 });
 
 test("an undecodable item is not cached", () => {
-  const reader = new RememberingReader();
+  const reader = new CachingReader();
   const { signed } = verdictOf(1);
   for (let time = 0; time < 2; time += 1) expect(() => reader.item(signed, otherClusterId)).toThrow(Refusal);
   expect(reader.item(signed, clusterId).item.kind).toBe("verdict");

@@ -3,7 +3,7 @@ import { seededRandom } from "@revoada/fabric/memory";
 import { expect, test } from "vitest";
 import { encodeRecord, type GossipRecord, type SignedItem } from "../src/core/items.ts";
 import { bucketOf, Members } from "../src/core/members.ts";
-import { RememberingReader } from "../src/core/reader.ts";
+import { CachingReader } from "../src/core/reader.ts";
 import { MutableSubject, prefixOf } from "../src/core/subject.ts";
 import { clusterId } from "./identities.ts";
 import { fc } from "./property.ts";
@@ -26,7 +26,7 @@ function subjectOf(id: NodeId): MutableSubject {
 }
 
 /** What two cores that share a reader would each make of one head. */
-function readOf(reader: RememberingReader, id: NodeId): MutableSubject {
+function readOf(reader: CachingReader, id: NodeId): MutableSubject {
   const record = recordOf(id);
   const signed: SignedItem = {
     payload: new Uint8Array(encodeRecord(clusterId, record)),
@@ -83,7 +83,7 @@ test("digests identify a member by id prefix", () => {
 });
 
 test("cores share the state of a member while they know only its head", () => {
-  const reader = new RememberingReader();
+  const reader = new CachingReader();
   const [left, right] = [new Members(), new Members()];
   for (const members of [left, right]) {
     members.add(readOf(reader, idOf(1)));
@@ -102,7 +102,7 @@ test("cores share the state of a member while they know only its head", () => {
 });
 
 test("accused, dead, recovering and unjudged members are not shared", () => {
-  const reader = new RememberingReader();
+  const reader = new CachingReader();
   const alter: readonly ((own: MutableSubject) => void)[] = [
     (own) => (own.judged = false),
     (own) => (own.status = "suspect"),

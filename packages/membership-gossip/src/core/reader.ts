@@ -24,7 +24,7 @@ export interface Reader {
 }
 
 /** A caching reader. Use one per cluster: cached items are not checked against the cluster id again. */
-export class RememberingReader implements Reader {
+export class CachingReader implements Reader {
   readonly #memory: ItemMemory;
 
   constructor(rememberedMax: number = limits.rememberedItemsMax) {

@@ -5,7 +5,7 @@ import {
   type Frame,
   type Reader,
   type ReadItem,
-  RememberingReader,
+  CachingReader,
   type SignedItem,
 } from "@revoada/membership-gossip/unstable/core";
 
@@ -81,7 +81,7 @@ const rememberedMax = 60_000;
  * way.
  */
 export class SharedReader implements Reader {
-  readonly #reader = new RememberingReader(rememberedMax);
+  readonly #reader = new CachingReader(rememberedMax);
   readonly #readsEvery: number;
   #written = 0;
 

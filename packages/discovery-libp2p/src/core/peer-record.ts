@@ -3,21 +3,21 @@ import { FieldReader, InvalidValueError, parseNodeId, type Address, type NodeId 
 import { parseAddress } from "@revoada/fabric/util";
 
 /** The addresses that a node publishes. */
-export interface Whereabouts {
+export interface PeerRecord {
   readonly id: NodeId;
   readonly addresses: readonly Address[];
 }
 
 /** The longest message with a node's addresses. */
-export const maxWhereaboutsBytes: number = 8 * 1024;
+export const maxPeerRecordBytes: number = 8 * 1024;
 
 const domain = "revoada/whereabouts/1";
 const maxAddresses = 16;
 const signatureLength = 64;
 
 /** A parsed message whose signature has not been verified. */
-export interface SignedWhereabouts {
-  readonly whereabouts: Whereabouts;
+export interface SignedPeerRecord {
+  readonly record: PeerRecord;
   /** The signed bytes. */
   readonly message: Uint8Array;
   readonly signature: Uint8Array;
@@ -29,30 +29,30 @@ export function messageOf(body: Uint8Array, context: Uint8Array): Uint8Array {
 }
 
 /** The signed part of a message. Surplus addresses are left out. */
-export function encodeBody({ id, addresses }: Whereabouts): Uint8Array {
+export function encodeBody({ id, addresses }: PeerRecord): Uint8Array {
   return encodeCbor({ id, addresses: addresses.slice(0, maxAddresses) });
 }
 
 /** Encodes a message for the wire. */
-export function encodeWhereabouts(body: Uint8Array, signature: Uint8Array): Uint8Array {
+export function encodePeerRecord(body: Uint8Array, signature: Uint8Array): Uint8Array {
   return encodeCbor({ version: 1, body, signature });
 }
 
 /** Parses a message. Throws `FABRIC_INVALID_VALUE`. The signature is checked by the caller. */
-export function decodeWhereabouts(bytes: Uint8Array, context: Uint8Array): SignedWhereabouts {
-  if (bytes.length > maxWhereaboutsBytes)
-    throw new InvalidValueError("whereabouts", bytes, `at most ${maxWhereaboutsBytes} bytes`);
-  const outer = new FieldReader(decodeCbor(bytes), "whereabouts");
+export function decodePeerRecord(bytes: Uint8Array, context: Uint8Array): SignedPeerRecord {
+  if (bytes.length > maxPeerRecordBytes)
+    throw new InvalidValueError("record", bytes, `at most ${maxPeerRecordBytes} bytes`);
+  const outer = new FieldReader(decodeCbor(bytes), "record");
   const [version, body, signature] = [outer.take("version"), outer.take("body"), outer.take("signature")];
   outer.finish();
-  if (version !== 1) throw new InvalidValueError("whereabouts.version", version, "1");
-  if (!(body instanceof Uint8Array)) throw new InvalidValueError("whereabouts.body", body, "bytes");
+  if (version !== 1) throw new InvalidValueError("record.version", version, "1");
+  if (!(body instanceof Uint8Array)) throw new InvalidValueError("record.body", body, "bytes");
   if (!(signature instanceof Uint8Array) || signature.length !== signatureLength)
-    throw new InvalidValueError("whereabouts.signature", signature, `${signatureLength} bytes`);
-  const fields = new FieldReader(decodeCbor(body), "whereabouts.body");
-  const whereabouts = { id: parseNodeId(fields.take("id"), fields.at("id")), addresses: addressesOf(fields) };
+    throw new InvalidValueError("record.signature", signature, `${signatureLength} bytes`);
+  const fields = new FieldReader(decodeCbor(body), "record.body");
+  const record = { id: parseNodeId(fields.take("id"), fields.at("id")), addresses: addressesOf(fields) };
   fields.finish();
-  return { whereabouts, message: messageOf(body, context), signature };
+  return { record, message: messageOf(body, context), signature };
 }
 
 function addressesOf(fields: FieldReader): readonly Address[] {
