@@ -6,14 +6,14 @@ import {
   type FaceUser,
   isFabricError,
   type Logger,
+  type Messenger,
   type NodeId,
   objectCatalog,
   type ObjectCodec,
-  type PrivateCatalog,
   privateCatalog,
+  type PrivateCatalog,
   type Random,
   type ServerCertificate,
-  type Transport,
 } from "@revoada/fabric";
 import { Credentials } from "./credentials.ts";
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
@@ -55,7 +55,7 @@ export interface ClusterKeysOptions extends CallerLimits {
   readonly codec: ObjectCodec;
   readonly keyFile: string;
   readonly nodes: Pick<ClusterNodes, "formation" | "list" | "onChange">;
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

@@ -1,4 +1,4 @@
-import type { Attestor, Declared, Logger, TopologyStrategy } from "@revoada/fabric";
+import type { Declared, Logger, Signer, TopologyStrategy } from "@revoada/fabric";
 import { shapedTopology, topologyByName } from "@revoada/topology";
 import { ClusterDeclaration } from "./declaration.ts";
 
@@ -40,7 +40,7 @@ export interface ActiveDeclarationOptions {
   /** The declaration at startup. */
   readonly declaration: ClusterDeclaration;
   readonly understand: UnderstandDeclaration;
-  readonly attestor: Attestor;
+  readonly attestor: Signer;
   readonly logger: Logger;
   /** Called after another declaration was adopted. */
   readonly onAdopted: () => void;

@@ -8,14 +8,14 @@ import {
   type VerifiedBlock,
 } from "@revoada/attest-blake3";
 import {
-  parseClusterId,
-  parseNodeId,
+  type ApprovalAttestor,
   type ApprovalStatement,
-  type Attestor,
   type ChainHead,
   type ClusterId,
   type NodeId,
   type OperatorSignature,
+  parseClusterId,
+  parseNodeId,
 } from "@revoada/fabric";
 import { OperatorFileError, OperatorKeyError } from "../errors.ts";
 import { unsignedAttestor } from "./keys.ts";
@@ -175,7 +175,7 @@ export function reviewRequest(request: OperatorRequest, expected?: ClusterId): R
 }
 
 /** A short id for a pending change, independent of the chain head. */
-export function shiftId(statement: ApprovalStatement, attestor: Attestor = unsignedAttestor()): string {
+export function shiftId(statement: ApprovalStatement, attestor: ApprovalAttestor = unsignedAttestor()): string {
   const head = { height: 0, hash: statement.clusterId as string as ChainHead["hash"] };
   return attestor.hash(attestor.encodeApproval({ ...statement, head, reason: "" })).slice(0, 12);
 }
@@ -188,7 +188,7 @@ export function requireInForce({ operators }: Pick<ReviewedRequest, "operators">
 /** Signs the sealed head, where blocks await that, and these shifts. Throws `OPERATOR_KEY_UNKNOWN`. */
 export function signRequest(
   reviewed: ReviewedRequest,
-  attestor: Attestor,
+  attestor: ApprovalAttestor,
   shifts: readonly WaitingLine[],
 ): OperatorAnswer {
   requireInForce(reviewed, attestor.identity.id);
@@ -199,6 +199,6 @@ export function signRequest(
   return { cluster, ...cosignature, approvals };
 }
 
-function cosigned(attestor: Attestor, cluster: ClusterId, head: ChainHead): Uint8Array {
+function cosigned(attestor: ApprovalAttestor, cluster: ClusterId, head: ChainHead): Uint8Array {
   return attestor.encodeCosignature(attestor.cosign(cluster, head));
 }

@@ -1,9 +1,9 @@
 import {
-  parseClusterId,
-  isFabricError,
-  type Attestor,
+  type ApprovalAttestor,
   type ChainHead,
   type ClusterId,
+  isFabricError,
+  parseClusterId,
   type Transition,
 } from "@revoada/fabric";
 import { NodeFailedError } from "@revoada/host/client";
@@ -62,7 +62,7 @@ export async function submitAnswer(node: NodeClient, answer: OperatorAnswer): Pr
 /** Signs and submits the reviewed `shifts`, one at a time, because each approval is valid for one head. */
 export async function signOff(
   node: NodeClient,
-  attestor: Attestor,
+  attestor: ApprovalAttestor,
   reviewed: ReviewedRequest,
   shifts: readonly WaitingLine[],
 ): Promise<readonly SignedOutcome[]> {
@@ -75,7 +75,7 @@ export async function signOff(
 /** Approves a pending change at the current head. Resolves with the new generation. */
 async function approveWaiting(
   node: NodeClient,
-  attestor: Attestor,
+  attestor: ApprovalAttestor,
   cluster: ClusterId,
   { reason, ...statement }: WaitingLine["statement"],
 ): Promise<number> {
@@ -100,7 +100,7 @@ const maxSignatures = 8;
  */
 export async function orderSigned<T>(
   node: NodeClient,
-  attestor: Attestor,
+  attestor: ApprovalAttestor,
   order: () => Promise<T>,
   isPart: (statement: WaitingLine["statement"]) => boolean,
   once?: (generation: number) => T,
@@ -120,7 +120,7 @@ export async function orderSigned<T>(
   }
 }
 
-async function reviewedFor(node: NodeClient, attestor: Attestor): Promise<ReviewedRequest> {
+async function reviewedFor(node: NodeClient, attestor: ApprovalAttestor): Promise<ReviewedRequest> {
   const { reviewed } = await fetchRequest(node);
   requireInForce(reviewed, attestor.identity.id);
   return reviewed;
@@ -132,7 +132,7 @@ async function reviewedFor(node: NodeClient, attestor: Attestor): Promise<Review
  */
 export async function approveTransitions(
   node: NodeClient,
-  attestor: Attestor,
+  attestor: ApprovalAttestor,
   transitions: readonly Transition[],
   reason: string,
 ): Promise<{ readonly cluster: ClusterId; readonly generation: number; readonly vouchedFor: number }> {
@@ -148,7 +148,7 @@ export async function approveTransitions(
 /** Signs again if the chain advanced. */
 async function approveAnew(
   node: NodeClient,
-  attestor: Attestor,
+  attestor: ApprovalAttestor,
   cluster: ClusterId,
   statementNow: () => Promise<WaitingLine["statement"]>,
 ): Promise<number> {

@@ -4,11 +4,11 @@ import {
   type Duplex,
   isFabricError,
   type Logger,
+  type Messenger,
   type NodeId,
   type PeerContext,
   type Revision,
   silentLogger,
-  type Transport,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { decodeCanonical } from "../core/cbor.ts";
@@ -29,7 +29,7 @@ import {
 import { verbs } from "./verbs.ts";
 
 export interface ServeCatalogOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly catalog: Catalog;
   /** Chooses the catalog that a peer is served, for each call. Default: `catalog` for every peer. */
   readonly catalogFor?: ((peer: NodeId) => Catalog) | undefined;

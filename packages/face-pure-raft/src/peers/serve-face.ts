@@ -2,10 +2,10 @@ import {
   type Duplex,
   type Face,
   type Logger,
+  type Messenger,
   type NodeId,
   type PeerContext,
   silentLogger,
-  type Transport,
 } from "@revoada/fabric";
 import { FaceBusyError, FaceInternalError, FaceProtocolError } from "../errors.ts";
 import { linkSignals } from "../link-signals.ts";
@@ -15,7 +15,7 @@ import { inPieces, isUnaryVerb, runUnary, runWatch } from "../wire/verbs.ts";
 import { faceProtocol, openMessage } from "./messages.ts";
 
 export interface ServeFaceOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly face: Face;
   /** Chooses the face that a peer is served. Defaults to `face` for every peer. */
   readonly faceFor?: (peer: NodeId) => Face;

@@ -1,16 +1,16 @@
 import {
-  FieldReader,
-  InvalidValueError,
-  parseClusterId,
-  RepeatedLines,
-  shortId,
   type Clock,
   type ClusterId,
   type Duplex,
+  FieldReader,
+  InvalidValueError,
   type Logger,
+  type Messenger,
   type NodeId,
+  parseClusterId,
   type Random,
-  type Transport,
+  RepeatedLines,
+  shortId,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { deadlineOf, unlessAborted } from "../deadline.ts";
@@ -20,7 +20,7 @@ import { encodeKnown, takeKnown, type FormationView } from "./formation-view.ts"
 import type { KnownUpTo } from "../machine/kept-chain.ts";
 
 export interface ProofOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly formationView: FormationView;
   readonly clusterId: ClusterId;
   readonly clock: Clock;

@@ -1,13 +1,13 @@
 import {
-  isFabricError,
+  type ArchivedSegment,
   type ArchiveOrder,
   type ArchiveSink,
-  type ArchivedSegment,
-  type Attestor,
+  type ChainAttestor,
   type ChainBase,
   type ChainRecord,
   type ClusterId,
   type DutyChain,
+  isFabricError,
   type Logger,
   type MachineStore,
 } from "@revoada/fabric";
@@ -21,7 +21,7 @@ import { openResult } from "../machine/result.ts";
 import type { Propose } from "../parts.ts";
 
 export interface ArchiverOptions {
-  readonly attestor: Attestor;
+  readonly attestor: ChainAttestor;
   readonly machine: ClusterMachine;
   readonly store: MachineStore;
   readonly propose: Propose;

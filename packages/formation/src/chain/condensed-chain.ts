@@ -1,16 +1,16 @@
 import {
-  isFabricError,
-  type Attestor,
+  type ChainAttestor,
   type ChainBase,
   type ChainRecord,
   type Genesis,
+  isFabricError,
   type Logger,
   type MachineStore,
 } from "@revoada/fabric";
 import { keptBase, keptRecords, sealedHeights } from "../machine/kept-chain.ts";
 
 export interface CondensedChainOptions {
-  readonly attestor: Attestor;
+  readonly attestor: ChainAttestor;
   readonly genesis: Genesis;
   readonly store: MachineStore;
   readonly logger: Logger;

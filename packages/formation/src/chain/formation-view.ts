@@ -1,20 +1,20 @@
 import {
-  FieldReader,
-  InvalidValueError,
-  isFabricError,
-  type Attestor,
+  type ChainAttestor,
   type ChainFollower,
   type ChainRecord,
   type Clock,
   type ClusterId,
+  FieldReader,
   type Formation,
   type Genesis,
   type Hash,
+  InvalidValueError,
+  isFabricError,
   type Logger,
   type MachineStore,
+  type Messenger,
   type NodeId,
   type Random,
-  type Transport,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { sealedRecords, type KnownUpTo } from "../machine/kept-chain.ts";
@@ -30,8 +30,8 @@ const maxCondensedBytes = 256 * 1024;
 const ownBytesPerTurn = 64 * 1024;
 
 export interface FormationViewOptions {
-  readonly attestor: Attestor;
-  readonly transport: Transport;
+  readonly attestor: ChainAttestor;
+  readonly transport: Messenger;
   readonly machine: ClusterMachine;
   readonly store: MachineStore;
   readonly genesis: Genesis;

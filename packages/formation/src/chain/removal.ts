@@ -1,9 +1,9 @@
-import { FieldReader, InvalidValueError, shortId, type Logger, type NodeId, type Transport } from "@revoada/fabric";
+import { FieldReader, InvalidValueError, type Logger, type Messenger, type NodeId, shortId } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { protocols } from "../protocols.ts";
 
 export interface RemovalOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly self: NodeId;
   /** Keys that were removed from the cluster for good, as far as this node can prove it. */
   readonly tombstones: () => ReadonlySet<NodeId>;

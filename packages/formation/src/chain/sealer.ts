@@ -1,17 +1,17 @@
 import {
+  type ChainHead,
+  type Clock,
   FieldReader,
   InvalidValueError,
   isFabricError,
-  parseHash,
-  parseNodeId,
-  type Attestor,
-  type ChainHead,
-  type Clock,
   type Logger,
   type MachineStore,
+  type Messenger,
   type NodeId,
+  parseHash,
+  parseNodeId,
+  type SealAttestor,
   type SealSignature,
-  type Transport,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { unlessAborted } from "../deadline.ts";
@@ -24,8 +24,8 @@ import type { Propose } from "../parts.ts";
 import { protocols } from "../protocols.ts";
 
 export interface SealerOptions {
-  readonly attestor: Attestor;
-  readonly transport: Transport;
+  readonly attestor: SealAttestor;
+  readonly transport: Messenger;
   readonly machine: ClusterMachine;
   readonly store: MachineStore;
   readonly propose: Propose;

@@ -1,18 +1,18 @@
 import {
-  InvalidValueError,
-  isFabricError,
-  RepeatedLines,
-  shortId,
-  type Attestor,
   type Clock,
   type ClusterId,
   type Consensus,
   type Duplex,
   type Genesis,
+  InvalidValueError,
+  isFabricError,
   type Logger,
   type MachineStore,
   type Membership,
-  type Transport,
+  type Messenger,
+  RepeatedLines,
+  shortId,
+  type TokenAttestor,
 } from "@revoada/fabric";
 import { askLeader } from "../ask-leader.ts";
 import type { FormationView } from "../chain/formation-view.ts";
@@ -36,8 +36,8 @@ import type { NodeNames } from "./node-names.ts";
 import type { NodeRights } from "./node-rights.ts";
 
 export interface JoinServerOptions {
-  readonly attestor: Attestor;
-  readonly transport: Transport;
+  readonly attestor: TokenAttestor;
+  readonly transport: Messenger;
   readonly consensus: Consensus<Uint8Array, Uint8Array>;
   readonly membership: Membership;
   readonly machine: ClusterMachine;

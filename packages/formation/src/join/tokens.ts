@@ -1,10 +1,10 @@
 import {
-  replicasOf,
-  type Attestor,
   type Clock,
   type JoinToken,
   type LimitedRole,
   type Random,
+  replicasOf,
+  type TokenAttestor,
   type TokenRecord,
 } from "@revoada/fabric";
 import { sealEnvelope } from "../machine/envelope.ts";
@@ -34,7 +34,7 @@ const maxVoters = 9;
 /** Makes a token and commits its public half. */
 export async function createToken(
   running: Running,
-  tools: { readonly attestor: Attestor; readonly clock: Clock; readonly random: Random },
+  tools: { readonly attestor: TokenAttestor; readonly clock: Clock; readonly random: Random },
   options: TokenOptions,
 ): Promise<JoinToken> {
   const { label, limitedTo } = options;

@@ -1,12 +1,12 @@
 import {
-  FieldReader,
-  InvalidValueError,
   type Clock,
   type Consensus,
+  FieldReader,
+  InvalidValueError,
   type Logger,
+  type Messenger,
   type Metrics,
   type NodeId,
-  type Transport,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { unlessAborted } from "../deadline.ts";
@@ -22,7 +22,7 @@ export interface ClockVerdict {
 }
 
 export interface ClockCheckOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "onChange">;
   readonly clock: Clock;
   readonly logger: Logger;

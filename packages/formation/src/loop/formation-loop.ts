@@ -1,16 +1,17 @@
 import {
-  isFabricError,
-  shortId,
+  type ApprovalAttestor,
   type ApprovalStatement,
-  type Attestor,
+  type BlockAttestor,
   type Clock,
   type Consensus,
   type ConsensusStatus,
+  isFabricError,
   type Logger,
   type MachineStore,
   type Membership,
   type OperatorSignature,
   type ShiftDecision,
+  shortId,
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
@@ -40,7 +41,7 @@ import { WaitingShifts, type DroppedShift, type WaitingShift } from "./waiting-s
 export interface FormationLoopOptions {
   /** The declaration that this node follows; each one gets its own reactor. */
   readonly activeDeclaration: ActiveDeclaration;
-  readonly attestor: Attestor;
+  readonly attestor: BlockAttestor & ApprovalAttestor;
   readonly consensus: Consensus<Uint8Array, Uint8Array>;
   readonly membership: Membership;
   readonly machine: ClusterMachine;

@@ -1,14 +1,16 @@
 import {
+  type BlockAttestor,
+  type ChainAttestor,
+  type ChainHead,
+  type ClusterId,
   FieldReader,
+  type Hash,
   InvalidValueError,
+  type NodeId,
   parseClusterId,
   parseHash,
   parseNodeId,
-  type Attestor,
-  type ChainHead,
-  type ClusterId,
-  type Hash,
-  type NodeId,
+  type Signer,
   type StoreReader,
 } from "@revoada/fabric";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
@@ -40,17 +42,14 @@ function statementBytes({ clusterId, head, archive, proposer }: DropStatement): 
 }
 
 /** The body of a drop command, signed by its proposer. */
-export function encodeDrop(
-  attestor: Pick<Attestor, "identity">,
-  statement: Omit<DropStatement, "proposer">,
-): Uint8Array {
+export function encodeDrop(attestor: Signer, statement: Omit<DropStatement, "proposer">): Uint8Array {
   const { identity } = attestor;
   const bytes = statementBytes({ ...statement, proposer: identity.id });
   return encodeCanonical({ statement: bytes, signature: identity.sign(bytes) });
 }
 
 /** Decodes a drop command and checks that its proposer signed it. Throws `FABRIC_INVALID_VALUE` or `CHAIN_DROP_REFUSED`. */
-function openDrop(body: Uint8Array, attestor: Pick<Attestor, "verifySignature">): DropStatement {
+function openDrop(body: Uint8Array, attestor: Signer): DropStatement {
   const fields = new FieldReader(decodeCanonical(body, "drop"), "drop");
   const [bytes, signature] = [fields.take("statement"), fields.take("signature")];
   fields.finish();
@@ -78,7 +77,7 @@ function openDrop(body: Uint8Array, attestor: Pick<Attestor, "verifySignature">)
  */
 export function checkDrop(
   store: StoreReader,
-  attestor: Attestor,
+  attestor: BlockAttestor & ChainAttestor,
   state: FormationState,
   body: Uint8Array,
 ): StateChange<FormationState> {

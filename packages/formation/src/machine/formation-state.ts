@@ -1,12 +1,12 @@
 import {
-  genesisRuleState,
-  type Attestor,
+  type BlockAttestor,
   type ChainHead,
   type ChainRuleState,
   type Declared,
   type Formation,
   type Generation,
   type Genesis,
+  genesisRuleState,
   type Hash,
   type NodeId,
   type SealingVoters,
@@ -123,7 +123,7 @@ function writeHead(transaction: StoreTransaction, key: Uint8Array, { height, has
 }
 
 /** Reads the state back; undefined before genesis. */
-export function loadState(store: StoreReader, attestor: Attestor): FormationState | undefined {
+export function loadState(store: StoreReader, attestor: BlockAttestor): FormationState | undefined {
   const bytes = store.get(trees.meta, keys.genesis);
   if (bytes === undefined) return undefined;
   const scalar = <T>(key: Uint8Array, fallback: T): T => {

@@ -1,4 +1,12 @@
-import { afterSeal, shortId, type Attestor, type Hash, type StoreReader } from "@revoada/fabric";
+import {
+  afterSeal,
+  type ApprovalAttestor,
+  type BlockAttestor,
+  type Hash,
+  type SealAttestor,
+  shortId,
+  type StoreReader,
+} from "@revoada/fabric";
 import { orderedKey } from "../codec.ts";
 import type { FormationState } from "./formation-state.ts";
 import { MachineRefusal, type StateChange } from "./result.ts";
@@ -7,7 +15,7 @@ import { trees } from "./trees.ts";
 /** The hash of the block at a height; undefined if there is none. */
 export function hashAt(
   store: StoreReader,
-  attestor: Attestor,
+  attestor: BlockAttestor,
   state: FormationState,
   height: number,
 ): Hash | undefined {
@@ -19,7 +27,7 @@ export function hashAt(
 /** Checks a seal over a block above the sealed head, by the present voters. */
 export function checkSeal(
   store: StoreReader,
-  attestor: Attestor,
+  attestor: BlockAttestor & SealAttestor,
   state: FormationState,
   bytes: Uint8Array,
 ): StateChange<FormationState> {
@@ -41,7 +49,7 @@ export function checkSeal(
 /** Checks an operator's signature under a sealed head. The key must have been valid at that height and still be. It confirms all blocks below too. */
 export function checkCosignature(
   store: StoreReader,
-  attestor: Attestor,
+  attestor: BlockAttestor & ApprovalAttestor,
   state: FormationState,
   bytes: Uint8Array,
 ): StateChange<FormationState> {

@@ -1,11 +1,11 @@
 import type { ClusterMember } from "@revoada/formation";
 import {
+  type ApprovalAttestor,
   FieldReader,
   InvalidValueError,
-  parseNodeId,
-  type Attestor,
   type NodeId,
   type OperatorSignature,
+  parseNodeId,
 } from "@revoada/fabric";
 import type { Answer } from "./plain.ts";
 
@@ -35,7 +35,7 @@ export interface OperatorReport {
 const timeoutMs = 20_000;
 
 /** Registers the control methods for operator approvals. They carry signatures, never private keys. */
-export function registerApprovalControl(answer: Answer, cluster: ClusterMember, attestor: Attestor): void {
+export function registerApprovalControl(answer: Answer, cluster: ClusterMember, attestor: ApprovalAttestor): void {
   answer("chain.pending", async (): Promise<PendingReport> => {
     const { waiting, dropped } = await cluster.pending({ timeoutMs });
     return {

@@ -1,6 +1,6 @@
 import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
 import { declarationId, type Decision } from "@revoada/formation";
-import type { Attestor, ClusterId, FormationCommand, NodeId, Transition } from "@revoada/fabric";
+import type { ClusterId, FormationCommand, NodeId, SealAttestor, Transition } from "@revoada/fabric";
 
 /** A row of `chain show`. */
 export interface BlockLine {
@@ -44,7 +44,7 @@ export interface ChainReport {
 
 /** Reads a chain block by block and seal by seal. Throws `CHAIN_INVALID` where it does not verify. */
 export function describeChain(
-  attestor: Attestor,
+  attestor: SealAttestor,
   clusterId: ClusterId,
   parts: {
     readonly genesis: Uint8Array;

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { parseClusterId, shortId, type Attestor, type ClusterId, type Transition } from "@revoada/fabric";
+import { type ApprovalAttestor, type ClusterId, parseClusterId, shortId, type Transition } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { CliFileError, readBounded } from "@revoada/host/client";
 import type { DroppedLine } from "../../client.ts";
@@ -198,7 +198,12 @@ function showOutcomes(invocation: Invocation, outcomes: readonly SignedOutcome[]
   return outcomes.every(({ committed }) => committed) ? exitCodes.ok : exitCodes.failed;
 }
 
-async function signFile(invocation: Invocation, attestor: Attestor, file: string, out: string): Promise<number> {
+async function signFile(
+  invocation: Invocation,
+  attestor: ApprovalAttestor,
+  file: string,
+  out: string,
+): Promise<number> {
   const request = decodeRequest(await read(invocation, file, maxRequestBytes), file);
   const reviewed = reviewRequest(request, expectedCluster(invocation));
   const answer = signRequest(reviewed, attestor, chosen(invocation, reviewed));

@@ -1,4 +1,4 @@
-import { shortId, type Attestor } from "@revoada/fabric";
+import { type ApprovalAttestor, shortId } from "@revoada/fabric";
 import type { BlockLine, ShiftReport } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec } from "../command.ts";
@@ -69,7 +69,7 @@ export const formationProposeCommand: CommandSpec = {
 /** An order that waits for an approval is shown as a dry run shows it. */
 async function proposeSigned(
   client: NodeClient,
-  signer: Attestor,
+  signer: ApprovalAttestor,
   asked: Omit<Parameters<NodeClient["propose"]>[0], "dryRun">,
 ): Promise<ShiftReport> {
   const planned = await client.propose({ ...asked, dryRun: true });

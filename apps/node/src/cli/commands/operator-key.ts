@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Attestor } from "@revoada/fabric";
+import type { ApprovalAttestor } from "@revoada/fabric";
 import { operatorAttestor } from "../../operator/keys.ts";
 import type { FlagSpec, Invocation } from "../command.ts";
 
@@ -12,7 +12,7 @@ export const keyFlag: FlagSpec = {
 };
 
 /** Loads the key given by `--key`, if any. Rejects with `OPERATOR_FILE_INVALID` or a file error. */
-export async function signerOf(invocation: Invocation): Promise<Attestor | undefined> {
+export async function signerOf(invocation: Invocation): Promise<ApprovalAttestor | undefined> {
   const file = invocation.value(keyFlag.name);
   return file === undefined ? undefined : operatorAttestor(resolve(invocation.io.workingDirectory, file));
 }

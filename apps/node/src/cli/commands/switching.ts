@@ -1,4 +1,4 @@
-import { shortId, type Attestor } from "@revoada/fabric";
+import { type ApprovalAttestor, shortId } from "@revoada/fabric";
 import type { ProgressReport, ShiftLine, SwitchReport } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import { SwitchUndoneError, SwitchUnfinishedError } from "../../errors.ts";
@@ -60,7 +60,7 @@ export async function runSwitch(
 /** An order that waits for an approval is shown as a dry run shows it. */
 async function switchSigned(
   client: NodeClient,
-  signer: Attestor,
+  signer: ApprovalAttestor,
   asked: Parameters<NodeClient["switchTo"]>[0],
 ): Promise<SwitchReport> {
   const planned = await client.switchTo({ ...asked, dryRun: true });

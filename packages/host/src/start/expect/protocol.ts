@@ -1,14 +1,14 @@
 import {
-  isFabricError,
-  shortId,
   type Address,
-  type Attestor,
+  type BlockAttestor,
   type Clock,
   type Duplex,
   type Genesis,
+  isFabricError,
   type Logger,
   type NodeId,
   type Protocol,
+  shortId,
   type Transport,
 } from "@revoada/fabric";
 import { ExpectRefusedError, ExpectTimeoutError } from "../../errors.ts";
@@ -25,7 +25,7 @@ const tellEveryMs = 10_000;
 
 export interface ExpectDependencies {
   readonly expectation: Expectation;
-  readonly attestor: Attestor;
+  readonly attestor: BlockAttestor;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly logger: Logger;
