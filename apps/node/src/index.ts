@@ -4,8 +4,9 @@
  * @packageDocumentation
  */
 export { connectNode, type NodeClient } from "./client.ts";
-export { loadConfig, type ConfigSources, type NodeConfig } from "./config/config.ts";
-export type { LogLevel } from "./config/settings.ts";
+export { type ConfigSources, loadConfig } from "./config/config.ts";
+export type { NodeConfig } from "./config/node-config.ts";
+export type { LogLevel } from "./config/node-config.ts";
 export { startNode, type NodeEnd, type RunningNode, type StartOptions } from "./daemon/daemon.ts";
 export { createLogger } from "./daemon/logger.ts";
 export {

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import { connectNode, type NodeClient } from "../src/client.ts";
-import type { NodeConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
 

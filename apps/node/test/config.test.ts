@@ -2,7 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
-import { dataDirectoryOf, loadConfig, type NodeConfig } from "../src/config/config.ts";
+import { dataDirectoryOf, loadConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 interface Given {

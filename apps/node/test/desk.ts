@@ -3,7 +3,7 @@ import { silentLogger } from "@revoada/fabric";
 import { onTestFinished } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
-import type { NodeConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { captureIo, temporaryDirectory, type CaptureOptions } from "./helpers.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { silentLogger, type JoinToken, type Logger } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { NodeConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
-import type { NodeConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 import { revoada, until } from "./processes/revoada.ts";

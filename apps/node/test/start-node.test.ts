@@ -6,7 +6,7 @@ import { isFabricError, silentLogger, type LogEntry, type LogIndex } from "@revo
 import { nodeDisk, systemRandom } from "@revoada/fabric/node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { connectNode } from "../src/client.ts";
-import type { NodeConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
 

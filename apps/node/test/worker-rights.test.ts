@@ -4,7 +4,7 @@ import { remoteCatalog } from "@revoada/catalog";
 import { joinCluster } from "@revoada/formation";
 import { privateKey, resourceKey, silentLogger, type StoreId } from "@revoada/fabric";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { NodeConfig } from "../src/config/config.ts";
+import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
 import { until } from "./processes/revoada.ts";

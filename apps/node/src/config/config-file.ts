@@ -3,15 +3,8 @@ import { readBounded } from "@revoada/host/client";
 import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document, type Node } from "yaml";
 import { hint } from "../cli/suggest.ts";
 import { ConfigInvalidError } from "../errors.ts";
+import type { FileValue } from "./node-config.ts";
 import { settings, type SettingName } from "./settings.ts";
-
-/** A value from a file, with its position, such as `revoada.yaml:3:9`. */
-export interface FileValue {
-  readonly value: unknown;
-  readonly source: string;
-  /** The position of a nested field, or of its nearest existing ancestor. */
-  readonly placeOf: (path: readonly string[]) => string;
-}
 
 /** The settings whose text may look like a number. */
 const names: ReadonlySet<string> = new Set(["name", "zone", "rack"]);

@@ -1,77 +1,19 @@
 import { dirname, resolve } from "node:path";
-import type { AutopilotStrategy } from "@revoada/fabric";
 import { suggest } from "../cli/suggest.ts";
 import { ConfigInvalidError } from "../errors.ts";
-import type { FileValue } from "./config-file.ts";
-import type { FaceSetting } from "./face-setting.ts";
+import type { FileValue, NodeConfig } from "./node-config.ts";
 import {
   dataDirectoryVariable,
   defaultAdminListen,
   defaultDataDirectory,
   looksLikeFile,
-  settings,
-  UnfitSetting,
-  variableOf,
-  type LogLevel,
-  type podNetworkModes,
-  type ProcessMode,
   type Setting,
   type SettingName,
+  settings,
   type SettingValue,
+  UnfitSetting,
+  variableOf,
 } from "./settings.ts";
-
-/** A daemon's settings. Absent ones default to the values in the data directory. */
-export interface NodeConfig {
-  readonly dataDir: string;
-  readonly bootstrap: boolean;
-  readonly join?: string;
-  readonly bootstrapExpect?: number;
-  readonly seeds?: readonly string[];
-  readonly discover?: readonly string[];
-  readonly libp2pListen?: string;
-  readonly libp2pPeers?: readonly string[];
-  readonly expectPeers?: string;
-  readonly expectSecret?: string;
-  readonly operatorKeys?: readonly string[];
-  readonly topology?: string;
-  readonly topologyPackages?: readonly string[];
-  readonly minNodes?: number;
-  /** A name, a path, or an inline strategy with its position. */
-  readonly strategy?: string | FileValue;
-  /** Overrides of the strategy's autopilot. */
-  readonly autopilot?: AutopilotStrategy;
-  readonly listen?: string;
-  readonly advertise?: string;
-  readonly faceListen?: string;
-  readonly adminListen: string;
-  readonly name?: string;
-  readonly faces?: readonly FaceSetting[];
-  /** Default: `off`. */
-  readonly processes?: ProcessMode;
-  readonly diskReserve?: number;
-  readonly memoryReserve?: number;
-  /** Further user and group ids that programs may run as, each as `FROM-TO`. */
-  readonly processIds?: readonly string[];
-  readonly containers?: string;
-  readonly podNetwork?: (typeof podNetworkModes)[number];
-  readonly podRange?: string;
-  readonly cniConfigDir?: string;
-  readonly resolvConf?: string;
-  readonly registry?: readonly string[];
-  readonly registryMirrors?: readonly string[];
-  readonly contentQuota?: number;
-  readonly contentUploadLimit?: number;
-  readonly zone?: string;
-  readonly rack?: string;
-  readonly upgradeVersion?: string;
-  readonly historyRevisions?: number;
-  readonly historySeconds?: number;
-  readonly stateCheckSeconds?: number;
-  readonly leaseReads?: boolean;
-  readonly chainArchiveDir?: string;
-  readonly chainKeepBlocks?: number;
-  readonly logLevel: LogLevel;
-}
 
 export interface ConfigSources {
   /** Text of a flag by its long name. */

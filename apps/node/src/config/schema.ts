@@ -1,6 +1,7 @@
 import { autopilotNumbers, autopilotSwitches, prescribedStrategies, sessionSettings } from "@revoada/fabric";
 import { topologyNames } from "@revoada/topology";
-import { podNetworkModes, processModes, settings, type SettingName } from "./settings.ts";
+import { podNetworkModes, processModes } from "./node-config.ts";
+import { type SettingName, settings } from "./settings.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
 

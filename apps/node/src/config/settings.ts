@@ -2,8 +2,8 @@ import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation";
 import { parseSeed } from "@revoada/discovery";
 import { defaultListen, defaultStateCheckSeconds, isNodeName } from "@revoada/host/client";
 import type { FlagSpec } from "../cli/command.ts";
-import type { NodeConfig } from "./config.ts";
 import { parseFaces } from "./face-setting.ts";
+import { logLevels, type NodeConfig, podNetworkModes, processModes } from "./node-config.ts";
 import {
   address,
   idRanges,
@@ -26,21 +26,6 @@ import {
 
 export { looksLikeFile } from "./parsers.ts";
 export { UnfitSetting } from "./unfit-setting.ts";
-
-/** How traffic between pods crosses nodes. */
-export const podNetworkModes = ["auto", "direct", "vxlan", "off"] as const;
-
-/**
- * Whether pods may start programs that are installed on this node. `own-user`: also as the user of the node, who can read its key and every Secret.
- */
-export const processModes = ["off", "on", "own-user"] as const;
-
-export type ProcessMode = (typeof processModes)[number];
-
-/** Log levels, from most to least verbose. */
-export const logLevels = ["debug", "info", "warn", "error", "silent"] as const;
-
-export type LogLevel = (typeof logLevels)[number];
 
 /** A setting's flag and parser. */
 export interface Setting<T> {

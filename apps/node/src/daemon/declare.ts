@@ -11,8 +11,7 @@ import {
 } from "@revoada/fabric";
 import type { FindTopology } from "@revoada/host";
 import { hint } from "../cli/suggest.ts";
-import type { NodeConfig } from "../config/config.ts";
-import type { FileValue } from "../config/config-file.ts";
+import type { FileValue, NodeConfig } from "../config/node-config.ts";
 import { looksLikeFile } from "../config/settings.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import { readOperatorKey } from "../operator/keys.ts";

@@ -2,7 +2,7 @@ import type { LogFields, Logger } from "@revoada/fabric";
 import { pino, type DestinationStream, type Logger as Pino } from "pino";
 import type { CliIo } from "../cli/io.ts";
 import { oneLine, painter, type Style } from "../cli/output.ts";
-import { logLevels, type LogLevel } from "../config/settings.ts";
+import { type LogLevel, logLevels } from "../config/node-config.ts";
 
 /** Fields that are redacted. */
 const secrets = ["token", "seed", "privateKey", "*.token", "*.seed", "*.privateKey"];

@@ -13,7 +13,8 @@ import {
   type DiscoverySource,
   type NodeService,
 } from "@revoada/host/plugins";
-import { looksLikePath, type NodeConfig } from "../config/config.ts";
+import { looksLikePath } from "../config/config.ts";
+import type { NodeConfig } from "../config/node-config.ts";
 import { declare } from "./declare.ts";
 
 const maxPeersFileBytes = 64 * 1024;

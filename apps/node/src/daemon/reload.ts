@@ -1,6 +1,6 @@
 import type { ClusterDeclaration } from "@revoada/formation";
 import { isFabricError, type Logger } from "@revoada/fabric";
-import type { NodeConfig } from "../config/config.ts";
+import type { NodeConfig } from "../config/node-config.ts";
 import { settings, type SettingName } from "../config/settings.ts";
 import { checkDeclaration } from "./declare.ts";
 

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } 
 import { dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
 import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host";
-import type { NodeConfig } from "../config/config.ts";
+import type { NodeConfig } from "../config/node-config.ts";
 import { ServiceError } from "../errors.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 

@@ -1,13 +1,8 @@
 import type { ClusterDeclaration } from "@revoada/cluster";
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { toPlain } from "@revoada/host/client";
-import {
-  explainConfig,
-  loadConfig,
-  type ConfigSources,
-  type ExplainedSetting,
-  type NodeConfig,
-} from "../../config/config.ts";
+import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig } from "../../config/config.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
 import { configSchema } from "../../config/schema.ts";
 import { settings } from "../../config/settings.ts";
 import { declare, foundingOperators } from "../../daemon/declare.ts";

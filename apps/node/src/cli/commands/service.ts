@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { loadConfig, type NodeConfig } from "../../config/config.ts";
+import { loadConfig } from "../../config/config.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { sourcesOf } from "./config.ts";

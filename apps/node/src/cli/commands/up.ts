@@ -1,8 +1,8 @@
 import type { Logger } from "@revoada/fabric";
 import { runAgain } from "@revoada/host";
+import type { LogLevel, NodeConfig } from "../../config/node-config.ts";
 import type { NodeEnd, RunningNode, startNode as StartNodeFunction, StartOptions } from "../../daemon/daemon.ts";
-import { loadConfig, type NodeConfig } from "../../config/config.ts";
-import type { LogLevel } from "../../config/settings.ts";
+import { loadConfig } from "../../config/config.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodeOf, exitCodes } from "../exit-codes.ts";
 import { renderError } from "../output.ts";
