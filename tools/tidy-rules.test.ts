@@ -20,7 +20,14 @@ const good = `
 /** In two parts, so that this file does not hold one itself. */
 const unfinished = ["TO", "DO"].join("");
 
+const noOldNames = rules.noDeprecatedImports(
+  "./one.ts",
+  `export { /** @deprecated */ old, /** @deprecated */ type Old };`,
+);
+
 const samples: readonly (readonly [string, rules.Rule, string])[] = [
+  ["an import of a deprecated name", noOldNames, `import { one, old as two } from "./one.ts";`],
+  ["a re-export of a deprecated type", noOldNames, `export type { Old } from "./one.ts";`],
   ["a default export", rules.noDefaultExports, "export default 1;"],
   ["an enum", rules.erasableOnly, "export enum Color { Red }"],
   ["a namespace", rules.erasableOnly, "export namespace Names { export const one = 1; }"],
