@@ -8,7 +8,7 @@ import { openCommand, signCommand, signSuccession } from "./core/command.ts";
 import { cosign, encodeCosignature, openCosignature } from "./core/cosignature.ts";
 import { createGenesis, openGenesis } from "./core/genesis.ts";
 import { hashOf } from "./core/hash.ts";
-import { placeOfRecord } from "./core/leap.ts";
+import { placeOfRecord } from "./core/place-of-record.ts";
 import { checkSeal, encodeSeal, readSeal, sealStatement, signHead } from "./core/seal.ts";
 import { checkTokenProof, createToken, decodeToken, encodeToken, proveToken } from "./core/token.ts";
 import { exportChainFile, verifyChainWith } from "./core/verify-chain.ts";

@@ -7,7 +7,8 @@
  * @packageDocumentation
  */
 export { blake3Attestor } from "./attestor.ts";
-export type { CanonicalLimits, CanonicalValue } from "./core/canonical.ts";
+export type { CanonicalLimits } from "./core/canonical.ts";
+export type { CanonicalValue } from "./core/canonical-value.ts";
 export { decodeCanonical, encodeCanonical } from "./core/canonical.ts";
 export type { ChainRecord, ChainRecordKind } from "./core/chain-file.ts";
 export { readChainFile } from "./core/chain-file.ts";

@@ -1,17 +1,8 @@
 import { describeValue } from "@revoada/fabric";
 import { encodeCbor } from "@revoada/fabric/cbor";
 import { NotCanonicalError } from "../errors.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
 import { decodeStrictly } from "./decode-strictly.ts";
-
-/** A value with a canonical encoding: no floats, undefined or tags. */
-export type CanonicalValue =
-  | null
-  | boolean
-  | number
-  | string
-  | Uint8Array
-  | readonly CanonicalValue[]
-  | { readonly [key: string]: CanonicalValue };
 
 /** Inclusive decoding limits. */
 export interface CanonicalLimits {

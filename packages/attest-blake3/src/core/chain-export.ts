@@ -1,9 +1,7 @@
-import type { ClusterId, Identity, NodeId, SignatureVerifier } from "@revoada/fabric";
-import { shortId } from "@revoada/fabric";
-import type { CanonicalValue } from "./canonical.ts";
+import { type ClusterId, type Identity, type NodeId, shortId, type SignatureVerifier } from "@revoada/fabric";
+import type { CanonicalValue } from "./canonical-value.ts";
 import { copyBytes, encodeCanonical } from "./canonical.ts";
-import type { ChainRecord, ChainRecordKind } from "./chain-file.ts";
-import { maxBytesOf } from "./chain-file.ts";
+import { type ChainRecord, type ChainRecordKind, maxBytesOf } from "./chain-file.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";
 import { hashBytes, idBytes } from "./hash.ts";

@@ -1,11 +1,18 @@
-import type { ChainHead, ChainState, Declared, Formation, Hash, NodeId, NodeRecord } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric";
-import type { CanonicalValue } from "./canonical.ts";
+import {
+  type ChainHead,
+  type ChainState,
+  type Declared,
+  type Formation,
+  type Hash,
+  type NodeId,
+  type NodeRecord,
+  replicasOf,
+} from "@revoada/fabric";
+import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { domainOf } from "./fields.ts";
 import { hashBytes, hashOf, idBytes } from "./hash.ts";
-import type { IdTree } from "./id-tree.ts";
-import { treeRoot, withId, withoutId } from "./id-tree.ts";
+import { type IdTree, treeRoot, withId, withoutId } from "./id-tree.ts";
 
 /** A state as it is committed to by the last block of each command, and the trees that its roots are of. */
 export interface CommittedState {

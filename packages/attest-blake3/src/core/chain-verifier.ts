@@ -1,39 +1,45 @@
-import type {
-  ChainHead,
-  ChainRecovery,
-  ClusterId,
-  Cosignature,
-  FollowOptions,
-  Formation,
-  FormationCommand,
-  FormationStep,
-  Genesis,
-  LogIndex,
-  NodeId,
-  Seal,
-  SignatureVerifier,
-  Term,
-  Transition,
+import {
+  afterBlock,
+  afterSeal,
+  applyTransition,
+  type ChainHead,
+  type ChainRecovery,
+  type ClusterId,
+  type Cosignature,
+  type FollowOptions,
+  type Formation,
+  type FormationCommand,
+  type FormationStep,
+  type Genesis,
+  isRecovery,
+  type LogIndex,
+  type NodeId,
+  type Seal,
+  shortId,
+  type SignatureVerifier,
+  type Term,
+  type Transition,
 } from "@revoada/fabric";
-import { afterBlock, afterSeal, applyTransition, isRecovery, shortId } from "@revoada/fabric";
-import type { BlockFields } from "./block.ts";
-import { readBlock } from "./block.ts";
+import { type BlockFields, readBlock } from "./block.ts";
 import { copyBytes } from "./canonical.ts";
 import type { ChainRecord } from "./chain-file.ts";
-import type { CommittedState, StateCommitter } from "./chain-state.ts";
-import { stateCommitter } from "./chain-state.ts";
-import type { OpenedCheckpoint } from "./checkpoint.ts";
-import { encodeCheckpoint, openCheckpoint } from "./checkpoint.ts";
+import { type CommittedState, stateCommitter, type StateCommitter } from "./chain-state.ts";
+import { encodeCheckpoint, openCheckpoint, type OpenedCheckpoint } from "./checkpoint.ts";
 import { beginCommand, checkCommitment, continueCommand, recoveryBy } from "./command-blocks.ts";
 import { openCosignature } from "./cosignature.ts";
 import { refuse } from "./faults.ts";
 import { openGenesis } from "./genesis.ts";
 import { appendLeaf } from "./history.ts";
 import { checkHop, openHop } from "./hop.ts";
-import { placeOfRecord } from "./leap.ts";
+import { placeOfRecord } from "./place-of-record.ts";
 import { checkSeal, readSeal } from "./seal.ts";
-import type { OpenedCommand, VerifierState } from "./verifier-state.ts";
-import { copyOfState, stateAtCheckpoint, stateAtGenesis } from "./verifier-state.ts";
+import {
+  copyOfState,
+  type OpenedCommand,
+  stateAtCheckpoint,
+  stateAtGenesis,
+  type VerifierState,
+} from "./verifier-state.ts";
 
 /** Options of a verifier. The cluster id is its root of trust. */
 export interface ChainVerifierOptions extends Pick<FollowOptions, "believes"> {

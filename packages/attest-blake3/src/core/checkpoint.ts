@@ -1,21 +1,20 @@
-import type {
-  ChainHead,
-  ChainState,
-  ChainTip,
-  Formation,
-  Generation,
-  Genesis,
-  Hash,
-  NodeId,
-  NodeRecord,
-  Seal,
-  SignatureVerifier,
+import {
+  type ChainHead,
+  type ChainState,
+  type ChainTip,
+  type Formation,
+  type Generation,
+  type Genesis,
+  type Hash,
+  maxOperators,
+  type NodeId,
+  type NodeRecord,
+  type Seal,
+  type SignatureVerifier,
 } from "@revoada/fabric";
-import { maxOperators } from "@revoada/fabric";
 import { NotCanonicalError } from "../errors.ts";
-import type { HeaderFields } from "./block.ts";
-import { readHeader } from "./block.ts";
-import type { CanonicalValue } from "./canonical.ts";
+import { type HeaderFields, readHeader } from "./block.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { encodeDeclared, encodeNodeRecord, encodeOperators, encodeRecoveries, stateCommitter } from "./chain-state.ts";
 import { decodingAt, refuse } from "./faults.ts";

@@ -1,21 +1,23 @@
-import type {
-  ClusterId,
-  FormationCommand,
-  Generation,
-  Hash,
-  Identity,
-  LimitedRole,
-  NodeId,
-  ReplicaKind,
-  Role,
-  SignatureVerifier,
-  StoreId,
-  Term,
-  Transition,
-  TransitionVerb,
+import {
+  type ClusterId,
+  type FormationCommand,
+  type Generation,
+  type Hash,
+  type Identity,
+  InvalidValueError,
+  type LimitedRole,
+  maxTransitionsPerCommand,
+  type NodeId,
+  type ReplicaKind,
+  type Role,
+  shortId,
+  type SignatureVerifier,
+  type StoreId,
+  type Term,
+  type Transition,
+  type TransitionVerb,
 } from "@revoada/fabric";
-import { InvalidValueError, maxTransitionsPerCommand, shortId } from "@revoada/fabric";
-import type { CanonicalValue } from "./canonical.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";

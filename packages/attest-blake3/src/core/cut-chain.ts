@@ -5,8 +5,9 @@ import { ChainVerifier } from "./chain-verifier.ts";
 import { signExport } from "./chain-export.ts";
 import { openCheckpoint } from "./checkpoint.ts";
 import { refuse } from "./faults.ts";
-import { confirmsHead, placeOfRecord, takeLeap } from "./leap.ts";
+import { confirmsHead, takeLeap } from "./leap.ts";
 import { openChain, readChain } from "./open-chain.ts";
+import { placeOfRecord } from "./place-of-record.ts";
 
 /** The range and time of an export. */
 export interface ExportOptions {

@@ -1,7 +1,7 @@
 import { cborMajor, CborReader, cborSimple } from "@revoada/fabric/cbor";
 import { compareBytes } from "@revoada/fabric/util";
 import { NotCanonicalError } from "../errors.ts";
-import type { CanonicalValue } from "./canonical.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const fault = (reason: string): Error => new NotCanonicalError(reason);

@@ -1,7 +1,7 @@
 import { describeValue } from "@revoada/fabric";
 import { NotCanonicalError, UnknownVersionError } from "../errors.ts";
-import type { CanonicalLimits, CanonicalValue } from "./canonical.ts";
-import { copyBytes, decodeViews } from "./canonical.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
+import { type CanonicalLimits, copyBytes, decodeViews } from "./canonical.ts";
 import { hexOf } from "./hash.ts";
 
 const encoder = new TextEncoder();

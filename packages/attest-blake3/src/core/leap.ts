@@ -1,17 +1,8 @@
-import type { ChainHead } from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
 import type { ChainRecord } from "./chain-file.ts";
 import type { ChainVerifier } from "./chain-verifier.ts";
-import { readCheckpoint } from "./checkpoint.ts";
 import { refuse } from "./faults.ts";
-import { openHop } from "./hop.ts";
-
-/** The block that a hop or a checkpoint claims to be of. Throws `CHAIN_INVALID`. */
-export function placeOfRecord({ kind, bytes }: ChainRecord): ChainHead {
-  if (kind === "hop") return openHop(bytes).head;
-  if (kind === "checkpoint") return readCheckpoint(bytes).head;
-  return refuse("malformed", 0, `a ${kind} in the place of a hop or a checkpoint`);
-}
+import { placeOfRecord } from "./place-of-record.ts";
 
 /** True for a checkpoint of the present head: it replaces no blocks. */
 export function confirmsHead(verifier: ChainVerifier, record: ChainRecord): boolean {

@@ -1,5 +1,5 @@
 import type { ChainFault, ChainHead, ClusterId, Hash, NodeId, NodeRecord, TransitionVerb } from "@revoada/fabric";
-import type { CanonicalValue } from "./canonical.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";

@@ -1,16 +1,21 @@
-import type { ChainFault, ChainVerdict, ClusterId, Hash, SignatureVerifier } from "@revoada/fabric";
-import { shortId } from "@revoada/fabric";
+import {
+  type ChainFault,
+  type ChainVerdict,
+  type ClusterId,
+  type Hash,
+  shortId,
+  type SignatureVerifier,
+} from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
 import { ChainInvalidError } from "../errors.ts";
 import { readBlock } from "./block.ts";
-import type { ChainRecord } from "./chain-file.ts";
+import { type ChainRecord, encodeChainFile } from "./chain-file.ts";
 import { checkExport } from "./chain-export.ts";
-import { encodeChainFile } from "./chain-file.ts";
 import { genesisOfCheckpoint } from "./checkpoint.ts";
 import { faultOf, refuse } from "./faults.ts";
 import { hashOf } from "./hash.ts";
-import { placeOfRecord } from "./leap.ts";
 import { openChain, readChain } from "./open-chain.ts";
+import { placeOfRecord } from "./place-of-record.ts";
 import { verifyChainWith } from "./verify-chain.ts";
 import type { VerifyOptions } from "./verify-options.ts";
 

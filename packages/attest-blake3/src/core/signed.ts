@@ -1,6 +1,6 @@
 import type { NodeId, OperatorSignature } from "@revoada/fabric";
-import type { CanonicalLimits, CanonicalValue } from "./canonical.ts";
-import { decodeViews, encodeCanonical } from "./canonical.ts";
+import type { CanonicalValue } from "./canonical-value.ts";
+import { type CanonicalLimits, decodeViews, encodeCanonical } from "./canonical.ts";
 import { FieldList } from "./fields.ts";
 import { idBytes } from "./hash.ts";
 

@@ -1,28 +1,26 @@
-import type {
-  ChainRecovery,
-  ChainVerdict,
-  ClusterId,
-  ExportVerdict,
-  Hash,
-  NodeId,
-  OperatorVerdict,
-  Seal,
-  SignatureVerifier,
+import {
+  type ChainRecovery,
+  type ChainVerdict,
+  type ClusterId,
+  type ExportVerdict,
+  type Hash,
+  type NodeId,
+  type OperatorVerdict,
+  type Seal,
+  shortId,
+  type SignatureVerifier,
 } from "@revoada/fabric";
-import { shortId } from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
-import type { OpenedCheckpoint } from "./checkpoint.ts";
-import { openCheckpoint, readCheckpoint } from "./checkpoint.ts";
-import type { ChainRecord } from "./chain-file.ts";
-import { encodeChainFile } from "./chain-file.ts";
+import { openCheckpoint, type OpenedCheckpoint, readCheckpoint } from "./checkpoint.ts";
+import { type ChainRecord, encodeChainFile } from "./chain-file.ts";
 import { checkExport } from "./chain-export.ts";
-import type { ChainReader } from "./open-chain.ts";
-import { openChain } from "./open-chain.ts";
+import { type ChainReader, openChain } from "./open-chain.ts";
 import { ChainVerifier } from "./chain-verifier.ts";
 import { blockHash, readBlock } from "./block.ts";
 import { faultOf, refuse } from "./faults.ts";
 import { readCosignature } from "./cosignature.ts";
-import { confirmsHead, placeOfRecord, takeLeap } from "./leap.ts";
+import { confirmsHead, takeLeap } from "./leap.ts";
+import { placeOfRecord } from "./place-of-record.ts";
 import { countSealers, readSeal } from "./seal.ts";
 import type { VerifyOptions } from "./verify-options.ts";
 
