@@ -1,9 +1,9 @@
-import type { Catalog, Clock, Leases, Logger, NodeId, Revision, Transport, WatchBatch } from "@revoada/fabric";
+import type { Catalog, Clock, Leases, Logger, Messenger, NodeId, Revision, WatchBatch } from "@revoada/fabric";
 import { type RemoteCatalog, remoteCatalog } from "./peers/remote-catalog.ts";
 import { serveCatalog } from "./peers/serve-catalog.ts";
 
 export interface ClusterCatalogOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   /** The catalog of this node's replica, used and served while it has one. */
   readonly local: Catalog;
   /** Chooses the catalog that a peer is served. Default: `local` for every peer. */

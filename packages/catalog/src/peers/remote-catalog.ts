@@ -4,19 +4,19 @@ import {
   type CatalogTransaction,
   type Clock,
   type Fence,
+  InvalidValueError,
   isFabricError,
   type Leases,
+  type Messenger,
   type NodeId,
   parseFence,
   type ProposeOptions,
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
-  InvalidValueError,
   type RestoreOptions,
   type Revision,
   type TransactionResult,
-  type Transport,
   type WatchBatch,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
@@ -44,7 +44,7 @@ import { inPieces } from "./serve-catalog.ts";
 import { readTimeoutMs, transitMs, writeTimeoutMs } from "./timeouts.ts";
 
 export interface RemoteCatalogOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   /** Nodes that hold a replica, the likely leader first. Asked before each call. */
   readonly replicas: () => readonly NodeId[];
   /** Times retries. Default: the system clock. */

@@ -1,4 +1,4 @@
-import type { NodeId, Transport } from "@revoada/fabric";
+import type { Messenger, NodeId } from "@revoada/fabric";
 import { ReplicaPool } from "@revoada/fabric/util";
 import { encodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogOutcomeUnknownError, CatalogProtocolError } from "../errors.ts";
@@ -12,7 +12,7 @@ export type CatalogPool = ReplicaPool<readonly unknown[]>;
 
 /** `onCounters` is called with the counters of each response. */
 export function catalogPool(
-  transport: Transport,
+  transport: Messenger,
   replicas: () => readonly NodeId[],
   onCounters: (figures: CatalogCounters) => void,
 ): CatalogPool {

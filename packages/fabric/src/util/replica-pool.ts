@@ -1,6 +1,6 @@
 import { type FabricError, isFabricError } from "../errors.ts";
 import type { NodeId } from "../ids.ts";
-import type { Duplex, Protocol, Transport } from "../seams/transport.ts";
+import type { Duplex, Protocol, Messenger } from "../seams/transport.ts";
 import { whenAborted } from "./abort.ts";
 
 /** Transport errors that guarantee that the peer received nothing. */
@@ -21,7 +21,7 @@ export type ReplicaReply =
 
 /** The replicas of a {@link ReplicaPool}, and the codec, retry rule and errors of their protocol. */
 export interface ReplicaPoolOptions<Input> {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   readonly replicas: () => readonly NodeId[];
   readonly protocol: Protocol;
   encode(verb: string, parameters: Input): Uint8Array;

@@ -3,6 +3,7 @@ import {
   type FaceLeases,
   type FaceManifest,
   isFabricError,
+  type Messenger,
   type NodeId,
   parseResourceSelector,
   parseRevision,
@@ -10,7 +11,6 @@ import {
   type ResourceSelector,
   type ResourceWatchEvent,
   type Revision,
-  type Transport,
 } from "@revoada/fabric";
 import { mapAsync, type ReplicaPool } from "@revoada/fabric/util";
 import { FaceNotRunningError } from "../errors.ts";
@@ -23,7 +23,7 @@ import { facePool } from "./replica-pool.ts";
 import { WatchPosition } from "./watch-position.ts";
 
 export interface RemoteFaceOptions {
-  readonly transport: Transport;
+  readonly transport: Messenger;
   /** Nodes that hold a replica, the likely leader first. */
   readonly replicas: () => readonly NodeId[];
   /** Default: the native face with YAML, JSON and native bodies. */

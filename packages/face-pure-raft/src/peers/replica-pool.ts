@@ -1,4 +1,4 @@
-import type { NodeId, Transport } from "@revoada/fabric";
+import type { Messenger, NodeId } from "@revoada/fabric";
 import { ReplicaPool } from "@revoada/fabric/util";
 import { FaceNoReplicaError, FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
 import { encodeWire } from "../wire/encode.ts";
@@ -7,7 +7,7 @@ import { faceProtocol, openMessage } from "./messages.ts";
 
 /** The faces of the replicas. `onResources` is called with the resource count of each response. */
 export function facePool(
-  transport: Transport,
+  transport: Messenger,
   replicas: () => readonly NodeId[],
   onResources: (count: number) => void,
 ): ReplicaPool<unknown> {
