@@ -18,6 +18,7 @@ import type { MetricsRegistry } from "./monitoring/metrics.ts";
 import { NameKeeper } from "./node-name.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
 import type { NodeServices } from "./services.ts";
+import type { TaskRunner } from "./thread/task-runner.ts";
 import { measureProcess } from "./monitoring/process-metrics.ts";
 import { describeStatus, restartingKey, type NodeStatus } from "./monitoring/status.ts";
 import { type AdminEndpoint, collectGauges, healthFacts } from "./monitoring/admin-endpoint.ts";
@@ -88,6 +89,7 @@ export interface NodeParts extends NodeEnvironment {
   readonly cluster: ClusterMember;
   readonly admin: AdminEndpoint;
   readonly services: NodeServices;
+  readonly tasks: TaskRunner;
 }
 
 /** The life cycle of a started node: key rotation, leave and stop. */
@@ -228,6 +230,7 @@ export class NodeProcess implements HostedNode {
       advertise: advertisedAddresses(config.advertise, node.transport.listening()),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
+      restarts: this.#parts.tasks.restarts(),
       runtimes: services.runtimes(),
     });
   }

@@ -45,6 +45,8 @@ export interface NodeOptions {
   /** The version that upgrade migration compares. Default: that of this release. */
   readonly upgradeVersion?: string | undefined;
   readonly faces?: readonly FacePlugin[] | undefined;
+  /** The memory limit of the thread of faces and controllers, at least 128 MiB. Default: a quarter of the machine's, from 256 MiB to 4 GiB. */
+  readonly faceMemoryBytes?: number | undefined;
   /** Such as `workloads()` and `content()`. A node with a face has `workloads()` without runtimes by default. */
   readonly services?: readonly NodeService[] | undefined;
   /** Work for the masters. Must be the same on every node. */
@@ -79,17 +81,20 @@ const optionNames: readonly (keyof NodeOptions)[] = [
   ...(["directory", "declaration", "join", "expect", "operators", "listen", "advertise", "adminListen"] as const),
   ...(["name", "zone", "rack", "upgradeVersion", "faces", "services", "duties", "policies", "discovery"] as const),
   ...(["topologies", "accept", "history", "chainArchive", "leaseReads", "stateCheckMs", "logger", "signal"] as const),
+  "faceMemoryBytes",
 ];
 
 /** Checks what no layer checks before the data directory is written. Throws `FABRIC_INVALID_VALUE`. */
 export function checkOptions(options: NodeOptions): void {
   refuseUnknown("node", options, optionNames);
-  const { directory, name, services = [], stateCheckMs = 1 } = options;
+  const { directory, name, services = [], stateCheckMs = 1, faceMemoryBytes = 2 ** 30 } = options;
   if (typeof directory !== "string" || directory === "") throw new InvalidValueError("directory", directory, "a path");
   if (name !== undefined && !isNodeName(name)) throw new InvalidValueError("name", name, "a DNS label");
   for (const place of ["zone", "rack"] as const)
     if (!/^.{1,64}$/.test(options[place] ?? "default"))
       throw new InvalidValueError(place, options[place], "1 to 64 characters");
+  if (!Number.isFinite(faceMemoryBytes) || faceMemoryBytes < 128 * 2 ** 20)
+    throw new InvalidValueError("faceMemoryBytes", faceMemoryBytes, "at least 128 MiB");
   if (!(stateCheckMs > 0)) throw new InvalidValueError("stateCheckMs", stateCheckMs, "a positive number");
   const repeated = services.find((one, index) => services.findIndex((other) => other.name === one.name) < index);
   if (repeated !== undefined) throw new InvalidValueError("services", repeated.name, "each service once");

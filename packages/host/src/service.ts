@@ -15,6 +15,7 @@ import type {
 } from "@revoada/fabric";
 import type { ClusterOperations } from "@revoada/formation";
 import type { NodeEnvironment } from "./layers.ts";
+import type { TaskRunner } from "./thread/task-runner.ts";
 
 /** Something that runs on one node for as long as the node does. One value may serve several nodes and starts. */
 export interface NodeService {
@@ -91,6 +92,8 @@ export interface ServiceContext extends NodeEnvironment {
   /** The objects of that catalog. Only `get` decrypts. */
   readonly objects: ObjectCatalog;
   readonly provided: Provided;
+  /** Runs the built-in controllers and those of faces. Not for other services. */
+  readonly tasks: TaskRunner;
   /** Aborts once the services have stopped. */
   readonly signal: AbortSignal;
 }

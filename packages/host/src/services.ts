@@ -26,6 +26,7 @@ import type { NodeOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
 import type { NodeService, Provided, RuntimeReport, ServiceContext, ServiceInstance } from "./service.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
+import type { TaskRunner } from "./thread/task-runner.ts";
 import { version } from "./version.ts";
 
 export interface ServiceOptions extends NodeEnvironment {
@@ -33,6 +34,7 @@ export interface ServiceOptions extends NodeEnvironment {
   readonly node: PreparedNode;
   readonly options: NodeOptions;
   readonly control: Control;
+  readonly tasks: TaskRunner;
   /** Wraps the catalogs of services, so that no pod runs under a name that is not this node's. */
   readonly guard: (catalog: Catalog) => Catalog;
 }
@@ -89,7 +91,7 @@ export class NodeServices implements AsyncDisposable {
 
   /** Starts the services in order, then the faces. A face that fails to start is retried in the background. */
   start(parts: ServiceOptions): void {
-    const { cluster, node, control, guard, clock, random, logger, metrics } = parts;
+    const { cluster, node, control, guard, tasks, clock, random, logger, metrics } = parts;
     const { directory, advertise, adminListen } = parts.options;
     const { transport, formerIds } = node;
     const abort = new AbortController();
@@ -100,7 +102,7 @@ export class NodeServices implements AsyncDisposable {
     const codec = storedObjectCodec(this.#formats);
     const self = { id: transport.localId, name: node.name.value };
     const addresses = advertisedAddresses(advertise, transport.listening());
-    const shared = { nodes, access, clock, random, logger, metrics, signal: abort.signal };
+    const shared = { nodes, access, tasks, clock, random, logger, metrics, signal: abort.signal };
     const context: ServiceContext = {
       ...{ ...shared, cluster, directory, transport, control },
       node: { ...self, formerIds, addresses, advertise, adminListen },
@@ -119,10 +121,9 @@ export class NodeServices implements AsyncDisposable {
       agents &&
       FaceHost.start(this.#plugins, {
         ...{ ...shared, catalog, agents },
-        node: { ...self, zone: node.origin.zone, version },
-        objects: objectCatalog(catalog, codec),
-        formats: this.#formats,
-        directory: join(directory, "faces"),
+        node: { ...self, zone: node.origin.zone, version, directory: join(directory, "faces") },
+        leases: catalog.leases,
+        strategy: () => cluster.declaration.strategy,
         onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
       });
     if (faces !== undefined) this.#release.use(faces);

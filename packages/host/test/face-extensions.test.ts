@@ -2,12 +2,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { silentLogger, type FacePlugin } from "@revoada/fabric";
-import { memoryFaceContext, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { defaultFormats } from "@revoada/format";
+import { virtualClock } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { Informer } from "@revoada/workload";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { runFaceControllers } from "../src/faces/face-controllers.ts";
 import { staticManifests } from "../src/faces/static-manifests.ts";
+import { testServices } from "./thread/services.ts";
 
 let directory: string;
 
@@ -40,15 +42,9 @@ describe("a third-party face", () => {
     const clock = virtualClock();
     const info = vi.fn<() => void>();
     const logger = { ...silentLogger, child: () => ({ ...silentLogger, info }) };
-    const context = memoryFaceContext({
-      clock,
-      logger,
-      random: seededRandom(1),
-      formats: defaultFormats(),
-      directory,
-      signal: stop.signal,
-    });
-    const running = runFaceControllers([widgets], context);
+    const services = testServices({ clock, logger, signal: stop.signal });
+    const context = { ...services, objects: objectCatalog(services.catalog, storedObjectCodec(defaultFormats())) };
+    const running = runFaceControllers([widgets], services.tasks, services);
     await clock.advanceAsync(1_000);
     expect(info).not.toHaveBeenCalled();
     const ref = { group: "example.dev", kind: "Widget", name: "first" };

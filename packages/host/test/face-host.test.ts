@@ -1,14 +1,10 @@
 import { createServer, type AddressInfo } from "node:net";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { FacePlugin } from "@revoada/fabric";
-import { memoryCatalog, memoryFaceContext, virtualClock } from "@revoada/fabric/memory";
-import { systemRandom } from "@revoada/fabric/node";
-import { defaultFormats } from "@revoada/format";
+import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FaceHost } from "../src/faces/face-host.ts";
+import { testServices } from "./thread/services.ts";
 
 const missing: FacePlugin = { name: "missing", serve: () => Promise.reject(new Error("not installed")) };
 
@@ -23,16 +19,10 @@ function listening(listen = "127.0.0.1:0"): FacePlugin {
 
 async function host(plugins: readonly FacePlugin[]) {
   const clock = virtualClock();
-  const directory = await mkdtemp(join(tmpdir(), "revoada-faces-"));
-  const catalog = memoryCatalog();
-  const context = memoryFaceContext({ clock, random: systemRandom(), formats: defaultFormats(), directory, catalog });
   const serving: string[] = [];
   const onServing = (face: string) => void serving.push(face);
-  const faces = FaceHost.start(plugins, { ...context, catalog, directory, onServing });
-  onTestFinished(async () => {
-    await faces[Symbol.asyncDispose]();
-    await rm(directory, { recursive: true });
-  });
+  const faces = FaceHost.start(plugins, testServices({ clock, onServing }));
+  onTestFinished(() => faces[Symbol.asyncDispose]());
   return { faces, clock, serving };
 }
 

@@ -54,6 +54,7 @@ export interface NodeConfig {
   readonly processes?: ProcessMode;
   readonly diskReserve?: number;
   readonly memoryReserve?: number;
+  readonly faceMemory?: number;
   /** Further user and group ids that programs may run as, each as `FROM-TO`. */
   readonly processIds?: readonly string[];
   readonly containers?: string;

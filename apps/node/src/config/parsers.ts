@@ -82,6 +82,13 @@ export function parseSize(value: unknown): number {
   throw new UnfitSetting("a size of at least 1Mi, such as 500M or 20Gi", value);
 }
 
+/** With less, a face would be restarted while it loads. */
+export function parseFaceMemory(value: unknown): number {
+  const bytes = parseSize(value);
+  if (bytes >= 128 * 2 ** 20) return bytes;
+  throw new UnfitSetting("a size of at least 128Mi", value);
+}
+
 /** `auto`, `off` or the path of a CRI socket. */
 export function parseContainers(value: unknown): string {
   const fits = (word: string): boolean => /^(auto|off|\/.+)$/.test(word);

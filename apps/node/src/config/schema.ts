@@ -165,6 +165,7 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
   contentQuota: size,
   contentUploadLimit: size,
   diskReserve: { anyOf: [size, { const: 0 }] },
+  faceMemory: size,
   memoryReserve: { anyOf: [size, { const: 0 }] },
   upgradeVersion: { type: "string", minLength: 1, maxLength: 64, examples: ["1.10.2"] },
   historyRevisions: { type: "integer", minimum: 1, maximum: 1_000_000_000 },

@@ -14,6 +14,7 @@ import {
   parseAutopilotSetting,
   parseContainers,
   parsePodRange,
+  parseFaceMemory,
   parseSize,
   parseStrategySetting,
   parseSwitch,
@@ -237,6 +238,15 @@ export const settings: Settings = {
       repeatable: true,
     },
     parse: parseFaces,
+  },
+  faceMemory: {
+    flag: {
+      name: "face-memory",
+      value: "SIZE",
+      summary:
+        "restart faces and controllers beyond this memory (default: a quarter of the machine's, from 256Mi to 4Gi)",
+    },
+    parse: parseFaceMemory,
   },
   processes: {
     flag: {

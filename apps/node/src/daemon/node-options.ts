@@ -60,6 +60,7 @@ export function plainOptionsOf(config: NodeConfig): NodeOptions {
     discovery: discoveryOf(config),
     history: historyOf(config),
     chainArchive: { directory: config.chainArchiveDir, keepBlocks: config.chainKeepBlocks },
+    faceMemoryBytes: config.faceMemory,
     stateCheckMs: stateCheckSeconds === undefined ? undefined : 1000 * stateCheckSeconds,
   };
 }

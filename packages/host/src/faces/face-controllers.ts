@@ -1,39 +1,24 @@
-import type { FacePlugin, ResourceSelector, Revision } from "@revoada/fabric";
-import { retry, type FaceControllerContext } from "@revoada/workload";
+import type { FacePlugin } from "@revoada/fabric";
+import { retry } from "@revoada/workload/controller";
+import type { TaskRunner } from "../thread/task-runner.ts";
+import type { TaskServices } from "../thread/task.ts";
+import { untilExists } from "./triggers.ts";
 
 /** Runs each face's controller from the first object that needs it until the signal aborts. Resolves once all have stopped. */
-export async function runFaceControllers(plugins: readonly FacePlugin[], shared: FaceControllerContext): Promise<void> {
-  const running = plugins
-    .filter(({ triggers = [], controller }) => triggers.length > 0 && controller !== undefined)
-    .map((plugin) => {
-      const context = { ...shared, logger: shared.logger.child({ face: plugin.name }) };
-      return retry("face controller failed; retrying", context, () => runController(plugin, context));
+export async function runFaceControllers(
+  plugins: readonly FacePlugin[],
+  tasks: TaskRunner,
+  shared: TaskServices,
+): Promise<void> {
+  const running = plugins.map(async (plugin) => {
+    const { name, triggers = [], controller } = plugin;
+    if (triggers.length === 0 || controller === undefined) return;
+    const services = { ...shared, logger: shared.logger.child({ face: name }) };
+    await retry("face controller failed; retrying", services, async () => {
+      await untilExists(triggers, services);
+      services.logger.info("starting face controller");
+      await tasks.run({ kind: "controller", plugin }, services);
     });
+  });
   await Promise.all(running);
-}
-
-async function runController(plugin: FacePlugin, parent: FaceControllerContext): Promise<void> {
-  const attempt = new AbortController();
-  const signal = AbortSignal.any([parent.signal, attempt.signal]);
-  const context = { ...parent, signal };
-  const stopped = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
-  try {
-    await Promise.race((plugin.triggers ?? []).map((selector) => untilExists(selector, context)));
-    const module = await plugin.controller?.();
-    signal.throwIfAborted();
-    context.logger.info("starting face controller");
-    const controller = await module?.start(context);
-    await stopped;
-    await controller?.[Symbol.asyncDispose]();
-  } finally {
-    attempt.abort();
-  }
-}
-
-async function untilExists(selector: ResourceSelector, { objects, signal }: FaceControllerContext): Promise<void> {
-  const { items, revision } = await objects.list(selector, { limit: 1, count: false, signal });
-  if (items.length > 0) return;
-  for await (const batch of objects.watch(selector, { fromRevision: (revision + 1) as Revision, signal }))
-    if (batch.type === "changes") return;
-  throw new Error("the watch ended");
 }

@@ -1,19 +1,17 @@
-import { mkdir } from "node:fs/promises";
-import { join } from "node:path";
 import {
-  isFabricError,
-  privateCatalog,
   type FaceEndpoint,
+  type FaceNode,
   type FacePlugin,
-  type ObjectCatalog,
+  isFabricError,
   type PrivateCatalog,
-  type ServedFace,
-  type ServedFaceContext,
-  type StartedFace,
+  type ServedFaceManifest,
 } from "@revoada/fabric";
+import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import type { TaskRunner } from "../thread/task-runner.ts";
+import type { TaskServices } from "../thread/task.ts";
 
-/** The back-off of failed starts. */
-const [firstRetryMs, maxRetryMs] = [500, 30_000];
+/** The back-off after failures. It begins anew once a face has run for `stableMs`. */
+const [firstRetryMs, maxRetryMs, stableMs] = [500, 30_000, 60_000];
 const startWaitMs = 10_000;
 
 /** A face's entry in `revoada status`. */
@@ -23,21 +21,20 @@ export interface FaceReport {
   readonly api?: string;
   readonly state: "starting" | "serving" | "loaded" | "failed";
   readonly endpoints: readonly string[];
-  /** The cause of the last failed start. */
+  /** Why it is not served. */
   readonly error?: string;
 }
 
-/** The part of the context that all faces share. */
-export type FaceHostOptions = Omit<ServedFaceContext, "keys" | "node"> & {
-  readonly node: Omit<ServedFaceContext["node"], "directory">;
-  readonly catalog: PrivateCatalog;
-  /** Faces keep files in directories below this one. */
-  readonly directory: string;
+/** What all faces of a node share. */
+export interface FaceHostOptions extends Omit<TaskServices, "onFace"> {
+  /** Faces keep files in directories below its `directory`. */
+  readonly node: FaceNode;
+  readonly tasks: TaskRunner;
   /** Called with the first endpoint of a face that is served now. */
   readonly onServing: (face: string, endpoint: string) => void;
-};
+}
 
-/** Serves the configured faces. A failed start is reported in the status and retried; it never stops the node. */
+/** Serves the configured faces. One that fails is reported in the status and started again; it never stops the node. */
 export class FaceHost implements AsyncDisposable {
   readonly #faces: readonly HostedFace[];
 
@@ -48,9 +45,7 @@ export class FaceHost implements AsyncDisposable {
   /** Plugins that neither serve nor name a package have no entry in the status. */
   static start(plugins: readonly FacePlugin[], options: FaceHostOptions): FaceHost {
     const listed = plugins.filter((plugin) => (plugin.serve ?? plugin.package) !== undefined);
-    const faces = listed.map((plugin) => new HostedFace(plugin, options));
-    for (const face of faces) face.start();
-    return new FaceHost(faces);
+    return new FaceHost(listed.map((plugin) => new HostedFace(plugin, options)));
   }
 
   reports(): readonly FaceReport[] {
@@ -71,65 +66,82 @@ class HostedFace {
   readonly plugin: FacePlugin;
   readonly #options: FaceHostOptions;
   readonly #abort = new AbortController();
-  #face: ServedFace | undefined;
-  #started: StartedFace | undefined;
+  readonly #firstOutcome = Promise.withResolvers<void>();
+  readonly #life: Promise<void>;
+  #manifest: ServedFaceManifest | undefined;
+  /** Present while it is served. */
+  #endpoints: readonly string[] | undefined;
+  #lastPort: string | undefined;
   #error: string | undefined;
-  #attempt: Promise<void> = Promise.resolve();
-  #cancelRetry: () => void = () => undefined;
 
   constructor(plugin: FacePlugin, options: FaceHostOptions) {
     this.plugin = plugin;
     this.#options = options;
+    this.#life = this.#keepServing();
   }
 
-  start(retryMs = firstRetryMs): void {
-    this.#attempt = this.#serve().catch((error: unknown) => {
-      if (this.#abort.signal.aborted) return;
-      const message = error instanceof Error ? error.message : String(error);
-      // Logs each cause once, so that a face waiting for a quorum does not flood the log.
-      if (message !== this.#error)
-        this.#options.logger.warn("failed to start face; retrying", {
-          face: this.plugin.package ?? this.plugin.name,
-          code: isFabricError(error) ? error.code : undefined,
-          error: message,
-        });
-      this.#error = message;
-      this.#cancelRetry = this.#options.clock.schedule(retryMs, () => this.start(Math.min(2 * retryMs, maxRetryMs)));
-    });
+  async #keepServing(): Promise<void> {
+    const { node, tasks, onServing: _onServing, ...shared } = this.#options;
+    const { clock, logger } = shared;
+    const signal = AbortSignal.any([shared.signal, this.#abort.signal]);
+    let retryMs = firstRetryMs;
+    while (!signal.aborted && this.plugin.serve !== undefined) {
+      const startedMs = clock.monotonicMs();
+      const services: TaskServices = {
+        ...shared,
+        signal,
+        catalog: this.#reportingRefusals(shared.catalog),
+        logger: logger.child({ face: this.plugin.name }),
+        onFace: (manifest, endpoints) => this.#onFace(manifest, endpoints),
+      };
+      try {
+        await tasks.run({ kind: "face", plugin: onPort(this.plugin, this.#lastPort), node }, services);
+      } catch (error) {
+        if (!signal.aborted) this.#onFailure(error);
+      }
+      if (clock.monotonicMs() - startedMs > stableMs) retryMs = firstRetryMs;
+      await sleep(retryMs, { clock, signal });
+      retryMs = Math.min(2 * retryMs, maxRetryMs);
+    }
+    this.#firstOutcome.resolve();
   }
 
-  async #serve(): Promise<void> {
-    this.#face ??= await this.plugin.serve?.();
-    if (this.#face === undefined) return;
-    const { manifest } = this.#face;
-    const { directory: root, catalog, node, logger, onServing, ...context } = this.#options;
-    const directory = join(root, manifest.name);
-    await mkdir(directory, { recursive: true, mode: 0o700 });
-    const started = await this.#face.start({
-      ...context,
-      objects: this.#reportingRefusals(context.objects),
-      node: { ...node, directory },
-      keys: privateCatalog(catalog, `face.${manifest.name}`),
-      logger: logger.child({ face: manifest.name }),
-      signal: AbortSignal.any([context.signal, this.#abort.signal]),
-    });
-    if (this.#abort.signal.aborted) return started[Symbol.asyncDispose]();
-    this.#started = started;
+  #onFace(manifest: ServedFaceManifest, served: readonly FaceEndpoint[] | undefined): void {
+    this.#manifest = manifest;
+    if (served === undefined) return;
+    const endpoints = served.map((endpoint) => (endpoint.type === "tcp" ? endpoint.url : endpoint.path));
+    this.#endpoints = endpoints;
+    this.#lastPort = URL.parse(served.find((endpoint) => endpoint.type === "tcp")?.url ?? "")?.port;
     this.#error = undefined;
-    const [first] = started.endpoints;
-    if (first !== undefined) onServing(manifest.name, show(first));
-    logger.info("serving a face", { face: manifest.name, api: manifest.api, endpoints: started.endpoints.map(show) });
+    if (endpoints[0] !== undefined) this.#options.onServing(manifest.name, endpoints[0]);
+    this.#options.logger.info("serving a face", { face: manifest.name, api: manifest.api, endpoints });
+    this.#firstOutcome.resolve();
+  }
+
+  #onFailure(error: unknown): void {
+    const message = messageOf(error);
+    // Logs each cause once, so that a face waiting for a quorum does not flood the log.
+    if (message !== this.#error && !isFabricError(error, "FACE_THREAD_FAILED"))
+      this.#options.logger.warn("failed to start face; retrying", {
+        face: this.plugin.package ?? this.plugin.name,
+        code: isFabricError(error) ? error.code : undefined,
+        error: message,
+      });
+    if (message.includes("EADDRINUSE")) this.#lastPort = undefined;
+    this.#endpoints = undefined;
+    this.#error = message;
+    this.#firstOutcome.resolve();
   }
 
   /** A face retries its first list for good. On a restricted node it would seem to be starting, with no reason. */
-  #reportingRefusals(objects: ObjectCatalog): ObjectCatalog {
+  #reportingRefusals(catalog: PrivateCatalog): PrivateCatalog {
     return {
-      revision: () => objects.revision(),
-      get: (...call) => objects.get(...call),
-      write: (...call) => objects.write(...call),
-      watch: (...call) => objects.watch(...call),
-      list: (...call) =>
-        objects.list(...call).catch((error: unknown) => {
+      revision: () => catalog.revision(),
+      get: (...call) => catalog.get(...call),
+      txn: (...call) => catalog.txn(...call),
+      watch: (...call) => catalog.watch(...call),
+      range: (...call) =>
+        catalog.range(...call).catch((error: unknown) => {
           if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) this.#error = error.message;
           throw error;
         }),
@@ -141,36 +153,35 @@ class HostedFace {
     return {
       package: this.plugin.package ?? name,
       name,
-      ...(this.#face === undefined ? {} : { name: this.#face.manifest.name, api: this.#face.manifest.api }),
+      ...(this.#manifest === undefined ? {} : { name: this.#manifest.name, api: this.#manifest.api }),
       state: this.#state(),
-      endpoints: this.#started?.endpoints.map(show) ?? [],
+      endpoints: this.#endpoints ?? [],
       ...(this.#error === undefined ? {} : { error: this.#error }),
     };
   }
 
   async awaitStart(): Promise<FaceReport> {
-    if (this.#state() === "starting") {
-      const deadline = Promise.withResolvers<void>();
-      const cancel = this.#options.clock.schedule(startWaitMs, deadline.resolve);
-      await Promise.race([this.#attempt, deadline.promise]).finally(cancel);
-    }
+    if (this.#state() === "starting") await waitAtMost(startWaitMs, this.#firstOutcome.promise, this.#options);
     return this.report();
   }
 
   #state(): FaceReport["state"] {
-    if (this.#started !== undefined) return "serving";
     if (this.plugin.serve === undefined) return "loaded";
+    if (this.#endpoints !== undefined) return "serving";
     return this.#error === undefined ? "starting" : "failed";
   }
 
   async stop(): Promise<void> {
     this.#abort.abort();
-    this.#cancelRetry();
-    await this.#attempt;
-    await this.#started?.[Symbol.asyncDispose]();
+    await this.#life;
   }
 }
 
-function show(endpoint: FaceEndpoint): string {
-  return endpoint.type === "tcp" ? endpoint.url : endpoint.path;
+/** Replaces port 0 in the setting `listen`, because clients know the port that the face had before its restart. */
+function onPort(plugin: FacePlugin, port: string | undefined): FacePlugin {
+  const { source } = plugin;
+  const listen = source?.settings["listen"];
+  if (source === undefined || typeof listen !== "string" || !port) return plugin;
+  const settings = { ...source.settings, listen: listen.replace(/:0$/, `:${port}`) };
+  return { ...plugin, source: { ...source, settings } };
 }

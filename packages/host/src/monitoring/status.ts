@@ -9,6 +9,7 @@ import {
 import type { Formation, Member, NodeId, NodeRecord } from "@revoada/fabric";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
+import type { RestartReport } from "../thread/task-runner.ts";
 import type { RuntimeReport } from "../service.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
@@ -46,6 +47,8 @@ export interface NodeStatus {
   readonly face: { readonly name: string; readonly protocol: string; readonly running: boolean };
   /** The faces that this node serves on endpoints of their own. */
   readonly faces: readonly FaceReport[];
+  /** The faces and controllers whose thread has failed. Earlier releases leave it out. */
+  readonly restarts?: readonly RestartReport[];
   /** What runs the programs of pods here; empty where the settings switch on nothing. */
   readonly runtimes: readonly RuntimeReport[];
   readonly role?: string;
@@ -103,7 +106,7 @@ export interface NodeStatus {
 /** Status fields that come from the daemon. */
 export type NodeFacts = Pick<
   NodeStatus,
-  "version" | "dataDir" | "admin" | "listen" | "advertise" | "uptimeMs" | "faces" | "runtimes"
+  "version" | "dataDir" | "admin" | "listen" | "advertise" | "uptimeMs" | "faces" | "restarts" | "runtimes"
 >;
 
 /** The gossip key that announces a planned restart. */
@@ -132,6 +135,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     admin: facts.admin,
     face: health.face,
     faces: facts.faces,
+    restarts: facts.restarts ?? [],
     runtimes: facts.runtimes,
     ...(record?.role === undefined ? {} : { role: record.role }),
     state: health.state,

@@ -12,6 +12,7 @@ import { createMetrics } from "../monitoring/metrics.ts";
 import { NodeProcess, rootOf, type HostedNode, type NodeParts } from "../node-process.ts";
 import { checkOptions, type NodeOptions } from "../options.ts";
 import { NodeServices } from "../services.ts";
+import { TaskRunner } from "../thread/task-runner.ts";
 import { Forks } from "./forks.ts";
 import { memberLayers } from "./layers.ts";
 import { parseJoinToken, prepareNode } from "./prepare.ts";
@@ -48,13 +49,18 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     const [{ clock, random }, metrics, disk] = [layers, createMetrics(), nodeDisk(directory)];
     const admin = new AdminEndpoint(metrics);
     if (config.adminListen !== undefined) taken.use(await admin.open(config.adminListen));
+    const tasks = taken.use(new TaskRunner({ memoryBytes: config.faceMemoryBytes, logger, metrics }));
+    for (const face of config.faces ?? []) tasks.preloadFace(face);
     const parts = { config, layers, token, data, disk, clock, random, logger, metrics, signal };
     const node = await prepareNode(parts);
     // The member takes ownership of both; closing twice is harmless.
     taken.defer(() => node.log.store.close());
     taken.defer(() => node.transport.shutdown());
     taken.use(node.discovery);
-    return await run({ ...parts, node, admin, services: services ?? (await createServices(node.declaration)) }, taken);
+    return await run(
+      { ...parts, node, admin, tasks, services: services ?? (await createServices(node.declaration)) },
+      taken,
+    );
   } catch (error) {
     await taken.release();
     throw rootOf(error);

@@ -1,11 +1,22 @@
-import { isFabricError, objectCatalog, privateCatalog, type AgentAccess, type Duty } from "@revoada/fabric";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { type AgentAccess, type Duty, isFabricError, type ResourceSelector, silentLogger } from "@revoada/fabric";
+import { privateCatalog } from "@revoada/fabric/objects";
+import { onAbort } from "@revoada/fabric/util";
 import type { ClusterOperations } from "@revoada/formation";
-import { foundWorkloads, sleep, type TaskContext, workloadDuty, workloadKeys } from "@revoada/workload";
+import { foundWorkloads, workloadKeys } from "@revoada/workload";
+import { retry, sleep, type TaskContext } from "@revoada/workload/controller";
 import { runFaceControllers } from "../faces/face-controllers.ts";
+import { untilExists } from "../faces/triggers.ts";
 import type { ServiceContext } from "../service.ts";
+import type { TaskRunner } from "../thread/task-runner.ts";
+import { runTask, type TaskServices } from "../thread/task.ts";
 
 const retryMs = 500;
+
+/** Without any of these, the built-in controllers only look after Nodes and garbage, which is not worth a thread. */
+const workloadTriggers: readonly ResourceSelector[] = [
+  ...["apps", "batch", "policy"].map((group) => ({ group })),
+  ...["Pod", "ReplicationController", "Service", "PersistentVolumeClaim"].map((kind) => ({ group: "", kind })),
+];
 
 /** The duty that runs the scheduler, the built-in controllers and the controllers of faces. Waits for the node's services. */
 export function controllersOf(node: Promise<ServiceContext>, agents: AgentAccess): Duty {
@@ -13,35 +24,63 @@ export function controllersOf(node: Promise<ServiceContext>, agents: AgentAccess
     name: "workloads",
     kind: "singleton",
     revokeOnEviction: true,
-    async start(context) {
-      const { cluster, nodes, access, faces, random } = await node;
-      const { catalog, clock, logger } = context;
-      const codec = storedObjectCodec(defaultFormats());
-      const builtIn = await workloadDuty({
-        codec,
-        nodes: () => nodes,
-        random,
-        placement: () => cluster.declaration.strategy.placement,
-        sessions: () => cluster.declaration.strategy.sessions,
-        leases: cluster.catalog().leases,
-        certificateAuthority: () => access.certificateAuthority(),
-        onAuthorityChange: (listener) => access.onChange?.(listener) ?? (() => undefined),
-      }).start(context);
+    async start({ catalog, clock, logger, metrics, signal }) {
+      const { cluster, nodes, access, faces, random, tasks } = await node;
       const stop = new AbortController();
-      const faceControllers = runFaceControllers(faces, {
-        ...{ nodes, access, clock, random, logger },
-        objects: objectCatalog(catalog, codec),
-        agents,
-        signal: AbortSignal.any([context.signal, stop.signal]),
-      });
+      const services: TaskServices = {
+        ...{ catalog, nodes, access, agents, clock, random, logger, metrics },
+        leases: cluster.catalog().leases,
+        strategy: () => cluster.declaration.strategy,
+        signal: AbortSignal.any([signal, stop.signal]),
+      };
+      const running = Promise.all([runBuiltInControllers(tasks, services), runFaceControllers(faces, tasks, services)]);
       return {
         async [Symbol.asyncDispose]() {
           stop.abort();
-          await Promise.all([builtIn[Symbol.asyncDispose](), faceControllers]);
+          await running;
         },
       };
     },
   };
+}
+
+/** Runs the scheduler and the built-in controllers until the signal aborts. */
+export function runBuiltInControllers(tasks: TaskRunner, services: TaskServices): Promise<void> {
+  return retry("controllers failed; retrying", services, async () => {
+    if (!tasks.isInUse) await runUntilWorkloadsExist(services);
+    await tasks.run({ kind: "workloads" }, services);
+  });
+}
+
+async function runUntilWorkloadsExist(services: TaskServices): Promise<void> {
+  const stop = new AbortController();
+  let running: Promise<void> | undefined;
+  try {
+    await untilExists(workloadTriggers, services, () => {
+      running = runTask({ kind: "workloads" }, { ...services, signal: stop.signal });
+    });
+  } finally {
+    stop.abort();
+    await running;
+  }
+}
+
+/** Loads the controllers once this node is a master of a cluster with workloads, so that a takeover does not wait for a new thread. */
+export async function standBy(context: ServiceContext): Promise<void> {
+  const { node, nodes, tasks, signal } = context;
+  const isMaster = Promise.withResolvers<void>();
+  const check = (): void => {
+    if (nodes.formation().nodes.get(node.id)?.role === "master") isMaster.resolve();
+  };
+  const unsubscribe = nodes.onChange(check);
+  onAbort(signal, isMaster.resolve);
+  check();
+  await isMaster.promise.finally(unsubscribe);
+  // It fails only without a quorum, which others report.
+  await retry("failed to look for workloads", { ...context, logger: silentLogger }, async () => {
+    await untilExists(workloadTriggers, context);
+    tasks.preloadWorkloads();
+  });
 }
 
 /** Marks a new cluster as having no dormant objects, as soon as it accepts writes. */

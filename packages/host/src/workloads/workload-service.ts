@@ -1,7 +1,7 @@
 import type { AgentAccess } from "@revoada/fabric";
 import { registerPodControl } from "../control/pod-control.ts";
 import type { ServiceContext, ServiceInstance } from "../service.ts";
-import { controllersOf, markFounded } from "./controllers.ts";
+import { controllersOf, markFounded, standBy } from "./controllers.ts";
 import { PodRunner, type WorkloadOptions } from "./pod-runner.ts";
 
 /** Runs the node's agent, and the scheduler and controllers while this node holds their duty. */
@@ -24,6 +24,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
     start(context) {
       const { cluster, control, nodes } = context;
       if (cluster.origin().founding) void markFounded(cluster, context);
+      void standBy(context);
       registerPodControl(control, { nodes, agents });
       pods = new PodRunner({ ...context, ...options });
       node.resolve(context);

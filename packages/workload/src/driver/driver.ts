@@ -56,9 +56,14 @@ interface Session {
   readonly list: InitialList;
 }
 
+/** The part of a duty's context that the controllers use. */
+export type DriverContext = Pick<DutyContext, "clock" | "logger" | "metrics" | "signal"> & {
+  readonly catalog: PrivateCatalog;
+};
+
 /** Runs controllers and scheduler for as long as this master holds the duty. */
 export class WorkloadDriver implements AsyncDisposable {
-  readonly #context: DutyContext;
+  readonly #context: DriverContext;
   readonly #options: WorkloadDutyOptions;
   readonly #closing = new AbortController();
   readonly #signal: AbortSignal;
@@ -72,7 +77,7 @@ export class WorkloadDriver implements AsyncDisposable {
   /** Adapts separately, so that contended tasks do not shrink the transactions of the others. */
   #maxContendedWrites = maxWrites;
 
-  constructor(context: DutyContext, options: WorkloadDutyOptions) {
+  constructor(context: DriverContext, options: WorkloadDutyOptions) {
     this.#context = context;
     this.#options = options;
     this.#signal = AbortSignal.any([context.signal, this.#closing.signal]);

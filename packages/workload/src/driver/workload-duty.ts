@@ -1,5 +1,5 @@
 import type { Duty } from "@revoada/fabric";
-import { WorkloadDriver } from "./driver.ts";
+import { type DriverContext, WorkloadDriver } from "./driver.ts";
 import type { WorkloadDutyOptions } from "./options.ts";
 
 /**
@@ -13,7 +13,9 @@ import type { WorkloadDutyOptions } from "./options.ts";
  * workloadDuty({ codec, nodes: () => nodes, random: hostRandom(), placement: () => strategy.placement, leases });
  * ```
  */
-export function workloadDuty(options: WorkloadDutyOptions): Duty {
+export function workloadDuty(
+  options: WorkloadDutyOptions,
+): Omit<Duty, "start"> & { start(context: DriverContext): Promise<AsyncDisposable> } {
   return {
     name: "workloads",
     kind: "singleton",

@@ -102,6 +102,10 @@ function faceText({ package: name, api, endpoints, state, error }: NodeStatus["f
   return { text: `${api ?? name} ${state}${error === undefined ? "" : `: ${error}`}`, style: "yellow" };
 }
 
+function restartText({ task, count, error }: NonNullable<NodeStatus["restarts"]>[number]): Cell {
+  return { text: `${task} ${count === 1 ? "once" : `${count} times`}: ${error}`, style: "yellow" };
+}
+
 function runtimesText(runtimes: NodeStatus["runtimes"]): Cell {
   if (runtimes.length === 0) return { text: "none (--processes on lets pods run commands of this node)", style: "dim" };
   const texts = runtimes.map(({ name, detail, state, error }) =>
@@ -142,6 +146,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ...operatorFacts(status),
       ["resources", String(status.resources)],
       ...status.faces.map((face) => ["face", faceText(face)] as const),
+      ...(status.restarts ?? []).map((restart) => ["restarted", restartText(restart)] as const),
       ["runtimes", runtimesText(status.runtimes)],
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],

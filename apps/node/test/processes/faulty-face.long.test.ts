@@ -1,0 +1,80 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
+import { revoada, workspace } from "./revoada.ts";
+
+/** The faults are repeated for this long; by default, each happens once. */
+const faultsMs = 1000 * Number(process.env["FAULT_SECONDS"] ?? 0);
+const faultyFace = new URL("../../../../packages/host/test/thread/faulty-face.ts", import.meta.url);
+const patient = { timeout: 30_000 + faultsMs, interval: 200 };
+
+/** Three daemons with the timeouts of the default strategy. */
+async function startFleet(): Promise<Fleet> {
+  const directory = workspace();
+  mkdirSync(join(directory, "faulty"));
+  writeFileSync(join(directory, "faulty/package.json"), '{ "type": "module" }');
+  writeFileSync(join(directory, "faulty/plugin.js"), `export * from "${faultyFace.href}";`);
+  const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
+  const fleet = new Fleet({
+    directory,
+    size: 3,
+    extraArguments: "--processes own-user --admin-listen 127.0.0.1:0 --face faulty --face-memory 256Mi".split(" "),
+    hostOf: () => ({ program, detached: false, environment: { NODE_PATH: directory } }),
+  });
+  onTestFinished(() => fleet[Symbol.asyncDispose]());
+  await fleet.form();
+  await fleet.whole({ alive: 3 });
+  return fleet;
+}
+
+/** Scales a Deployment, and waits until its pods run. */
+async function scale(daemon: Daemon, replicas: number): Promise<void> {
+  const labels = { app: "web" };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "main", command: ["sleep", "900"] }] } };
+  const spec = { replicas, selector: { matchLabels: labels }, template };
+  const metadata = { name: "web", namespace: "default" };
+  const body = Buffer.from(JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }));
+  await daemon.ask(({ face }) => face.apply({ format: "json", body }));
+  const pods = async () => (await revoada("get", "pods", "--data-dir", daemon.directory)).out.match(/1\/1 +Running/g);
+  await expect.poll(pods, patient).toHaveLength(replicas);
+}
+
+/** All that an election, a suspicion, a takeover or a moved pod would change. */
+async function standing(daemon: Daemon) {
+  const { consensus, chain, admin } = await daemon.status();
+  const page = await (await fetch(`http://${admin}/metrics`)).text();
+  const counters = page.match(/^revoada_(raft_elections|membership_transitions|cluster_duty_starts)_total.*/gm);
+  const { items: pods } = await daemon.ask(({ face }) => face.list({ kind: "Pod" }, { format: "json" }));
+  return { term: consensus.term, height: chain.height, counters, pods };
+}
+
+async function provoke(daemon: Daemon, fault: string, error: string): Promise<void> {
+  const face = async () => (await daemon.status()).faces[0];
+  const restarts = async () => (await daemon.status()).restarts?.find(({ task }) => task === "face/faulty");
+  await expect.poll(face, patient).toMatchObject({ state: "serving" });
+  const count = ((await restarts())?.count ?? 0) + 1;
+  await fetch(`${(await face())?.endpoints[0]}/${fault}`);
+  await expect.poll(restarts, patient).toMatchObject({ count, error: expect.stringContaining(error) });
+}
+
+test(
+  "a face that spins or allocates without end causes no election or suspicion, and moves no pod",
+  { timeout: 180_000 + faultsMs },
+  async () => {
+    const fleet = await startFleet();
+    await scale(fleet.founder, 3);
+    const { daemon: leader } = await fleet.leader();
+    const before = await Promise.all(fleet.daemons.map(standing));
+    expect(before[0]?.counters).toContainEqual(expect.stringContaining("membership_transitions"));
+    const endMs = performance.now() + faultsMs;
+    do {
+      await provoke(leader, "spin", "held its event loop");
+      // One of them also runs the scheduler in that thread.
+      for (const daemon of fleet.daemons) await provoke(daemon, "objects", "its limit is 256 MiB");
+    } while (performance.now() < endMs);
+    expect(await Promise.all(fleet.daemons.map(standing))).toEqual(before);
+    expect((await revoada("status", "--data-dir", leader.directory)).out).toMatch(/restarted +face\/faulty \d+ times/);
+    await scale(leader, 4);
+  },
+);

@@ -1,0 +1,32 @@
+/** The entry of a thread that runs tasks. */
+import { type MessagePort, parentPort, workerData } from "node:worker_threads";
+import type { FacePlugin, FacePluginModule } from "@revoada/fabric";
+import { Channel } from "./channel.ts";
+import type { PluginSource, TaskPort, ThreadApi } from "./protocol.ts";
+import { acceptTask } from "./remote-services.ts";
+import { runTask } from "./task.ts";
+
+async function loadPlugin({ module, settings }: PluginSource): Promise<FacePlugin> {
+  return ((await import(module)) as FacePluginModule).facePlugin(settings);
+}
+
+void new Channel<object, ThreadApi>(workerData as MessagePort, {
+  ping: () => undefined,
+  async preload([source]) {
+    await (source === undefined ? import("@revoada/workload") : (await loadPlugin(source)).serve?.());
+  },
+  // Unlike `--expose-gc`, this changes nothing for the rest of the process. The session has no socket.
+  async collectGarbage() {
+    const { Session } = await import("node:inspector/promises");
+    const session = new Session();
+    session.connect();
+    await session.post("HeapProfiler.collectGarbage");
+    setImmediate(() => session.disconnect());
+  },
+});
+
+parentPort?.on("message", (port: TaskPort) =>
+  acceptTask(port, async (task, services) =>
+    runTask(task.kind === "workloads" ? task : { ...task, plugin: await loadPlugin(task.plugin) }, services),
+  ),
+);

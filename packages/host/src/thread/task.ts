@@ -1,0 +1,80 @@
+import { once } from "node:events";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import type {
+  FabricStrategy,
+  FaceEndpoint,
+  FaceNode,
+  FacePlugin,
+  Leases,
+  PrivateCatalog,
+  ServedFaceContext,
+  ServedFaceManifest,
+} from "@revoada/fabric";
+import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+
+/** Work whose cost users control: a served face, the controller of a face, or the built-in controllers with the scheduler. */
+export type Task<Plugin = FacePlugin> =
+  /** The face gets a directory below `node.directory`. */
+  | { readonly kind: "face"; readonly plugin: Plugin; readonly node: FaceNode }
+  | { readonly kind: "controller"; readonly plugin: Plugin }
+  | { readonly kind: "workloads"; readonly plugin?: undefined };
+
+/** What a task uses of its node. */
+export interface TaskServices extends Omit<ServedFaceContext, "node" | "objects" | "keys" | "formats"> {
+  /** For controllers, its writes carry the fence of their duty. */
+  readonly catalog: PrivateCatalog;
+  readonly leases: Pick<Leases, "list">;
+  readonly strategy: () => FabricStrategy;
+  /** Called when a face is loaded, and with its endpoints when it is served. */
+  readonly onFace?: (manifest: ServedFaceManifest, endpoints?: readonly FaceEndpoint[]) => void;
+}
+
+/** Runs a task in this thread until the signal aborts. Rejects if it fails to start. */
+export async function runTask(task: Task, services: TaskServices): Promise<void> {
+  const attempt = new AbortController();
+  const signal = AbortSignal.any([services.signal, attempt.signal]);
+  try {
+    const started = await start(task, { ...services, signal });
+    if (!signal.aborted) await once(signal, "abort");
+    await started?.[Symbol.asyncDispose]();
+  } finally {
+    attempt.abort();
+  }
+}
+
+async function start(task: Task, services: TaskServices): Promise<AsyncDisposable | void> {
+  const { catalog, leases, strategy, onFace, ...context } = services;
+  const { access, nodes, random, signal } = context;
+  const formats = defaultFormats();
+  const codec = storedObjectCodec(formats);
+  const objects = objectCatalog(catalog, codec);
+  if (task.kind === "workloads") {
+    const { workloadDuty } = await import("@revoada/workload");
+    return workloadDuty({
+      ...{ codec, random, leases },
+      nodes: () => nodes,
+      placement: () => strategy().placement,
+      sessions: () => strategy().sessions,
+      certificateAuthority: () => access.certificateAuthority(),
+      onAuthorityChange: (listener) => access.onChange?.(listener) ?? (() => undefined),
+    }).start(services);
+  }
+  if (task.kind === "controller") {
+    const controller = await task.plugin.controller?.();
+    signal.throwIfAborted();
+    return controller?.start({ ...context, objects });
+  }
+  const face = await task.plugin.serve?.();
+  if (face === undefined) throw new Error(`the source of the plugin ${task.plugin.name} serves no face`);
+  const { manifest } = face;
+  onFace?.(manifest);
+  const node = { ...task.node, directory: join(task.node.directory, manifest.name) };
+  const keys = privateCatalog(catalog, `face.${manifest.name}`);
+  await mkdir(node.directory, { recursive: true, mode: 0o700 });
+  signal.throwIfAborted();
+  const started = await face.start({ ...context, node, objects, keys, formats });
+  if (!signal.aborted) onFace?.(manifest, started.endpoints);
+  return started;
+}
