@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { Budget, BudgetExceededError, ifBrief, spend } from "./budget.ts";
 export { type EncodedDocument, encodeStoredBody } from "./encode-body.ts";
 export type { TextPosition } from "./errors.ts";
 export {
@@ -19,7 +20,15 @@ export { maxDepth, maxDocumentBytes, maxDocuments } from "./plain.ts";
 export { defaultFormats, formatRegistry } from "./registry.ts";
 export { inNamespace } from "./in-namespace.ts";
 export { storedObjectCodec } from "./object-codec.ts";
-export { decodeStored, encodeStored, storedBody, storedMayHaveField, type StoredValue, storedValue } from "./stored.ts";
+export {
+  bytesToConvert,
+  decodeStored,
+  encodeStored,
+  storedBody,
+  storedMayHaveField,
+  type StoredValue,
+  storedValue,
+} from "./stored.ts";
 export { decodeText } from "./text.ts";
 export { yamlFormat } from "./yaml.ts";
 export { writeYaml } from "./yaml/writer.ts";

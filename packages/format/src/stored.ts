@@ -96,6 +96,13 @@ export function storedMayHaveField(bytes: Uint8Array, name: string): boolean {
   return false;
 }
 
+/** How many bytes {@link storedBody} has to convert to give a stored resource in `format`, by default its own. Reads only the header. */
+export function bytesToConvert(bytes: Uint8Array, format?: ResourceFormat): number {
+  if (bytes[1] === compressedVersion) return Math.max(bytes.length, compressedFromBytes);
+  const isExact = bytes[3 + (bytes[2] ?? 0) - 0x60] === exactContent;
+  return isExact && (format === undefined || hasTextAt(bytes, 3, format)) ? 0 : bytes.length;
+}
+
 function hasTextAt(bytes: Uint8Array, start: number, text: string): boolean {
   for (let index = 0; index < text.length; index++) if (bytes[start + index] !== text.charCodeAt(index)) return false;
   return true;

@@ -1,3 +1,4 @@
+import { spend } from "../budget.ts";
 import { HclError } from "./errors.ts";
 import type { HclRange } from "./syntax.ts";
 
@@ -37,6 +38,7 @@ export class Cursor {
   }
 
   lookAhead(pattern: RegExp): string | undefined {
+    spend(4);
     pattern.lastIndex = this.#offset;
     return pattern.exec(this.#file.text)?.[0];
   }

@@ -1,4 +1,5 @@
 import type { PlainValue } from "@revoada/fabric";
+import { Budget } from "../budget.ts";
 import { maxDepth, maxDocumentBytes } from "../plain.ts";
 import { HclLimitError } from "./errors.ts";
 import type { HclRange } from "./syntax.ts";
@@ -53,6 +54,8 @@ export class HclBudget {
   #recursion = 0;
 
   spend(steps: number, range: HclRange): void {
+    // A file has its own limit also where no request pays for it.
+    Budget.running?.spend(16 * steps);
     this.#steps += steps;
     if (this.#steps > maxSteps) exceeded(range, `${maxSteps} steps`);
   }

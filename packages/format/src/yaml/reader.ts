@@ -1,5 +1,6 @@
 import type { PlainValue } from "@revoada/fabric";
 import { describeValue } from "@revoada/fabric";
+import { spend } from "../budget.ts";
 import { maxDepth } from "../plain.ts";
 import { YamlFault } from "./fault.ts";
 import {
@@ -124,6 +125,7 @@ class DocumentReader {
   }
 
   #node(place: Place, depth: number): Weighed {
+    spend(20);
     const { anchor, tag } = this.#properties();
     const token = this.#scanner.peek();
     if (token.type === "alias") {
@@ -165,6 +167,7 @@ class DocumentReader {
     // Also rejects recursive aliases: an anchor is recorded only when its node is complete.
     if (target === undefined)
       throw new YamlFault(`no anchor &${text} before this; put a text that begins with '*' in quotes`, offset);
+    spend(target.weight);
     this.#growth += target.weight;
     if (this.#growth > maxAliasGrowth)
       throw new YamlFault(`aliases make the text more than ${maxAliasGrowth} characters larger`, offset);
