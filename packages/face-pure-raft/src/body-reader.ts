@@ -1,83 +1,95 @@
-import { Worker } from "node:worker_threads";
-import type { FaceComponents } from "@revoada/fabric";
-import { defaultFormats } from "@revoada/format";
+import { type CatalogEntry, type FaceComponents, isFabricError, type StoredResource } from "@revoada/fabric";
+import { TaskThread } from "@revoada/fabric/node";
+import { bytesToConvert, defaultFormats, ifBrief } from "@revoada/format";
 import { FaceInternalError } from "./errors.ts";
-import { readBody, type BodyInput, type EncodedResource } from "./read-body.ts";
-import type { ReadingAnswer } from "./reading-thread.ts";
-import { carriedError } from "./wire/failure.ts";
+import {
+  type Body,
+  type BodyInput,
+  type Conversion,
+  convertStored,
+  type EncodedResource,
+  readBody,
+} from "./read-body.ts";
+import type * as tasks from "./reading-thread.ts";
 
 /** Larger bodies would keep the event loop for too long: a megabyte of YAML takes a tenth of a second. */
 const maxInlineBytes = 32 * 1024;
-const idleMs = 30_000;
+const maxConvertedBytesPerTurn = 64 * 1024;
 
-/** The worker's extension follows this file's: `.ts` from sources, `.js` when compiled. */
-const threadUrl = import.meta.url.endsWith(".ts")
-  ? new URL("./reading-thread.ts", import.meta.url)
-  : new URL("./reading-thread.js", import.meta.url);
-
-interface Waiting {
-  readonly resolve: (resources: readonly EncodedResource[]) => void;
-  readonly reject: (error: Error) => void;
+function resourceOf(
+  { modRevision: revision, lease }: CatalogEntry,
+  { ref }: Conversion,
+  { format, body }: Body,
+): StoredResource {
+  return lease === undefined ? { ref, revision, format, body } : { ref, revision, format, body, lease };
 }
 
-/** Reads bodies; large ones in a thread, which is started when it is needed and ended when it has been idle for 30 s. */
+function skipDamaged(error: unknown): undefined {
+  if (!isFabricError(error, "FACE_STORED_INVALID", "FORMAT_INVALID")) throw error;
+}
+
+/** Converts between bodies and stored resources: small ones synchronously, large ones in a thread. */
 export class BodyReader {
   readonly #components: Pick<FaceComponents, "formats" | "clock" | "logger">;
-  #thread: Worker | undefined;
-  /** The thread answers in order. */
-  #waiting: Waiting[] = [];
-  #cancelEnd: (() => void) | undefined;
+  /** Absent with other formats than those of `@revoada/format`, which the thread cannot load. */
+  readonly #thread: TaskThread<typeof tasks> | undefined;
+  #listedBytes = 0;
 
   constructor(components: Pick<FaceComponents, "formats" | "clock" | "logger">) {
     this.#components = components;
+    if (components.formats === defaultFormats()) this.#thread = new TaskThread("./reading-thread", import.meta.url);
   }
 
-  /** Small bodies are read synchronously. */
+  /** The resources of a body. */
   read(input: BodyInput): readonly EncodedResource[] | Promise<readonly EncodedResource[]> {
     const { formats } = this.#components;
-    // The thread has the formats of `@revoada/format` and no others.
-    if (input.body.length <= maxInlineBytes || formats !== defaultFormats()) return readBody(formats, input);
-    const { format, source } = input;
-    const body = new Uint8Array(input.body);
-    this.#cancelEnd?.();
-    const thread = (this.#thread ??= this.#start());
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
-      thread.postMessage({ format, body, ...(source === undefined ? {} : { source }) }, [body.buffer]);
-    });
+    if (this.#thread === undefined) return readBody(formats, input);
+    const { format, body, source } = input;
+    // Aliases can make a small body costly.
+    const resources = body.length <= maxInlineBytes ? ifBrief(() => readBody(formats, input)) : undefined;
+    if (resources !== undefined) return resources;
+    return this.#thread
+      .run("read", { format, body: new Uint8Array(body), ...(source === undefined ? {} : { source }) })
+      .catch((error: unknown) => this.#fail(error));
   }
 
-  /** Stops the thread and rejects its pending reads. */
+  /** A stored entry as a resource. */
+  resource(entry: CatalogEntry, conversion: Conversion): StoredResource | Promise<StoredResource> {
+    if (this.#thread === undefined || bytesToConvert(entry.value, conversion.format) <= maxConvertedBytesPerTurn)
+      return resourceOf(entry, conversion, convertStored(this.#components.formats, entry.value, conversion));
+    return this.#thread.run("convert", new Uint8Array(entry.value), conversion).then(
+      (body) => resourceOf(entry, conversion, body),
+      (error: unknown) => this.#fail(error),
+    );
+  }
+
+  /** For lists and watches: lets other work run between entries, and gives undefined for a damaged one. */
+  listed(
+    entry: CatalogEntry,
+    conversion: Conversion,
+  ): StoredResource | undefined | Promise<StoredResource | undefined> {
+    if (this.#listedBytes > maxConvertedBytesPerTurn) {
+      this.#listedBytes = 0;
+      const turn = new Promise<void>((resolve) => this.#components.clock.nextTurn(resolve));
+      return turn.then(() => this.listed(entry, conversion));
+    }
+    this.#listedBytes += entry.value.length;
+    try {
+      const resource = this.resource(entry, conversion);
+      return resource instanceof Promise ? resource.catch(skipDamaged) : resource;
+    } catch (error) {
+      return skipDamaged(error);
+    }
+  }
+
+  /** Stops the thread and rejects its pending work. */
   close(): void {
-    this.#cancelEnd?.();
-    const thread = this.#thread;
-    if (thread === undefined) return;
-    this.#ended(thread);
-    void thread.terminate();
+    this.#thread?.stop();
   }
 
-  #start(): Worker {
-    const thread = new Worker(threadUrl, { name: "revoada-bodies" });
-    thread.unref();
-    thread.on("message", (answer: ReadingAnswer) => this.#take(answer));
-    thread.on("error", (error) => {
-      this.#components.logger.error("the thread that reads large bodies failed", { error });
-      this.#ended(thread);
-    });
-    thread.on("exit", () => this.#ended(thread));
-    return thread;
-  }
-
-  #take(answer: ReadingAnswer): void {
-    const waiting = this.#waiting.shift();
-    if ("resources" in answer) waiting?.resolve(answer.resources);
-    else waiting?.reject(carriedError(answer.failure) ?? new FaceInternalError());
-    if (this.#waiting.length === 0) this.#cancelEnd = this.#components.clock.schedule(idleMs, () => this.close());
-  }
-
-  #ended(thread: Worker): void {
-    if (this.#thread !== thread) return;
-    this.#thread = undefined;
-    for (const { reject } of this.#waiting.splice(0)) reject(new FaceInternalError());
+  #fail(error: unknown): never {
+    if (isFabricError(error) && error.code !== "FABRIC_TASK_FAILED") throw error;
+    this.#components.logger.error("the thread that converts large bodies failed", { error });
+    throw new FaceInternalError();
   }
 }

@@ -28,7 +28,7 @@ import { BodyReader } from "./body-reader.ts";
 import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";
 import { faceLeases } from "./leases.ts";
 import { linkSignals } from "./link-signals.ts";
-import { defaultPageLimits, type PageLimits, type PageRequest, readPage, resourceOf } from "./pages.ts";
+import { defaultPageLimits, type PageLimits, type PageRequest, readPage } from "./pages.ts";
 import { changeEvents, type ResetEvent, stateEvents } from "./watch-events.ts";
 
 export interface PureRaftFaceOptions {
@@ -127,7 +127,7 @@ class PureRaftFace implements Face {
     const stale = options.consistency === "stale" ? await this.#catalog.range({ start: key }, options) : undefined;
     const entry = stale === undefined ? await this.#catalog.get(key, options) : stale.entries[0];
     if (entry === undefined) throw new FaceResourceNotFoundError(checked);
-    const found = resourceOf(this.#formats, entry, { format, strict: true, ref: checked });
+    const found = await this.#reader.resource(entry, { format, strict: true, ref: checked });
     return stale === undefined ? found : { ...found, ageMs: stale.ageMs };
   }
 
@@ -136,7 +136,13 @@ class PureRaftFace implements Face {
     options: FaceReadOptions & { readonly limit?: number; readonly next?: string } = {},
   ): Promise<ResourceList> {
     this.#requireRunning();
-    const parts = { catalog: this.#catalog, formats: this.#formats, limits: this.#limits, clock: this.#clock };
+    const parts = {
+      catalog: this.#catalog,
+      formats: this.#formats,
+      reader: this.#reader,
+      limits: this.#limits,
+      clock: this.#clock,
+    };
     return readPage(parts, { ...options, selector: parseResourceSelector(selector) });
   }
 
@@ -181,7 +187,7 @@ class PureRaftFace implements Face {
     this.#subscribers++;
     try {
       let next = from ?? (((yield* this.#state(checked, format, signal)) + 1) as Revision);
-      const parts = { catalog: this.#catalog, formats: this.#formats };
+      const parts = { catalog: this.#catalog, reader: this.#reader };
       for (;;) {
         const reset = yield* changeEvents(parts, { selector: checked, fromRevision: next, format, signal });
         if (reset === undefined) break;
@@ -205,7 +211,13 @@ class PureRaftFace implements Face {
     signal: AbortSignal,
     reset?: ResetEvent,
   ): AsyncGenerator<ResourceWatchEvent, Revision, undefined> {
-    const parts = { catalog: this.#catalog, formats: this.#formats, limits: this.#limits, clock: this.#clock };
+    const parts = {
+      catalog: this.#catalog,
+      formats: this.#formats,
+      reader: this.#reader,
+      limits: this.#limits,
+      clock: this.#clock,
+    };
     // Only the first attempt reads at the revision of the reset. Another follows if that has been compacted.
     let pinned = reset?.revision;
     return stateEvents((next) => {

@@ -5,12 +5,10 @@ import {
   type FormatRegistry,
   findResourceRef,
   InvalidValueError,
-  isFabricError,
   matchesSelector,
   nextMatchingKey,
   type ResourceFormat,
   type ResourceList,
-  type ResourceRef,
   resourceRange,
   type ResourceSelector,
   type Revision,
@@ -18,7 +16,7 @@ import {
   type StoredResource,
 } from "@revoada/fabric";
 import { compareBytes, keyAfter } from "@revoada/fabric/util";
-import { decodeStored, storedBody, type StoredValue } from "@revoada/format";
+import type { BodyReader } from "./body-reader.ts";
 import { FaceInvalidPageTokenError } from "./errors.ts";
 import { decodePageToken, encodePageToken } from "./page-token.ts";
 
@@ -45,60 +43,12 @@ export interface PageRequest {
   readonly signal?: AbortSignal;
 }
 
-/** A stored entry as a resource. Unless `strict`, a value that the wanted format cannot represent comes in the format in which it was applied. */
-export function resourceOf(
-  formats: FormatRegistry,
-  entry: CatalogEntry,
-  options: { readonly format: ResourceFormat | undefined; readonly strict?: boolean; readonly ref: ResourceRef },
-): StoredResource {
-  const { ref } = options;
-  const stored = decodeStored(entry.value, ref);
-  const asked = options.format ?? stored.format;
-  const { format, body } =
-    options.strict === true
-      ? { format: asked, body: storedBody(formats, ref, stored, asked) }
-      : bodyInFormatOrOwn(formats, ref, stored, asked);
-  const resource = { ref, revision: entry.modRevision, format, body };
-  return entry.lease === undefined ? resource : { ...resource, lease: entry.lease };
-}
-
-/** For lists and watches, which one damaged entry must not end. Undefined for such an entry. */
-export function listedResourceOf(
-  formats: FormatRegistry,
-  entry: CatalogEntry,
-  options: { readonly format: ResourceFormat | undefined; readonly ref: ResourceRef },
-): StoredResource | undefined {
-  try {
-    return resourceOf(formats, entry, options);
-  } catch (error) {
-    if (isFabricError(error, "FACE_STORED_INVALID", "FORMAT_INVALID")) return undefined;
-    throw error;
-  }
-}
-
-/**
- * The body in `format`, or in the format in which the resource was applied where `format` cannot represent its value: one resource must not make a
- * whole list fail.
- */
-function bodyInFormatOrOwn(
-  formats: FormatRegistry,
-  ref: ResourceRef,
-  stored: StoredValue,
-  format: ResourceFormat,
-): { readonly format: ResourceFormat; readonly body: Uint8Array } {
-  try {
-    return { format, body: storedBody(formats, ref, stored, format) };
-  } catch (error) {
-    if (format === stored.format || !isFabricError(error, "FORMAT_INVALID")) throw error;
-    return { format: stored.format, body: storedBody(formats, ref, stored, stored.format) };
-  }
-}
-
 /** One page of a list, read at one revision in batches, so that memory is bounded by the page and not by the catalog. */
 export async function readPage(
   parts: {
     readonly catalog: Catalog;
     readonly formats: FormatRegistry;
+    readonly reader: BodyReader;
     readonly limits: PageLimits;
     readonly clock: Clock;
   },
@@ -106,7 +56,7 @@ export async function readPage(
   /** The revision of a first page. Default: the newest. */
   firstRevision?: Revision,
 ): Promise<ResourceList> {
-  const { catalog, formats, limits, clock } = parts;
+  const { catalog, formats, reader, limits, clock } = parts;
   const { selector, format, signal } = request;
   if (format !== undefined) formats.get(format);
   const most = checkLimit(request.limit, limits.items);
@@ -141,7 +91,8 @@ export async function readPage(
     for (const entry of range.entries) {
       const ref = findResourceRef(entry.key);
       const matches = ref !== undefined && matchesSelector(selector, ref);
-      const item = matches ? listedResourceOf(formats, entry, { format, ref }) : undefined;
+      const listed = matches ? reader.listed(entry, { format, ref }) : undefined;
+      const item = listed instanceof Promise ? await listed : listed;
       if (matches && item === undefined) from = keyAfter(entry.key);
       else if (item !== undefined) {
         bytes += item.body.length;

@@ -1,5 +1,13 @@
-import { type Face, type FormatRegistry, resourceKey, type ResourceRef } from "@revoada/fabric";
-import { encodeStoredBody } from "@revoada/format";
+import {
+  type Face,
+  type FormatRegistry,
+  isFabricError,
+  type ResourceFormat,
+  resourceKey,
+  type ResourceRef,
+  type StoredResource,
+} from "@revoada/fabric";
+import { decodeStored, encodeStoredBody, storedBody } from "@revoada/format";
 import { FaceDuplicateResourceError } from "./errors.ts";
 
 /** The fields of an apply that decoding needs. */
@@ -26,5 +34,28 @@ function checkUnique(documents: readonly { readonly ref: ResourceRef }[], source
     const name = `${ref.group ?? ""}/${ref.kind}/${ref.namespace ?? ""}/${ref.name}`;
     if (seen.has(name)) throw new FaceDuplicateResourceError(ref, source);
     seen.add(name);
+  }
+}
+
+/** How to present a stored resource. */
+export interface Conversion {
+  readonly ref: ResourceRef;
+  /** Default: the format in which it was applied. */
+  readonly format: ResourceFormat | undefined;
+  /** Unless set, a value that `format` cannot represent comes in its own format: one resource must not make a whole list fail. */
+  readonly strict?: boolean;
+}
+
+export type Body = Pick<StoredResource, "format" | "body">;
+
+/** The body of a stored resource. */
+export function convertStored(formats: FormatRegistry, bytes: Uint8Array, conversion: Conversion): Body {
+  const stored = decodeStored(bytes, conversion.ref);
+  const { ref, format = stored.format, strict = false } = conversion;
+  try {
+    return { format, body: storedBody(formats, ref, stored, format) };
+  } catch (error) {
+    if (strict || format === stored.format || !isFabricError(error, "FORMAT_INVALID")) throw error;
+    return { format: stored.format, body: storedBody(formats, ref, stored, stored.format) };
   }
 }

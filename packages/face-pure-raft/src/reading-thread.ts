@@ -1,27 +1,23 @@
-import { parentPort } from "node:worker_threads";
+/** The tasks of the thread for large bodies. Bytes are copied, because cloning a view would send its whole buffer. */
 import { defaultFormats } from "@revoada/format";
-import { readBody, type BodyInput, type EncodedResource } from "./read-body.ts";
-import { failureOf, type Failure } from "./wire/failure.ts";
+import {
+  type Body,
+  type BodyInput,
+  type Conversion,
+  convertStored,
+  type EncodedResource,
+  readBody,
+} from "./read-body.ts";
 
-/** The thread's response. Unexpected errors terminate the thread. */
-export type ReadingAnswer = { readonly resources: readonly EncodedResource[] } | { readonly failure: Failure };
-
-function answer(input: BodyInput): ReadingAnswer {
-  try {
-    const resources = readBody(defaultFormats(), input);
-    // Copied, because cloning a view would send its whole buffer.
-    return {
-      resources: resources.map(({ ref, key, value }) => ({
-        ref,
-        key: new Uint8Array(key),
-        value: new Uint8Array(value),
-      })),
-    };
-  } catch (error) {
-    const failure = failureOf(error);
-    if (failure === undefined) throw error;
-    return { failure };
-  }
+export function read(input: BodyInput): readonly EncodedResource[] {
+  return readBody(defaultFormats(), input).map(({ ref, key, value }) => ({
+    ref,
+    key: new Uint8Array(key),
+    value: new Uint8Array(value),
+  }));
 }
 
-parentPort?.on("message", (input: BodyInput) => parentPort?.postMessage(answer(input), []));
+export function convert(bytes: Uint8Array, conversion: Conversion): Body {
+  const { format, body } = convertStored(defaultFormats(), bytes, conversion);
+  return { format, body: new Uint8Array(body) };
+}

@@ -2,7 +2,6 @@ import {
   type Catalog,
   type CatalogEvent,
   findResourceRef,
-  type FormatRegistry,
   isFabricError,
   matchesSelector,
   resourceKeyMatcher,
@@ -13,7 +12,7 @@ import {
   type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
-import { listedResourceOf } from "./pages.ts";
+import type { BodyReader } from "./body-reader.ts";
 
 export type ResetEvent = Extract<ResourceWatchEvent, { type: "reset" }>;
 
@@ -48,7 +47,7 @@ export async function* stateEvents(
 
 /** Yields the changes that match a selector from a revision on, until the signal aborts or the catalog resets the watch. Returns that reset. */
 export async function* changeEvents(
-  parts: { readonly catalog: Catalog; readonly formats: FormatRegistry },
+  parts: { readonly catalog: Catalog; readonly reader: BodyReader },
   request: {
     readonly selector: ResourceSelector;
     readonly fromRevision: Revision;
@@ -56,7 +55,7 @@ export async function* changeEvents(
     readonly signal: AbortSignal;
   },
 ): AsyncGenerator<ResourceWatchEvent, ResetEvent | undefined, undefined> {
-  const { catalog, formats } = parts;
+  const { catalog, reader } = parts;
   const { selector, fromRevision, format, signal } = request;
   // Without a group, the range is the whole catalog.
   const hints = { matchesKey: resourceKeyMatcher(selector), resetEntries: false, previous: false };
@@ -64,23 +63,23 @@ export async function* changeEvents(
     if (batch.type === "progress") continue;
     if (batch.type === "reset") return { type: "reset", revision: batch.revision, reason: batch.reason };
     for (const event of batch.events) {
-      const matching = eventOf(formats, event, selector, format);
+      const matching = await eventOf(reader, event, selector, format);
       if (matching !== undefined) yield matching;
     }
   }
   return undefined;
 }
 
-function eventOf(
-  formats: FormatRegistry,
+async function eventOf(
+  reader: BodyReader,
   event: CatalogEvent,
   selector: ResourceSelector,
   format: ResourceFormat | undefined,
-): ResourceWatchEvent | undefined {
+): Promise<ResourceWatchEvent | undefined> {
   const ref = findResourceRef(event.type === "put" ? event.entry.key : event.key);
   if (ref === undefined || !matchesSelector(selector, ref)) return undefined;
   if (event.type === "delete") return { type: "deleted", ref, revision: event.modRevision };
   const type = event.entry.version === 1 ? "added" : "modified";
-  const resource = listedResourceOf(formats, event.entry, { format, ref });
+  const resource = await reader.listed(event.entry, { format, ref });
   return resource && { type, ...resource };
 }

@@ -1,6 +1,6 @@
-import { silentLogger } from "@revoada/fabric";
+import { type CatalogEntry, silentLogger } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { defaultFormats, formatRegistry, yamlFormat } from "@revoada/format";
+import { defaultFormats, encodeStored, formatRegistry, yamlFormat } from "@revoada/format";
 import { afterAll, expect, test } from "vitest";
 import { BodyReader } from "../src/body-reader.ts";
 import { readBody } from "../src/read-body.ts";
@@ -52,3 +52,23 @@ test("shutdown rejects bodies that are being parsed", async () => {
   other.close();
   expect(await code).toBe("FACE_INTERNAL");
 });
+
+test("a small body whose aliases multiply is read outside of the event loop", async () => {
+  const text = `apiVersion: v1\nkind: A\nmetadata: {name: a}\na: &a [${"[],".repeat(500)}]\nb: [${"*a ,".repeat(500)}]`;
+  await expect(reader.read({ format: "yaml", body: bytesOf(text) })).resolves.toHaveLength(1);
+});
+
+test.for([100_000, 2_000_000])(
+  "a stored resource of %i bytes is converted outside of the event loop",
+  async (length) => {
+    const ref = { kind: "A", name: "a" };
+    const text = "a".repeat(length);
+    const entry = { value: encodeStored("json", { ref, value: { text } }) } as CatalogEntry;
+    const work = reader.resource(entry, { ref, format: "yaml" });
+    expect(work).toBeInstanceOf(Promise);
+    expect(new TextDecoder().decode((await work).body)).toBe(`text: ${text}\n`);
+    expect(
+      await reader.listed({ ...entry, value: entry.value.subarray(0, -1) }, { ref, format: "yaml" }),
+    ).toBeUndefined();
+  },
+);

@@ -1,9 +1,7 @@
-/** The hashing thread. Its input arrives in a shared buffer. */
-import { parentPort, workerData } from "node:worker_threads";
+/** The task of the hashing thread. */
 import { hashGroups } from "./blake3.ts";
 
-const input = workerData as Uint8Array;
-
-parentPort?.on("message", ([length, firstGroup]: readonly [number, number]) => {
-  parentPort?.postMessage(new Uint8Array(hashGroups(input.subarray(0, length), firstGroup)), []);
-});
+/** Returns a copy, because cloning a view would send its whole buffer. */
+export function hash(bytes: Uint8Array, firstGroup: number): Uint8Array {
+  return new Uint8Array(hashGroups(bytes, firstGroup));
+}

@@ -124,9 +124,14 @@ function invalid(reason: string): RegistryError {
   return new RegistryError(400, "MANIFEST_INVALID", `invalid manifest: ${reason}`);
 }
 
+/** Parsing takes time by the number of values, and each follows a comma or a bracket. */
+const maxValues = 100_000;
+
 export function parseJson(bytes: Uint8Array): unknown {
+  const text = new TextDecoder().decode(bytes);
+  if (text.split(/[,[{]/, maxValues + 1).length > maxValues) throw invalid(`it has more than ${maxValues} values`);
   try {
-    return JSON.parse(new TextDecoder().decode(bytes));
+    return JSON.parse(text);
   } catch {
     throw invalid("it is not JSON");
   }

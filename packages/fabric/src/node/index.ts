@@ -16,3 +16,4 @@ export { systemClock } from "./system-clock.ts";
 export { systemRandom } from "./system-random.ts";
 export { replaceDurably, writeDurably } from "./durable-file.ts";
 export { readTar, type TarEntry } from "./tar.ts";
+export { TaskThread, type TaskThreadOptions } from "./task-thread.ts";

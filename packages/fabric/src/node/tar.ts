@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import type { ByteReader } from "./byte-reader.ts";
 
 /** A file or link of an archive. Paths are untrusted, and may contain `..`. A file's body must be read to its end before the next entry. */
@@ -42,8 +43,11 @@ function parseHeader(
  */
 export async function* readTar(reader: ByteReader, invalid: (reason: string) => Error): AsyncGenerator<TarEntry> {
   const extended = new Map<string, string>();
+  let headers = 0;
   while ((await reader.peek(blockBytes)).some(Boolean)) {
     const { type, path, link, mode, size } = parseHeader(await reader.read(blockBytes), extended, invalid);
+    // Entries in memory are read without any I/O that would let other work run.
+    if (++headers % 16 === 0) await setImmediate();
     if (!"xLK".includes(type)) extended.clear();
     if (type === "0") yield { type: "file", path, mode, body: reader.stream(size) };
     else if (size > maxMetadataBytes) throw invalid(`${path} has the unsupported type ${type}`);

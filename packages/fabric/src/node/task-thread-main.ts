@@ -1,0 +1,15 @@
+/** The entry of a task thread: calls the exports of the module that `workerData` names. */
+import { parentPort, workerData } from "node:worker_threads";
+
+/** The outcome of a task. Cloning drops an error's own fields, so they travel beside it. */
+export type TaskAnswer = { readonly result: unknown } | { readonly error: unknown; readonly fields: object };
+
+const tasks = (await import(workerData as string)) as Record<string, (...args: unknown[]) => unknown>;
+
+parentPort?.on("message", ([name, args]: readonly [string, unknown[]]) => {
+  try {
+    parentPort?.postMessage({ result: tasks[name]?.(...args) } satisfies TaskAnswer, []);
+  } catch (error) {
+    parentPort?.postMessage({ error, fields: { ...(error as object) } } satisfies TaskAnswer, []);
+  }
+});

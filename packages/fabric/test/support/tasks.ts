@@ -1,0 +1,15 @@
+import { threadId } from "node:worker_threads";
+
+export const identify = (label: string): readonly [string, number] => [label, threadId];
+
+export function refuse(): never {
+  throw Object.assign(new Error("refused"), { code: "TEST_REFUSED" });
+}
+
+export function block(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+}
+
+export function allocate(): number {
+  return Array.from({ length: 1_000 }, () => Array.from({ length: 20_000 }, () => 0)).length;
+}
