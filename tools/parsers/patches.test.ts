@@ -11,6 +11,7 @@ import {
   strategicMergePatch,
 } from "../../packages/face-k8s/src/schema/index.ts";
 import { isFabricError } from "../../packages/fabric/src/index.ts";
+import { Budget } from "../../packages/format/src/index.ts";
 import { withinDeadline } from "./within-deadline.ts";
 
 const type = "core.v1.Pod";
@@ -107,7 +108,7 @@ describe("a patch that is too long for quadratic time ends", () => {
       "deleted items": () =>
         strategic(podWith({ env }), podWith({ env: env.map((one) => ({ ...one, $patch: "delete" })) })),
       "one item many times": () =>
-        strategic(pod, { spec: { containers: env.map((one) => ({ name: "a", env: [one] })) } }),
+        new Budget().run(() => strategic(pod, { spec: { containers: env.map((one) => ({ name: "a", env: [one] })) } })),
       "deleted values": () =>
         strategic(podWith({}, { finalizers: texts }), { metadata: { "$deleteFromPrimitiveList/finalizers": texts } }),
       "merged keys": () =>

@@ -1,9 +1,12 @@
+import { spend } from "@revoada/format";
+import { maxListed } from "../api/status.ts";
 import type { PolicyRule } from "./authorizer.ts";
 
 /** Expands a rule into one rule per verb and resource or path. */
 function* parts(rule: PolicyRule): Generator<PolicyRule, void, undefined> {
   const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
   for (const verb of verbs) {
+    spend(apiGroups.length);
     for (const url of nonResourceURLs) yield { verbs: [verb], nonResourceURLs: [url] };
     for (const group of apiGroups)
       for (const resource of resources) {
@@ -28,6 +31,7 @@ function coversPath(own: readonly string[] | undefined, wanted: string): boolean
 
 function covers(own: PolicyRule, part: PolicyRule): boolean {
   const [verb = ""] = part.verbs;
+  spend(1 + own.verbs.length / 8);
   if (!hasAny(own.verbs, verb)) return false;
   const [url] = part.nonResourceURLs ?? [];
   if (url !== undefined) return coversPath(own.nonResourceURLs, url);
@@ -37,17 +41,21 @@ function covers(own: PolicyRule, part: PolicyRule): boolean {
     part.resourceNames ?? [],
   ];
   const names = own.resourceNames ?? [];
+  spend((names.length + (own.apiGroups?.length ?? 0) + (own.resources?.length ?? 0)) / 8);
   const hasName = names.length === 0 || (name !== undefined && names.includes(name));
   return hasAny(own.apiGroups, group) && coversResource(own.resources, resource) && hasName;
 }
 
-/** The permissions in `wanted` that `own` does not cover, grouped by resource. */
+/** The permissions in `wanted` that `own` does not cover, grouped by resource, as far as an answer lists them. */
 export function missingRules(own: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly PolicyRule[] {
   const missing = new Map<string, PolicyRule>();
-  for (const part of wanted.flatMap((rule) => [...parts(rule)])) {
+  for (const part of wanted.values().flatMap(parts)) {
+    spend(10);
     if (own.some((rule) => covers(rule, part))) continue;
     const key = JSON.stringify({ ...part, verbs: undefined });
     const known = missing.get(key);
+    if (known === undefined && missing.size === maxListed) break;
+    spend(key.length + 4 * (known?.verbs.length ?? 0));
     missing.set(key, known === undefined ? part : { ...known, verbs: [...new Set([...known.verbs, ...part.verbs])] });
   }
   return [...missing.values()];

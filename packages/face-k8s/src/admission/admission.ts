@@ -112,7 +112,11 @@ export class Admission {
 
   /** Runs the validating plugins. Deletions and connections have no other phase. */
   async review(request: AdmissionRequest): Promise<void> {
-    for (const rule of this.#rules) await rule.validate?.(request);
+    for (const rule of this.#rules) {
+      await rule.validate?.(request);
+      // `failurePolicy: Ignore` must not let a request skip checks by using up its budget.
+      request.target.budget?.spend(0);
+    }
   }
 }
 

@@ -6,6 +6,7 @@ import { at, isMap, type Json, type KubeObject, listAt, textAt, untyped } from "
 import { internalError, invalidObject } from "../api/status.ts";
 import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
+import { metered } from "../write/metered.ts";
 import { type Commit, commitWithShared } from "../write/shared-state.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
@@ -42,12 +43,15 @@ export class NodePorts implements AdmissionPlugin {
     const held = new Set(nodePortsOf(previous));
     // One Service may use a port for both TCP and UDP, so its own ports only count for random allocation.
     const own = new Set([...held, ...nodePortsOf(object)]);
+    const oldPorts = listAt(previous, "spec", "ports");
+    const names = new Set(ports.map((port) => at(port, "name")));
+    const renamed = oldPorts.filter((old) => !names.has(at(old, "name")));
     const errors: FieldError[] = [];
     for (const [index, port] of ports.entries()) {
       if (!isMap(port)) continue;
       const path = `spec.ports[${index}].nodePort`;
       if (port["nodePort"] === undefined && at(object, "spec", "allocateLoadBalancerNodePorts") === false) continue;
-      const wanted = port["nodePort"] ?? inheritedPort(port, ports, listAt(previous, "spec", "ports"));
+      const wanted = port["nodePort"] ?? metered(target, () => inheritedPort(port, ports, oldPorts, renamed));
       if (typeof wanted !== "number" || wanted === 0) port["nodePort"] = this.#choose(target, own);
       else if (!held.has(wanted) && this.#isTaken(target, wanted))
         errors.push(invalid(path, wanted, "provided port is already allocated"));
@@ -107,10 +111,14 @@ export class NodePorts implements AdmissionPlugin {
 }
 
 /** The node port that a Service port had before, or else that of the same port number under another protocol. */
-function inheritedPort(port: Json, ports: readonly unknown[], oldPorts: readonly unknown[]): unknown {
+function inheritedPort(
+  port: Json,
+  ports: readonly unknown[],
+  oldPorts: readonly unknown[],
+  renamed: readonly unknown[],
+): unknown {
   const withSame = (field: string, list: readonly unknown[]): readonly unknown[] =>
     list.filter((other) => at(other, field) === port[field]);
-  const renamed = oldPorts.filter((old) => !ports.some((other) => at(other, "name") === at(old, "name")));
   const taken = withSame("protocol", ports).map((other) => at(other, "nodePort"));
   return [...withSame("name", oldPorts), ...withSame("port", withSame("protocol", renamed)), ...withSame("port", ports)]
     .map((other) => at(other, "nodePort"))

@@ -7,6 +7,7 @@ import { policyCompiler as compiler } from "../schema/cel/mutations.ts";
 import { type Kind, resourceName } from "../kinds/kind.ts";
 import { ruleValue } from "../schema/cel/rule-values.ts";
 import { describeFailure } from "../schema/index.ts";
+import { metered } from "../write/metered.ts";
 import type { AdmissionRequest, AdmissionPlugin } from "./admission.ts";
 import {
   type ClusterFacts,
@@ -163,24 +164,27 @@ export class AdmissionPolicies implements AdmissionPlugin {
     if (kind === undefined) return request.object;
     try {
       let object = (await matchedObjects(request, kind, this.#dependencies)).object as KubeObject;
-      for (const given of await this.#values(policy, binding, request, kind)) {
-        if (!meetsConditions(listAt(policy, "spec", "matchConditions"), compiler, given)) continue;
-        for (const mutation of listAt(policy, "spec", "mutations")) {
-          const isPatch = textAt(mutation, "patchType") === "JSONPatch";
-          const values = { ...given, object: ruleValue(undefined, object) };
-          const expression = compiler.compile(
-            textAt(mutation, isPatch ? "jsonPatch" : "applyConfiguration", "expression"),
-          );
-          const result = jsonValue(expression.evaluate({ ...values, variables: variablesOf(policy, values) }));
-          object = isPatch ? patchIfTestsPass(object, result) : this.#dependencies.merge(kind, object, result as Json);
-        }
-      }
+      for (const given of await this.#values(policy, binding, request, kind))
+        object = metered(request.target, () => this.#mutated(policy, kind, object, given));
       return await unmatchedObject(request, object, this.#dependencies);
     } catch (error) {
       if (textAt(policy, "spec", "failurePolicy") === "Ignore") return request.object;
       const text = `policy '${policy.metadata.name}' with binding '${binding.metadata.name}' denied request: ${describeFailure(error)}`;
       throw denial(request, text, "Invalid");
     }
+  }
+
+  #mutated(policy: KubeObject, kind: Kind, original: KubeObject, given: Values): KubeObject {
+    let object = original;
+    if (!meetsConditions(listAt(policy, "spec", "matchConditions"), compiler, given)) return object;
+    for (const mutation of listAt(policy, "spec", "mutations")) {
+      const isPatch = textAt(mutation, "patchType") === "JSONPatch";
+      const values = { ...given, object: ruleValue(undefined, object) };
+      const expression = compiler.compile(textAt(mutation, isPatch ? "jsonPatch" : "applyConfiguration", "expression"));
+      const result = jsonValue(expression.evaluate({ ...values, variables: variablesOf(policy, values) }));
+      object = isPatch ? patchIfTestsPass(object, result) : this.#dependencies.merge(kind, object, result as Json);
+    }
+    return object;
   }
 
   #match(policy: KubeObject, binding: KubeObject, request: AdmissionRequest): Kind | undefined {
@@ -203,7 +207,7 @@ export class AdmissionPolicies implements AdmissionPlugin {
     if (kind === undefined) return [];
     try {
       return (await this.#values(policy, binding, request, kind)).flatMap((values) =>
-        failuresOf(policy, values, request),
+        metered(request.target, () => failuresOf(policy, values, request)),
       );
     } catch (error) {
       if (textAt(policy, "spec", "failurePolicy") === "Ignore") return [];
@@ -226,7 +230,10 @@ export class AdmissionPolicies implements AdmissionPlugin {
     };
     const authorizer = this.#dependencies.authorizer(target);
     const parameters = await this.#parameters(policy, binding, target);
-    return parameters.map((params) => ({ ...(ruleValue(undefined, { ...values, params }) as Values), authorizer }));
+    return parameters.map((params) => ({
+      ...(metered(target, () => ruleValue(undefined, { ...values, params })) as Values),
+      authorizer,
+    }));
   }
 
   /** The binding's parameter objects; `[null]` if the policy takes none. */

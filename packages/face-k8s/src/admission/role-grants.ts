@@ -3,6 +3,7 @@ import { describeGrant, missingRules } from "../access/grants.ts";
 import { equal, type KubeObject, textAt } from "../api/object.ts";
 import { forbiddenStatus, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
+import { metered } from "../write/metered.ts";
 import type { AdmissionRequest, AdmissionPlugin } from "./admission.ts";
 
 const rbac = "rbac.authorization.k8s.io";
@@ -18,7 +19,8 @@ const isSame = (one: KubeObject, other: KubeObject | undefined, ...fields: reado
 export function roleGrantRule(authorizer: Authorizer): AdmissionPlugin {
   const check = ({ target }: AdmissionRequest, wanted: readonly PolicyRule[]): void => {
     const { user, namespace, kind, name } = target;
-    const missing = missingRules([...authorizer.rules(user, namespace)], wanted);
+    const own = [...authorizer.rules(user, namespace)];
+    const missing = metered(target, () => missingRules(own, wanted));
     if (missing.length > 0) throw forbiddenStatus(resourceName(kind), name, describeGrant(user, missing));
   };
   const may = ({ target }: AdmissionRequest, verb: string, resource: string, name: string): boolean =>

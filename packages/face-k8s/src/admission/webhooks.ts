@@ -1,10 +1,11 @@
-import type { Logger } from "@revoada/fabric";
+import { isFabricError, type Logger } from "@revoada/fabric";
 import { equal, isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { jsonPatch } from "../api/patch-json.ts";
 import { badRequest, internalError, StatusError } from "../api/status.ts";
 import { callWebhook, type ServiceDialer } from "../http/backend.ts";
 import { ruleValue } from "../schema/cel/rule-values.ts";
 import { ExpressionCompiler } from "../schema/index.ts";
+import { metered } from "../write/metered.ts";
 import type { AdmissionRequest, AdmissionPlugin } from "./admission.ts";
 import {
   type ClusterFacts,
@@ -136,8 +137,12 @@ export class Webhooks implements AdmissionPlugin {
     try {
       const values = { object, oldObject, request: description };
       const conditions = listAt(webhook, "matchConditions");
-      const given = { ...(ruleValue(undefined, values) as Json), authorizer: this.#dependencies.authorizer(target) };
-      if (!meetsConditions(conditions, conditionCompiler, given)) return undefined;
+      const given = (): Json => ({
+        ...(ruleValue(undefined, values) as Json),
+        authorizer: this.#dependencies.authorizer(target),
+      });
+      if (conditions.length > 0 && !metered(target, () => meetsConditions(conditions, conditionCompiler, given())))
+        return undefined;
       if (isDryRun && !["None", "NoneOnDryRun"].includes(textAt(webhook, "sideEffects")))
         throw badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
       const sent = {
@@ -153,7 +158,7 @@ export class Webhooks implements AdmissionPlugin {
       response = mapAt(received, "response");
       if (response["uid"] !== description["uid"]) throw new Error("expected response.uid to be that of the request");
     } catch (error) {
-      if (error instanceof StatusError) throw error;
+      if (error instanceof StatusError || isFabricError(error, "FORMAT_BUDGET_EXCEEDED")) throw error;
       const text = `failed calling webhook ${JSON.stringify(name)}: ${error instanceof Error ? error.message : String(error)}`;
       if (textAt(webhook, "failurePolicy") !== "Ignore") throw internalError(text, error);
       this.#dependencies.logger.warn("ignoring a failed webhook", { webhook: name, error: text });

@@ -1,3 +1,5 @@
+import { spend } from "@revoada/format";
+
 interface Level {
   /** The keys of a map; absent in a list. */
   readonly keys?: Set<string>;
@@ -10,7 +12,9 @@ const token = /[{}[\],:]|"(?:[^"\\]|\\.)*"|[^\s{}[\],:"]+/gsu;
 /** The current field path, such as `spec.containers[0].image`. */
 function placeOf(levels: readonly Level[]): string {
   const parts = levels.map(({ keys, key, index }) => (keys === undefined ? `[${index}]` : `.${key}`));
-  return parts.join("").replace(/^\./, "");
+  const place = parts.join("");
+  spend(levels.length + place.length / 8);
+  return place.replace(/^\./, "");
 }
 
 function closingQuote(text: string, opening: number): number {
@@ -78,6 +82,7 @@ function* fieldsOf(
   const levels: Level[] = [];
   let isKey = false;
   for (const [part] of text.matchAll(token)) {
+    spend(4);
     const level = levels.at(-1);
     if (part === "{" || part === "[") {
       const isMap = part === "{";

@@ -1,3 +1,5 @@
+import { spend } from "@revoada/format";
+
 /** Kubernetes' types of field errors. */
 export type FieldErrorType =
   | "required"
@@ -26,45 +28,51 @@ export function showValue(value: unknown): string {
   return typeof value === "bigint" ? String(value) : JSON.stringify(value);
 }
 
+/** Errors are charged by their size, because each may quote a large value. */
+export function fieldError(path: string, fault: FieldErrorType, text: string): FieldError {
+  spend(200 + (path.length + text.length) / 2);
+  return { path, fault, text };
+}
+
 function withDetail(text: string, detail: string): string {
   return detail === "" ? text : `${text}: ${detail}`;
 }
 
 export function required(path: string, detail = ""): FieldError {
-  return { path, fault: "required", text: withDetail("Required value", detail) };
+  return fieldError(path, "required", withDetail("Required value", detail));
 }
 
 export function invalid(path: string, value: unknown, detail: string): FieldError {
-  return { path, fault: "invalid", text: withDetail(`Invalid value: ${showValue(value)}`, detail) };
+  return fieldError(path, "invalid", withDetail(`Invalid value: ${showValue(value)}`, detail));
 }
 
 export function unsupported(path: string, value: unknown, supported: readonly string[]): FieldError {
   const known = supported.map((one) => JSON.stringify(one)).join(", ");
-  return {
+  return fieldError(
     path,
-    fault: "unsupported",
-    text: `Unsupported value: ${showValue(value)}${supported.length === 0 ? "" : `: supported values: ${known}`}`,
-  };
+    "unsupported",
+    `Unsupported value: ${showValue(value)}${supported.length === 0 ? "" : `: supported values: ${known}`}`,
+  );
 }
 
 export function duplicate(path: string, value: unknown): FieldError {
-  return { path, fault: "duplicate", text: `Duplicate value: ${showValue(value)}` };
+  return fieldError(path, "duplicate", `Duplicate value: ${showValue(value)}`);
 }
 
 export function forbidden(path: string, detail: string): FieldError {
-  return { path, fault: "forbidden", text: withDetail("Forbidden", detail) };
+  return fieldError(path, "forbidden", withDetail("Forbidden", detail));
 }
 
 export function tooLong(path: string, maxBytes: number): FieldError {
-  return { path, fault: "too-long", text: `Too long: may not be more than ${maxBytes} bytes` };
+  return fieldError(path, "too-long", `Too long: may not be more than ${maxBytes} bytes`);
 }
 
 export function tooMany(path: string, actual: number, max: number): FieldError {
-  return { path, fault: "too-many", text: `Too many: ${actual}: must have at most ${max} item${max === 1 ? "" : "s"}` };
+  return fieldError(path, "too-many", `Too many: ${actual}: must have at most ${max} item${max === 1 ? "" : "s"}`);
 }
 
 export function notFoundField(path: string, value: unknown): FieldError {
-  return { path, fault: "not-found", text: `Not found: ${showValue(value)}` };
+  return fieldError(path, "not-found", `Not found: ${showValue(value)}`);
 }
 
 /** The `reason` of a Status cause, by error type. */

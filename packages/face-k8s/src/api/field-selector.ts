@@ -1,3 +1,4 @@
+import { checkTermCount } from "./label-selector.ts";
 import { badRequest } from "./status.ts";
 
 /** Reads a field as a string; empty if it is unset. */
@@ -23,6 +24,7 @@ function unescapeValue(text: string): string {
 function parseTerms(text: string): readonly Term[] {
   // A comma, an equals sign and a backslash within a value are escaped by a backslash.
   const parts = text.match(/(?:\\.|[^,\\])+/g) ?? [];
+  checkTermCount(parts.length);
   return parts.map((part) => {
     const [, field, operator, value = ""] = /^((?:\\.|[^=!\\])*)(==|=|!=)(.*)$/s.exec(part) ?? [];
     if (field === undefined) throw badRequest(`invalid selector: '${text}'; can't understand '${part}'`);

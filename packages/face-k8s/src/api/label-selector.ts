@@ -8,7 +8,7 @@ type Operator = "in" | "notin" | "=" | "==" | "!=" | ">" | "<" | "exists" | "!";
 interface Requirement {
   readonly key: string;
   readonly operator: Operator;
-  readonly values: readonly string[];
+  readonly values: ReadonlySet<string>;
 }
 
 /** A parsed label selector. */
@@ -22,6 +22,7 @@ interface Token {
   readonly text: string;
 }
 
+const maxTerms = 500;
 const tokenPattern = /[ \t\r\n]*(?:(==|!=|[=!<>(),])|([^ \t\r\n=!<>(),]+)|$)/y;
 
 function tokens(text: string): readonly Token[] {
@@ -84,7 +85,7 @@ class SelectorReader {
     checkPart("key", key, checkQualifiedName(key));
     const next = this.#peek();
     if (isMissing || next.type === "end" || next.type === ",")
-      return { key, operator: isMissing ? "!" : "exists", values: [] };
+      return { key, operator: isMissing ? "!" : "exists", values: new Set() };
     const operator = this.#operator();
     const values = operator === "in" || operator === "notin" ? this.#set() : [this.#exactValue()];
     for (const value of values) checkPart(key, value, checkLabelValue(value));
@@ -92,7 +93,7 @@ class SelectorReader {
       throw badRequest(
         `unable to parse requirement: values[0][${key}]: Invalid value: ${JSON.stringify(values[0])}: for 'Gt', 'Lt' operators, the value must be an integer`,
       );
-    return { key, operator, values };
+    return { key, operator, values: new Set(values) };
   }
 
   #operator(): Operator {
@@ -140,9 +141,9 @@ function meets(labels: Labels, { key, operator, values }: Requirement): boolean 
     case "!":
       return value === undefined;
     case "in":
-      return value !== undefined && values.includes(value);
+      return value !== undefined && values.has(value);
     case "notin":
-      return value === undefined || !values.includes(value);
+      return value === undefined || !values.has(value);
     case "=":
     case "==":
       return value === wanted;
@@ -158,8 +159,14 @@ function meets(labels: Labels, { key, operator, values }: Requirement): boolean 
 /** Parses a label selector such as `app=web,tier in (a,b),!old`. Throws a 400 for invalid syntax. */
 export function parseLabelSelector(text: string): LabelMatcher {
   const requirements = new SelectorReader(text).all();
+  checkTermCount(requirements.length);
   return {
     isEmpty: requirements.length === 0,
     matches: (labels) => requirements.every((one) => meets(labels ?? {}, one)),
   };
+}
+
+/** Each term is tested on every object of a list, and on every event for as long as a watch lasts. */
+export function checkTermCount(count: number): void {
+  if (count > maxTerms) throw badRequest(`the selector has ${count} terms, and at most ${maxTerms} are allowed`);
 }

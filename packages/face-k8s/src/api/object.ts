@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import type { KubernetesObject } from "@revoada/workload";
 
 /** A JSON object. Objects from the store are shared: copy one before changing it. */
@@ -54,6 +55,7 @@ export function isMap(value: unknown): value is Json {
 
 /** The value at a path; undefined if any step is missing. */
 export function at(value: unknown, ...path: readonly (string | number)[]): unknown {
+  spend(1);
   let current = value;
   for (const key of path) {
     if (typeof current !== "object" || current === null) return undefined;
@@ -95,6 +97,7 @@ export function numberAt(value: unknown, path: readonly (string | number)[], oth
 
 /** A deep copy without undefined fields. */
 export function copy<Value>(value: Value): Value {
+  spend(1);
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map((item) => copy(item as unknown)) as Value;
   const result: Json = {};
@@ -108,6 +111,7 @@ export function copy<Value>(value: Value): Value {
 
 /** Deep equality of JSON values. Ignores key order and undefined fields. */
 export function equal(one: unknown, other: unknown): boolean {
+  spend(1);
   if (one === other) return true;
   if (typeof one !== "object" || typeof other !== "object" || one === null || other === null) return false;
   if (Array.isArray(one) !== Array.isArray(other)) return false;
@@ -115,11 +119,26 @@ export function equal(one: unknown, other: unknown): boolean {
   const right = other as Json;
   const keysOf = (map: Json): readonly string[] => Object.keys(map).filter((key) => map[key] !== undefined);
   const keys = keysOf(left);
-  return keys.length === keysOf(right).length && keys.every((key) => equal(left[key], right[key]));
+  const otherCount = keysOf(right).length;
+  spend(keys.length + otherCount);
+  return keys.length === otherCount && keys.every((key) => equal(left[key], right[key]));
+}
+
+/** A text that is the same for exactly the values that are {@link equal}, to index them by. */
+export function equalityKey(value: unknown): string {
+  spend(4);
+  if (Array.isArray(value)) return `[${value.map(equalityKey).join()}]`;
+  if (!isMap(value)) return typeof value === "string" ? JSON.stringify(value) : String(value);
+  const names = Object.keys(value).filter((name) => value[name] !== undefined);
+  return `{${names
+    .toSorted()
+    .map((name) => `${JSON.stringify(name)}:${equalityKey(value[name])}`)
+    .join()}}`;
 }
 
 /** Converts a YAML or CEL value, which may hold big integers and Maps, to JSON. */
 export function jsonValue(value: unknown): unknown {
+  spend(2);
   if (typeof value === "bigint") return Number(value);
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(jsonValue);

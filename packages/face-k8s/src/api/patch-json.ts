@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import { checkDepth } from "../write/body.ts";
 import { copy, equal, isMap, type Json } from "./object.ts";
 import { badRequest, StatusError } from "./status.ts";
@@ -70,6 +71,7 @@ function change(
   const parent = read(document, path.slice(0, -1));
   if (Array.isArray(parent)) {
     const index = indexIn(parent, key, how === "add");
+    if (how !== "replace") spend((parent.length - index) / 16);
     if (how === "add") parent.splice(index, 0, value);
     else if (how === "remove") parent.splice(index, 1);
     else parent[index] = value;

@@ -192,7 +192,7 @@ export function statusOf(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
   const message = messageOf(error);
   if (!isFabricError(error)) return internalError(message, error);
-  if (error.code === "CATALOG_TOO_LARGE")
+  if (error.code === "CATALOG_TOO_LARGE" || error.code === "FORMAT_BUDGET_EXCEEDED")
     return new StatusError(413, "RequestEntityTooLarge", `Request entity too large: ${message}`);
   if (error.code === "FABRIC_INVALID_VALUE") return badRequest(message, error);
   // Without Retry-After, on which client-go would repeat a write that may have been committed.

@@ -4,7 +4,7 @@ import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Duplex, Writable } from "node:stream";
 import type { PlainValue } from "@revoada/fabric";
-import { writeYaml } from "@revoada/format";
+import { Budget, writeYaml } from "@revoada/format";
 import { copy } from "../api/object.ts";
 import type { ResponseFormat } from "../api/accept.ts";
 import { pathSegments, requestInfo, type RequestInfo } from "../api/request-info.ts";
@@ -38,6 +38,8 @@ export class Exchange {
   readonly info: RequestInfo;
   /** Aborts when the client disconnects, the request times out or the server stops. */
   readonly signal: AbortSignal;
+  /** Pays for parsing, patching, admission and validation. */
+  readonly budget: Budget = new Budget();
   readonly #encodeProtobuf: ProtobufEncoder;
   readonly #warnings = new Set<string>();
   readonly #upgrade: UpgradeRequest | undefined;

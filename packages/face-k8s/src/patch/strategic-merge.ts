@@ -2,6 +2,7 @@
  * Strategic merge patch, with the directives `$patch`, `$retainKeys`, `$setElementOrder` and
  * `$deleteFromPrimitiveList`.
  */
+import { spend } from "@revoada/format";
 import { apiTypes } from "../schema/api-types.ts";
 import { isMap, type Json } from "../api/object.ts";
 import type { FieldSchema, TypeReference } from "../schema/type-table.ts";
@@ -12,14 +13,6 @@ const patchDirective = "$patch";
 const retainDirective = "$retainKeys";
 const orderPrefix = "$setElementOrder/";
 const deletePrefix = "$deleteFromPrimitiveList/";
-
-/** Items with one key are merged one after the other, each into the whole result of those before it. */
-const maxRemergedLength = 16 * 1024 * 1024;
-
-/** The work of one patch that does not follow from its size. */
-interface Budget {
-  remergedLength: number;
-}
 
 /** Finds the type of a field; undefined if the type does not have it. */
 type FindField = (name: string) => Pick<FieldSchema, "type" | "mergeKey"> | undefined;
@@ -66,7 +59,6 @@ function mergeMaps(
   patch: readonly unknown[],
   mergeKey: string,
   element: TypeReference,
-  budget: Budget,
 ): { readonly merged: readonly unknown[]; readonly kept: readonly unknown[] } {
   const deleted = new Set<unknown>();
   let isReplaced = false;
@@ -88,9 +80,9 @@ function mergeMaps(
     const place = places.get(key);
     if (place === undefined) places.set(key, merged.push(plainValue(item)) - 1);
     else {
-      if (patched.has(key) && (budget.remergedLength += JSON.stringify(merged[place]).length) > maxRemergedLength)
-        throw new PatchInvalidError(`too many items of the patch have the same ${mergeKey}`, 422);
-      merged[place] = mergeMap(merged[place] as Json, item, element, budget);
+      // Items with one key are merged one after the other, each into the whole result of those before it.
+      if (patched.has(key)) spend(2 * JSON.stringify(merged[place]).length);
+      merged[place] = mergeMap(merged[place] as Json, item, element);
     }
     patched.add(key);
   }
@@ -103,12 +95,7 @@ interface ListPatch {
   readonly order: readonly unknown[] | undefined;
 }
 
-function mergeList(
-  current: readonly unknown[],
-  { items, order }: ListPatch,
-  field: ReturnType<FindField>,
-  budget: Budget,
-): unknown {
+function mergeList(current: readonly unknown[], { items, order }: ListPatch, field: ReturnType<FindField>): unknown {
   const { mergeKey, type } = field ?? {};
   if (mergeKey === undefined || type?.kind !== "list") return items === undefined ? current : plainValue(items);
   const patch = items ?? [];
@@ -117,7 +104,7 @@ function mergeList(
     return orderElements(merged, order ?? patch, current, (item) => item);
   }
   const identify: Identify = (item) => keyOf(item, mergeKey);
-  const { merged, kept } = mergeMaps(current, patch, mergeKey, type.element, budget);
+  const { merged, kept } = mergeMaps(current, patch, mergeKey, type.element);
   const wanted = order ?? patch.filter((item) => !(isMap(item) && patchDirective in item));
   return orderElements(merged, wanted, kept, identify);
 }
@@ -159,18 +146,17 @@ function mergeValue(
   patch: unknown,
   order: readonly unknown[] | undefined,
   field: ReturnType<FindField>,
-  budget: Budget,
 ): unknown {
   if (Array.isArray(current) && (Array.isArray(patch) || patch === undefined)) {
     const list: ListPatch = { items: patch, order };
     checkOrder(list, field?.mergeKey);
-    return mergeList(current, list, field, budget);
+    return mergeList(current, list, field);
   }
-  if (isMap(current) && isMap(patch)) return mergeMap(current, patch, field?.type, budget);
+  if (isMap(current) && isMap(patch)) return mergeMap(current, patch, field?.type);
   return isMap(patch) && patchDirective in patch ? undefined : plainValue(patch);
 }
 
-function mergeMap(current: Json, patch: Json, type: TypeReference | undefined, budget: Budget): Json {
+function mergeMap(current: Json, patch: Json, type: TypeReference | undefined): Json {
   const directive = patch[patchDirective];
   if (directive === "delete") return {};
   if (directive === "replace") {
@@ -192,8 +178,7 @@ function mergeMap(current: Json, patch: Json, type: TypeReference | undefined, b
   for (const name of names) {
     const value = patch[name];
     if (value === undefined && result[name] === undefined) continue;
-    const next =
-      value === null ? undefined : mergeValue(result[name], value, orders.get(name), findField(name), budget);
+    const next = value === null ? undefined : mergeValue(result[name], value, orders.get(name), findField(name));
     if (next === undefined) delete result[name];
     else result[name] = next;
   }
@@ -206,5 +191,5 @@ function mergeMap(current: Json, patch: Json, type: TypeReference | undefined, b
  */
 export function strategicMergePatch(type: string, current: Json, patch: unknown): Json {
   if (!isMap(patch)) throw new PatchInvalidError("invalid JSON document", 400);
-  return mergeMap(current, patch, { kind: "struct", name: type }, { remergedLength: 0 });
+  return mergeMap(current, patch, { kind: "struct", name: type });
 }

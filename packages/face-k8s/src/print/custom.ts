@@ -1,3 +1,4 @@
+import { ifBrief } from "@revoada/format";
 import type { CustomKind, PrinterColumn } from "../kinds/kind.ts";
 import type { KubeObject } from "../api/object.ts";
 import { since } from "./format.ts";
@@ -42,7 +43,10 @@ export function customPrinter({ columns }: Pick<CustomKind, "columns">): Printer
     ],
     cells: (object: KubeObject, nowMs) => [
       object.metadata.name,
-      ...own.map(({ column, path }) => cellOf(column.type, path && readJsonPath(object, path)[0], nowMs)),
+      // Each `..` multiplies the work. The object must still be listed, so its cells stay empty.
+      ...(ifBrief(() =>
+        own.map(({ column, path }) => cellOf(column.type, path && readJsonPath(object, path)[0], nowMs)),
+      ) ?? own.map(() => null)),
     ],
   };
 }

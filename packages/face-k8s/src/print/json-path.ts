@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import { isMap } from "../api/object.ts";
 
 interface Comparison {
@@ -76,7 +77,11 @@ function holds(item: unknown, { path, operator, value }: Comparison): boolean {
 const below = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? value : isMap(value) ? Object.values(value) : [];
 
-const everythingIn = (value: unknown): readonly unknown[] => [value, ...below(value).flatMap(everythingIn)];
+function everythingIn(value: unknown, found: unknown[] = []): readonly unknown[] {
+  found.push(value);
+  for (const item of below(value)) everythingIn(item, found);
+  return found;
+}
 
 function take(value: unknown, step: Step): readonly unknown[] {
   switch (step.type) {
@@ -95,5 +100,10 @@ function take(value: unknown, step: Step): readonly unknown[] {
 
 /** All values that a path selects. */
 export function readJsonPath(value: unknown, path: readonly Step[]): readonly unknown[] {
-  return path.reduce<readonly unknown[]>((values, step) => values.flatMap((one) => take(one, step)), [value]);
+  const metered = (one: unknown, step: Step): readonly unknown[] => {
+    const found = take(one, step);
+    spend(4 + 4 * found.length);
+    return found;
+  };
+  return path.reduce<readonly unknown[]>((values, step) => values.flatMap((one) => metered(one, step)), [value]);
 }

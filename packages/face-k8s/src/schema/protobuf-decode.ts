@@ -2,6 +2,7 @@
  * Reads the bodies that kubectl and client-go send as `application/vnd.kubernetes.protobuf`.
  */
 import { writeDuration } from "@revoada/fabric/util";
+import { spend } from "@revoada/format";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { BodyInvalidError } from "./errors.ts";
@@ -24,6 +25,7 @@ function eachField(
 ): void {
   const reader = new ProtobufReader(bytes);
   for (let field = reader.next(); field !== undefined; field = reader.next()) {
+    spend(20);
     if (!visit(field.number, reader, field.wire)) reader.skip(field.wire);
   }
 }
@@ -58,6 +60,7 @@ function textOf(value: bigint | Uint8Array | undefined): string {
 function jsonOf(value: bigint | Uint8Array | undefined): unknown {
   const text = textOf(value);
   if (text === "") return null;
+  spend(4 * text.length);
   try {
     return JSON.parse(text) as unknown;
   } catch (error) {

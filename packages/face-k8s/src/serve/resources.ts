@@ -72,6 +72,7 @@ export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
     name,
     subresource,
     user: exchange.user,
+    budget: exchange.budget,
     signal: exchange.signal,
     warn: (text) => exchange.warn(text),
     annotate: (key, value) => exchange.annotate(key, value),
@@ -177,7 +178,9 @@ export class Resources {
     const presentation = this.#presentation(call);
     const bytes = await this.#dependencies.reader.bytes(exchange);
     const options = this.#writeOptions(call, "PatchOptions", type === "apply");
-    const { value: patch, duplicates } = parseText(bytes, type === "apply" ? "either" : "json");
+    const { value: patch, duplicates } = exchange.budget.run(() =>
+      parseText(bytes, type === "apply" ? "either" : "json"),
+    );
     const { writer, reader } = this.#dependencies;
     if (type === "apply" && duplicates.length > 0 && options.fieldValidation === "Strict")
       throw badRequest(`error strict decoding YAML: ${duplicates.join(", ")}`);

@@ -44,7 +44,8 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
       // A Scale has one writable field, so a strategic patch amounts to a merge.
       const type = patchType(exchange, {});
       const options = writeOptions(exchange.query, "PatchOptions", { ...request, isApply: type === "apply" });
-      const { value: patch } = parseText(await reader.bytes(exchange), type === "apply" ? "either" : "json");
+      const bytes = await reader.bytes(exchange);
+      const { value: patch } = exchange.budget.run(() => parseText(bytes, type === "apply" ? "either" : "json"));
       const change = (current: KubeObject): KubeObject => {
         const { resourceVersion: _, ...metadata } = current.metadata;
         const scale = scaleOf(kind, { ...current, metadata });

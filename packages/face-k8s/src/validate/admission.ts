@@ -4,7 +4,16 @@ import { checkDns1035Name, checkPathSegment, checkQualifiedName, checkSubdomainN
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { policyCompiler } from "../schema/cel/mutations.ts";
 import { ExpressionCompiler } from "../schema/index.ts";
-import { absentOrOneOf, type FieldErrors, invalidEach, numberOf, oneOf, validPort, validSelector } from "./checks.ts";
+import {
+  absentOrOneOf,
+  type FieldErrors,
+  invalidEach,
+  numberOf,
+  oneOf,
+  repeatsIn,
+  validPort,
+  validSelector,
+} from "./checks.ts";
 
 const anyOperation = "*";
 const operations = [anyOperation, "CONNECT", "CREATE", "DELETE", "UPDATE"];
@@ -66,10 +75,11 @@ function ruleErrors(path: string, rule: unknown): FieldErrors {
     readonly unknown[],
   ];
   const names = listAt(rule, "resourceNames");
+  const repeats = repeatsIn(names);
   return [
     ...names.flatMap((name, index) => [
       ...invalidEach(`${path}.resourceNames[${index}]`, name, checkPathSegment(String(name))),
-      ...(names.indexOf(name) < index ? [duplicate(`${path}.resourceNames[${index}]`, name)] : []),
+      ...(repeats.has(index) ? [duplicate(`${path}.resourceNames[${index}]`, name)] : []),
     ]),
     ...(wanted.length === 0 ? [required(`${path}.operations`)] : []),
     ...aloneErrors(`${path}.operations`, wanted, "operations"),
@@ -86,6 +96,7 @@ function ruleErrors(path: string, rule: unknown): FieldErrors {
 
 function conditionErrors(path: string, conditions: readonly unknown[], own: ExpressionCompiler): FieldErrors {
   const names = conditions.map((condition) => textAt(condition, "name"));
+  const repeats = repeatsIn(names);
   return [
     ...(conditions.length > 64 ? [tooMany(path, conditions.length, 64)] : []),
     ...conditions.flatMap((condition, index) => {
@@ -97,7 +108,7 @@ function conditionErrors(path: string, conditions: readonly unknown[], own: Expr
           ? [required(`${place}.expression`)]
           : expressionErrors(`${place}.expression`, expression, own)),
         ...(name === "" ? [required(`${place}.name`)] : invalidEach(`${place}.name`, name, checkQualifiedName(name))),
-        ...(name !== "" && names.indexOf(name) < index ? [duplicate(`${place}.name`, name)] : []),
+        ...(name !== "" && repeats.has(index) ? [duplicate(`${place}.name`, name)] : []),
       ];
     }),
   ];
@@ -162,8 +173,9 @@ function webhookNameErrors(path: string, name: string): FieldErrors {
 
 function versionErrors(path: string, versions: readonly unknown[]): FieldErrors {
   if (versions.length === 0) return [required(path, `must specify one of ${reviewVersions.join(", ")}`)];
+  const repeats = repeatsIn(versions);
   const errors = versions.flatMap((version, index) =>
-    versions.indexOf(version) < index
+    repeats.has(index)
       ? [invalid(`${path}[${index}]`, version, "duplicate version")]
       : invalidEach(`${path}[${index}]`, version, checkDns1035Name(String(version))),
   );
@@ -203,10 +215,11 @@ function webhookErrors(path: string, webhook: unknown): FieldErrors {
 export function webhookConfigurationErrors(configuration: KubeObject): FieldErrors {
   const webhooks = listAt(configuration, "webhooks");
   const names = webhooks.map((webhook) => textAt(webhook, "name"));
+  const repeats = repeatsIn(names);
   return webhooks.flatMap((webhook, index) => {
     const path = `webhooks[${index}]`;
     const name = names[index] as string;
-    const isTaken = name !== "" && names.indexOf(name) < index;
+    const isTaken = name !== "" && repeats.has(index);
     return [...webhookErrors(path, webhook), ...(isTaken ? [duplicate(`${path}.name`, name)] : [])];
   });
 }
@@ -288,6 +301,7 @@ function variableErrors(path: string, variables: readonly unknown[], own: Expres
 function auditErrors(path: string, policy: KubeObject, own: ExpressionCompiler): FieldErrors {
   const annotations = listAt(policy, "spec", "auditAnnotations");
   const keys = annotations.map((annotation) => textAt(annotation, "key"));
+  const repeats = repeatsIn(keys);
   return annotations.flatMap((annotation, index) => {
     const place = `${path}[${index}]`;
     const key = keys[index] as string;
@@ -298,7 +312,7 @@ function auditErrors(path: string, policy: KubeObject, own: ExpressionCompiler):
       ...(expression === ""
         ? [required(`${place}.valueExpression`, "valueExpression is not specified")]
         : expressionErrors(`${place}.valueExpression`, expression, own)),
-      ...(keys.indexOf(key) < index ? [duplicate(`${place}.key`, key)] : []),
+      ...(repeats.has(index) ? [duplicate(`${place}.key`, key)] : []),
     ];
   });
 }
@@ -358,9 +372,10 @@ export function policyBindingErrors(binding: KubeObject): FieldErrors {
   const name = textAt(spec, "policyName");
   const actions = listAt(spec, "validationActions");
   const path = "spec.validationActions";
+  const repeats = repeatsIn(actions);
   const errors: FieldError[] = actions.flatMap((action, index) => [
     ...oneOf(`${path}[${index}]`, action, ["Audit", "Deny", "Warn"]),
-    ...(actions.indexOf(action) < index ? [duplicate(`${path}[${index}]`, action)] : []),
+    ...(repeats.has(index) ? [duplicate(`${path}[${index}]`, action)] : []),
   ]);
   if (actions.includes("Deny") && actions.includes("Warn")) {
     const reason =

@@ -155,3 +155,9 @@ export function internalForm(
     }),
   );
 }
+
+/** The indexes of the items that repeat an earlier one. */
+export function repeatsIn(items: readonly unknown[]): ReadonlySet<number> {
+  const places = Map.groupBy(items.keys(), (index) => items[index]);
+  return new Set(places.values().flatMap((indexes) => indexes.slice(1)));
+}

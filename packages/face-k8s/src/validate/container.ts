@@ -43,6 +43,8 @@ function propagationErrors(path: string, mount: unknown, container: unknown): Fi
 
 function mountErrors(path: string, container: unknown, volumes: ReadonlyMap<string, unknown>): FieldErrors {
   const devices = listAt(container, "volumeDevices");
+  const deviceNames = new Set(devices.map((device) => textAt(device, "name")));
+  const devicePaths = new Set(devices.map((device) => textAt(device, "devicePath")));
   const places = new Set<string>();
   return listAt(container, "volumeMounts").flatMap((mount, index) => {
     const own = `${path}[${index}]`;
@@ -53,9 +55,8 @@ function mountErrors(path: string, container: unknown, volumes: ReadonlyMap<stri
     if (place === "") errors.push(required(`${own}.mountPath`));
     if (places.has(place)) errors.push(invalid(`${own}.mountPath`, place, "must be unique"));
     places.add(place);
-    if (devices.some((device) => textAt(device, "name") === name))
-      errors.push(invalid(`${own}.name`, name, "must not already exist in volumeDevices"));
-    if (devices.some((device) => textAt(device, "devicePath") === place))
+    if (deviceNames.has(name)) errors.push(invalid(`${own}.name`, name, "must not already exist in volumeDevices"));
+    if (devicePaths.has(place))
       errors.push(invalid(`${own}.mountPath`, place, "must not already exist as a path in volumeDevices"));
     // Kubernetes omits the mount's index here.
     errors.push(...validInnerPath(`${path}.subPath`, inner), ...validInnerPath(`${path}.subPathExpr`, pattern));
@@ -66,7 +67,7 @@ function mountErrors(path: string, container: unknown, volumes: ReadonlyMap<stri
 }
 
 function deviceErrors(path: string, container: unknown, volumes: ReadonlyMap<string, unknown>): FieldErrors {
-  const mounts = listAt(container, "volumeMounts");
+  const mounted = new Set(listAt(container, "volumeMounts").map((mount) => textAt(mount, "name")));
   const [names, places] = [new Set<string>(), new Set<string>()];
   return listAt(container, "volumeDevices").flatMap((device, index) => {
     const own = `${path}[${index}]`;
@@ -84,8 +85,7 @@ function deviceErrors(path: string, container: unknown, volumes: ReadonlyMap<str
     if (places.has(place)) errors.push(invalid(`${own}.devicePath`, place, "must be unique"));
     if (withoutSteps("", place).length > 0)
       errors.push(invalid(`${own}.devicePath`, place, "can not contain backsteps ('..')"));
-    if (mounts.some((mount) => textAt(mount, "name") === name))
-      errors.push(invalid(`${own}.name`, name, "must not already exist in volumeMounts"));
+    if (mounted.has(name)) errors.push(invalid(`${own}.name`, name, "must not already exist in volumeMounts"));
     names.add(name);
     places.add(place);
     return errors;

@@ -8,6 +8,7 @@ import {
   invalidEach,
   notNegative,
   oneOf,
+  repeatsIn,
   unchanged,
   validSelector,
 } from "./checks.ts";
@@ -43,10 +44,11 @@ function exitCodeErrors(path: string, pattern: unknown, containers: readonly str
   }
   if (values.length === 0) errors.push(invalid(`${path}.values`, values, "at least one value is required"));
   if (values.length > 255) errors.push(tooMany(`${path}.values`, values.length, 255));
+  const repeats = repeatsIn(values);
   for (const [index, value] of values.entries()) {
     const own = `${path}.values[${index}]`;
     if (operator === "In" && value === 0) errors.push(invalid(own, value, "must not be 0 for the In operator"));
-    if (values.indexOf(value) < index) errors.push(duplicate(own, value));
+    if (repeats.has(index)) errors.push(duplicate(own, value));
   }
   const isOrdered = values.every((value, index) => index === 0 || (values[index - 1] as number) <= value);
   return isOrdered ? errors : [...errors, invalid(`${path}.values`, values, "must be ordered")];

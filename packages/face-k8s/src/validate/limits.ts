@@ -66,7 +66,7 @@ function scopeErrors(spec: unknown): FieldErrors {
   const resources = Object.keys(mapAt(spec, "hard"));
   const refuse = (why: string): FieldError => invalid("spec.scopes", given, why);
   return [
-    ...given.flatMap((scope) => [
+    ...[...new Set(given)].flatMap((scope) => [
       ...(scopes.includes(scope) ? [] : [refuse("unsupported scope")]),
       ...(scopes.includes(scope) && resources.some((name) => !canLimit(scope, name))
         ? [refuse("unsupported scope applied to resource")]

@@ -89,7 +89,8 @@ export function metadataUpdateErrors(next: KubeObject, previous: KubeObject, isC
   const before = previous.metadata;
   const errors: FieldError[] = [];
   if (before.deletionTimestamp !== undefined) {
-    const added = (now.finalizers ?? []).filter((one) => !(before.finalizers ?? []).includes(one)).toSorted();
+    const known = new Set(before.finalizers);
+    const added = (now.finalizers ?? []).filter((one) => !known.has(one)).toSorted();
     if (added.length > 0) {
       const names = added.map((one) => JSON.stringify(one)).join(", ");
       const text = `no new finalizers can be added if the object is being deleted, found new finalizers []string{${names}}`;

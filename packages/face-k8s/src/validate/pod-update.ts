@@ -1,5 +1,16 @@
 import { forbidden, invalid, required, type FieldError } from "../api/field-error.ts";
-import { at, copy, equal, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
+import {
+  at,
+  copy,
+  equal,
+  equalityKey,
+  isMap,
+  type Json,
+  type KubeObject,
+  listAt,
+  mapAt,
+  textAt,
+} from "../api/object.ts";
 import type { FieldErrors } from "./checks.ts";
 import { tolerationErrors } from "./scheduling.ts";
 
@@ -54,7 +65,8 @@ function deadlineErrors(now: unknown, before: unknown): FieldErrors {
 
 function tolerationChangeErrors(now: readonly unknown[], before: readonly unknown[]): FieldErrors {
   const fixed = (one: unknown): Json => ({ ...mapAt(one), tolerationSeconds: undefined });
-  const isKept = before.every((one) => now.some((other) => equal(fixed(one), fixed(other))));
+  const kept = new Set(now.map((one) => equalityKey(fixed(one))));
+  const isKept = before.every((one) => kept.has(equalityKey(fixed(one))));
   const path = "spec.tolerations";
   return isKept
     ? tolerationErrors(path, now)
@@ -63,9 +75,10 @@ function tolerationChangeErrors(now: readonly unknown[], before: readonly unknow
 
 /** Scheduling gates can only be removed. */
 function gateChangeErrors(now: readonly unknown[], before: readonly unknown[]): FieldErrors {
+  const known = new Set(before.map((one) => textAt(one, "name")));
   return now.flatMap((gate, index) => {
     const name = textAt(gate, "name");
-    if (before.some((one) => textAt(one, "name") === name)) return [];
+    if (known.has(name)) return [];
     const text = `only deletion is allowed, but found new scheduling gate '${name}'`;
     return [forbidden(`spec.schedulingGates[${index}].name`, text)];
   });

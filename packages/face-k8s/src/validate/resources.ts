@@ -1,5 +1,14 @@
+import { spend } from "@revoada/format";
 import { compareQuantities, readQuantity } from "../schema/index.ts";
-import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
+import {
+  duplicate,
+  type FieldError,
+  fieldError,
+  forbidden,
+  invalid,
+  required,
+  unsupported,
+} from "../api/field-error.ts";
 import { at, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
 import { type FieldErrors, invalidEach, validAmount } from "./checks.ts";
@@ -95,10 +104,11 @@ function deviceErrors(path: string, claims: readonly unknown[], known: readonly 
     const key = [name, textAt(claim, "request")].filter((part) => part !== "").join("/");
     const errors: FieldError[] = names.has(key) ? [duplicate(own, key)] : [];
     names.add(key);
+    spend(known.length / 2);
     if (known.includes(name)) return errors;
     const rest = known.length === 0 ? " which is empty" : `: ${known.toSorted().join(", ")}`;
     const text = `Not found: ${JSON.stringify(name)}: must be one of the names in pod.spec.resourceClaims${rest}`;
-    return [...errors, { path: own, fault: "not-found", text }];
+    return [...errors, fieldError(own, "not-found", text)];
   });
 }
 

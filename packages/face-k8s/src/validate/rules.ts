@@ -173,8 +173,8 @@ function unusableErrors({ custom, storageGroup: group, kind }: Kind, object: Kub
 function withoutStoredEnums(kind: Kind, found: FieldErrors, stored: KubeObject | undefined): FieldErrors {
   if (stored === undefined || !found.some(isEmptyEnum)) return found;
   const fieldOf = (path: string): string => path.replaceAll(/\[\d+\]/g, "");
-  const before = (rulesOf(kind).errors?.(stored) ?? []).filter(isEmptyEnum).map(({ path }) => fieldOf(path));
-  return found.filter((error) => !isEmptyEnum(error) || !before.includes(fieldOf(error.path)));
+  const before = new Set((rulesOf(kind).errors?.(stored) ?? []).filter(isEmptyEnum).map(({ path }) => fieldOf(path)));
+  return found.filter((error) => !isEmptyEnum(error) || !before.has(fieldOf(error.path)));
 }
 
 /** Validates a new object. `stored` is its version in the catalog, if it is admitted after it was written. */

@@ -153,6 +153,7 @@ export function affinityErrors(path: string, affinity: unknown): FieldErrors {
 /** Validates topology spread constraints. */
 export function spreadErrors(path: string, constraints: readonly unknown[]): FieldErrors {
   const keyOf = (one: unknown): string => `{${textAt(one, "topologyKey")}, ${textAt(one, "whenUnsatisfiable")}}`;
+  const lastPlaces = new Map(constraints.map((constraint, index) => [keyOf(constraint), index]));
   return constraints.flatMap((constraint, index) => {
     const own = `${path}[${index}]`;
     const [skew, domains] = [Number(at(constraint, "maxSkew") ?? 0), at(constraint, "minDomains")];
@@ -161,7 +162,7 @@ export function spreadErrors(path: string, constraints: readonly unknown[]): Fie
     if (textAt(constraint, "topologyKey") === "") errors.push(required(`${own}.topologyKey`, "can not be empty"));
     if (action !== "DoNotSchedule" && action !== "ScheduleAnyway")
       errors.push(unsupported(`${own}.whenUnsatisfiable`, action, ["DoNotSchedule", "ScheduleAnyway"]));
-    if (constraints.slice(index + 1).some((other) => keyOf(other) === keyOf(constraint)))
+    if (lastPlaces.get(keyOf(constraint)) !== index)
       errors.push(duplicate(`${own}.{topologyKey, whenUnsatisfiable}`, keyOf(constraint)));
     if (typeof domains === "number" && domains <= 0)
       errors.push(invalid(`${own}.minDomains`, domains, "must be greater than zero"));

@@ -169,9 +169,10 @@ function completedTemplate(spec: unknown): unknown {
   const template = mapAt(spec, "template");
   const podSpec = mapAt(template, "spec");
   const claimed = listAt(spec, "volumeClaimTemplates").map((claim) => textAt(claim, "metadata", "name"));
+  const taken = new Set(claimed);
   const volumes = [
     ...claimed.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
-    ...listAt(podSpec, "volumes").filter((volume) => !claimed.includes(textAt(volume, "name"))),
+    ...listAt(podSpec, "volumes").filter((volume) => !taken.has(textAt(volume, "name"))),
   ];
   return { ...template, spec: { ...podSpec, volumes, hostname: undefined, subdomain: undefined } };
 }

@@ -1,4 +1,4 @@
-import { decodeText, readYaml } from "@revoada/format";
+import { decodeText, readYaml, spend } from "@revoada/format";
 import { mediaRanges } from "../api/accept.ts";
 import { duplicateFields, fieldFinding, maxFindings } from "../api/duplicate-fields.ts";
 import { isMap, type Json, jsonValue } from "../api/object.ts";
@@ -6,6 +6,9 @@ import { badRequest, messageOf, unsupportedMediaType } from "../api/status.ts";
 
 /** The nesting limit of JSON bodies. */
 const maxDepth = 200;
+/** In advance for the passes that every value goes through, such as defaulting and encoding. */
+const stepsPerValue = 10;
+const stepsPerObject = 20;
 
 /** A parsed body, before schema checks. */
 export interface RawBody {
@@ -16,14 +19,16 @@ export interface RawBody {
   readonly json?: string;
 }
 
-/** Throws a 400 for a value that is nested too deeply. */
+/** Charges for the size of a value, and throws a 400 if it is nested too deeply. */
 export function checkDepth(value: unknown): void {
   const open: (readonly [unknown, number])[] = [[value, 0]];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
     const [current, depth] = next;
     if (typeof current !== "object" || current === null) continue;
     if (depth >= maxDepth) throw badRequest(`the body has more than ${maxDepth} levels`);
-    for (const item of Object.values(current)) open.push([item, depth + 1]);
+    const items = Object.values(current);
+    spend(stepsPerObject + stepsPerValue * items.length);
+    for (const item of items) open.push([item, depth + 1]);
   }
 }
 
@@ -49,6 +54,7 @@ function parseYaml(bytes: Buffer): RawBody {
       duplicates.push(`line ${line}: key ${JSON.stringify(key)} already set in map`);
     };
     const [document] = readYaml(text, { onDuplicate });
+    checkDepth(document?.value);
     return { value: jsonValue(document?.value), duplicates };
   } catch (error) {
     throw badRequest(`error converting YAML to JSON: yaml: ${messageOf(error)}`, error);

@@ -31,10 +31,13 @@ export class ObjectReader {
   /** Parses a JSON, YAML or protobuf body. */
   async #raw(exchange: Exchange): Promise<RawBody> {
     const format = bodyFormat(exchange.header("content-type"));
-    const bytes = await this.bytes(exchange);
-    return format === "protobuf"
-      ? { value: this.#schemas.decodeProtobuf(bytes), duplicates: [] }
-      : parseText(bytes, format);
+    return this.#parse(exchange, await this.bytes(exchange), format);
+  }
+
+  #parse({ budget }: Exchange, bytes: Buffer, format: ReturnType<typeof bodyFormat>): RawBody {
+    return budget.run(() =>
+      format === "protobuf" ? { value: this.#schemas.decodeProtobuf(bytes), duplicates: [] } : parseText(bytes, format),
+    );
   }
 
   /** Reads an object, and treats unknown fields as `validation` says. */
@@ -42,7 +45,7 @@ export class ObjectReader {
     const { value, ...text } = await this.#raw(exchange);
     const given = mapOf(value);
     checkType(kind, given);
-    return this.shaped(exchange, kind, given, { validation, ...text });
+    return exchange.budget.run(() => this.shaped(exchange, kind, given, { validation, ...text }));
   }
 
   /** Reads a subresource body, such as a Scale, without checking its fields. */
@@ -57,7 +60,7 @@ export class ObjectReader {
     const bytes = await this.bytes(exchange);
     if (bytes.length === 0) return undefined;
     const format = bodyFormat(exchange.header("content-type"));
-    const value = format === "protobuf" ? this.#schemas.decodeProtobuf(bytes) : parseText(bytes, format).value;
+    const { value } = this.#parse(exchange, bytes, format);
     const kind = textAt(value, "kind");
     if (kind !== "" && kind !== "DeleteOptions")
       throw badRequest(`DeleteOptions in version "v1" cannot be handled: the body is of kind ${kind}`);

@@ -1,9 +1,10 @@
 import type { User } from "../access/user.ts";
 import type { Json } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
+import type { Payer } from "./metered.ts";
 
 /** The target and user of a write. */
-export interface WriteTarget {
+export interface WriteTarget extends Payer {
   readonly kind: Kind;
   readonly namespace: string;
   readonly name: string;

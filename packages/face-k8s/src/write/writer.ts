@@ -15,6 +15,7 @@ import type { Found, Store, StoreWrite } from "../store/store.ts";
 import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
 import { completed, type KindSchemas } from "./kind-schemas.ts";
+import { attemptOf, metered } from "./metered.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { type Commit, commitWithShared } from "./shared-state.ts";
 import { isStatus, restrictToSubresource } from "./subresources.ts";
@@ -87,7 +88,7 @@ export class Writer {
       if (generated && base !== "") object.metadata.name = randomName(base, this.#random);
       const name = object.metadata.name ?? "";
       const next = await this.#prepareNew(
-        { ...target, name, isNameGenerated: generated && base !== "" },
+        attemptOf({ ...target, name, isNameGenerated: generated && base !== "" }),
         copy(object),
         options,
       );
@@ -126,8 +127,10 @@ export class Writer {
 
   #change(target: WriteTarget, change: Change, options: TrackedOptions, create?: () => KubeObject): Promise<Written> {
     return this.#retries.run(target, async (found, isCurrent) => {
-      if (found === undefined) return this.#createMissing(target, create, options);
-      const next = await this.#prepareChanged(target, await change(found.object), found, options);
+      const attempt = attemptOf(target);
+      if (found === undefined) return this.#createMissing(attempt, create, options);
+      const changed = await metered(attempt, () => change(found.object));
+      const next = await this.#prepareChanged(attempt, changed, found, options);
       return this.#replace(target, next, found, options, isCurrent);
     });
   }
@@ -149,7 +152,7 @@ export class Writer {
       namespace,
       name,
     });
-    const object = create();
+    const object = metered(target, create);
     checkName(target, object.metadata.name || name);
     const { resourceVersion: _, ...metadata } = object.metadata;
     return this.#create(target, { ...object, metadata }, options).catch((error: unknown) => {
@@ -160,7 +163,7 @@ export class Writer {
 
   /** Admits `object` as if it were being created, and stores it in place of `found`. Resolves with false if `found` is outdated. */
   async admitStored(target: WriteTarget, object: KubeObject, found: Found, options: WriteOptions): Promise<boolean> {
-    const admitted = await this.#prepareNew(target, object, options, found.object);
+    const admitted = await this.#prepareNew(attemptOf(target), object, options, found.object);
     return (
       (await this.#commit(target, { ref: found.ref, expect: found.revision, object: admitted }, found.object)) !==
       undefined
@@ -183,7 +186,7 @@ export class Writer {
       // Admission removes a Node's member for good, before the compare could detect a stale copy.
       if (kind.kind === "Node" && !(await isCurrent())) return undefined;
       await this.#admission.review({
-        target: withOptions(target, options),
+        target: withOptions(attemptOf(target), options),
         operation: "DELETE",
         previous: found.object,
         isDryRun: options.isDryRun,
@@ -225,8 +228,8 @@ export class Writer {
   ): Promise<KubeObject> {
     const { kind } = target;
     const behaviour = behaviourOf(kind);
-    let next = completed(this.#schemas, kind, object);
-    next = this.#track(target, undefined, next, options);
+    let next = metered(target, () => completed(this.#schemas, kind, object));
+    next = metered(target, () => this.#track(target, undefined, next, options));
     const submitted = next;
     next = await this.#admission.mutate(withOptions(target, options), submitted, undefined, options);
     if (next !== submitted) {
@@ -237,9 +240,12 @@ export class Writer {
       delete next["status"];
     behaviour.prepare?.(next);
     if (behaviour.hasGeneration === true) next.metadata.generation = 1;
-    const errors = [...objectErrors(kind, next, stored), ...this.#schemas.errors(kind, next, undefined)];
+    const errors = metered(target, () => [
+      ...objectErrors(kind, next, stored),
+      ...this.#schemas.errors(kind, next, undefined),
+    ]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
-    for (const text of warningsOf(kind, next)) target.warn(text);
+    for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
     await this.#admission.validate(withOptions(target, options), next, undefined, options);
     return this.#schemas.normalize(kind, next);
   }
@@ -289,16 +295,21 @@ export class Writer {
     const behaviour = behaviourOf(kind);
     const previous = found.object;
     this.#checkIdentity(target, given, found);
-    let next = completed(this.#schemas, kind, restrictToSubresource(kind, subresource, copy(given), previous));
+    let next = metered(target, () =>
+      completed(this.#schemas, kind, restrictToSubresource(kind, subresource, copy(given), previous)),
+    );
     keepSystemFields(next, previous);
-    next = this.#track(target, previous, next, options);
+    next = metered(target, () => this.#track(target, previous, next, options));
     next = await this.#admission.mutate(withOptions(target, options), next, previous, options);
     if (subresource === "") behaviour.prepareUpdate?.(next, previous);
     else if (isStatus(subresource)) behaviour.prepareStatus?.(next, previous, timestamp(this.#clock.wallMs()));
     if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(target, next, previous);
-    const errors = [...changeErrors(kind, subresource, next, previous), ...this.#schemas.errors(kind, next, previous)];
+    const errors = metered(target, () => [
+      ...changeErrors(kind, subresource, next, previous),
+      ...this.#schemas.errors(kind, next, previous),
+    ]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, target.name, errors);
-    if (subresource === "") for (const text of warningsOf(kind, next)) target.warn(text);
+    if (subresource === "") for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
     await this.#admission.validate(withOptions(target, options), next, previous, options);
     return this.#schemas.normalize(kind, next);
   }

@@ -163,7 +163,7 @@ describe("rules in CEL", () => {
       { type: "array", items: { type: "integer" } },
     );
     const [fault] = errors(schema, { a: Array.from({ length: 5_000 }, (_, index) => index) });
-    expect(fault).toContain("running out of cost budget");
+    expect(fault).toContain("takes more than 10000000 steps");
   });
 
   test("match patterns in linear time", () => {

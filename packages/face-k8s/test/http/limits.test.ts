@@ -93,7 +93,7 @@ test("a JSON patch that keeps doubling the object is refused", async () => {
   await created(ask, configMaps, { metadata: { name: "small" }, data: { a: "b" } });
   const body = Array.from({ length: 24 }, (_, index) => ({ op: "copy", from: "/data", path: `/data/${index}` }));
   const headers = { "content-type": "application/json-patch+json" };
-  expect((await ask(`${configMaps}/small`, { method: "PATCH", headers, body })).status).toBe(422);
+  expect((await ask(`${configMaps}/small`, { method: "PATCH", headers, body })).status).toBe(413);
 });
 
 test("concurrent patches of one object all succeed", async () => {

@@ -22,3 +22,8 @@ test.each([
 ])("$op of $path is rejected", (operation) => {
   expect(() => jsonPatch(target, [operation])).toThrow("the server rejected our request");
 });
+
+test("copies of a long text are refused beyond 3 MiB", () => {
+  const copies = ["/b", "/c"].map((path) => ({ op: "copy", from: "/a", path }));
+  expect(() => jsonPatch({ a: "a".repeat(2_000_000) }, copies)).toThrow("the server rejected our request");
+});

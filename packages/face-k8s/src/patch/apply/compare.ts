@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import { isMap, equal, type Json } from "../../api/object.ts";
 import { FieldSet, type PathElement } from "./field-set.ts";
 import { type MergeShape, shapeFor } from "./merge-shape.ts";
@@ -43,6 +44,8 @@ class Comparer {
   #step(element: PathElement, before: unknown, after: unknown, shape: MergeShape): void {
     // Fast path: unchanged subtrees are often the same reference.
     if (before === after) return;
+    // Also for sorting and encoding the field in `managedFields`.
+    spend(60);
     this.#path.push(element);
     this.compare(before, after, shape);
     this.#path.pop();

@@ -1,4 +1,5 @@
 import { type Json, textAt } from "../../api/object.ts";
+import { maxListed } from "../../api/status.ts";
 import type { CustomSchema } from "../../schema/custom/custom-schema.ts";
 import { shapeCustomResource } from "../../schema/custom/shape-custom.ts";
 import { type ShapedBody, shapeBody } from "../../schema/shape.ts";
@@ -11,7 +12,7 @@ function checkFields(configuration: Json, { object, unknownFields }: ShapedBody)
   const apiVersion = textAt(configuration, "apiVersion");
   const type = `${apiVersion.includes("/") ? "" : "/"}${apiVersion}, Kind=${textAt(configuration, "kind")}`;
   const about = `${textAt(metadata, "namespace")}/${textAt(metadata, "name")}; ${type}`;
-  const errors = unknownFields.map((path) => `.${path}: field not declared in schema`);
+  const errors = unknownFields.slice(0, maxListed).map((path) => `.${path}: field not declared in schema`);
   const text = errors.length === 1 ? errors[0] : `errors:${errors.map((fault) => `\n  ${fault}`).join("")}`;
   throw new PatchInvalidError(`failed to create typed patch object (${about}): ${text}`, 500);
 }

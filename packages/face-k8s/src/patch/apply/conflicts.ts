@@ -1,4 +1,5 @@
 import { FabricError } from "@revoada/fabric";
+import { maxListed } from "../../api/status.ts";
 import type { PathElement } from "./field-set.ts";
 import type { Ownership } from "./managers.ts";
 import { showPath } from "./path-element.ts";
@@ -27,7 +28,7 @@ function messageOf(conflicts: readonly Conflict[]): string {
   if (conflicts.length === 1 && first !== undefined) {
     return `Apply failed with 1 conflict: conflict with ${showOwner(first.owner)}: ${showPath(first.path)}`;
   }
-  const byOwner = Map.groupBy(conflicts, ({ owner }) => showOwner(owner));
+  const byOwner = Map.groupBy(conflicts.slice(0, maxListed), ({ owner }) => showOwner(owner));
   const parts = [...byOwner.keys()].toSorted().map((owner) => {
     const paths = (byOwner.get(owner) ?? []).map(({ path }) => `- ${showPath(path)}`);
     return [`conflicts with ${owner}:`, ...paths].join("\n");
@@ -41,7 +42,7 @@ export class ApplyConflictError extends FabricError {
 
   constructor(conflicts: readonly Conflict[]) {
     super("K8S_APPLY_CONFLICT", messageOf(conflicts));
-    this.causes = conflicts.map(({ owner, path }) => ({
+    this.causes = conflicts.slice(0, maxListed).map(({ owner, path }) => ({
       reason: "FieldManagerConflict",
       message: `conflict with ${showOwner(owner)}`,
       field: showPath(path),

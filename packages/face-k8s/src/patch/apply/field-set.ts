@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import { isMap, type Json } from "../../api/object.ts";
 
 /**
@@ -38,6 +39,7 @@ export class FieldSet {
   add(path: readonly PathElement[], start = 0): void {
     const element = path[start];
     if (element === undefined) return;
+    spend(2);
     if (start === path.length - 1) {
       this.#members.add(element);
       return;
@@ -48,7 +50,7 @@ export class FieldSet {
   }
 
   get isEmpty(): boolean {
-    return this.#members.size === 0 && [...this.#children.values()].every((child) => child.isEmpty);
+    return this.#members.size === 0 && this.#children.values().every((child) => child.isEmpty);
   }
 
   /** Whether this field of the object is in the set. */
@@ -67,6 +69,7 @@ export class FieldSet {
   }
 
   union(other: FieldSet): FieldSet {
+    spend(4 * (this.#members.size + this.#children.size + other.#members.size + other.#children.size));
     const result = new FieldSet();
     for (const element of [...this.#members, ...other.#members]) result.#members.add(element);
     for (const element of new Set([...this.#children.keys(), ...other.#children.keys()])) {

@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import { isMap, type Json } from "../../api/object.ts";
 import { PatchInvalidError } from "../errors.ts";
 import type { PathElement } from "./field-set.ts";
@@ -19,6 +20,7 @@ export function fieldElement(name: string): PathElement {
 /** The path element of a list item. Throws if the item has none of its keys. */
 export function itemElement(shape: MergeShape & { readonly kind: "list" }, item: unknown): PathElement {
   const { keys, keyDefaults } = shape;
+  spend(20 + keys.length);
   if (keys.length === 0) {
     if (item === null || typeof item === "object")
       throw new PatchInvalidError("associative list without keys has an element that's a map type", 500);

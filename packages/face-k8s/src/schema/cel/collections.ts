@@ -1,5 +1,6 @@
 /** Kubernetes' CEL libraries for lists and sets. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
+import { spend } from "@revoada/format";
 import { equal } from "../../api/object.ts";
 
 type Comparable = bigint | number | string | boolean | Date;
@@ -26,8 +27,17 @@ class SetFunctions {
   readonly name = "sets";
 }
 
+function memberOf(list: readonly unknown[]): (item: unknown) => boolean {
+  spend(4 * list.length);
+  const members = new Set(list.map((one) => one?.valueOf()));
+  return (item) => {
+    spend(2);
+    return members.has(item?.valueOf()) || (typeof item === "object" && list.some((one) => isEqual(one, item)));
+  };
+}
+
 function containsAll(list: readonly unknown[], wanted: readonly unknown[]): boolean {
-  return wanted.every((item) => list.some((one) => isEqual(one, item)));
+  return wanted.every(memberOf(list));
 }
 
 type Entry = Readonly<{ key: unknown; value: unknown }>;
@@ -81,6 +91,7 @@ function compare(one: Comparable, other: Comparable): number {
 
 function range(length: bigint): readonly bigint[] {
   if (length > maxRange) throw new Error(`a range of ${length} items exceeds the limit of ${maxRange}`);
+  spend(4 * Math.max(0, Number(length)));
   return Array.from({ length: Number(length) }, (_, index) => BigInt(index));
 }
 
@@ -128,7 +139,6 @@ function addSets(environment: Environment): void {
     )
     .registerFunction(
       "SetFunctions.intersects(list<dyn>, list<dyn>): bool",
-      (_: unknown, one: unknown[], other: unknown[]) =>
-        one.some((item) => other.some((wanted) => isEqual(item, wanted))),
+      (_: unknown, one: unknown[], other: unknown[]) => one.some(memberOf(other)),
     );
 }

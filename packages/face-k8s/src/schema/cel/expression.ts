@@ -7,11 +7,13 @@ import {
   type ParseResult,
   TypeError as CheckError,
 } from "@marcbachmann/cel-js";
+import { Budget } from "@revoada/format";
 import { addAuthorizer } from "./authorizer.ts";
 import { addCollections } from "./collections.ts";
 import { addConversions } from "./conversions.ts";
+import { addCosts } from "./cost.ts";
 import { addFormats } from "./formats.ts";
-import { expandMacros, meterFunction, partsOf } from "./macros.ts";
+import { expandMacros, partsOf } from "./macros.ts";
 import { addNetworks } from "./networks.ts";
 import { addOptionals } from "./optionals.ts";
 import { addQuantities } from "./quantities.ts";
@@ -28,26 +30,12 @@ export interface Expression {
   evaluate(values: Readonly<Record<string, unknown>>): unknown;
 }
 
-/** The cost limit of one evaluation, in loop iterations. */
-const maxSteps = 1_000_000;
 const maxCached = 2_000;
-
-/** Evaluation is synchronous, so one meter serves all expressions. */
-const meter = { steps: 0 };
 
 function namesIn(node: ASTNode, names: Set<string>): Set<string> {
   if (node.op === "id") names.add(node.args);
   for (const child of partsOf(node.args)) namesIn(child, names);
   return names;
-}
-
-/** Past the limit, loops get nothing to iterate over. Throwing would not stop them: `all` and `exists` absorb errors. */
-function metered(items: unknown): unknown {
-  if (meter.steps > maxSteps) return [];
-  if (Array.isArray(items)) meter.steps += items.length;
-  else if (items instanceof Map || items instanceof Set) meter.steps += items.size;
-  else if (typeof items === "object" && items !== null) meter.steps += Object.keys(items).length;
-  return items;
 }
 
 const base = new Environment({ enableOptionalTypes: true, homogeneousAggregateLiterals: false });
@@ -60,7 +48,7 @@ addNetworks(base);
 addFormats(base);
 addAuthorizer(base);
 addOptionals(base);
-base.registerFunction(`${meterFunction}(dyn): dyn`, metered);
+addCosts(base);
 base.registerFunction("escapeJsonPatchKey(string): string", (key: string) =>
   key.replaceAll("~", "~0").replaceAll("/", "~1"),
 );
@@ -133,15 +121,9 @@ function expressionOf(text: string, ast: ASTNode, parsed: ParseResult): Expressi
     ast,
     variables: namesIn(ast, new Set()),
     evaluate(values) {
-      // A policy's variables are evaluated lazily, within another evaluation.
-      const outer = meter.steps;
-      try {
-        const result: unknown = parsed(values);
-        if (meter.steps <= maxSteps) return result;
-        throw new Error("validation failed due to running out of cost budget, no further validation rules will be run");
-      } finally {
-        meter.steps = outer;
-      }
+      const budget = Budget.running ?? new Budget();
+      budget.spend(20 + text.length / 4);
+      return budget.run((): unknown => parsed(values));
     },
   };
 }

@@ -8,9 +8,6 @@ export const matchFunction = "matchesPattern";
 /** Replaces `duration`: the library's own rejects "0". */
 export const durationFunction = "duration_";
 
-/** Wraps what a comprehension iterates over, so that its length counts towards the cost limit. */
-export const meterFunction = "metered_";
-
 type Macro = (receiver: string, args: readonly string[]) => string;
 
 /** Binds the variables of a two-variable comprehension. */
@@ -73,9 +70,24 @@ export function partsOf(args: unknown): readonly ASTNode[] {
 
 const listed = (nodes: readonly ASTNode[]): string => nodes.map(expandMacros).join(", ");
 
+/** Functions that take time in proportion to their receiver, or to their only argument. */
+const scans =
+  /^(contains|(lastI|i)ndexOf|split|join|replace|format|trim|(lower|upper)Ascii|substring|charAt|find(All)?|sum|min|max|slice|reverse|is[A-Z]\w+|url|quantity|semver|string|bytes|int|double)$/;
+
+const countNodes = (nodes: readonly ASTNode[]): number =>
+  nodes.reduce((count, node) => count + 1 + countNodes(partsOf(node.args)), 0);
+
+/** Prints the main operand of a function so that its size is charged. An iteration costs more with a larger body. */
+function chargedOperand(name: string, operand: ASTNode, args: readonly ASTNode[]): string {
+  const text = expandMacros(operand);
+  if (loops.test(name)) return `iterated_(${text}, ${4 + countNodes(args)})`;
+  if (name === "size") return `counted_(${text})`;
+  return scans.test(name) ? `scanned_(${text})` : text;
+}
+
 function expandMethod(name: string, receiver: ASTNode, args: readonly ASTNode[]): string {
   if (receiver.op === "id" && namespaced.has(`${receiver.args}.${name}`)) return `${name}_(${listed(args)})`;
-  const target = loops.test(name) ? `${meterFunction}(${expandMacros(receiver)})` : expandMacros(receiver);
+  const target = chargedOperand(name, receiver, args);
   const macro = macros.get(`${name}/${args.length}`);
   return (
     macro?.(target, args.map(expandMacros)) ?? `${target}.${name}${replaced.has(name) ? "_" : ""}(${listed(args)})`
@@ -88,6 +100,7 @@ function expandCall(name: string, args: readonly ASTNode[]): string {
   if (name === "has" && rest.length === 0 && (first?.op === "." || first?.op === ".?"))
     return `hasField_(${expandMacros(first.args[0])}, ${JSON.stringify(fieldName(first.args[1]))})`;
   if (name === "duration") return `${durationFunction}(${listed(args)})`;
+  if (first !== undefined && rest.length === 0) return `${name}(${chargedOperand(name, first, rest)})`;
   return name === "matches" && first !== undefined ? expandMethod(name, first, rest) : `${name}(${listed(args)})`;
 }
 
@@ -137,8 +150,10 @@ export function expandMacros(node: ASTNode): string {
   if (node.op === "map") return printMap(node.args);
   if ((node.op === "==" || node.op === "!=") && needsEquality(node.args))
     return `(${node.op === "!=" ? "!" : ""}equals_(${listed(node.args)}))`;
-  if (node.op === "+" && mayMerge(node)) return `plus_(${listed(node.args)})`;
-  return printOperation(node.op, partsOf(node.args).map(expandMacros));
+  if (node.op === "+" && mayMerge(node)) return `scanned_(plus_(${listed(node.args)}))`;
+  if (node.op === "in") return `(${expandMacros(node.args[0])} in scanned_(${expandMacros(node.args[1])}))`;
+  const operation = printOperation(node.op, partsOf(node.args).map(expandMacros));
+  return node.op === "+" ? `scanned_(${operation})` : operation;
 }
 
 function printOperation(operator: string, [first, second, third]: readonly string[]): string {

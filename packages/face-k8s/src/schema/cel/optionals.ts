@@ -1,5 +1,6 @@
 /** The parts of CEL's optional types that the library lacks, and the operations that must know of optionals. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
+import { afford } from "./cost.ts";
 
 function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value));
@@ -37,6 +38,7 @@ const unordered = new WeakMap<readonly unknown[], readonly string[] | undefined>
 
 /** A text that is the same for equal values, to sort them by. */
 function keyOf(value: unknown): string {
+  if (!afford(20)) return "";
   if (typeof value !== "object" || value === null) return String(value);
   // Times and durations have no fields, but a numeric value.
   if (value.valueOf() !== value) return keyOf(value.valueOf());
@@ -69,7 +71,8 @@ function areEqualLists(one: readonly unknown[], other: readonly unknown[], equal
 /** Values of different types are unequal. `library` compares the values that contain no others. */
 function equalityOver(library: Equality): Equality {
   const equals: Equality = (one, other) => {
-    if (one === other) return true;
+    if (!afford(1) || one === other) return true;
+    if (typeof one === "bigint" && typeof other === "bigint") return false;
     if (one === null || other === null || typeof one === "string" || typeof one === "boolean") return false;
     if (one instanceof Optional || other instanceof Optional) {
       if (!(one instanceof Optional && other instanceof Optional)) return false;
@@ -78,7 +81,8 @@ function equalityOver(library: Equality): Equality {
     if (Array.isArray(one)) return Array.isArray(other) && areEqualLists(one, other, equals);
     if (!isPlainMap(one) || !isPlainMap(other)) return library(one, other);
     const keys = Object.keys(one);
-    if (keys.length !== Object.keys(other).length) return false;
+    const otherCount = Object.keys(other).length;
+    if (!afford(keys.length + otherCount) || keys.length !== otherCount) return false;
     return keys.every((key) => Object.hasOwn(other, key) && equals(one[key], other[key]));
   };
   return equals;
@@ -86,6 +90,7 @@ function equalityOver(library: Equality): Equality {
 
 /** The left list decides. A set gains the items that it lacks; in a map list, an item also replaces the one with its keys. */
 function joinedLists(one: readonly unknown[], other: readonly unknown[], equals: Equality): readonly unknown[] {
+  if (!afford(0)) return [];
   if (!unordered.has(one)) return [...one, ...other];
   const keys = unordered.get(one);
   const identityOf = (item: unknown): unknown =>

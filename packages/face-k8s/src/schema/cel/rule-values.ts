@@ -1,3 +1,4 @@
+import { spend } from "@revoada/format";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { isMap, type Json } from "../../api/object.ts";
 import { normalTime } from "../../schema/times.ts";
@@ -39,6 +40,7 @@ function listValue(schema: CustomSchema | undefined, list: readonly unknown[]): 
 
 /** Converts a value for CEL: integers become bigints, and field names are escaped. */
 export function ruleValue(schema: CustomSchema | undefined, value: unknown): unknown {
+  spend(4);
   if (typeof value === "string") return textValue(schema, value);
   if (typeof value === "number") return schema?.type !== "number" && Number.isInteger(value) ? BigInt(value) : value;
   if (Array.isArray(value)) return listValue(schema, value);

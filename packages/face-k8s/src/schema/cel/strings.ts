@@ -1,12 +1,18 @@
 /** Kubernetes' CEL libraries for strings and regular expressions. */
 import type { Environment } from "@marcbachmann/cel-js";
+import { spend } from "@revoada/format";
+import { afford } from "./cost.ts";
 import { matchFunction } from "./macros.ts";
 import { compilePattern, matchesPattern } from "./patterns.ts";
 
 function findAll(text: string, pattern: string, limit: number): string[] {
   const matcher = compilePattern(pattern).matcher(text);
   const found: string[] = [];
-  while (found.length < limit && matcher.find()) found.push(matcher.group() ?? "");
+  while (found.length < limit && matcher.find()) {
+    // Each search may first look for a literal in the rest of the text.
+    spend(20 + text.length / 256);
+    found.push(matcher.group() ?? "");
+  }
   return found;
 }
 
@@ -33,10 +39,17 @@ function format(template: string, values: readonly unknown[]): string {
   );
 }
 
+function replaceAll(text: string, from: string, to: string): string {
+  const parts = text.split(from);
+  spend(parts.length * (1 + to.length / 4));
+  return parts.join(to);
+}
+
 function replaceSome(text: string, from: string, to: string, limit: bigint): string {
-  if (limit < 0n) return text.split(from).join(to);
+  if (limit < 0n) return replaceAll(text, from, to);
   let [left, at, result] = [Number(limit), 0, ""];
   for (let next = text.indexOf(from); next >= 0 && left > 0; left -= 1) {
+    spend(1 + to.length / 4);
     result += text.slice(at, next) + to;
     at = next + from.length;
     next = text.indexOf(from, Math.max(at, next + 1));
@@ -90,8 +103,9 @@ export function addStrings(environment: Environment): void {
       text.replaceAll(/[a-z]+/g, (part) => part.toUpperCase()),
     );
   environment
-    .registerFunction(`string.${matchFunction}(string): bool`, (text: string, pattern: string) =>
-      matchesPattern(pattern, text),
+    .registerFunction(
+      `string.${matchFunction}(string): bool`,
+      (text: string, pattern: string) => afford(0) && matchesPattern(pattern, text),
     )
     .registerFunction(
       "string.find(string): string",
@@ -104,7 +118,7 @@ export function addStrings(environment: Environment): void {
       findAll(text, pattern, limit < 0n ? Infinity : Number(limit)),
     )
     .registerFunction("string.replace(string, string): string", (text: string, from: string, to: string) =>
-      text.split(from).join(to),
+      replaceAll(text, from, to),
     )
     .registerFunction("string.replace(string, string, int): string", replaceSome)
     .registerFunction("quote_(string): string", (text: string) => JSON.stringify(text))

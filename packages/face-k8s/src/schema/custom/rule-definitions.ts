@@ -1,5 +1,6 @@
 /** Validates the CEL rules of a definition. */
 import type { ASTNode } from "@marcbachmann/cel-js";
+import { Budget } from "@revoada/format";
 import { type FieldError, invalid, required, unsupported } from "../../api/field-error.ts";
 import {
   type CustomSchema,
@@ -31,6 +32,7 @@ function readSchema(node: ASTNode, own: CustomSchema, isRoot: boolean): CustomSc
     return undefined;
   const { properties = {}, additionalProperties } = schema;
   if (additionalProperties !== undefined) return schemaOfField(schema, name);
+  Budget.running?.spend(4 * Object.keys(properties).length);
   const field = Object.keys(properties).find((candidate) => ruleNames(candidate).includes(name));
   if (field === undefined) throw new UndefinedFieldError(`undefined field '${name}'`);
   return properties[field];
@@ -45,6 +47,7 @@ function checkFields(value: unknown, own: CustomSchema, isRoot: boolean): void {
 }
 
 function expressionErrors(text: string, path: string, schema: CustomSchema, isRoot: boolean): FieldErrors {
+  Budget.running?.spendOnce(`rule ${text}`, 2_000 + 30 * text.length);
   try {
     checkFields(ruleCompiler.compile(text).ast, schema, isRoot);
     return [];

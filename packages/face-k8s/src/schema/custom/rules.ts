@@ -2,7 +2,16 @@
  * Evaluates the `x-kubernetes-validations` of a schema.
  */
 import { Optional } from "@marcbachmann/cel-js";
-import { duplicate, type FieldError, forbidden, required, showValue } from "../../api/field-error.ts";
+import { spend } from "@revoada/format";
+import {
+  duplicate,
+  fieldError,
+  type FieldError,
+  forbidden,
+  invalid,
+  required,
+  showValue,
+} from "../../api/field-error.ts";
 import {
   type CustomSchema,
   resourceFields,
@@ -13,26 +22,31 @@ import { isMap, equal } from "../../api/object.ts";
 import { describeFailure, ExpressionCompiler } from "../cel/expression.ts";
 import { ruleValue } from "../cel/rule-values.ts";
 import { noPath } from "./schema-values.ts";
+import { previousItems } from "./unique-items.ts";
 
 /** Compiles rules over `self` and `oldSelf`. */
 export const ruleCompiler: ExpressionCompiler = new ExpressionCompiler(["self", "oldSelf"]);
 
 type FieldErrors = readonly FieldError[];
 
+const withRules = new WeakMap<CustomSchema, boolean>();
+
 /** Whether a schema or anything below it has rules. */
 export function hasRules(schema: CustomSchema): boolean {
   const { properties = {}, additionalProperties, items } = schema;
-  return (
-    (schema["x-kubernetes-validations"] ?? []).length > 0 ||
-    Object.values(properties).some(hasRules) ||
-    (isMap(additionalProperties) && hasRules(additionalProperties)) ||
-    (items !== undefined && hasRules(items))
-  );
+  const found =
+    withRules.get(schema) ??
+    ((schema["x-kubernetes-validations"] ?? []).length > 0 ||
+      Object.values(properties).some(hasRules) ||
+      (isMap(additionalProperties) && hasRules(additionalProperties)) ||
+      (items !== undefined && hasRules(items)));
+  withRules.set(schema, found);
+  return found;
 }
 
 function invalidValue(path: string, value: unknown, detail: string): FieldError {
   const shown = typeof value === "object" ? "" : ` ${showValue(value)}:`;
-  return { path, fault: "invalid", text: `Invalid value:${shown} ${detail}` };
+  return fieldError(path, "invalid", `Invalid value:${shown} ${detail}`);
 }
 
 function textOf({ rule, message = "" }: ValidationRule): string {
@@ -60,39 +74,27 @@ function faultFor(rule: ValidationRule, path: string, value: unknown, detail: st
   return invalidValue(place, value, detail);
 }
 
-function judge(
-  rule: ValidationRule,
-  schema: CustomSchema,
-  path: string,
-  value: unknown,
-  previous: unknown,
-): FieldErrors {
-  const about = (text: string): FieldErrors => [
-    { path, fault: "invalid", text: `Invalid value: ${showValue(schema.type ?? "")}: ${text}` },
-  ];
-  try {
-    const expression = ruleCompiler.compile(rule.rule);
-    const isTransition = expression.variables.has("oldSelf");
-    const isOptional = rule.optionalOldSelf === true;
-    if (isTransition && previous === undefined && !isOptional) return [];
-    // Ratcheting: unchanged values are not revalidated.
-    if (!isTransition && previous !== undefined && equal(value, previous)) return [];
-    const before = previous === undefined ? undefined : ruleValue(schema, previous);
-    const oldSelf = isOptional ? (before === undefined ? Optional.none() : Optional.of(before)) : before;
-    const values = { self: ruleValue(schema, value), oldSelf };
-    if (expression.evaluate(values) === true) return [];
-    return [faultFor(rule, path, value, messageOf(rule, values))];
-  } catch (error) {
-    const text = describeFailure(error);
-    return about(text.startsWith("validation failed") ? text : `${text} evaluating rule: ${textOf(rule)}`);
-  }
-}
-
-/** The previous item with the same keys. Only map lists are correlated. */
-function previousItem(schema: CustomSchema, item: unknown, previous: unknown): unknown {
-  const keys = schema["x-kubernetes-list-map-keys"];
-  if (keys === undefined || !Array.isArray(previous) || !isMap(item)) return undefined;
-  return previous.find((one) => isMap(one) && keys.every((key) => equal(one[key], item[key])));
+/** Evaluates the rules of one schema. They share the converted values. */
+function ownErrors(schema: CustomSchema, path: string, value: unknown, previous: unknown): FieldErrors {
+  let self: unknown, before: unknown, isUnchanged: boolean | undefined;
+  return (schema["x-kubernetes-validations"] ?? []).flatMap((rule) => {
+    spend(4);
+    try {
+      const expression = ruleCompiler.compile(rule.rule);
+      const isTransition = expression.variables.has("oldSelf");
+      const isOptional = rule.optionalOldSelf === true;
+      if (isTransition && previous === undefined && !isOptional) return [];
+      // Ratcheting: unchanged values are not revalidated.
+      if (!isTransition && (isUnchanged ??= equal(value, previous))) return [];
+      self ??= ruleValue(schema, value);
+      before ??= ruleValue(schema, previous);
+      const oldSelf = isOptional ? (before === undefined ? Optional.none() : Optional.of(before)) : before;
+      const values = { self, oldSelf };
+      return expression.evaluate(values) === true ? [] : [faultFor(rule, path, value, messageOf(rule, values))];
+    } catch (error) {
+      return [invalid(path, schema.type ?? "", `${describeFailure(error)} evaluating rule: ${textOf(rule)}`)];
+    }
+  });
 }
 
 /** Evaluates a schema's rules. `previous` is the value before an update. */
@@ -103,13 +105,12 @@ export function ruleErrors(
   path: string = noPath,
 ): FieldErrors {
   if (value === null || value === undefined || !hasRules(schema)) return [];
-  const own = (schema["x-kubernetes-validations"] ?? []).flatMap((rule) => judge(rule, schema, path, value, previous));
+  const own = ownErrors(schema, path, value, previous);
   const { items, properties = {} } = schema;
   if (Array.isArray(value)) {
     if (items === undefined) return own;
-    const below = value.flatMap((item, index) =>
-      ruleErrors(items, item, previousItem(schema, item, previous), `${path}[${index}]`),
-    );
+    const previousOf = previousItems(schema, previous);
+    const below = value.flatMap((item, index) => ruleErrors(items, item, previousOf(item), `${path}[${index}]`));
     return [...own, ...below];
   }
   if (!isMap(value)) return own;

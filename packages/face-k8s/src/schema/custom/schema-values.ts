@@ -1,9 +1,20 @@
 /** Validates values against an OpenAPI schema, with Kubernetes' messages. */
-import { type FieldError, invalid, required, showValue, tooLong, tooMany, unsupported } from "../../api/field-error.ts";
+import { spend } from "@revoada/format";
+import {
+  fieldError,
+  type FieldError,
+  invalid,
+  required,
+  showValue,
+  tooLong,
+  tooMany,
+  unsupported,
+} from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
-import { isMap, type Json, equal } from "../../api/object.ts";
+import { equal, equalityKey, isMap, type Json } from "../../api/object.ts";
 import { hasFormat } from "./formats.ts";
 import { matchesPattern } from "../cel/patterns.ts";
+import { previousItems } from "./unique-items.ts";
 
 type FieldErrors = readonly FieldError[];
 
@@ -27,7 +38,7 @@ function breaks(path: string, value: unknown, rule: string): FieldError {
 
 function ofOtherType(path: string, types: string, found: unknown): FieldError {
   const detail = `${path} in body must be of type ${types}: ${JSON.stringify(found)}`;
-  return { path: shownPath(path), fault: "type-invalid", text: `Invalid value: ${showValue(found)}: ${detail}` };
+  return fieldError(shownPath(path), "type-invalid", `Invalid value: ${showValue(found)}: ${detail}`);
 }
 
 function typesOf(schema: CustomSchema): readonly string[] {
@@ -84,23 +95,14 @@ function enumErrors(schema: CustomSchema, value: unknown, path: string): FieldEr
   return [unsupported(shownPath(path), value, known)];
 }
 
-/** The previous item with the same keys. Only map lists are correlated. */
-function previousItem(schema: CustomSchema, item: unknown, previous: unknown): unknown {
-  const keys = schema["x-kubernetes-list-map-keys"];
-  if (keys === undefined || !Array.isArray(previous) || !isMap(item)) return undefined;
-  return previous.find((one) => isMap(one) && keys.every((key) => equal(one[key], item[key])));
-}
-
 function listErrors(schema: CustomSchema, value: readonly unknown[], path: string, previous: unknown): FieldErrors {
   const { items, minItems = 0, maxItems = Infinity, uniqueItems } = schema;
+  const previousOf = previousItems(schema, previous);
   const inItems =
     items === undefined
       ? []
-      : value.flatMap((item, index) =>
-          schemaErrors(items, item, `${path}[${index}]`, previousItem(schema, item, previous)),
-        );
-  const isRepeated =
-    uniqueItems === true && value.some((item, index) => value.findIndex((one) => equal(one, item)) < index);
+      : value.flatMap((item, index) => schemaErrors(items, item, `${path}[${index}]`, previousOf(item)));
+  const isRepeated = uniqueItems === true && new Set(value.map(equalityKey)).size < value.length;
   return [
     ...inItems,
     ...(value.length < minItems ? [breaks(path, value.length, `should have at least ${minItems} items`)] : []),
@@ -112,6 +114,7 @@ function listErrors(schema: CustomSchema, value: readonly unknown[], path: strin
 function mapErrors(schema: CustomSchema, value: Json, path: string, previous: unknown): FieldErrors {
   const { minProperties = 0, maxProperties = Infinity, required: wanted = [], additionalProperties } = schema;
   const names = Object.keys(value);
+  spend(2 * (names.length + wanted.length));
   const before = isMap(previous) ? previous : {};
   const placeOf = (name: string): string => (path === "" ? name : `${path}.${name}`);
   const inFields = names.flatMap((name) => {
@@ -161,6 +164,7 @@ function alternativeErrors(schema: CustomSchema, value: unknown, path: string): 
  */
 export function schemaErrors(schema: CustomSchema, value: unknown, path: string, previous: unknown): FieldErrors {
   if (previous !== undefined && equal(value, previous)) return [];
+  spend(20 + (typeof value === "string" ? value.length / 8 : 0));
   const errors = typeErrors(schema, value, path);
   if (errors.length > 0 || value === null) return errors;
   return [

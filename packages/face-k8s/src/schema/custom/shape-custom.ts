@@ -1,4 +1,5 @@
 /** Pruning and defaulting of custom resources. */
+import { Budget, spend } from "@revoada/format";
 import { BodyInvalidError } from "../errors.ts";
 import { isMap, type Json } from "../../api/object.ts";
 import { type ShapedBody, shapeBody } from "../shape.ts";
@@ -84,6 +85,8 @@ function hasDefaults(schema: CustomSchema): boolean {
 }
 
 function copyOf(value: unknown): unknown {
+  // A default is repeated for every item of a list.
+  Budget.running?.spend(JSON.stringify(value).length);
   return typeof value === "object" && value !== null ? structuredClone(value) : value;
 }
 
@@ -97,6 +100,7 @@ export function completeCustomValue(schema: CustomSchema, value: unknown): unkno
   if (!isMap(value)) return value;
   const result: Json = { ...value };
   for (const [name, field] of Object.entries(schema.properties ?? {})) {
+    spend(2);
     if (value[name] === undefined && field.default !== undefined) result[name] = copyOf(field.default);
   }
   for (const [name, item] of Object.entries(result)) {

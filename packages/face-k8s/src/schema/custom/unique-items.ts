@@ -1,6 +1,6 @@
 import { duplicate, type FieldError } from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
-import { isMap, type Json } from "../../api/object.ts";
+import { equalityKey, isMap, type Json } from "../../api/object.ts";
 
 /** An item's keys in a map list, or the item itself in a set. */
 function identityOf(schema: CustomSchema, item: unknown): unknown {
@@ -38,4 +38,13 @@ export function duplicateItemErrors(schema: CustomSchema, value: unknown, path =
     const field = schemaOfField(schema, key);
     return field === undefined ? [] : duplicateItemErrors(field, item, path === "" ? key : `${path}.${key}`);
   });
+}
+
+/** Returns a function that finds the item of `previous` with the same keys. Only map lists are correlated. */
+export function previousItems(schema: CustomSchema, previous: unknown): (item: unknown) => unknown {
+  const keys = schema["x-kubernetes-list-map-keys"];
+  if (keys === undefined || !Array.isArray(previous)) return () => undefined;
+  const keyOf = (item: Json): string => equalityKey(keys.map((key) => item[key]));
+  const byKey = Map.groupBy(previous.filter(isMap), keyOf);
+  return (item) => (isMap(item) ? byKey.get(keyOf(item))?.[0] : undefined);
 }
