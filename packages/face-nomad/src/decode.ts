@@ -1,5 +1,6 @@
 // Decoders for untrusted JSON. They follow Go: field names match in any case, unknown fields are ignored, and null means absent.
 import { describeValue } from "@revoada/fabric";
+import { spend } from "@revoada/format";
 import { fail } from "./errors.ts";
 
 /** Checks a value and fills in its defaults. Throws a 400 that names `path`. */
@@ -16,6 +17,7 @@ function isAbsent(value: unknown): value is null | undefined {
 
 function checked<Value>(expected: string, test: (value: unknown) => boolean, fallback: Value): Decoder<Value> {
   return (value, path) => {
+    spend(10);
     if (isAbsent(value)) return fallback;
     return test(value)
       ? (value as Value)

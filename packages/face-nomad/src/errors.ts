@@ -15,10 +15,19 @@ export function fail(status: number, message: string): never {
   throw new ApiError(status, message);
 }
 
+const maxListed = 100;
+
+/** As many messages as one answer lists. */
+export function listed(messages: readonly string[]): readonly string[] {
+  const rest = messages.length - maxListed;
+  return rest > 0 ? [...messages.slice(0, maxListed), `and ${rest} more`] : messages;
+}
+
 /** Joins messages in the list format of Nomad's errors. */
 export function errorList(messages: readonly string[]): string {
   const count = messages.length === 1 ? "1 error" : `${messages.length} errors`;
-  return `${count} occurred:\n${messages.map((message) => `\t* ${message}\n`).join("")}\n`;
+  const lines = listed(messages).map((message) => `\t* ${message}\n`);
+  return `${count} occurred:\n${lines.join("")}\n`;
 }
 
 export function messageOf(error: unknown): string {

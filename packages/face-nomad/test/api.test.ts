@@ -35,6 +35,11 @@ test.each([
     'function "key" needs Consul',
     { Tasks: [task("", { Templates: [{ DestPath: "a", EmbeddedTmpl: '{{ key "a" }}' }] })] },
   ],
+  [
+    "413: processing the request takes more",
+    { Tasks: [task("", { Templates: [{ DestPath: "a", EmbeddedTmpl: "{{1}}".repeat(300_000) }] })] },
+  ],
+  [" more\n", { Tasks: Array.from({ length: 200 }, () => ({})) }],
   ["400: Job.TaskGroups[0].Count: expected an integer", { Count: "2" }],
   ["500: 1 error occurred:\n\t* Task group g validation failed", { Count: -1 }],
 ])("a job is refused with %j and nothing is stored", async (message, group) => {

@@ -158,8 +158,12 @@ onLinux("recovery of tasks", () => {
 });
 
 onLinux("the inputs of tasks", () => {
-  test("a template waits for its variable, and restarts the task when a service appears", async () => {
+  test.each([
+    ["a template", ""],
+    ["a template that needs a thread", "{{ range loop 300 }}{{ range loop 300 }}{{ end }}{{ end }}"],
+  ])("%s waits for its variable, and restarts the task when a service appears", async (_, loops) => {
     const EmbeddedTmpl =
+      loops +
       'WORD="{{ with nomadVar "nomad/jobs/web" }}{{ .word }}{{ end }}{{ range nomadService "db" }} {{ .Address }}{{ end }}"';
     const { nomad, allocation, reaches, output } = await running(
       job(

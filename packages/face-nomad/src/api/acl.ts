@@ -137,7 +137,7 @@ async function putPolicy(request: Request): Promise<void> {
   if (given.Name !== request.id) fail(400, "ACL policy name does not match request path");
   if (!namePattern.test(given.Name)) invalid(`invalid name '${given.Name}'`);
   try {
-    parseRules(given.Rules);
+    request.budget.run(() => parseRules(given.Rules));
   } catch (error) {
     invalid(`failed to parse rules: ${messageOf(error)}`);
   }

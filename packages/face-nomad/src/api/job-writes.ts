@@ -12,7 +12,7 @@ import {
   textMap,
   textOr,
 } from "../decode.ts";
-import { errorList, fail, messageOf, quote } from "../errors.ts";
+import { errorList, fail, listed, messageOf, quote } from "../errors.ts";
 import { queryMeta } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { canonicalize, withClientDefaults } from "../job/canonicalize.ts";
@@ -90,7 +90,7 @@ function submittedJob(request: Request, capability: string): JobSpec {
   const namespace =
     request.param("namespace") || body.Namespace || struct({ Namespace: textOr("default") })(job, "Job").Namespace;
   request.rights.requireIn(namespace, capability);
-  const spec = canonicalize(job, namespace);
+  const spec = request.budget.run(() => canonicalize(job, namespace));
   return spec.Region === region ? spec : fail(500, "No path to region");
 }
 
@@ -139,7 +139,7 @@ async function registerJob(request: Request): Promise<object> {
   const committed = await request.commit("JobRegistered", (tx) => {
     checkRegistrationEnabled(request, tx);
     const current = writableJob(tx, { namespace: spec.Namespace, id: spec.ID });
-    admit(tx, spec);
+    request.budget.fork().run(() => admit(tx, spec));
     if (options.EnforceIndex) enforceIndex(current, options.JobModifyIndex);
     const counts = new Map(options.PreserveCounts ? current?.TaskGroups.map(({ Name, Count }) => [Name, Count]) : []);
     const TaskGroups = spec.TaskGroups.map((group) => ({ ...group, Count: counts.get(group.Name) ?? group.Count }));
@@ -203,7 +203,7 @@ function plan(request: Request): object {
   const tx = request.api.store.draft();
   const current = writableJob(tx, { namespace: spec.Namespace, id: spec.ID });
   tx.maxWrites = Infinity;
-  admit(tx, spec);
+  request.budget.fork().run(() => admit(tx, spec));
   const { job, evalId } = register(tx, spec);
   const { updates, failures } = planJob(tx, jobKey(spec), evalId);
   const DesiredTGUpdates = Object.fromEntries(updates);
@@ -238,10 +238,10 @@ function plan(request: Request): object {
 
 function validate(request: Request): object {
   const spec = submittedJob(request, "read-job");
-  const problems = jobProblems(spec);
+  const problems = request.budget.run(() => jobProblems(spec));
   return {
     DriverConfigValidated: true,
-    ValidationErrors: withNulls(problems),
+    ValidationErrors: withNulls(listed(problems)),
     Error: problems.length === 0 ? "" : errorList(problems),
     Warnings: jobWarnings(spec, problems.length === 0 ? obstaclesOf(request.api.store.draft(), spec) : []),
   };
@@ -252,8 +252,8 @@ function parse(request: Request): unknown {
   const { JobHCL, Variables, Canonicalize } = request.body({ JobHCL: text, Variables: text, Canonicalize: flag });
   if (JobHCL === "") fail(400, "Job spec is empty");
   try {
-    const job = parseJobspec(JobHCL, { variablesText: Variables });
-    return Canonicalize ? withNulls(withClientDefaults(job)) : job;
+    const job = request.budget.run(() => parseJobspec(JobHCL, { variablesText: Variables }));
+    return Canonicalize ? withNulls(request.budget.run(() => withClientDefaults(job))) : job;
   } catch (error) {
     return fail(400, `Failed to parse job: ${error instanceof HclError ? error.diagnostic : messageOf(error)}`);
   }

@@ -1,7 +1,8 @@
 import { posix } from "node:path";
-import { promisify } from "node:util";
-import { crc32, gunzip, inflateRaw } from "node:zlib";
+import { setImmediate } from "node:timers/promises";
+import { crc32, createGunzip, createInflateRaw } from "node:zlib";
 import { ByteReader, readTar } from "@revoada/fabric/node";
+import { collect, slices } from "./slices.ts";
 
 /** A regular file of an archive. `path` is relative and stays inside the destination. */
 export interface ArchiveFile {
@@ -12,6 +13,8 @@ export interface ArchiveFile {
 
 const maxFiles = 4096;
 const tarBlockBytes = 512;
+/** How far from the end of a zip file its last record is looked for. */
+const zipTailBytes = 1024 * 1024;
 
 /** Extracts the regular files of an archive. Rejects if it is damaged or expands to more than `maxBytes`. */
 export async function unpack(format: string, bytes: Uint8Array, maxBytes: number): Promise<ArchiveFile[]> {
@@ -38,7 +41,7 @@ async function* entries(format: string, archive: Buffer, maxBytes: number): Asyn
   else if (format === "tar") yield* tarEntries(archive);
   else if (format === "tar.gz" || format === "tgz") {
     const headersBytes = 4 * tarBlockBytes * maxFiles;
-    yield* tarEntries(await promisify(gunzip)(archive, { maxOutputLength: maxBytes + headersBytes }));
+    yield* tarEntries(await collect(createGunzip().end(archive), maxBytes + headersBytes));
   } else throw new Error(`the archive format "${format}" is not supported: use tar, tar.gz, tgz or zip`);
 }
 
@@ -55,10 +58,12 @@ async function* tarEntries(archive: Buffer): AsyncGenerator<ArchiveFile> {
 
 /** Reads the central directory (APPNOTE 4.3.12), which has the Unix modes that executables need. */
 async function* zipEntries(archive: Buffer, maxBytes: number): AsyncGenerator<ArchiveFile> {
-  const end = archive.lastIndexOf("PK\u0005\u0006");
+  const tail = archive.subarray(-zipTailBytes);
+  const end = tail.lastIndexOf("PK\u0005\u0006");
   if (end < 0) throw new Error("invalid zip archive");
-  let offset = archive.readUInt32LE(end + 16);
-  for (let left = archive.readUInt16LE(end + 10); left > 0; left--) {
+  let offset = tail.readUInt32LE(end + 16);
+  for (let left = tail.readUInt16LE(end + 10); left > 0; left--) {
+    await setImmediate();
     const entry = archive.subarray(offset);
     const nameEnd = 46 + entry.readUInt16LE(28);
     offset += nameEnd + entry.readUInt16LE(30) + entry.readUInt16LE(32);
@@ -72,8 +77,10 @@ async function* zipEntries(archive: Buffer, maxBytes: number): AsyncGenerator<Ar
     const stored = local
       .subarray(30 + local.readUInt16LE(26) + local.readUInt16LE(28))
       .subarray(0, entry.readUInt32LE(20));
-    const bytes = method === 0 ? stored : await promisify(inflateRaw)(stored, { maxOutputLength: maxBytes });
-    if (crc32(bytes) !== entry.readUInt32LE(16)) throw new Error(`invalid zip archive: wrong checksum of "${path}"`);
+    const bytes = method === 0 ? stored : await collect(createInflateRaw().end(stored), maxBytes);
+    let checksum = 0;
+    for await (const slice of slices([bytes])) checksum = crc32(slice, checksum);
+    if (checksum !== entry.readUInt32LE(16)) throw new Error(`invalid zip archive: wrong checksum of "${path}"`);
     yield { path, mode, bytes };
   }
 }

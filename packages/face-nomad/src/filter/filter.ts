@@ -1,5 +1,5 @@
+import { Budget } from "@revoada/format";
 import { MeteredRegex, type Spend } from "@revoada/format/hcl";
-import { stepLimit } from "../job/limits.ts";
 import { type Filter, parseFilter, type Selector } from "./parse.ts";
 
 /** Fields of API objects that are Go maps, in which a missing key is not an error. */
@@ -14,7 +14,8 @@ type Predicate = (item: unknown, bindings: ReadonlyMap<string, unknown>) => bool
 
 /** Compiles a filter expression. Throws on a syntax error; the predicate throws on unknown fields and type errors. */
 export function compileFilter(text: string): (item: unknown) => boolean {
-  const predicate = compile(parseFilter(text), 0, stepLimit(maxSteps, "the filter"));
+  const budget = new Budget(maxSteps, "the filter");
+  const predicate = compile(parseFilter(text), 0, (steps) => budget.spend(steps));
   return (item) => predicate(item, new Map());
 }
 
@@ -46,6 +47,7 @@ function compile(filter: Filter, quantifiers: number, spend: Spend): Predicate {
       return (...input) => {
         const value = select(filter.selector, ...input);
         spend(1 + (typeof value === "object" ? Object.keys(value ?? {}).length : 0));
+        if (typeof value === "string") spend(value.length / 64);
         return test(value);
       };
     }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ServedFaceContext } from "@revoada/fabric";
+import { Budget } from "@revoada/format";
 import { authenticate, type Rights, unrestricted } from "../acl/authorize.ts";
 import { type Decoder, struct } from "../decode.ts";
 import { fail, messageOf, quote } from "../errors.ts";
@@ -31,6 +32,8 @@ export class Request {
   readonly query: URLSearchParams;
   /** Aborts when the client is gone or the response is complete. */
   readonly signal: AbortSignal;
+  /** Pays for parsing, canonicalization and validation. */
+  readonly budget: Budget = new Budget();
   id = "";
   secret: string;
   #body = "";
@@ -101,11 +104,13 @@ export class Request {
 
   body<Value>(fields: { readonly [Key in keyof Value]: Decoder<Value[Key]> }): Value {
     if (!this.hasBody) fail(400, "Request body is empty");
-    try {
-      return struct(fields)((this.#parsed ??= JSON.parse(this.#body)), "");
-    } catch (error) {
-      return fail(400, messageOf(error));
-    }
+    return this.budget.run(() => {
+      try {
+        return struct(fields)((this.#parsed ??= JSON.parse(this.#body)), "");
+      } catch (error) {
+        return fail(400, messageOf(error));
+      }
+    });
   }
 
   /** Commits a transaction and reports its index in the response. */

@@ -120,7 +120,7 @@ async function respond({ message, response }: Request, contentType: string, body
 
 function statusOf(error: unknown): number {
   if (error instanceof ApiError) return error.status;
-  return isFabricError(error, "CATALOG_TOO_LARGE") ? 413 : 500;
+  return isFabricError(error, "CATALOG_TOO_LARGE", "FORMAT_BUDGET_EXCEEDED") ? 413 : 500;
 }
 
 /** Answers one request. Never rejects. */

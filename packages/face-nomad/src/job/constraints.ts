@@ -1,9 +1,9 @@
+import { Budget, spend } from "@revoada/format";
 import { MeteredRegex } from "@revoada/format/hcl";
 import { type Fields, own } from "../decode.ts";
 import { messageOf, quote } from "../errors.ts";
 import { compareText } from "../names.ts";
 import type { Constraint } from "./types.ts";
-import { stepLimit } from "./limits.ts";
 
 interface Version {
   readonly numbers: readonly number[];
@@ -50,8 +50,14 @@ function isInRange(text: string, range: string): boolean {
 
 type Test = (left: string, right: string) => boolean;
 
-const regexOf = (pattern: string): MeteredRegex =>
-  new MeteredRegex(pattern, stepLimit(10_000, "the regular expression"));
+function regexOf(pattern: string): MeteredRegex {
+  const budget = new Budget(10_000, "the regular expression");
+  return new MeteredRegex(pattern, (steps) => {
+    spend(20 * steps);
+    budget.spend(steps);
+  });
+}
+
 const equals: Test = (left, right) => left === right;
 const containsAll: Test = (left, right) => new Set(members(right)).isSubsetOf(new Set(members(left)));
 
@@ -76,7 +82,7 @@ const tests: Fields<Test> = {
   regexp: (left, right) => regexOf(right).test(left),
   set_contains: containsAll,
   set_contains_all: containsAll,
-  set_contains_any: (left, right) => members(right).some((member) => members(left).includes(member)),
+  set_contains_any: (left, right) => !new Set(members(right)).isDisjointFrom(new Set(members(left))),
 };
 
 /** Resolves `${attr.…}`, `${meta.…}` or `${node.…}`. Any other text is a literal. */

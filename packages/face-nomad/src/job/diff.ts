@@ -77,8 +77,9 @@ function paired<Item extends object>(
 }
 
 function setDiff(Name: string, before: readonly string[], after: readonly string[]): ObjectDiff {
+  const [old, next] = [new Set(before), new Set(after)];
   const fields = union(before, after).map((item) =>
-    fieldDiff(Name, before.includes(item) ? item : "", after.includes(item) ? item : ""),
+    fieldDiff(Name, old.has(item) ? item : "", next.has(item) ? item : ""),
   );
   const Type = typeOf(orNull(before)?.toSorted(), orNull(after)?.toSorted());
   return { Type, Name, Fields: fields, Objects: null };

@@ -26,12 +26,3 @@ export function checkJobSize(job: unknown): void {
   };
   visit(job, 1);
 }
-
-/** Returns a function that counts the steps of one evaluation, and throws beyond `maxSteps`. */
-export function stepLimit(maxSteps: number, what: string): (steps: number) => void {
-  let spent = 0;
-  return (steps) => {
-    spent += steps;
-    if (spent > maxSteps) throw new Error(`${what} takes more than ${maxSteps} steps`);
-  };
-}

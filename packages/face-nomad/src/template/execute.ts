@@ -1,5 +1,5 @@
+import { Budget, spend } from "@revoada/format";
 import type { Spend } from "@revoada/format/hcl";
-import { stepLimit } from "../job/limits.ts";
 import { regexHelpers } from "./helpers.ts";
 import { MissingDependency } from "./lookups.ts";
 import type { Branch, Operand, Pipeline, Statement, Templates } from "./parse.ts";
@@ -41,9 +41,10 @@ export class Execution {
   #line = 1;
 
   constructor(templates: Templates, functions: TemplateFunctions, errorOnMissingKey: boolean, shared?: Spend) {
-    const own = stepLimit(maxSteps, "the template");
+    const own = new Budget(maxSteps, "the template");
     this.#spend = (steps) => {
-      own(steps);
+      spend(10 * steps);
+      own.spend(steps);
       shared?.(steps);
     };
     this.#templates = templates;

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { spend } from "@revoada/format";
 import { entriesOf, listOf, ownField, type TemplateFunctions, textOf, Typed } from "./values.ts";
 
 /** A service registration, as in Nomad's API. */
@@ -116,6 +117,7 @@ function metadataOf(variable: TemplateVariable): Typed {
 }
 
 function itemsOf(variable: TemplateVariable): Typed {
+  spend(40 * Object.keys(variable.Items).length);
   const Tuples = entriesOf(variable.Items).map(([K, V]) => ({ K, V }));
   const owner = { Metadata: metadataOf(variable), Parent: variable };
   const items = Tuples.map(({ K, V }) => [K, new Typed(V, { Key: K, Value: V, String: V, ...owner })]);

@@ -1,3 +1,5 @@
+import { spend } from "@revoada/format";
+
 /** The markers around actions. Empty or absent means `{{` and `}}`. */
 export interface Delimiters {
   readonly left?: string | undefined;
@@ -35,6 +37,7 @@ export function* scan(text: string, delimiters: Delimiters): Generator<string | 
   const [left, right] = [delimiters.left || "{{", delimiters.right || "}}"];
   let [offset, line] = [0, 1];
   const take = (length: number): string => {
+    spend(10 + length);
     const taken = text.slice(offset, (offset += length));
     line += taken.split("\n").length - 1;
     return taken;

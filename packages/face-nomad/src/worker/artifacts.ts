@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { download } from "@revoada/fabric/node";
-import { collectChunks } from "@revoada/fabric/util";
+import { collect, slices } from "../archive/slices.ts";
 import { unpack } from "../archive/unpack.ts";
 import { mapValues } from "../decode.ts";
 import { quote } from "../errors.ts";
@@ -29,15 +29,16 @@ async function readUrl(url: URL, headers: Record<string, string>, signal: AbortS
     response.body.destroy();
     throw new Error(`bad response code: ${response.status}`);
   }
-  const tooLarge = (): Error => new Error(`the file is larger than ${maxBytes} bytes`);
-  return Buffer.concat(await collectChunks(response.body, maxBytes, tooLarge));
+  return collect(response.body, maxBytes);
 }
 
-function verify(bytes: Uint8Array, checksum: string): void {
+async function verify(bytes: Uint8Array, checksum: string): Promise<void> {
   const expected = checksum.replace(/^(md5|sha\d+):/, "").toLowerCase();
   const algorithm = hashByLength[expected.length];
   if (algorithm === undefined) throw new Error(`unsupported checksum ${quote(checksum)}`);
-  const actual = createHash(algorithm).update(bytes).digest("hex");
+  const hash = createHash(algorithm);
+  for await (const slice of slices([bytes])) hash.update(slice);
+  const actual = hash.digest("hex");
   if (actual !== expected) throw new Error(`checksums did not match: expected ${expected}, got ${actual}`);
 }
 
@@ -55,7 +56,7 @@ export async function fetchArtifact(sandbox: Sandbox, artifact: Artifact, signal
     mapValues(artifact.GetterHeaders, (value) => sandbox.expand(value)),
     signal,
   );
-  if (checksum) verify(bytes, checksum);
+  if (checksum) await verify(bytes, checksum);
   const format = archive ?? /\.(tar(?:\.\w+)?|tgz|txz|tbz2|zip)$/.exec(url.pathname)?.[1] ?? "false";
   const files =
     format === "false"

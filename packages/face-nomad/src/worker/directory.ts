@@ -17,6 +17,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
+import { spend } from "@revoada/format";
 
 const { O_RDONLY, O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK } = constants;
 /** Linux's flag to get a handle without opening the file, which for a device could have effects. */
@@ -116,6 +117,7 @@ export class AllocationDirectory {
         const stats = fstatSync(descriptor);
         if (!stats.isFile() || stats.size > maxTextBytes)
           throw new Error(`${path} is not a file of at most ${maxTextBytes} bytes`);
+        spend(2_000 + stats.size / 8);
         return readFileSync(descriptor, "utf8");
       },
     );

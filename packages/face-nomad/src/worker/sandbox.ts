@@ -14,6 +14,7 @@ import { coreMHz, mebibyte } from "../scheduler/nodes.ts";
 import { cpuMHzOf } from "../scheduler/pods.ts";
 import type { AllocationDirectory, FileOwner } from "./directory.ts";
 import { containerSettings, execIsolation } from "./isolation.ts";
+import { resolvePath, type TaskPaths } from "./task-paths.ts";
 
 /** What the tasks of an allocation share. */
 export interface AllocationContext {
@@ -36,6 +37,8 @@ export class Sandbox {
   #diskReason = "the node could not mount a tmpfs there";
   /** By `secret.NAME.KEY`, once they are read. They are not part of the environment. */
   secrets: Fields<string> | undefined;
+  /** Every path and argument is expanded with all variables. */
+  #cached: { readonly inputs: readonly unknown[]; readonly variables: Fields<string> } | undefined;
 
   constructor(context: AllocationContext, name: string) {
     this.context = context;
@@ -96,12 +99,18 @@ export class Sandbox {
   }
 
   variables(fromTemplates: Fields<string> = this.templateEnvironment): Fields<string> {
-    return taskVariables(
-      this.context.assignment,
-      this.task,
-      { ...this.#directories(), ...fromTemplates },
-      this.secrets,
-    );
+    const {
+      task,
+      secrets,
+      context: { assignment },
+    } = this;
+    const inputs = [assignment, task, fromTemplates, secrets];
+    if (!this.#cached?.inputs.every((input, index) => input === inputs[index]))
+      this.#cached = {
+        inputs,
+        variables: taskVariables(assignment, task, { ...this.#directories(), ...fromTemplates }, secrets),
+      };
+    return this.#cached.variables;
   }
 
   expand(text: string): string {
@@ -110,10 +119,11 @@ export class Sandbox {
 
   /** Converts a path in the job, which is relative to the task's directory, to one relative to the allocation's. */
   resolve(path: string): string {
-    const expanded = this.expand(path);
-    const root = `${this.#root()}/`;
-    if (expanded.startsWith(root)) return join(expanded.slice(root.length));
-    return /^\/alloc(\/|$)/.test(expanded) ? join(".", expanded) : join(this.#name, expanded);
+    return resolvePath(path, this.paths());
+  }
+
+  paths(): TaskPaths {
+    return { root: this.#root(), taskName: this.#name, variables: this.variables() };
   }
 
   programSpec(): ProgramSpec {

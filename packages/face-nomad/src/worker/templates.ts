@@ -1,24 +1,22 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isFabricError, type ObjectCatalog } from "@revoada/fabric";
+import { TaskThread } from "@revoada/fabric/node";
+import { ifBrief, spend } from "@revoada/format";
 import { type FaceWorkerContext, type KubernetesObject, refOf, retry, sleep } from "@revoada/workload";
 import { taskMayRead } from "../acl/authorize.ts";
 import type { Fields } from "../decode.ts";
-import { stepLimit } from "../job/limits.ts";
 import type { Template } from "../job/types.ts";
-import { digest } from "../names.ts";
 import { Mirror, type Query } from "../state/mirror.ts";
 import type { Variable } from "../state/records.ts";
 import { schemas } from "../state/tables.ts";
-import { parseEnvironment } from "../template/environment.ts";
-import { MissingDependency, renderTemplate, type TemplateSources } from "../template/render.ts";
+import { MissingDependency, type TemplateSources } from "../template/render.ts";
 import { toMs } from "../time.ts";
+import { type Output, renderAll, type Rendered, type renderSnapshot } from "./render-templates.ts";
 import type { Sandbox } from "./sandbox.ts";
 
 /** A variable may be missing only because this node cannot decrypt it yet, which no change announces. */
 const missingRetryMs = 30_000;
-/** For all templates of a task together. A step also stands for 32 bytes of output. */
-const maxSteps = 2_000_000;
 const maxSecretItems = 10_000;
 const decrypted = new WeakMap<KubernetesObject, Variable>();
 const mirrors = new WeakMap<
@@ -51,9 +49,18 @@ function sharedMirror({ objects, clock, logger }: FaceWorkerContext, signal: Abo
   return shared.mirror;
 }
 
-interface Output {
-  readonly template: Template;
-  readonly text: string;
+const thread = new TaskThread<{ renderSnapshot: typeof renderSnapshot }>("./render-templates", import.meta.url, {
+  timeoutMs: 20_000,
+});
+
+function mightCall(templates: readonly Template[], name: string): boolean {
+  return templates.some(({ EmbeddedTmpl: text }) => text === "" || text.includes(name));
+}
+
+/** Each lookup of a template goes through all rows. */
+function charged<Row>(rows: readonly Row[]): readonly Row[] {
+  spend(10 * rows.length);
+  return rows;
 }
 
 /** Renders the templates of a task, and again when a service or variable that they read changes. */
@@ -77,10 +84,13 @@ export class Templates {
 
   /** Renders for the first time or after the next change, once nothing is missing. Returns the templates whose output changed. */
   next(onMissing: (dependency: string) => void): Promise<readonly Template[]> {
-    return this.#whenComplete(onMissing, (query) => {
-      const outputs = this.#render(query);
+    return this.#whenComplete(onMissing, async (query) => {
+      const templates = this.#sandbox.task.Templates;
+      const { outputs, environment } = await this.#render(templates, query);
+      this.#signal.throwIfAborted();
+      this.#sandbox.templateEnvironment = environment;
       this.#changed = this.#awaitChange(query);
-      return this.#write(outputs);
+      return this.#write(templates, outputs);
     });
   }
 
@@ -118,7 +128,7 @@ export class Templates {
       } catch (error) {
         if (!(error instanceof MissingDependency)) throw error;
         onMissing(error.message);
-        this.#changed = this.#mirror.changed(query, this.#signal, missingRetryMs);
+        if (!query.isStale()) this.#changed = this.#mirror.changed(query, this.#signal, missingRetryMs);
       }
     }
   }
@@ -128,8 +138,7 @@ export class Templates {
     const { agent, assignment } = this.#sandbox.context;
     // Not destructured: the compiler would take the key `Templates` for this class, and rename it.
     const { task } = this.#sandbox;
-    const mightRead = ({ EmbeddedTmpl: text }: Template): boolean => text === "" || text.includes("nomadVar");
-    if (task.Secrets === undefined && !task.Templates.some(mightRead)) return;
+    if (task.Secrets === undefined && !mightCall(task.Templates, "nomadVar")) return;
     for (const sealed of query.all("sealedVariables")) {
       if (sealed.metadata.namespace !== assignment.job.Namespace || decrypted.has(sealed)) continue;
       try {
@@ -143,7 +152,8 @@ export class Templates {
 
   async #awaitChange(query: Query): Promise<void> {
     const waitNs = Math.max(...this.#sandbox.task.Templates.map(({ Wait }) => Wait?.Min ?? 0));
-    await this.#mirror.changed(query, this.#signal);
+    // The change may have come while the thread was rendering.
+    if (!query.isStale()) await this.#mirror.changed(query, this.#signal);
     await sleep(toMs(waitNs), { clock: this.#sandbox.context.agent.clock, signal: this.#signal });
   }
 
@@ -156,8 +166,7 @@ export class Templates {
       Group: group.Name,
       Task: this.#sandbox.task.Name,
     };
-    return query
-      .all("sealedVariables")
+    return charged(query.all("sealedVariables"))
       .flatMap((sealed) => decrypted.get(sealed) ?? [])
       .filter(taskMayRead(query, identity));
   }
@@ -166,7 +175,8 @@ export class Templates {
     return Once === true && Object.hasOwn(this.#digests, DestPath);
   }
 
-  #render(query: Query): readonly Output[] {
+  /** Costly templates are rendered in a thread, because the agent shares its own with consensus. */
+  async #render(templates: readonly Template[], query: Query): Promise<Rendered> {
     const sandbox = this.#sandbox;
     const {
       directory,
@@ -175,44 +185,42 @@ export class Templates {
     const sources: TemplateSources = {
       env: sandbox.variables({}),
       nowMs: this.#nowMs,
-      services: () => query.all("services").filter(({ Namespace }) => Namespace === job.Namespace),
+      services: () => charged(query.all("services")).filter(({ Namespace }) => Namespace === job.Namespace),
       variables: () => this.#variables(query),
       file: (path) => directory.readText(sandbox.resolve(path)),
     };
-    const spend = stepLimit(maxSteps, "rendering the task's templates");
-    const outputs = sandbox.task.Templates.map((template) => {
-      if (this.#isFinal(template)) return { template, text: template.Envvars ? sources.file(template.DestPath) : "" };
-      const options = {
-        left: template.LeftDelim,
-        right: template.RightDelim,
-        errorOnMissingKey: template.ErrMissingKey,
-        spend,
-      };
-      return {
-        template,
-        text: renderTemplate(template.EmbeddedTmpl || sources.file(template.SourcePath), sources, options),
-      };
-    });
-    sandbox.templateEnvironment = Object.fromEntries(
-      outputs.flatMap(({ template, text }) => (template.Envvars ? parseEnvironment(text) : [])),
-    );
-    return outputs;
+    const pending = templates.map((template) => ({ ...template, isFinal: this.#isFinal(template) }));
+    const rendered =
+      ifBrief(() => renderAll(pending, sources)) ??
+      (await thread.run("renderSnapshot", pending, {
+        env: sources.env,
+        nowMs: sources.nowMs,
+        services: mightCall(templates, "nomadService") ? sources.services() : [],
+        variables: mightCall(templates, "nomadVar") ? sources.variables() : [],
+        directory: directory.root,
+        paths: sandbox.paths(),
+      }));
+    if ("missing" in rendered) throw new MissingDependency(rendered.missing);
+    return rendered;
   }
 
-  async #write(outputs: readonly Output[]): Promise<readonly Template[]> {
+  async #write(templates: readonly Template[], outputs: readonly Output[]): Promise<readonly Template[]> {
     const sandbox = this.#sandbox;
     const { directory } = sandbox.context;
-    const changed = outputs.filter(
-      ({ template, text }) => !this.#isFinal(template) && this.#digests[template.DestPath] !== digest(text),
+    const changed = new Set(
+      templates.filter(
+        (template, index) => !this.#isFinal(template) && this.#digests[template.DestPath] !== outputs[index]?.digest,
+      ),
     );
-    // A reboot empties `secrets/`.
-    const isMissing = ({ template }: Output): boolean =>
-      !existsSync(join(directory.root, sandbox.resolve(template.DestPath)));
-    for (const { template, text } of outputs.filter((output) => changed.includes(output) || isMissing(output))) {
+    for (const [index, template] of templates.entries()) {
+      const path = sandbox.resolve(template.DestPath);
+      // A reboot empties `secrets/`.
+      if (!changed.has(template) && existsSync(join(directory.root, path))) continue;
+      const { text, digest } = outputs[index] as Output;
       const owner = { uid: template.Uid ?? sandbox.owner?.uid ?? -1, gid: template.Gid ?? sandbox.owner?.gid ?? -1 };
-      await directory.write(sandbox.resolve(template.DestPath), text, Number.parseInt(template.Perms, 8), owner);
-      this.#digests[template.DestPath] = digest(text);
+      await directory.write(path, text, Number.parseInt(template.Perms, 8), owner);
+      this.#digests[template.DestPath] = digest;
     }
-    return changed.map(({ template }) => template);
+    return [...changed];
   }
 }
