@@ -8,6 +8,8 @@ export interface MethodCall {
 }
 
 const maxDepth = 128;
+/** A multicall has about 30 for each call. */
+const maxTags = 100_000;
 /** Comments, CDATA sections, instructions and declarations, which hold no elements, and then tags. */
 const markup = /<!--[^]*?(?:-->|$)|<!\[CDATA\[[^]*?(?:\]\]>|$)|<\?[^]*?(?:\?>|$)|<(?:[^<>"']|"[^<"]*"|'[^<']*')*>?/g;
 
@@ -18,8 +20,9 @@ function invalid(reason: string): never {
 /** The XML parser recurses, so the depth is checked before it runs. */
 function rootOf(xml: string): XmlElement | null {
   if (/<!DOCTYPE/.test(xml.slice(0, xml.search(/<\w/)))) invalid("a document type is not allowed");
-  let depth = 0;
+  let [depth, tags] = [0, 0];
   for (const [tag] of xml.matchAll(markup)) {
+    if (++tags > maxTags) invalid(`more than ${maxTags} tags`);
     if (tag.startsWith("</")) depth = Math.max(0, depth - 1);
     else if (!/^<[!?]|\/>$/.test(tag) && ++depth > maxDepth) invalid(`more than ${maxDepth} levels of elements`);
   }
