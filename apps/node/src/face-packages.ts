@@ -11,7 +11,7 @@ import { FacePackageError } from "@revoada/host/client";
 import type { FaceWorkerModule } from "@revoada/workload";
 import { builtinFaces } from "./builtins.ts";
 import type { FaceSetting } from "./config/face-setting.ts";
-import { withFastResolution } from "./module-resolution.ts";
+import { withFastResolution } from "./tuning/module-resolution.ts";
 import { importPackage, isPackageName, locatePackage } from "./packages.ts";
 
 const importTimeoutMs = 5000;

@@ -6,7 +6,7 @@ import { temporaryDirectory } from "./helpers.ts";
 
 const program = `
 import { readFileSync } from "node:fs";
-import { restartWithOneArena } from "${new URL("../src/daemon/malloc-arenas.ts", import.meta.url).href}";
+import { restartWithOneArena } from "${new URL("../src/tuning/malloc-arenas.ts", import.meta.url).href}";
 restartWithOneArena();
 const { pid, argv, execArgv, env } = process;
 const input = readFileSync(Number(argv[2]), "utf8");

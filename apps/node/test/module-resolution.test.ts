@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ownModuleResolver } from "../src/module-resolution.ts";
+import { ownModuleResolver } from "../src/tuning/module-resolution.ts";
 
 const main = "file:///modules/@revoada/node/dist/main.js";
 

@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { V8Policy } from "../src/daemon/v8-tuning.ts";
+import { V8Policy } from "../src/tuning/v8-tuning.ts";
 
 const flags = (policy: V8Policy, utilization: number, youngMiB = 8, oldMiB = 30, collections = 0) =>
   policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20, oldBytes: oldMiB * 2 ** 20, collections }).split(" ");
@@ -110,7 +110,7 @@ test("a new load ends the requested collections", () => {
 test("the counter sees each full collection and no scavenge", () => {
   const script = `
     import { setTimeout } from "node:timers/promises";
-    import { CollectionCounter } from "${new URL("../src/daemon/v8-tuning.ts", import.meta.url).href}";
+    import { CollectionCounter } from "${new URL("../src/tuning/v8-tuning.ts", import.meta.url).href}";
     const counter = new CollectionCounter();
     for (const [type, expected] of [["minor", 0], ["major", 1], ["minor", 1], ["major", 2]]) {
       await gc({ type, execution: "async" });

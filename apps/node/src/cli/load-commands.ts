@@ -1,4 +1,4 @@
-import { withFastResolution } from "../module-resolution.ts";
+import { withFastResolution } from "../tuning/module-resolution.ts";
 import type { CommandSpec } from "./command.ts";
 
 /** The daemon and the everyday commands load only their own modules. All commands together take twice as long to load, and stay in memory. */
