@@ -47,6 +47,54 @@ test("a read whose round was lost completes under load", () => {
   expect(leader.effects.filter(({ type }) => type === "read-ready")).toMatchObject([{ ids: [7] }]);
 });
 
+const tolerant = { stallToleranceMs: 10 * T };
+
+/** The number of heartbeats that node 2 receives in 10 T without proposals. */
+function idleHeartbeats(world: TestCluster): number {
+  world.run(2 * T, 1);
+  world.delivered = [];
+  world.run(10 * T, 1);
+  return world.delivered.filter(({ type, to }) => type === "heartbeat" && to === nodeId(2)).length;
+}
+
+test.each([
+  ["a long stall tolerance", 15, tolerant],
+  ["a short stall tolerance", 25, { stallToleranceMs: 4 * T }],
+  ["no stall tolerance", 50, {}],
+  ["lease reads", 50, { ...tolerant, leaseReads: { marginMs: T / 10 } }],
+])("an idle leader with %s sends %i heartbeats in ten election timeouts", (_, count, options) => {
+  expect(idleHeartbeats(elected(options))).toBe(count);
+});
+
+test("an idle leader sends heartbeats at the full rate while a follower is silent", () => {
+  const world = elected(tolerant);
+  world.passes = ({ from }) => from !== nodeId(3);
+  expect(idleHeartbeats(world)).toBe(50);
+});
+
+test("an idle leader sends heartbeats at the full rate while a follower lacks an entry", () => {
+  const world = elected(tolerant);
+  world.passes = ({ type, to }) => type !== "append" || to !== nodeId(3);
+  world.propose(1, "command");
+  expect(idleHeartbeats(world)).toBe(50);
+});
+
+test("an idle leader whose connections close at any moment between two heartbeats keeps leading", () => {
+  for (let afterMs = 0; afterMs < T; afterMs += 5) {
+    const world = elected(tolerant);
+    world.run(2 * T + afterMs, 1);
+    for (const peer of [2, 3]) {
+      world.node(1).step({ type: "link-lost", peer: nodeId(peer) });
+      world.node(peer).step({ type: "link-lost", peer: nodeId(1) });
+    }
+    world.delivered = [];
+    world.run(T / 5, 1);
+    expect(world.delivered.map(({ type }) => type)).toContain("heartbeat");
+    world.run(2 * T, 1);
+    expect(world.leaders()).toEqual([1]);
+  }
+});
+
 /** Reads at the leader. Returns the nodes that received a heartbeat for it. */
 function askedFor(world: TestCluster, id: number): string[] {
   world.delivered = [];

@@ -16,8 +16,18 @@ export function beginRound(core: CoreState): number {
 export function broadcastHeartbeat(core: CoreState, fresh = false): void {
   // A lease starts at a round's send time, so each send needs its own round.
   if (!fresh && core.lease !== undefined) beginRound(core);
-  core.heartbeatDueMs = core.nowMs + core.heartbeatMs;
+  core.heartbeatDueMs = core.nowMs + (isIdle(core) ? core.idleHeartbeatMs : core.heartbeatMs);
   for (const peer of core.progress.values()) sendHeartbeat(core, peer);
+}
+
+/** True if heartbeats have nothing to repair or renew: every follower is connected, has the whole log and answers, and there is no lease. */
+function isIdle(core: CoreState): boolean {
+  if (core.lease !== undefined) return false;
+  for (const peer of core.progress.values()) {
+    if (!peer.linked || peer.corrupt || peer.matchIndex < core.log.lastIndex) return false;
+    if (core.nowMs - peer.lastHeardMs > core.electionTimeoutMs) return false;
+  }
+  return true;
 }
 
 function sendHeartbeat(core: CoreState, peer: Progress): void {

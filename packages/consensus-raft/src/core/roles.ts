@@ -94,7 +94,10 @@ export function leaderResigned(core: CoreState): void {
 /** The connection to a peer has closed: from now on it may be silent for one election timeout only. */
 export function linkLost(core: CoreState, peer: NodeId): void {
   const progress = core.progress.get(peer);
-  if (progress !== undefined) progress.linked = false;
+  if (progress !== undefined) {
+    progress.linked = false;
+    core.heartbeatDueMs = Math.min(core.heartbeatDueMs, core.nowMs + core.heartbeatMs);
+  }
   if (core.leader !== peer || !core.leaderLinked) return;
   core.leaderLinked = false;
   const dueMs = core.leaderHeardMs + core.electionTimeoutMs * (1 + core.random());

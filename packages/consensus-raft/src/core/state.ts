@@ -64,6 +64,8 @@ export class CoreState {
   readonly electionTimeoutMs: number;
   readonly stallToleranceMs: number;
   readonly heartbeatMs: number;
+  /** The heartbeat interval of an idle group. Ten fit into the stall tolerance, and one arrives within the election timeout. */
+  readonly idleHeartbeatMs: number;
   readonly limits: CoreLimits;
   readonly snapshotIntervalEntries: number;
   readonly random: () => number;
@@ -145,6 +147,8 @@ export class CoreState {
     this.electionTimeoutMs = options.electionTimeoutMs;
     this.stallToleranceMs = Math.max(options.electionTimeoutMs, options.stallToleranceMs ?? 0);
     this.heartbeatMs = options.electionTimeoutMs / 5;
+    const longestMs = Math.min(this.stallToleranceMs / 10, (2 * options.electionTimeoutMs) / 3);
+    this.idleHeartbeatMs = Math.max(this.heartbeatMs, longestMs);
     this.limits = { ...defaultCoreLimits, ...options.limits };
     this.snapshotIntervalEntries = options.snapshotIntervalEntries;
     this.random = options.random;

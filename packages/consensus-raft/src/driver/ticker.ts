@@ -75,6 +75,7 @@ export class Ticker {
     const lateMs = nowMs - this.#dueMs;
     this.#dueMs = Infinity;
     if (lateMs > this.#electionTimeoutMs / 2) return this.#receiveFirst(() => this.#target.stalled(lateMs));
+    if (nowMs < this.#target.wakeMs()) return this.arm();
     if (this.#target.awaitsLeader?.() === true) return this.#receiveFirst(() => this.#tick());
     this.#tick();
     if (!this.#stopped) this.arm();
