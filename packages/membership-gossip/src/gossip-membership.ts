@@ -128,6 +128,10 @@ class GossipMembership implements Membership {
 
   #tick(): void {
     this.#cancelTick = this.#options.clock.schedule(tickMs, () => this.#tick());
+    this.#checkLag();
+  }
+
+  #checkLag(): void {
     if (this.#core.tick(this.#now())) this.#drainAfterStall();
     this.#prober?.resume();
     this.#perform();
@@ -136,6 +140,11 @@ class GossipMembership implements Membership {
   #round(): void {
     const { clock, strategy, addresses } = this.#options;
     this.#cancelRound = clock.schedule(strategy.gossipCadenceMs, () => this.#round());
+    // Frequent rounds take over the ticks, which saves a wake-up for each.
+    if (strategy.gossipCadenceMs <= tickMs) {
+      this.#cancelTick();
+      this.#checkLag();
+    }
     this.#core.setAddresses(addresses(), this.#now());
     if (this.#core.round(this.#now())) this.#drainAfterStall();
     this.#perform();

@@ -390,3 +390,36 @@ test.each([
   core.set("zone", "attic", now(7));
   expect(core.partners([])).toHaveLength(3);
 });
+
+/** A node that has had no news for many rounds, and a function that runs 100 more and returns their partners. */
+function calmNode(size: number) {
+  const core = coreOf(0);
+  population(core, size - 1);
+  const run = (seeds: Parameters<typeof core.partners>[0] = []) =>
+    Array.from({ length: 100 }, () => {
+      core.round(now(1));
+      return core.partners(seeds);
+    }).flat();
+  run();
+  return { core, run };
+}
+
+test.each([
+  [9, 10],
+  [10, 300],
+])("a calm node of %i compares its state %i times in 100 rounds", (size, count) => {
+  expect(calmNode(size).run()).toHaveLength(count);
+});
+
+test("a calm node keeps trying a seed that is no member", () => {
+  const partners = calmNode(3).run([id(50)]);
+  expect(partners.filter((partner) => partner === id(50)).length).toBeGreaterThan(10);
+});
+
+test("a calm node gossips in every round again once a partner's state differs", () => {
+  const { core, run } = calmNode(3);
+  const other = coreOf(50);
+  for (let round = 0; round < 10; round++) other.round(now(1));
+  core.answer(id(1), other.openRound(), now(1));
+  expect(run()).toHaveLength(20 + 8);
+});

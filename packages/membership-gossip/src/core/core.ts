@@ -36,6 +36,7 @@ export class GossipCore {
   readonly #judge: Judge;
   readonly #intake: Intake;
   #rounds = 0;
+  #calmRounds = 0;
 
   constructor(options: GossipCoreOptions, now: Now) {
     this.#options = options;
@@ -147,6 +148,7 @@ export class GossipCore {
       this.#renewWatches();
       this.#sweep();
     }
+    this.#calmRounds = this.#context.news.isEmpty ? this.#calmRounds + 1 : 0;
     this.#context.news.age();
     return stalled;
   }
@@ -204,7 +206,8 @@ export class GossipCore {
   partners(seeds: readonly NodeId[]): readonly NodeId[] {
     const { store, self, random, news } = this.#context;
     const strangers = seeds.filter((id) => id !== self && this.#judge.statusOf(id) !== "left");
-    return choosePartners({ self, store, dead: this.#judge.dead, seeds: strangers, hasNews: !news.isEmpty }, random);
+    const activity = { hasNews: !news.isEmpty, calmRounds: this.#calmRounds };
+    return choosePartners({ self, store, dead: this.#judge.dead, seeds: strangers, ...activity }, random);
   }
 
   openRound(): Uint8Array {
@@ -248,6 +251,7 @@ export class GossipCore {
   #digestFor(peer: NodeId, buckets: Uint8Array): Omit<Extract<Frame, { type: "digest" }>, "type"> {
     const { store, news, random } = this.#context;
     const differing = differingBuckets(store, buckets);
+    if (differing.size > 0) this.#calmRounds = 0;
     const basket = new ItemBasket(limits.newsBudgetBytes);
     // The peer already has everything in the buckets that match.
     const items = [...this.#verdictsAgainst(peer), ...news.collect((bucket) => differing.has(bucket))];
@@ -276,6 +280,7 @@ export class GossipCore {
     const basket = new ItemBasket();
     for (const subject of plan.push) if (!basket.addSubject(subject)) break;
     if (basket.items.length === 0 && plan.wants.length === 0) return undefined;
+    this.#calmRounds = 0;
     return this.#context.encode({ type: "exchange", items: basket.items, wants: plan.wants });
   }
 

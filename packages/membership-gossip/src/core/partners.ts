@@ -5,6 +5,8 @@ import type { GossipStore } from "./store.ts";
 import type { Subject } from "./subject.ts";
 
 const occasionally = 0.2;
+/** After twice this many calm rounds, a small cluster compares its state only once in this many. */
+const restRounds = 10;
 
 /** True if it is neither dead nor gone. */
 export function isLive(subject: Subject): boolean {
@@ -19,6 +21,8 @@ export interface PartnerChoice {
   readonly seeds: readonly NodeId[];
   /** True while this node has updates to spread. */
   readonly hasNews: boolean;
+  /** Rounds since this node last had updates, or found that a partner's state differs. */
+  readonly calmRounds: number;
 }
 
 /**
@@ -26,7 +30,7 @@ export interface PartnerChoice {
  * islands. An isolated node tries both in every round.
  */
 export function choosePartners(choice: PartnerChoice, random: Random): readonly NodeId[] {
-  const { self, store, dead, seeds, hasNews } = choice;
+  const { self, store, dead, seeds, hasNews, calmRounds } = choice;
   // In a small cluster updates are pushed to every member, so a round without news only repairs losses.
   const isQuiet = !hasNews && store.subjects.size <= observersPerSubject + 1;
   const live = sampleMembers(store, isQuiet ? 1 : fanOut, random, (subject) => subject.id !== self && isLive(subject));
@@ -36,5 +40,6 @@ export function choosePartners(choice: PartnerChoice, random: Random): readonly 
   const trySeed = random.float() < occasionally || alone;
   if (tryDead) for (const id of sample([...dead], 1, random)) partners.add(id);
   if (trySeed) for (const id of sample(seeds, alone ? fanOut : 1, random)) partners.add(id);
-  return [...partners];
+  const isResting = isQuiet && calmRounds > 2 * restRounds && calmRounds % restRounds !== 0;
+  return [...partners].filter((id) => !isResting || store.subjects.get(id)?.status !== "alive");
 }
