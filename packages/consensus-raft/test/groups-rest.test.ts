@@ -45,7 +45,8 @@ function agree(hosts: Hosts, name: string, commands: readonly string[]): boolean
 
 test("a hundred idle groups, led by three hosts, send at most twice the frames of a single one, and no core ticks", async () => {
   const world = new World();
-  await world.form([1, 2, 3]);
+  // Like the groups of a host, so that both detect a silent leader equally soon.
+  await world.form([1, 2, 3], () => ({ stallToleranceMs: 0 }));
   await world.clock.advanceAsync(10 * T);
   const before = world.network.statistics().delivered;
   await world.clock.advanceAsync(minuteMs);

@@ -66,7 +66,8 @@ async function start(order: Extract<Order, { type: "start" }>): Promise<readonly
       : {}),
   };
   if ("alone" in kind) {
-    groups = [raft({ ...common, ...own })];
+    // The groups of a host have no stall tolerance either.
+    groups = [raft({ ...common, ...own, stallToleranceMs: 0 })];
   } else {
     const host = raftHost(common);
     groups = Array.from({ length: kind.groups }, (_, at) => host.group({ ...own, groupId: Uint8Array.of(at + 1) }));
