@@ -4,13 +4,14 @@ import {
   type AgentFrame,
   type AgentStream,
   type ApprovalStatement,
+  type Attestor,
   type FabricStrategy,
   type Face,
   type OperatorSignature,
   type PlainValue,
 } from "@revoada/fabric";
 import { FieldReader } from "@revoada/fabric/util";
-import { controlClient, type ControlClient } from "@revoada/face-pure-raft";
+import { controlClient, type ControlClient } from "@revoada/face-pure-raft/client";
 import {
   findSocket,
   toPlain,
@@ -31,7 +32,6 @@ import {
 } from "@revoada/host/client";
 import type { ReloadReport } from "./daemon/reload.ts";
 import { NodeUnreachableError } from "./errors.ts";
-import { unsignedAttestor } from "./operator/keys.ts";
 import type { WaitingLine } from "./operator/request.ts";
 
 const connectTimeoutMs = 5_000;
@@ -193,11 +193,16 @@ function whyUnreachable({ cause }: Error): string {
   return isDenied ? "permission denied, the directory belongs to another user" : "is revoada up running?";
 }
 
-function readLine<T extends { readonly statement: Uint8Array }>({
-  statement,
-  ...line
-}: T): Omit<T, "statement"> & { readonly statement: ApprovalStatement } {
-  return { ...line, statement: unsignedAttestor().readApproval(statement) };
+/** Loaded on first use, since few commands need it. */
+async function approvalCodec(): Promise<Attestor> {
+  return (await import("./operator/keys.ts")).unsignedAttestor();
+}
+
+function readLine<T extends { readonly statement: Uint8Array }>(
+  { statement, ...line }: T,
+  codec: Attestor,
+): Omit<T, "statement"> & { readonly statement: ApprovalStatement } {
+  return { ...line, statement: codec.readApproval(statement) };
 }
 
 function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClient {
@@ -238,10 +243,15 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     reload: () => ask<ReloadReport>("reload"),
     async pending() {
       const { cluster, waiting, dropped } = await ask<PendingReport>("chain.pending");
-      return { cluster, waiting: waiting.map(readLine), dropped: dropped.map(readLine) };
+      const codec = await approvalCodec();
+      return {
+        cluster,
+        waiting: waiting.map((line) => readLine(line, codec)),
+        dropped: dropped.map((line) => readLine(line, codec)),
+      };
     },
     async approve(statement, { operator, signature }): Promise<number> {
-      const bytes = unsignedAttestor().encodeApproval(statement);
+      const bytes = (await approvalCodec()).encodeApproval(statement);
       const answer = await ask<{ readonly generation: number }>("chain.approve", {
         statement: bytes,
         operator,

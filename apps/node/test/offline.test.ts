@@ -4,7 +4,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { loadIdentity } from "@revoada/attest-blake3";
 import { isFabricError, silentLogger } from "@revoada/fabric";
-import { DataDirectory } from "@revoada/host/client";
+import { DataDirectory } from "@revoada/host";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";

@@ -16,13 +16,8 @@ export type { NodeNames } from "./join/node-names.ts";
 export type { NodeRights } from "./join/node-rights.ts";
 export type { FullRights, FullRightsReason } from "./machine/full-rights.ts";
 export type { Names } from "./machine/names.ts";
-export {
-  controllersDuty,
-  defaultHistoryLimits,
-  defaultKeepBlocks,
-  type ChainLimits,
-  type HistoryLimits,
-} from "./duties/controllers.ts";
+export { defaultHistoryLimits, defaultKeepBlocks } from "./defaults.ts";
+export { controllersDuty, type ChainLimits, type HistoryLimits } from "./duties/controllers.ts";
 export type { DutyReport } from "./duties/duties.ts";
 export type { DutyState } from "./duties/duty-runner.ts";
 export {

@@ -19,3 +19,8 @@ export function requirePackage(name: string, user: string): void {
     throw new PackageMissingError(name, user);
   }
 }
+
+/** True for a DNS label. */
+export function isNodeName(value: string): boolean {
+  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);
+}

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { refuseUnknown } from "./checks.ts";
+export { isNodeName, refuseUnknown } from "./checks.ts";
 export type { BlobLine, ProviderLine, Removal } from "./content/blob-verbs.ts";
 export type { OperatorReport, PendingReport } from "./control/approval-control.ts";
 export type { BlockLine, ChainReport, ExplainReport } from "./control/chain-report.ts";
@@ -12,16 +12,8 @@ export type { ShiftReport, TokenLine } from "./control/operator-control.ts";
 export { toPlain } from "./control/plain.ts";
 export type { PodOrder } from "./control/pod-control.ts";
 export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "./control/switch-control.ts";
-export {
-  DataDirectory,
-  dataPaths,
-  findSocket,
-  isNodeName,
-  readNodeFile,
-  resetMark,
-} from "./data-directory/data-directory.ts";
 export type { NodeFile } from "./data-directory/node-file.ts";
-export { loadPeers } from "./data-directory/peers-file.ts";
+export { dataPaths, findSocket, resetMark } from "./data-directory/paths.ts";
 export { defaultListen, defaultPort, defaultStateCheckSeconds } from "./defaults.ts";
 export {
   CliFileError,

@@ -4,6 +4,8 @@
  * @packageDocumentation
  */
 export { startFormingControl } from "./control/forming-control.ts";
+export { DataDirectory, readNodeFile } from "./data-directory/data-directory.ts";
+export { loadPeers } from "./data-directory/peers-file.ts";
 export type {
   LogParts,
   NodeConsensusParts,

@@ -11,8 +11,7 @@ import {
 import { nodeDisk } from "@revoada/fabric/node";
 import { fileArchive, type ChainLimits, type ClusterDeclaration, type HistoryLimits } from "@revoada/formation";
 import { topologyByName, type Policy } from "@revoada/topology";
-import { refuseUnknown } from "./checks.ts";
-import { isNodeName } from "./data-directory/data-directory.ts";
+import { isNodeName, refuseUnknown } from "./checks.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
 import type { NodeService } from "./service.ts";
 import type { AskedExpectation } from "./start/expect/together.ts";

@@ -2,8 +2,9 @@ import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "nod
 import { join } from "node:path";
 import type { ClusterId, NodeId, StoreId } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
-import { DataDirectory, dataPaths, findSocket } from "../src/data-directory/data-directory.ts";
+import { DataDirectory } from "../src/data-directory/data-directory.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "../src/data-directory/node-file.ts";
+import { dataPaths, findSocket } from "../src/data-directory/paths.ts";
 import { decodePeers, encodePeers } from "../src/data-directory/peers-file.ts";
 import { temporaryDirectory } from "./helpers.ts";
 

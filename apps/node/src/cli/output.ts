@@ -1,5 +1,5 @@
 import { isFabricError, type PlainValue } from "@revoada/fabric";
-import { writeJson, writeYaml } from "@revoada/format";
+import { writeJson, writeYaml } from "@revoada/format/write";
 import type { FlagSpec } from "./command.ts";
 import type { CliIo, CliOutput } from "./io.ts";
 

@@ -1,4 +1,4 @@
-import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation";
+import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation/defaults";
 import { parseSeed } from "@revoada/discovery";
 import { defaultListen, defaultStateCheckSeconds, isNodeName } from "@revoada/host/client";
 import type { FlagSpec } from "../cli/command.ts";

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { createNode, type Node } from "@revoada/cluster";
 import type { Logger } from "@revoada/fabric";
-import { dataPaths, NameChangedError, NotInitialisedError, readNodeFile, toPlain } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revoada/host/client";
 import type { NodeService } from "@revoada/host/plugins";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
 import { FaceDoesNotListenError, NotReloadableError } from "../errors.ts";

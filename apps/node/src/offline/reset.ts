@@ -5,6 +5,7 @@ import { isFabricError } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
 import {
+  DataDirectory,
   containerDirectory,
   keepVolumes,
   processDirectory,
@@ -12,7 +13,7 @@ import {
   removePodNetwork,
   stopProcesses,
 } from "@revoada/host";
-import { DataDirectory, DataUnavailableError, resetMark } from "@revoada/host/client";
+import { DataUnavailableError, resetMark } from "@revoada/host/client";
 import { ResetRefusedError } from "../errors.ts";
 
 export interface ResetOptions {

@@ -8,16 +8,8 @@ import type { OfflineOptions } from "@revoada/formation";
 import { decodeConfiguration, encodeConfiguration, walLogStore } from "@revoada/consensus-raft";
 import { shortId, type LogStore } from "@revoada/fabric";
 import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { groupIdOf, openIdentity } from "@revoada/host";
-import {
-  DataDirectory,
-  dataPaths,
-  NodeLeftError,
-  NotInitialisedError,
-  OtherStoreError,
-  readNodeFile,
-  type NodeFile,
-} from "@revoada/host/client";
+import { DataDirectory, readNodeFile, groupIdOf, openIdentity } from "@revoada/host";
+import { dataPaths, NodeLeftError, NotInitialisedError, OtherStoreError, type NodeFile } from "@revoada/host/client";
 
 /** Whether a file is a lock. */
 const isLock = /^lock(\.|$)|-lock$/;

@@ -9,6 +9,7 @@ import {
   type DutyContext,
   type Revision,
 } from "@revoada/fabric";
+import { defaultHistoryLimits, defaultKeepBlocks } from "../defaults.ts";
 
 /** Retention of catalog history. A revision is kept while either limit covers it. */
 export interface HistoryLimits {
@@ -24,9 +25,6 @@ export interface ChainLimits {
   /** The number of newest sealed blocks to keep; 10,000 by default. */
   readonly keepBlocks?: number;
 }
-
-export const defaultKeepBlocks = 10_000;
-export const defaultHistoryLimits: Required<HistoryLimits> = { keepRevisions: 10_000, keepMs: 300_000 };
 
 /** How often the chain is looked at, and how long it is left alone after an archive failed. */
 const chainLookMs = 5_000;

@@ -1,55 +1,13 @@
 import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { isFabricError, parseNodeId, type NodeId } from "@revoada/fabric";
 import { lockDirectory, makeDirectories, replaceDurably, writeDurably, type DirectoryLock } from "@revoada/fabric/node";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
+import { isNodeName } from "../checks.ts";
 import { DataUnavailableError, ForeignDirectoryError, NodeFileCorruptError } from "../errors.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
-
-/** The paths within a data directory. */
-export interface DataPaths {
-  readonly directory: string;
-  /** The node's identity and cluster. */
-  readonly node: string;
-  readonly key: string;
-  /** The new key, during a rotation. */
-  readonly nextKey: string;
-  /** The ids before the last rotations. Like the name, not in the node file, whose unknown fields older releases refuse. */
-  readonly formerIds: string;
-  readonly name: string;
-  readonly joinToken: string;
-  /** The genesis proposed or accepted during bootstrap. */
-  readonly expect: string;
-  readonly peers: string;
-  /** The log's folder, relative to the directory. */
-  readonly walName: string;
-  readonly store: string;
-  readonly socket: string;
-  /** Records the socket's location if the default path is too long. */
-  readonly socketRecord: string;
-}
-
-export function dataPaths(directory: string): DataPaths {
-  return {
-    directory,
-    node: join(directory, "node.rvd"),
-    key: join(directory, "identity.key"),
-    nextKey: join(directory, "identity.next.key"),
-    formerIds: join(directory, "former-ids"),
-    name: join(directory, "name"),
-    joinToken: join(directory, "join-token"),
-    expect: join(directory, "expect.rvd"),
-    peers: join(directory, "peers"),
-    walName: "wal",
-    store: join(directory, "store"),
-    socket: join(directory, "control.sock"),
-    socketRecord: join(directory, "control-socket"),
-  };
-}
-
-/** An empty file that `revoada reset` leaves. */
-export const resetMark = "was-reset";
+import { dataPaths, resetMark, type DataPaths } from "./paths.ts";
 
 const ownNames = new Set([
   "node.rvd",
@@ -215,22 +173,4 @@ export async function readNodeFile(paths: DataPaths): Promise<NodeFile | undefin
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw new DataUnavailableError(paths.node, "read", error);
   }
-}
-
-/** Where a daemon's socket is: in the data directory, or where its record says. */
-export async function findSocket(directory: string): Promise<string> {
-  const { socket, socketRecord } = dataPaths(directory);
-  try {
-    const recorded = (await readFile(socketRecord, "utf8")).trim();
-    // Only the owner can write the record and the directory it points to.
-    if (recorded !== "" && dirname(recorded) !== ".") return recorded;
-  } catch {
-    return socket;
-  }
-  return socket;
-}
-
-/** True for a DNS label. */
-export function isNodeName(value: string): boolean {
-  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);
 }

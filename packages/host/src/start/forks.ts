@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { copyFile, mkdir, open, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
-import type { DataPaths } from "../data-directory/data-directory.ts";
+import type { DataPaths } from "../data-directory/paths.ts";
 import type { LogParts, NodeLayers } from "../layers.ts";
 
 async function sync(path: string): Promise<void> {

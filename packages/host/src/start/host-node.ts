@@ -3,7 +3,8 @@ import { silentLogger, type FabricError, type FabricFace, type FacePlugin } from
 import { nodeDisk } from "@revoada/fabric/node";
 import { ReleaseStack } from "@revoada/fabric/util";
 import { ClusterMember, type ClusterDeclaration } from "@revoada/formation";
-import { DataDirectory, dataPaths, readNodeFile } from "../data-directory/data-directory.ts";
+import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";
+import { dataPaths } from "../data-directory/paths.ts";
 import { defaultStateCheckSeconds } from "../defaults.ts";
 import { NotInitialisedError } from "../errors.ts";
 import type { NodeLayers } from "../layers.ts";

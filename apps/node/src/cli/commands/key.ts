@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { isFabricError, shortId } from "@revoada/fabric";
-import { DataDirectory, NodeFailedError } from "@revoada/host/client";
+import { DataDirectory } from "@revoada/host";
+import { NodeFailedError } from "@revoada/host/client";
 import { connectNode } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,5 +1,6 @@
 import { blake3Attestor, loadIdentity } from "@revoada/attest-blake3";
-import { dataPaths, NotInitialisedError, readNodeFile, version } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths, NotInitialisedError, version } from "@revoada/host/client";
 import { committedDeclaration } from "../../daemon/declare.ts";
 import { namedOnly } from "../../daemon/topologies.ts";
 import type { CommandSpec } from "../command.ts";

@@ -9,7 +9,8 @@ import {
 } from "@revoada/consensus-raft";
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { dataPaths, NotInitialisedError, readNodeFile } from "@revoada/host/client";
+import { readNodeFile } from "@revoada/host";
+import { dataPaths, NotInitialisedError } from "@revoada/host/client";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
