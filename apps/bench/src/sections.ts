@@ -33,6 +33,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
   },
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
+  idle: table("idle", () => import("./faces/idle.ts")),
   applies: table("applies", () => import("./faces/applies.ts")),
   kinds: table("kinds", () => import("./faces/kinds.ts")),
   objects: table("objects", () => import("./faces/objects.ts")),

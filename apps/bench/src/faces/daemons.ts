@@ -7,7 +7,9 @@ import type { Member } from "../turns.ts";
 import type { FaceOrder } from "./caller.ts";
 
 const size = 3;
-const compiledMain = fileURLToPath(new URL("dist/main.js", import.meta.resolve("@revoada/node/package.json")));
+export const compiledMain: string = fileURLToPath(
+  new URL("dist/main.js", import.meta.resolve("@revoada/node/package.json")),
+);
 
 /** Three compiled daemons, and a process of callers. */
 export class Daemons implements AsyncDisposable {
@@ -15,12 +17,13 @@ export class Daemons implements AsyncDisposable {
   readonly fleet: Fleet;
   #connectedPid: number | undefined;
 
-  constructor(directory: string, extraArguments: readonly string[] = []) {
+  constructor(directory: string, flags: readonly string[] | ((index: number) => readonly string[]) = []) {
     // A fleet shares a compile cache, which an installed daemon does not have.
     const environment = { NODE_DISABLE_COMPILE_CACHE: "1" };
     // Not detached: Linux schedules by session, and etcd's members share this one.
     const host = { program: [process.execPath, compiledMain], detached: false, environment };
-    this.fleet = new Fleet({ directory, size, extraArguments, hostOf: () => host });
+    const flagsOf = typeof flags === "function" ? flags : () => flags;
+    this.fleet = new Fleet({ directory, size, hostOf: (index) => ({ ...host, extraArguments: flagsOf(index) }) });
     for (const daemon of this.fleet.daemons) noteEnding(() => daemon.signal("SIGKILL"));
   }
 

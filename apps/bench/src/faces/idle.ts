@@ -1,0 +1,90 @@
+/** What three daemons with the Kubernetes API cost while nothing happens, and how long a command and a daemon take to start. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { type Daemon, type Fleet, stablePort, until } from "@revoada/node/unstable/fleet";
+import { EtcdCluster } from "../etcd/cluster.ts";
+import { pause } from "../host.ts";
+import { ApiClient } from "../k8s/api-client.ts";
+import { TemporaryDirectory } from "../leftovers.ts";
+import type { Scope } from "../scope.ts";
+import { median } from "../statistics.ts";
+import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
+import type { Member } from "../turns.ts";
+import { compiledMain, Daemons } from "./daemons.ts";
+import { followerOf } from "./recovery.ts";
+
+type Rows = readonly (readonly string[])[];
+
+/** The mean share of a core that the members use, in percent. */
+async function cpuPercent(members: readonly Member[], forMs: number): Promise<number> {
+  const cpuMs = (): number => 1_000 * members.reduce((sum, member) => sum + member.cpuSeconds, 0);
+  const beforeMs = cpuMs();
+  await pause(forMs);
+  return (100 * (cpuMs() - beforeMs)) / forMs / members.length;
+}
+
+async function idleRows(daemons: Daemons, { quick, etcd }: Scope): Promise<Rows> {
+  await using peers = etcd === undefined ? undefined : await EtcdCluster.open();
+  const members = await daemons.members();
+  await pause(quick ? 15_000 : 40_000);
+  const forMs = quick ? 5_000 : 40_000;
+  const [ours, theirs] = await Promise.all([cpuPercent(members, forMs), cpuPercent(peers?.members ?? [], forMs)]);
+  const largestBytes = Math.max(...members.map(({ residentBytes }) => residentBytes));
+  return [
+    [
+      "CPU of an idle node, beside an etcd member",
+      `${figure(ours, 1)} %`,
+      `${figure(theirs, 1)} %`,
+      ratio(ours / theirs),
+      "2×",
+    ],
+    ["memory of the largest idle node", mebibytes(largestBytes), "", "", "150 MiB"],
+  ];
+}
+
+async function nodeMs(...args: readonly string[]): Promise<number> {
+  const startMs = performance.now();
+  await promisify(execFile)(process.execPath, args, { timeout: 30_000 });
+  return performance.now() - startMs;
+}
+
+/** Kills a daemon, and measures from the start of its next process until its own API answers a read. */
+async function readyMs(fleet: Fleet, daemon: Daemon, port: number): Promise<number> {
+  const kubeconfig = await daemon.ask((node) => node.kubeconfig());
+  using api = new ApiClient(kubeconfig.replace(/server: \S+/, `server: https://127.0.0.1:${port}`));
+  await daemon.kill();
+  const startMs = performance.now();
+  await fleet.restart(daemon);
+  await until("the API", 60_000, () => api.call("GET", "/api/v1/namespaces/default").then(() => true));
+  return performance.now() - startMs;
+}
+
+async function startRows(daemons: Daemons, ports: readonly number[], { quick }: Scope): Promise<Rows> {
+  const { fleet } = daemons;
+  const times: Record<"bare" | "status" | "ready", number[]> = { bare: [], status: [], ready: [] };
+  for (let round = 0; round < (quick ? 1 : 5); round++) {
+    const follower = await followerOf(fleet);
+    for (let turn = 0; turn < 3; turn++) {
+      times.bare.push(await nodeMs("-e", "0"));
+      times.status.push(await nodeMs(compiledMain, "status", "--data-dir", follower.directory));
+    }
+    times.ready.push(await readyMs(fleet, follower, ports[fleet.daemons.indexOf(follower)] as number));
+    await fleet.whole({ alive: ports.length });
+    await daemons.untilIdle(500);
+  }
+  const bareMs = median(times.bare);
+  const cells = (tookMs: number): string[] => [milliseconds(tookMs), milliseconds(bareMs), ratio(tookMs / bareMs)];
+  return [
+    ["`revoada status`, beside `node -e 0`", ...cells(median(times.status)), "4×"],
+    ["killed follower → its API answers, beside `node -e 0`", ...cells(median(times.ready)), "25×"],
+  ];
+}
+
+export async function measure(scope: Scope): Promise<string> {
+  await using directory = new TemporaryDirectory("idle");
+  const ports = await Promise.all(Array.from({ length: 3 }, stablePort));
+  await using daemons = new Daemons(directory.path, (at) => ["--face", `kubernetes?listen=127.0.0.1:${ports[at]}`]);
+  await daemons.form();
+  const rows = [...(await idleRows(daemons, scope)), ...(await startRows(daemons, ports, scope))];
+  return markdownTable([{ heading: "", words: true }, "measured", "baseline", "ratio", "aim"], rows);
+}
