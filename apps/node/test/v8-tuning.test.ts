@@ -122,6 +122,24 @@ test("the counter sees each full collection and no scavenge", () => {
   expect(spawnSync(process.execPath, options, { encoding: "utf8", timeout: 10_000 }).stdout).toBe("0\n1\n1\n2\n");
 });
 
+test("a busy worker counts as load while the main thread waits", () => {
+  const script = `
+    import { once } from "node:events";
+    import { setTimeout } from "node:timers/promises";
+    import { Worker } from "node:worker_threads";
+    import { LoadMeter } from "${new URL("../src/tuning/v8-tuning.ts", import.meta.url).href}";
+    const meter = new LoadMeter();
+    const spin = "setImmediate(() => { require('worker_threads').parentPort.postMessage(0); for (;;); })";
+    const worker = new Worker(spin, { eval: true, execArgv: [] });
+    await once(worker, "message");
+    meter.sample();
+    await setTimeout(10);
+    console.log(String(meter.sample()));
+    await worker.terminate();`;
+  const options = ["--input-type=module", "--eval", script];
+  expect(spawnSync(process.execPath, options, { encoding: "utf8", timeout: 10_000 }).stdout).toBe("1\n");
+});
+
 test.each([
   { heap: "small and steady", utilization: 1, oldMiB: () => 30, percent: 110 },
   { heap: "large", utilization: 1, oldMiB: () => 500, percent: 40 },

@@ -1,4 +1,4 @@
-import { performance } from "node:perf_hooks";
+import { type EventLoopUtilization, performance } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
 import { loadBuiltinModules } from "./builtin-modules.ts";
 
@@ -140,6 +140,30 @@ export class CollectionCounter {
   }
 }
 
+/** Measures the event loops of this thread and of the workers that it starts from now on. V8's flags apply to all of them. */
+export class LoadMeter {
+  readonly #last = new Map<Pick<typeof performance, "eventLoopUtilization">, EventLoopUtilization | undefined>();
+
+  constructor() {
+    this.#last.set(performance, performance.eventLoopUtilization());
+    process.on("worker", (worker) => {
+      this.#last.set(worker.performance, undefined);
+      worker.once("exit", () => this.#last.delete(worker.performance));
+    });
+  }
+
+  /** The utilization of the busiest loop since the last call. */
+  sample(): number {
+    let highest = 0;
+    for (const [thread, last] of this.#last) {
+      const { utilization } = thread.eventLoopUtilization(last);
+      this.#last.set(thread, thread.eventLoopUtilization());
+      if (utilization > highest) highest = utilization;
+    }
+    return highest;
+  }
+}
+
 /**
  * Applies {@link V8Policy} to this process. By default V8 sizes its heap by the host's memory, which belongs to the workloads. Does nothing if the
  * operator has set `--max-semi-space-size`.
@@ -152,12 +176,10 @@ export async function tuneV8(): Promise<void> {
   await loadBuiltinModules();
   const policy = new V8Policy();
   const collections = new CollectionCounter();
-  let previous = performance.eventLoopUtilization();
+  const load = new LoadMeter();
   let applied = "";
   const adjust = (): void => {
-    const current = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(current, previous);
-    previous = current;
+    const utilization = load.sample();
     let [youngBytes, oldBytes] = [0, 0];
     for (const space of getHeapSpaceStatistics()) {
       if (space.space_name === "new_space") youngBytes = space.space_size;
