@@ -198,11 +198,13 @@ async function approvalCodec(): Promise<Attestor> {
   return (await import("./operator/keys.ts")).unsignedAttestor();
 }
 
-function readLine<T extends { readonly statement: Uint8Array }>(
-  { statement, ...line }: T,
-  codec: Attestor,
-): Omit<T, "statement"> & { readonly statement: ApprovalStatement } {
-  return { ...line, statement: codec.readApproval(statement) };
+async function readPending({ cluster, waiting, dropped }: PendingReport): ReturnType<NodeClient["pending"]> {
+  const codec = await approvalCodec();
+  const read = <Line extends { readonly statement: Uint8Array }>({ statement, ...line }: Line) => ({
+    ...line,
+    statement: codec.readApproval(statement),
+  });
+  return { cluster, waiting: waiting.map(read), dropped: dropped.map(read) };
 }
 
 function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClient {
@@ -241,15 +243,7 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     progress: (after) => ask<ProgressReport>("formation.progress", { after }),
     declaration: () => ask<DeclarationReport>("declaration"),
     reload: () => ask<ReloadReport>("reload"),
-    async pending() {
-      const { cluster, waiting, dropped } = await ask<PendingReport>("chain.pending");
-      const codec = await approvalCodec();
-      return {
-        cluster,
-        waiting: waiting.map((line) => readLine(line, codec)),
-        dropped: dropped.map((line) => readLine(line, codec)),
-      };
-    },
+    pending: async () => readPending(await ask<PendingReport>("chain.pending")),
     async approve(statement, { operator, signature }): Promise<number> {
       const bytes = (await approvalCodec()).encodeApproval(statement);
       const answer = await ask<{ readonly generation: number }>("chain.approve", {
