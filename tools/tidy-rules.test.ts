@@ -61,6 +61,14 @@ describe("a rule about code", () => {
     });
   }
 
+  test.for([
+    ["apps/node/src/cli/kinds.ts", 1],
+    ["packages/host/src/index.ts", 1],
+    ["apps/node/src/builtins.ts", 0],
+  ] as const)("finds a face's package in %s %i times", ([path, count]) => {
+    expect(rules.facesAreNamedOnce(parseSource(path, 'await import("@revoada/face-k8s/kinds");'))).toHaveLength(count);
+  });
+
   test("finds nothing in a file that keeps them all", () => {
     const source = parseSource("packages/catalog/src/core/sample.ts", good);
     for (const [, rule] of samples) expect(rule(source)).toEqual([]);

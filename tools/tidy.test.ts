@@ -76,6 +76,7 @@ describe("sources", () => {
   test("import files by their whole name", () => expect(broken(rules.relativeImportsNameFiles)).toEqual([]));
   test("focus and skip no test", () => expect(broken(rules.noFocusedOrSkippedTests)).toEqual([]));
   test("leave nothing marked as unfinished", () => expect(broken(rules.nothingUnfinished)).toEqual([]));
+  test("name the built-in faces in one file", () => expect(broken(rules.facesAreNamedOnce)).toEqual([]));
   test("keep functions within 70 lines", () => expect(broken(rules.functionsAreShort)).toEqual([]));
 
   test("keep pure cores pure, with everything that they import", () => {

@@ -73,6 +73,14 @@ export const nothingUnfinished: Rule = (source) =>
     (match) => `${source.path}:${lineAt(source, match.index)}: ${match[0]}`,
   );
 
+/** The daemon and its commands reach served faces as plugins, so that a third party's face can do all that ours do. */
+export const facesAreNamedOnce: Rule = (source) =>
+  /^(?:apps\/node\/src\/(?!builtins\.ts$)|packages\/host\/)/.test(source.path)
+    ? [...source.text.matchAll(/@revoada\/face-(?!pure-raft)[\w-]+/g)].map(
+        (match) => `${source.path}:${lineAt(source, match.index)}: ${match[0]} outside builtins.ts`,
+      )
+    : [];
+
 const maxFunctionLines = 70;
 
 function isFunction(node: SyntaxNode): boolean {

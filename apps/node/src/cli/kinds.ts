@@ -8,11 +8,11 @@ import {
   type PlainValue,
   type ResourceRef,
 } from "@revoada/fabric";
+import { hint } from "@revoada/fabric/util";
 import { CliUsageError } from "../errors.ts";
 import type { Invocation } from "./command.ts";
 import { pluginsOf } from "./plugins.ts";
 import { resourceReader } from "./stored-resources.ts";
-import { hint } from "./suggest.ts";
 
 /** The part of a face that kind discovery needs. */
 type Lists = Pick<Face, "get" | "list">;

@@ -1,8 +1,8 @@
 import { parseArgs } from "node:util";
 import { describeValue } from "@revoada/fabric";
+import { hint } from "@revoada/fabric/util";
 import { CliUsageError } from "../errors.ts";
 import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
-import { hint } from "./suggest.ts";
 
 /** Flags that every command takes. */
 export const commonFlags: readonly FlagSpec[] = [{ name: "help", short: "h", summary: "show this help" }];

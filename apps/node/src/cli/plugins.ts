@@ -2,7 +2,7 @@
 import { stat } from "node:fs/promises";
 import { type FacePlugin, isFabricError } from "@revoada/fabric";
 import { builtinFaces } from "../builtins.ts";
-import { connectNode } from "../client.ts";
+import { connectNode, type NodeClient } from "../client.ts";
 import type { Invocation } from "./command.ts";
 import { directoryOf } from "./commands/common.ts";
 import { oneLine } from "./output.ts";
@@ -26,9 +26,7 @@ export function pluginsOf(
 
 async function installedPlugins(invocation: Invocation, signal: AbortSignal): Promise<readonly FacePlugin[]> {
   const directory = directoryOf(invocation);
-  const node = await connectNode(directory, { signal });
-  const { workingDirectory } = invocation.io;
-  const { faces } = await node.status().finally(() => node[Symbol.asyncDispose]());
+  const { faces, workingDirectory } = await statusOf(directory, signal);
   const names = new Set(faces.map((face) => face.package)).difference(
     new Set(builtinFaces.map((face) => face.package)),
   );
@@ -42,4 +40,13 @@ async function installedPlugins(invocation: Invocation, signal: AbortSignal): Pr
     }),
   );
   return (await Promise.all(plugins)).flatMap((plugin) => plugin ?? []);
+}
+
+async function statusOf(directory: string, signal: AbortSignal): ReturnType<NodeClient["status"]> {
+  const node = await connectNode(directory, { signal });
+  try {
+    return await node.status();
+  } finally {
+    await node[Symbol.asyncDispose]();
+  }
 }

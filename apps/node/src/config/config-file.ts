@@ -1,7 +1,7 @@
+import { hint } from "@revoada/fabric/util";
 import { decodeText } from "@revoada/format";
 import { readBounded } from "@revoada/host/client";
 import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document, type Node } from "yaml";
-import { hint } from "../cli/suggest.ts";
 import { ConfigInvalidError } from "../errors.ts";
 import type { FileValue } from "./node-config.ts";
 import { settings, type SettingName } from "./settings.ts";

@@ -1,5 +1,5 @@
 import { dirname, resolve } from "node:path";
-import { suggest } from "../cli/suggest.ts";
+import { suggest } from "@revoada/fabric/util";
 import { ConfigInvalidError } from "../errors.ts";
 import type { FileValue, NodeConfig } from "./node-config.ts";
 import {

@@ -9,8 +9,8 @@ import {
   prescribedStrategies,
   type AutopilotStrategy,
 } from "@revoada/fabric";
+import { hint } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
-import { hint } from "../cli/suggest.ts";
 import { UnfitSetting } from "./unfit-setting.ts";
 
 export function text(expected: string, fits: (value: string) => boolean): (value: unknown) => string {

@@ -10,7 +10,7 @@ import {
   type NodeId,
 } from "@revoada/fabric";
 import type { FindTopology } from "@revoada/host";
-import { hint } from "../cli/suggest.ts";
+import { hint } from "@revoada/fabric/util";
 import type { FileValue, NodeConfig } from "../config/node-config.ts";
 import { looksLikeFile } from "../config/settings.ts";
 import { ConfigInvalidError } from "../errors.ts";

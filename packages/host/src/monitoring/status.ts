@@ -41,6 +41,8 @@ export interface NodeStatus {
   readonly version: string;
   readonly pid: number;
   readonly dataDir: string;
+  /** Where the node looks for packages. Earlier releases do not report it. */
+  readonly workingDirectory?: string;
   readonly listen: readonly string[];
   readonly advertise: readonly string[];
   readonly admin: string;
@@ -130,6 +132,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     version: facts.version,
     pid: process.pid,
     dataDir: facts.dataDir,
+    workingDirectory: process.cwd(),
     listen: facts.listen,
     advertise: facts.advertise,
     admin: facts.admin,

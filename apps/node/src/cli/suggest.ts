@@ -1,1 +1,0 @@
-export { hint, suggest } from "@revoada/fabric/util";
