@@ -1,12 +1,13 @@
 import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
+import { formatAddress } from "@revoada/fabric/util";
 import { Authenticator } from "./access/authenticator.ts";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
 import { NodePorts } from "./admission/node-ports.ts";
 import { Quotas } from "./admission/quotas.ts";
-import { type AddressRange, formatAddress } from "./admission/service-addresses.ts";
+import type { AddressRange } from "./admission/service-addresses.ts";
 import { Cluster } from "./cluster.ts";
 import { advertisedHost, isPrimaryServer, publishApiEndpoints } from "./controllers/api-endpoints.ts";
 import { FacePodAdmission } from "./controllers/face-pod-admission.ts";
@@ -63,9 +64,8 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
   try {
     const advertised = advertisedHost(context.nodes.list().find(({ id }) => id === node.id)) ?? "127.0.0.1";
     const reachable = host === "0.0.0.0" || host === "::" ? advertised : host;
-    const shownHost = reachable.includes(":") ? `[${reachable}]` : reachable;
     // The real port is known once the server listens.
-    let address = `${shownHost}:${port}`;
+    let address = formatAddress(reachable, port);
     const api = await buildApi({ ...context, signal }, { serviceRange, limits, audit, address: () => address });
     const unsubscribe = access.onChange?.(() => api.reauthenticate());
     signal.addEventListener("abort", () => unsubscribe?.());
@@ -84,7 +84,7 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
         onUpgrade: (request, socket, head) => void api.handleUpgrade(request, { socket, head }),
       },
     );
-    address = `${shownHost}:${server.port}`;
+    address = formatAddress(reachable, server.port);
     return {
       endpoints: [{ type: "tcp", url: `https://${address}` }],
       async [Symbol.asyncDispose]() {

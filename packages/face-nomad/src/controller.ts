@@ -4,9 +4,9 @@
  * @packageDocumentation
  */
 import { type CatalogObject, isFabricError } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { type FaceControllerContext, InvalidObjects, isPodFinished, WorkQueue } from "@revoada/workload";
 import { isFields } from "./decode.ts";
-import { messageOf } from "./errors.ts";
 import { isSystem } from "./job/spec.ts";
 import { apiGroup, objectName, scoped } from "./names.ts";
 import { watchDeployment } from "./scheduler/deployments.ts";

@@ -30,10 +30,6 @@ export function errorList(messages: readonly string[]): string {
   return `${count} occurred:\n${lines.join("")}\n`;
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 export function quote(text: string): string {
   return JSON.stringify(text);
 }

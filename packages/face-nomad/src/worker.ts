@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 import type { AgentFrame, RunStatus } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import {
   type ContainerStatus,
   type FaceWorker,
@@ -15,7 +16,6 @@ import {
   timestamp,
   withCondition,
 } from "@revoada/workload";
-import { messageOf } from "./errors.ts";
 import { clientStatusOf, reportAnnotation, stopAnnotation, versionAnnotation } from "./scheduler/pods.ts";
 import { AllocationRunner } from "./worker/allocation-runner.ts";
 import { readAssignment, rootOf, succeedPrevious } from "./worker/assignment.ts";

@@ -1,4 +1,5 @@
 import type { Declared, Logger, Signer, TopologyStrategy } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import { shapedTopology, topologyByName } from "@revoada/topology";
 import { ClusterDeclaration } from "./declaration.ts";
 
@@ -25,10 +26,6 @@ export function declarationId(bytes: Uint8Array): string {
   } catch {
     return "an unreadable declaration";
   }
-}
-
-export function sameDeclaration(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, position) => byte === b[position]);
 }
 
 /** Decodes declarations with built-in topologies only: the default. */
@@ -85,7 +82,7 @@ export class ActiveDeclaration {
 
   /** True if this node follows the declaration that the formation has committed. */
   follows(declared: Declared | undefined): boolean {
-    return declared === undefined || sameDeclaration(declared.declaration, this.#bytes);
+    return declared === undefined || equalBytes(declared.declaration, this.#bytes);
   }
 
   /** Starts to follow the committed declaration. Cheap where that has happened already. */
@@ -95,7 +92,7 @@ export class ActiveDeclaration {
       this.#refusal = undefined;
       return;
     }
-    if (this.#wanted !== undefined && sameDeclaration(this.#wanted, declared.declaration)) return;
+    if (this.#wanted !== undefined && equalBytes(this.#wanted, declared.declaration)) return;
     this.#refusal = undefined;
     this.#wanted = declared.declaration;
     void this.#adopt(declared.declaration);

@@ -7,7 +7,7 @@ import {
   type Protocol,
   type Transport,
 } from "@revoada/fabric";
-import { unlessAborted } from "./deadline.ts";
+import { sleepOrThrow } from "@revoada/fabric/util";
 import { CommandRefusedError } from "./errors.ts";
 
 /** How a node reaches the leader. */
@@ -66,5 +66,5 @@ export async function retryWhileRetryable<T>(
 
 /** 100 ms between two attempts. Rejects with the signal's reason. */
 export function pause(clock: Clock, signal: AbortSignal): Promise<void> {
-  return unlessAborted(new Promise<void>((resolve) => void clock.schedule(retryPauseMs, resolve)), signal);
+  return sleepOrThrow(retryPauseMs, { clock, signal });
 }

@@ -1,4 +1,5 @@
 import { decodeCbor, InvalidValueError } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 
 export { encodeCbor as encodeCanonical } from "@revoada/fabric";
 
@@ -10,6 +11,13 @@ export function decodeCanonical(bytes: Uint8Array, path: string): unknown {
     if (!(error instanceof InvalidValueError)) throw error;
     throw new InvalidValueError(path, bytes, `canonical CBOR (${error.expected})`);
   }
+}
+
+/** Opens a map of version 1. Throws `FABRIC_INVALID_VALUE`, naming `path`. */
+export function openMessage(bytes: Uint8Array, path: string): FieldReader {
+  const fields = new FieldReader(decodeCanonical(bytes, path), path);
+  if (fields.number("version") !== 1) throw new InvalidValueError(fields.at("version"), bytes, "version 1");
+  return fields;
 }
 
 /** The 8 bytes of a whole number, most significant first, so that numeric order is byte order. */

@@ -24,10 +24,11 @@ import {
   type TokenRecord,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { unlessAborted } from "@revoada/fabric/util";
 import type { ActiveDeclaration } from "./active-declaration.ts";
 import type { FormationView } from "./chain/formation-view.ts";
 import { ClusterDeclaration } from "./declaration.ts";
-import { deadlineOf, unlessAborted } from "./deadline.ts";
+import { deadlineOf } from "./deadline.ts";
 import { CommandRefusedError } from "./errors.ts";
 import type { DutyReport } from "./duties/duties.ts";
 import {

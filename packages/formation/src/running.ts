@@ -14,7 +14,7 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
-import type { ReleaseStack } from "@revoada/fabric/util";
+import { type ReleaseStack, sleep } from "@revoada/fabric/util";
 import { memberKeys } from "@revoada/topology";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
 import { AdmissionProofs } from "./chain/admission-proofs.ts";
@@ -389,7 +389,7 @@ export class RunningCluster {
       ...{ attestor, store: this.store, logger: this.#logger, machine: this.machine },
       propose: (command, options) => this.consensus.propose(command, options),
       holdsReplica: () => this.holdsReplica(),
-      pause: () => new Promise<void>((resolve) => void clock.schedule(1, resolve)),
+      pause: () => sleep(1, { clock }),
     });
   }
 

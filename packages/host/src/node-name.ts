@@ -1,4 +1,5 @@
 import { hostname } from "node:os";
+import { waitAtMost } from "@revoada/fabric/util";
 import { nameKey, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
 import {
   FabricError,
@@ -102,7 +103,7 @@ export class NameKeeper {
 
   async #awaitConfirmation(): Promise<void> {
     const { clock, signal } = this.#options;
-    await Promise.race([this.#confirmation.promise, sleep(confirmationWaitMs, { clock, signal })]);
+    await waitAtMost(confirmationWaitMs, this.#confirmation.promise, { clock, signal });
     if (!this.#isConfirmed())
       throw new FabricError("RAFT_NO_QUORUM", "no leader has confirmed the name of this node", { retryable: true });
   }

@@ -1,6 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { formatResourceRef, type ResourceReader } from "@revoada/fabric";
+import { collectChunks } from "@revoada/fabric/util";
 import { maxDocumentBytes, maxDocuments } from "@revoada/format";
 import { CliFileError, CliFileTooLargeError, readBounded } from "@revoada/host/client";
 import { builtinFaces } from "../builtins.ts";
@@ -132,12 +133,6 @@ function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
 }
 
 async function readStdin(invocation: Invocation): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  let total = 0;
-  for await (const chunk of invocation.io.stdin) {
-    total += chunk.length;
-    if (total > maxDocumentBytes) throw new CliFileTooLargeError("stdin", total, maxDocumentBytes);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const tooLarge = (bytes: number): Error => new CliFileTooLargeError("stdin", bytes, maxDocumentBytes);
+  return Buffer.concat(await collectChunks(invocation.io.stdin, maxDocumentBytes, tooLarge));
 }

@@ -39,6 +39,12 @@ export class FieldReader {
     return value;
   }
 
+  bytes(name: string): Uint8Array {
+    const value = this.take(name);
+    if (!(value instanceof Uint8Array)) throw new InvalidValueError(this.at(name), value, "bytes");
+    return value;
+  }
+
   boolean(name: string, fallback?: boolean): boolean {
     const value = this.take(name) ?? fallback;
     if (typeof value !== "boolean") throw new InvalidValueError(this.at(name), value, "true or false");

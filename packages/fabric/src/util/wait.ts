@@ -10,7 +10,7 @@ export interface WaitContext {
 /** Settles as `work` does, or resolves with undefined after `waitMs` or when the signal aborts. The work itself is not stopped. */
 export function waitAtMost<Result>(
   waitMs: number,
-  work: Promise<Result>,
+  work: PromiseLike<Result>,
   context: WaitContext,
 ): Promise<Result | undefined> {
   const over = Promise.withResolvers<undefined>();

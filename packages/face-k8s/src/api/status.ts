@@ -1,4 +1,5 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { causeReason, type FieldError } from "./field-error.ts";
 
 /** A short body can have tens of thousands of errors. */
@@ -61,11 +62,6 @@ export function statusBody(error: StatusError): Record<string, unknown> {
     ...(error.details === undefined ? {} : { details: error.details }),
     code: error.httpStatus,
   };
-}
-
-/** The message of anything that was thrown. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function qualified({ group, resource }: ResourceName): string {

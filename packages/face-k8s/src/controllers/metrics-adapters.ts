@@ -1,3 +1,4 @@
+import { messageOf } from "@revoada/fabric/util";
 import {
   type CustomMetricSource,
   type FaceControllerContext,
@@ -8,7 +9,7 @@ import {
 } from "@revoada/workload";
 import { mastersGroup, type User } from "../access/user.ts";
 import { at, isMap, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
-import { messageOf, notFound } from "../api/status.ts";
+import { notFound } from "../api/status.ts";
 import { requestJson, type ServiceDialer } from "../http/backend.ts";
 import { FrontProxy, identityHeaders } from "../http/front-proxy.ts";
 import { builtinKinds } from "../kinds/builtin.ts";

@@ -1,12 +1,11 @@
 /** HTTP requests from the API server to webhooks, extension servers and pods. */
 import type { IncomingMessage, RequestOptions } from "node:http";
-import { collectChunks } from "@revoada/fabric/util";
+import { collectChunks, messageOf } from "@revoada/fabric/util";
 import { nodeHttp } from "./node-http.ts";
 import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions } from "node:tls";
 import { isMap, type Json, numberAt, textAt } from "../api/object.ts";
-import { messageOf } from "../api/status.ts";
 
 /** Opens a connection to a Service. */
 export type ServiceDialer = (

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
+import { messageOf } from "@revoada/fabric/util";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
-import { messageOf, StatusError } from "../api/status.ts";
+import { StatusError } from "../api/status.ts";
 import { callWebhook, type ServiceDialer } from "../http/backend.ts";
 import type { Kind } from "./kind.ts";
 

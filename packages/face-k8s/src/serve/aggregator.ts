@@ -1,7 +1,8 @@
+import { messageOf } from "@revoada/fabric/util";
 import { type Condition, type TaskContext, timestamp, withCondition, WorkQueue } from "@revoada/workload";
 import { mastersGroup, type User } from "../access/user.ts";
 import { at, equal, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
-import { messageOf, StatusError } from "../api/status.ts";
+import { StatusError } from "../api/status.ts";
 import { controllerOptions, controllerTarget } from "../controllers/system-user.ts";
 import { requestJson } from "../http/backend.ts";
 import { FrontProxy, type FrontProxyOptions, identityHeaders } from "../http/front-proxy.ts";

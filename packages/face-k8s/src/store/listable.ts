@@ -1,7 +1,7 @@
 import { type CatalogObject, isFabricError, type Revision } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { InvalidObjects } from "@revoada/workload";
 import type { KubeObject } from "../api/object.ts";
-import { messageOf } from "../api/status.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { checkTypes } from "../schema/type-check.ts";
 

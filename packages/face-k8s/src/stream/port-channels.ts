@@ -1,5 +1,6 @@
 import type { AgentStream } from "@revoada/fabric";
-import { badRequest, messageOf } from "../api/status.ts";
+import { messageOf } from "@revoada/fabric/util";
+import { badRequest } from "../api/status.ts";
 import type { Channels } from "./channels.ts";
 
 /** The WebSocket protocols in which the query names the ports. Each port has a data channel and an error channel, for one connection. */

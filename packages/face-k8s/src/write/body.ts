@@ -1,8 +1,9 @@
+import { messageOf } from "@revoada/fabric/util";
 import { decodeText, readYaml, spend } from "@revoada/format";
 import { mediaRanges } from "../api/accept.ts";
 import { duplicateFields, fieldFinding, maxFindings } from "../api/duplicate-fields.ts";
 import { isMap, type Json, jsonValue } from "../api/object.ts";
-import { badRequest, messageOf, unsupportedMediaType } from "../api/status.ts";
+import { badRequest, unsupportedMediaType } from "../api/status.ts";
 
 /** The nesting limit of JSON bodies. */
 const maxDepth = 200;

@@ -1,10 +1,11 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "@revoada/fabric/util";
 import { uuidOf } from "@revoada/workload";
 import { denied } from "../acl/authorize.ts";
 import { parseRules } from "../acl/policy.ts";
 import { type Decoder, flag, integer, list, omit, optional, pick, struct, text, texts } from "../decode.ts";
-import { errorList, fail, messageOf, quote } from "../errors.ts";
+import { errorList, fail, quote } from "../errors.ts";
 import { blocking, page } from "../http/query.ts";
 import type { Api, Handler, Request, Routes } from "../http/request.ts";
 import { digest, isUuid } from "../names.ts";

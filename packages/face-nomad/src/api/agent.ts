@@ -1,8 +1,8 @@
 // The agent, status and metrics endpoints. The voters of the cluster appear as Nomad's servers.
 import type { ClusterNode } from "@revoada/fabric";
-import { splitAddress } from "@revoada/fabric/util";
+import { messageOf, splitAddress } from "@revoada/fabric/util";
 import type { Fields } from "../decode.ts";
-import { fail, messageOf } from "../errors.ts";
+import { fail } from "../errors.ts";
 import type { Api, Request, Routes } from "../http/request.ts";
 import { formatUuid, nomadVersion, region } from "../names.ts";
 import { datacenterOf } from "../scheduler/nodes.ts";

@@ -2,9 +2,10 @@
 import { on, once } from "node:events";
 import { constants } from "node:os";
 import type { AgentFrame, AgentStream } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { type WebSocket, WebSocketServer } from "ws";
 import { base64, flag, integer, optional, own, struct, text, texts } from "../decode.ts";
-import { ApiError, fail, messageOf, quote } from "../errors.ts";
+import { ApiError, fail, quote } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { findGroup } from "../job/spec.ts";
 import type { Task } from "../job/types.ts";

@@ -1,3 +1,4 @@
+import { messageOf } from "@revoada/fabric/util";
 import { HclError } from "@revoada/format/hcl";
 import {
   base64,
@@ -12,7 +13,7 @@ import {
   textMap,
   textOr,
 } from "../decode.ts";
-import { errorList, fail, listed, messageOf, quote } from "../errors.ts";
+import { errorList, fail, listed, quote } from "../errors.ts";
 import { queryMeta } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
 import { canonicalize, withClientDefaults } from "../job/canonicalize.ts";

@@ -1,6 +1,7 @@
 // What the read endpoints share: blocking, prefixes, filters and pagination.
+import { messageOf } from "@revoada/fabric/util";
 import { withKubernetes } from "../api/kubernetes-view.ts";
-import { ApiError, fail, messageOf } from "../errors.ts";
+import { ApiError, fail } from "../errors.ts";
 import { compileFilter } from "../filter/filter.ts";
 import { compareText, isUuid } from "../names.ts";
 import type { Query } from "../state/mirror.ts";

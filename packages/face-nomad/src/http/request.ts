@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ServedFaceContext } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { Budget } from "@revoada/format";
 import { authenticate, type Rights, unrestricted } from "../acl/authorize.ts";
 import { type Decoder, struct } from "../decode.ts";
-import { fail, messageOf, quote } from "../errors.ts";
+import { fail, quote } from "../errors.ts";
 import type { NomadSettings } from "../settings.ts";
 import type { Committed, Store } from "../state/store.ts";
 import type { Transaction } from "../state/transaction.ts";

@@ -2,6 +2,7 @@ import { unescape } from "node:querystring";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { isFabricError } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { denied } from "../acl/authorize.ts";
 import type { Rule } from "../acl/policy.ts";
 import { aclRoutes } from "../api/acl.ts";
@@ -22,7 +23,7 @@ import { scalingRoutes } from "../api/scaling.ts";
 import { searchRoutes } from "../api/search.ts";
 import { serviceRoutes } from "../api/services.ts";
 import { variableRoutes } from "../api/variables.ts";
-import { ApiError, fail, messageOf } from "../errors.ts";
+import { ApiError, fail } from "../errors.ts";
 import { region } from "../names.ts";
 import type { Handler, Request, Routes } from "./request.ts";
 

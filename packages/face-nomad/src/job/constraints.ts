@@ -1,7 +1,8 @@
+import { messageOf } from "@revoada/fabric/util";
 import { Budget, spend } from "@revoada/format";
 import { MeteredRegex } from "@revoada/format/hcl";
 import { type Fields, own } from "../decode.ts";
-import { messageOf, quote } from "../errors.ts";
+import { quote } from "../errors.ts";
 import { compareText } from "../names.ts";
 import type { Constraint } from "./types.ts";
 

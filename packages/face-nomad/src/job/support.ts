@@ -1,7 +1,8 @@
 // What Nomad can run and Revoada cannot is refused. Settings that have no effect cause a warning.
+import { messageOf } from "@revoada/fabric/util";
 import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload";
 import { own } from "../decode.ts";
-import { errorList, fail, messageOf, quote } from "../errors.ts";
+import { errorList, fail, quote } from "../errors.ts";
 import { region } from "../names.ts";
 import { checkTemplate } from "../template/render.ts";
 import { defaultCapabilities } from "./capabilities.ts";

@@ -1,7 +1,8 @@
 // The rules that make a job invalid in Nomad, with its messages and their nesting.
 import { constants } from "node:os";
 import { posix } from "node:path";
-import { errorList, messageOf, quote } from "../errors.ts";
+import { messageOf } from "@revoada/fabric/util";
+import { errorList, quote } from "../errors.ts";
 import { formatDuration, second } from "../time.ts";
 import { constraintErrors } from "./constraints.ts";
 import { expressionsOf, parseCron } from "./cron.ts";

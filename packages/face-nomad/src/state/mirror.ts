@@ -1,7 +1,7 @@
 import type { CatalogObject, ObjectChange, ResourceRef } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { changedRef, Informer, type InformerContext, refText } from "@revoada/workload";
 import { pick } from "../decode.ts";
-import { messageOf } from "../errors.ts";
 import { decodeRow } from "./row-shapes.ts";
 import { MemoryState, observedState, rowScope, type State } from "./state.ts";
 import { type Rows, schemas, type TableName, tableOf, type TableSchema } from "./tables.ts";

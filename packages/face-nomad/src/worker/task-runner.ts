@@ -1,7 +1,8 @@
 import { constants } from "node:os";
 import { isFabricError, type RunStatus } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { type FaceWorkerContext, retry, sleep } from "@revoada/workload";
-import { messageOf, quote } from "../errors.ts";
+import { quote } from "../errors.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { isBatch } from "../job/spec.ts";
 import type { Task, Template } from "../job/types.ts";

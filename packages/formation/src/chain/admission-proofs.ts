@@ -2,7 +2,6 @@ import {
   type Clock,
   type ClusterId,
   type Duplex,
-  FieldReader,
   InvalidValueError,
   type Logger,
   type Messenger,
@@ -12,8 +11,9 @@ import {
   RepeatedLines,
   shortId,
 } from "@revoada/fabric";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
-import { deadlineOf, unlessAborted } from "../deadline.ts";
+import { unlessAborted } from "@revoada/fabric/util";
+import { encodeCanonical, openMessage } from "../codec.ts";
+import { deadlineOf } from "../deadline.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { encodeKnown, takeKnown, type FormationView } from "./formation-view.ts";
@@ -180,8 +180,7 @@ function timedOut(): CommandRefusedError {
 function knownOf(message: Uint8Array): KnownUpTo {
   if (message.length > maxMessageBytes)
     throw new InvalidValueError("proof", message.length, `${maxMessageBytes} bytes`);
-  const fields = new FieldReader(decodeCanonical(message, "proof"), "proof");
-  if (fields.number("version") !== 1) throw new InvalidValueError("proof.version", message, "version 1");
+  const fields = openMessage(message, "proof");
   const known = takeKnown(fields);
   fields.finish();
   return known;
@@ -190,8 +189,7 @@ function knownOf(message: Uint8Array): KnownUpTo {
 function checkGreeting(message: Uint8Array, clusterId: ClusterId): void {
   if (message.length > maxMessageBytes)
     throw new InvalidValueError("proof", message.length, `${maxMessageBytes} bytes`);
-  const fields = new FieldReader(decodeCanonical(message, "proof"), "proof");
-  if (fields.number("version") !== 1) throw new InvalidValueError("proof.version", message, "version 1");
+  const fields = openMessage(message, "proof");
   const theirs = parseClusterId(fields.take("clusterId"), "proof.clusterId");
   fields.finish();
   if (theirs !== clusterId) throw new InvalidValueError("proof.clusterId", theirs, `cluster ${shortId(clusterId)}`);

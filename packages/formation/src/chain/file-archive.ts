@@ -1,4 +1,5 @@
 import type { ArchiveSink, Disk } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import { ArchiveExistsError } from "../errors.ts";
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/;
@@ -11,7 +12,7 @@ export function fileArchive(disk: Disk, place: string): ArchiveSink {
       if (!namePattern.test(name)) throw new ArchiveExistsError(place, name, "is not a valid file name");
       await disk.makeDirectory("");
       if ((await disk.size(name)) !== undefined) {
-        if (!same(await read(disk, name, signal), bytes))
+        if (!equalBytes(await read(disk, name, signal), bytes))
           throw new ArchiveExistsError(place, name, "already exists with different content");
         // The writer may have stopped before the file's name was durable.
         await disk.syncDirectory("");
@@ -46,8 +47,4 @@ async function read(disk: Disk, path: string, signal: AbortSignal): Promise<Uint
   } finally {
     await file.close();
   }
-}
-
-function same(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }

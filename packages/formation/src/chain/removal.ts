@@ -1,5 +1,5 @@
-import { FieldReader, InvalidValueError, type Logger, type Messenger, type NodeId, shortId } from "@revoada/fabric";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { type Logger, type Messenger, type NodeId, shortId } from "@revoada/fabric";
+import { encodeCanonical, openMessage } from "../codec.ts";
 import { protocols } from "../protocols.ts";
 
 export interface RemovalOptions {
@@ -46,8 +46,7 @@ export class RemovalNotice {
     const answer = await this.#options.transport.request(member, protocols.removed, request, {
       timeoutMs: askTimeoutMs,
     });
-    const fields = new FieldReader(decodeCanonical(answer, "removed"), "removed");
-    if (fields.number("version") !== 1) throw new InvalidValueError("removed.version", answer, "version 1");
+    const fields = openMessage(answer, "removed");
     if (fields.boolean("removed")) this.#note(member);
   }
 

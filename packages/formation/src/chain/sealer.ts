@@ -13,8 +13,8 @@ import {
   type SealAttestor,
   type SealSignature,
 } from "@revoada/fabric";
+import { sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
-import { unlessAborted } from "../deadline.ts";
 import { CommandRefusedError, SealIncompleteError } from "../errors.ts";
 import { sealEnvelope } from "../machine/envelope.ts";
 import type { FormationState } from "../machine/formation-state.ts";
@@ -78,7 +78,7 @@ export class Sealer {
         await this.seal({ signal });
       } catch (error) {
         if (!isFabricError(error) || !error.retryable || signal.aborted) throw error;
-        await unlessAborted(new Promise<void>((resolve) => void clock.schedule(sealPauseMs, resolve)), signal);
+        await sleepOrThrow(sealPauseMs, { clock, signal });
       }
     }
   }

@@ -1,15 +1,7 @@
-import {
-  FieldReader,
-  InvalidValueError,
-  isFabricError,
-  parseNodeId,
-  shortId,
-  type LimitedRole,
-  type NodeId,
-} from "@revoada/fabric";
+import { InvalidValueError, isFabricError, parseNodeId, shortId, type LimitedRole, type NodeId } from "@revoada/fabric";
 import { askLeader, pause, retryWhileRetryable } from "../ask-leader.ts";
 import type { FormationView } from "../chain/formation-view.ts";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { encodeCanonical, openMessage } from "../codec.ts";
 import { commandSupport } from "../command-support.ts";
 import { CommandRefusedError, NameTakenError } from "../errors.ts";
 import { replicasByPreference } from "../gossip-keys.ts";
@@ -191,8 +183,7 @@ export class NodeNames {
   }
 
   async #serveClaim(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
-    const fields = new FieldReader(decodeCanonical(payload, "name"), "name");
-    if (fields.number("version") !== 1) throw new InvalidValueError("name.version", payload, "version 1");
+    const fields = openMessage(payload, "name");
     const name = parseNodeName(fields.take("name"), "name.name");
     const isStarting = fields.boolean("isStarting");
     fields.finish();
@@ -228,8 +219,7 @@ function encodeNames({ revision, byNode }: Names): Uint8Array {
 }
 
 function decodeNames(bytes: Uint8Array): Names {
-  const fields = new FieldReader(decodeCanonical(bytes, "names"), "names");
-  if (fields.number("version") !== 1) throw new InvalidValueError("names.version", bytes, "version 1");
+  const fields = openMessage(bytes, "names");
   const pairs = fields.take("names");
   if (!Array.isArray(pairs) || !pairs.every(Array.isArray)) throw new InvalidValueError("names", pairs, "pairs");
   const entries = (pairs as readonly (readonly unknown[])[]).map(

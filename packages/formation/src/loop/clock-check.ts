@@ -8,8 +8,8 @@ import {
   type Metrics,
   type NodeId,
 } from "@revoada/fabric";
+import { Notifier } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
-import { unlessAborted } from "../deadline.ts";
 import { protocols } from "../protocols.ts";
 import { maxTimeMs } from "../time.ts";
 
@@ -57,7 +57,7 @@ export class ClockCheck {
   readonly #options: ClockCheckOptions;
   readonly #withdraw: readonly (() => void)[];
   readonly #abort = new AbortController();
-  readonly #waiting = new Set<() => void>();
+  readonly #checked = new Notifier();
   #term: number | undefined;
   /** The estimate of the true time; undefined until a majority has answered in this term. */
   #estimate: TimePoint | undefined;
@@ -99,16 +99,8 @@ export class ClockCheck {
   /** Resolves once the time is known in this term, or this node does not lead any more. Rejects when the signal aborts. */
   async ready(signal: AbortSignal): Promise<void> {
     if (this.isReady()) return;
-    let release: () => void = () => undefined;
-    const released = new Promise<void>((resolve) => {
-      release = resolve;
-    });
-    this.#waiting.add(release);
-    try {
-      await unlessAborted(released, signal);
-    } finally {
-      this.#waiting.delete(release);
-    }
+    await this.#checked.next(signal);
+    signal.throwIfAborted();
   }
 
   /** The time to decide by, milliseconds since the epoch; never before `committedMs`. */
@@ -140,7 +132,7 @@ export class ClockCheck {
   }
 
   #release(): void {
-    for (const release of this.#waiting) release();
+    this.#checked.notify();
   }
 
   #check(term: number): void {

@@ -1,6 +1,5 @@
 import {
   applyTransition,
-  FieldReader,
   InvalidValueError,
   type ApplyContext,
   type ApprovalStatement,
@@ -11,7 +10,8 @@ import {
   type Hash,
   type Transition,
 } from "@revoada/fabric";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import type { FieldReader } from "@revoada/fabric/util";
+import { encodeCanonical, openMessage } from "../codec.ts";
 import { checkTime } from "../time.ts";
 import { MachineRefusal } from "./result.ts";
 
@@ -112,8 +112,7 @@ export function ordersAfter(
   bytes: Uint8Array,
   context: ApplyContext,
 ): Orders {
-  const fields = new FieldReader(decodeCanonical(bytes, "order"), "order");
-  if (fields.number("version") !== 1) throw new InvalidValueError("order.version", bytes, "version 1");
+  const fields = openMessage(bytes, "order");
   const type = fields.oneOf("type", ["keep", "drop"]);
   const term = fields.number("term");
   if (term !== context.term)

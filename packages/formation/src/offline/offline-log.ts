@@ -13,6 +13,8 @@ import {
   type SubMachine,
   type Term,
 } from "@revoada/fabric";
+import type { Transition } from "@revoada/fabric/formation";
+import { encodeCanonical } from "../codec.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { sealEnvelope, type CommandKind } from "../machine/envelope.ts";
 import type { FormationState } from "../machine/formation-state.ts";
@@ -86,6 +88,28 @@ export class OfflineLog {
     const known = configuration ?? this.#options.recovered.base.configuration;
     if (known === undefined) throw refusal("its log has no voters");
     return known;
+  }
+
+  /** Signs a change of the formation and adds it. The whole decision is hashed into the command. */
+  addDecision(decision: {
+    readonly transitions: readonly Transition[];
+    readonly reason: string;
+    readonly lost?: readonly NodeId[];
+  }): void {
+    const { attestor, clusterId, nowMs } = this.#options;
+    const { formation, timeMs } = this.state;
+    const command = attestor.signCommand({
+      version: 1,
+      clusterId,
+      baseGeneration: formation.generation,
+      transitions: decision.transitions,
+      reason: decision.reason,
+      decisionHash: attestor.hash(encodeCanonical(decision)),
+      timeMs: Math.max(Math.floor(nowMs), timeMs),
+      proposer: attestor.identity.id,
+      term: this.term,
+    });
+    this.addCommand("formation", command);
   }
 
   /** Adds a command. If the machine refuses it, throws the refusal and adds nothing. */

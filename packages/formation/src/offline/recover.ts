@@ -7,7 +7,6 @@ import {
   type LogBatch,
   type NodeId,
 } from "@revoada/fabric";
-import { encodeCanonical } from "../codec.ts";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
 /** The effect that a recovery would have. */
@@ -37,10 +36,10 @@ export interface RecoveryPlan {
  * id. Rejects with `CLUSTER_OFFLINE_REFUSED`.
  */
 export async function planRecovery(options: OfflineOptions): Promise<RecoveryPlan> {
-  const { attestor, recovered, nowMs, clusterId } = options;
+  const { attestor, recovered } = options;
   const node = attestor.identity.id;
   const offline = await OfflineLog.open(options);
-  const { formation, timeMs } = offline.state;
+  const { formation } = offline.state;
   const { configuration } = offline;
   const record = formation.nodes.get(node);
   if (record === undefined) throw refusal(`${shortId(node)} is not in the formation`);
@@ -57,18 +56,7 @@ export async function planRecovery(options: OfflineOptions): Promise<RecoveryPla
   offline.addConfiguration({ voters: [{ id: node, storeId: recovered.storeId }], learners: [], generation });
   const transitions = [{ verb: "recover", node }] as const;
   const reason = `an operator recovers from a lost majority: ${shortId(node)} goes on without ${lost.length} others`;
-  const command = attestor.signCommand({
-    version: 1,
-    clusterId,
-    baseGeneration: formation.generation,
-    transitions,
-    reason,
-    decisionHash: attestor.hash(encodeCanonical({ transitions, reason, lost })),
-    timeMs: Math.max(Math.floor(nowMs), timeMs),
-    proposer: node,
-    term: offline.term,
-  });
-  offline.addCommand("formation", command);
+  offline.addDecision({ transitions, reason, lost });
   // Clients may hold revisions that only the lost nodes had.
   offline.addCommand("skip", new Uint8Array(0));
   const { lastIndex, hardState } = recovered;

@@ -1,5 +1,4 @@
 import { replicasOf, shortId, type LogBatch, type NodeId } from "@revoada/fabric";
-import { encodeCanonical } from "../codec.ts";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
 /**
@@ -10,10 +9,10 @@ import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log
  * next key is the only voter already.
  */
 export async function planLoneRotation(options: OfflineOptions, successor: NodeId): Promise<LogBatch | undefined> {
-  const { attestor, recovered, nowMs, clusterId } = options;
+  const { attestor, recovered, clusterId } = options;
   const node = attestor.identity.id;
   const offline = await OfflineLog.open(options);
-  const { formation, timeMs } = offline.state;
+  const { formation } = offline.state;
   const voters = replicasOf(formation, "voter");
   if (voters.length === 1 && voters[0] === successor) return undefined;
   if (voters.length !== 1 || voters[0] !== node)
@@ -28,18 +27,7 @@ export async function planLoneRotation(options: OfflineOptions, successor: NodeI
     { verb: "inherit", node: successor },
   ] as const;
   const reason = `${shortId(node)}, the only voter, is followed by ${shortId(successor)}, its next key`;
-  const command = attestor.signCommand({
-    version: 1,
-    clusterId,
-    baseGeneration: formation.generation,
-    transitions,
-    reason,
-    decisionHash: attestor.hash(encodeCanonical({ transitions, reason })),
-    timeMs: Math.max(Math.floor(nowMs), timeMs),
-    proposer: node,
-    term: offline.term,
-  });
-  offline.addCommand("formation", command);
+  offline.addDecision({ transitions, reason });
   const { head } = offline.state;
   // The last seal of the old key: it makes the next key a voter.
   offline.addCommand(

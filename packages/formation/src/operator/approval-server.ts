@@ -11,7 +11,7 @@ import {
   type OperatorSignature,
 } from "@revoada/fabric";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { deadlineOf } from "../deadline.ts";
 import { CommandRefusedError } from "../errors.ts";
 import type { DroppedShift, WaitingShift } from "../loop/waiting-shifts.ts";
@@ -222,8 +222,7 @@ export class ApprovalServer {
 
 /** Throws `FABRIC_INVALID_VALUE` for a malformed request. */
 function decodeRequest(payload: Uint8Array): Request {
-  const fields = new FieldReader(decodeCanonical(payload, "approval"), "approval");
-  if (fields.number("version") !== 1) throw new InvalidValueError("approval.version", payload, "version 1");
+  const fields = openMessage(payload, "approval");
   const type = fields.oneOf("type", ["pending", "approve", "keys"]);
   if (type === "pending") {
     fields.finish();

@@ -1,8 +1,8 @@
 import { isFabricError, parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
+import { unlessAborted } from "@revoada/fabric/util";
 import { askLeader, pause } from "../ask-leader.ts";
 import type { FormationView } from "../chain/formation-view.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
-import { unlessAborted } from "../deadline.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { mayHoldSeat, type LeaderTools } from "./tools.ts";

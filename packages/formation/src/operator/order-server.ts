@@ -8,7 +8,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { deadlineOf } from "../deadline.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
@@ -121,8 +121,7 @@ export class OrderServer {
 
 /** Throws `FABRIC_INVALID_VALUE` for a malformed order. */
 function decodeOrder(payload: Uint8Array): OperatorOrder {
-  const fields = new FieldReader(decodeCanonical(payload, "order"), "order");
-  if (fields.number("version") !== 1) throw new InvalidValueError("order.version", payload, "version 1");
+  const fields = openMessage(payload, "order");
   const node = parseNodeId(fields.take("node"), "order.node");
   const verb = fields.oneOf("verb", ["remove", "declare", ...shiftVerbs]);
   if (verb === "remove") {

@@ -1,7 +1,7 @@
-import { FieldReader, InvalidValueError, parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
+import { InvalidValueError, parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import type { FormationView } from "../chain/formation-view.ts";
-import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { encodeCanonical, openMessage } from "../codec.ts";
 import { deadlineOf } from "../deadline.ts";
 import { CommandRefusedError } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
@@ -71,8 +71,7 @@ export class SuccessionServer {
   }
 
   async #serve(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
-    const fields = new FieldReader(decodeCanonical(payload, "succession"), "succession");
-    if (fields.number("version") !== 1) throw new InvalidValueError("succession.version", payload, "version 1");
+    const fields = openMessage(payload, "succession");
     const successor = parseNodeId(fields.take("successor"), "succession.successor");
     const signature = fields.take("signature");
     fields.finish();

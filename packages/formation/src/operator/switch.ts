@@ -1,7 +1,8 @@
 import { mayVote, type NodeId, type Transition } from "@revoada/fabric";
+import { equalBytes } from "@revoada/fabric/util";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { CommandRefusedError } from "../errors.ts";
-import { declarationId, readDeclaration, sameDeclaration } from "../active-declaration.ts";
+import { declarationId, readDeclaration } from "../active-declaration.ts";
 import { switchFault } from "../machine/declared.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import type { ShiftOutcome } from "./shift.ts";
@@ -34,7 +35,7 @@ export async function switchDeclaration(tools: OperatorTools, order: SwitchOrder
   if (declared === undefined) throw refused("the cluster has no declaration to switch from");
   const { node, declaration, withinMs } = order;
   const transition: Transition = { verb: "declare", node, declaration, withinMs };
-  const isSame = sameDeclaration(declared.declaration, declaration);
+  const isSame = equalBytes(declared.declaration, declaration);
   // A repeated order: its sender did not see the answer to the first.
   if (isSame && declared.pending?.withinMs === withinMs && !order.dryRun)
     return { transitions: [transition], generation };

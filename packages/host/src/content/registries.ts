@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
 import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
-import { advertisedAddresses } from "../peers/addresses.ts";
+import { advertisedAddresses, hostOf } from "../peers/addresses.ts";
 import type { ContentServiceOptions } from "./options.ts";
 
 /** The claim that makes a cluster token a registry token. Tokens of other faces cannot carry it. */
@@ -18,7 +18,6 @@ const maxConnections = 512;
 /** Where the container runtime pulls if no `--registry` is on loopback. CRI-O's configuration names it, so it should not change between starts. */
 const runtimeAddress = "127.0.0.1:7399";
 
-const hostOf = (address: string): string => address.replace(/:\d+$/, "").replaceAll(/[[\]]/g, "");
 const isLoopback = (address: string): boolean => /^(?:127(?:\.\d+){3}|localhost|::1)$/.test(hostOf(address));
 
 /** The listeners of the node's registry: plain HTTP with anonymous pulls on loopback, HTTPS with tokens elsewhere. */

@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { formatAddress, splitAddress } from "@revoada/fabric/util";
 import { AdminListenError } from "../errors.ts";
 
 /** The body of `/healthz`. */
@@ -40,7 +41,7 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
   await listen(server, options.address);
   const { address, port } = server.address() as AddressInfo;
   return {
-    address: address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`,
+    address: formatAddress(address, port),
     [Symbol.asyncDispose]: () =>
       new Promise<void>((resolve) => {
         server.close(() => resolve());
@@ -50,11 +51,9 @@ export async function startAdminServer(options: AdminServerOptions): Promise<Adm
 }
 
 function listen(server: Server, address: string): Promise<void> {
-  const separator = address.lastIndexOf(":");
-  const host = address.slice(0, separator).replace(/^\[(.*)\]$/, "$1");
   return new Promise((resolve, reject) => {
     server.once("error", (error) => reject(new AdminListenError(address, error)));
-    server.listen({ host, port: Number(address.slice(separator + 1)) }, () => resolve());
+    server.listen(splitAddress(address), () => resolve());
   });
 }
 

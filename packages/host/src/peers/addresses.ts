@@ -1,5 +1,6 @@
 import { networkInterfaces } from "node:os";
 import type { Address, Clock } from "@revoada/fabric";
+import { splitAddress } from "@revoada/fabric/util";
 
 const maxAddresses = 16;
 
@@ -39,7 +40,7 @@ export function advertisedAddresses(
   listening: readonly Address[],
   hosts: () => readonly string[] = hostAddresses,
 ): readonly Address[] {
-  const portOf = (address: Address): string => address.slice(address.lastIndexOf(":") + 1);
+  const portOf = (address: Address): string => String(splitAddress(address).port);
   if (advertise !== undefined) {
     const [real] = listening;
     return [real !== undefined && portOf(advertise) === "0" ? advertise.replace(/0$/, portOf(real)) : advertise];
@@ -57,7 +58,7 @@ export function advertisedAddresses(
 
 /** The host of `host:port`, without the brackets of an IPv6 address. */
 export function hostOf(address: Address): string {
-  return address.slice(0, address.lastIndexOf(":")).replace(/^\[|\]$/g, "");
+  return splitAddress(address).host;
 }
 
 export function isLoopback(address: Address): boolean {

@@ -1,3 +1,4 @@
+import { sleep } from "@revoada/fabric/util";
 import { takeoverAfterMs } from "@revoada/formation";
 import { isFabricError, type Clock, type Logger } from "@revoada/fabric";
 
@@ -38,6 +39,6 @@ export async function retryJoin<T>(
         : isFabricError(error, "JOIN_REFUSED", "CLUSTER_NAME_TAKEN") && error.retryable;
       if (signal.aborted || !mayChange || clock.monotonicMs() >= untilMs) throw error;
     }
-    await new Promise<void>((resolve) => void clock.schedule(joinRetryMs, resolve));
+    await sleep(joinRetryMs, { clock });
   }
 }

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
 import { privateCatalog, updateObject, type AgentAccess, type Formation, type NodeId } from "@revoada/fabric";
 import { removeTree } from "@revoada/fabric/runtime";
+import { waitAtMost } from "@revoada/fabric/util";
 import {
   nodeProblemKeys,
   objectOf,
   retry,
-  sleep,
   timestamp,
   valueOf,
   withRuntimeProblem,
@@ -118,12 +118,12 @@ export class PodRunner implements AsyncDisposable {
       this.#options.logger.info("the machine is shutting down; stopping its pods");
       this.#announce("notReady", "the machine is shutting down");
       const stopped = this.#agent.prepareShutdown({ graceMs: shutdownGraceMs });
-      return Promise.race([stopped, sleep(shutdownGraceMs + agentStopMs, this.#context)]);
+      return waitAtMost(shutdownGraceMs + agentStopMs, stopped, this.#context);
     }
     const extended = this.#agent
       .prepareRestart()
       .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
-    await Promise.race([extended, sleep(restartNoticeMs, this.#context)]);
+    await waitAtMost(restartNoticeMs, extended, this.#context);
   }
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
@@ -146,9 +146,8 @@ export class PodRunner implements AsyncDisposable {
     await this.#starting;
     await this.#calls?.[Symbol.asyncDispose]();
     // The agent stops acting at once, but a catalog call can take one timeout for each unreachable replica.
-    const deadline = Promise.withResolvers<void>();
-    const cancel = this.#options.clock.schedule(agentStopMs, deadline.resolve);
-    await Promise.race([this.#agent?.[Symbol.asyncDispose](), deadline.promise]).finally(cancel);
+    if (this.#agent !== undefined)
+      await waitAtMost(agentStopMs, this.#agent[Symbol.asyncDispose](), { clock: this.#options.clock });
     await this.#network?.[Symbol.asyncDispose]();
     for (const { runtime } of this.#runtimes.values()) await runtime[Symbol.asyncDispose]();
   }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
 import { toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
@@ -141,16 +142,5 @@ export function fenceOf(invocation: Invocation): { readonly fence?: Fence } {
 
 /** Sleeps; rejects with the signal's reason on abort. */
 export function pause(milliseconds: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const stop = (): void => {
-      clearTimeout(timer);
-      reject(signal.reason as Error);
-    };
-    const timer = setTimeout(() => {
-      signal.removeEventListener("abort", stop);
-      resolve();
-    }, milliseconds);
-    if (signal.aborted) stop();
-    else signal.addEventListener("abort", stop, { once: true });
-  });
+  return sleep(milliseconds, undefined, { signal }).catch(() => signal.throwIfAborted());
 }

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { dayMs, keyKinds, type CredentialLine, type KeyReport, type RevocationReport } from "@revoada/access";
+import { collectChunks } from "@revoada/fabric/util";
 import { CliFileTooLargeError, readBounded, toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
@@ -71,12 +72,8 @@ function rowOf({ id, type, user, groups, audiences, issuedMs, expiresMs, state }
 async function readText({ io }: Invocation, file: string): Promise<string> {
   if (file !== "-")
     return Buffer.from(await readBounded(resolve(io.workingDirectory, file), maxFileBytes, file)).toString();
-  let bytes = Buffer.alloc(0);
-  for await (const chunk of io.stdin) {
-    bytes = Buffer.concat([bytes, chunk]);
-    if (bytes.length > maxFileBytes) throw new CliFileTooLargeError("stdin", bytes.length, maxFileBytes);
-  }
-  return bytes.toString();
+  const tooLarge = (bytes: number): Error => new CliFileTooLargeError("stdin", bytes, maxFileBytes);
+  return Buffer.concat(await collectChunks(io.stdin, maxFileBytes, tooLarge)).toString();
 }
 
 async function revoke(invocation: Invocation): Promise<number> {

@@ -5,7 +5,7 @@ import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { counted, formatSpan, painter, renderError, renderFacts, renderTable, type Cell } from "../output.ts";
 import { archivedText } from "./chain.ts";
-import { clientFlags, outputOf, show, withNode, type Paint } from "./common.ts";
+import { clientFlags, outputOf, type Paint, pause, show, withNode } from "./common.ts";
 
 const watchEveryMs = 1000;
 
@@ -265,21 +265,9 @@ async function watchStatus(invocation: Invocation, node: NodeClient): Promise<nu
       if (isFabricError(error)) io.stderr.write(renderError(error, outputOf(invocation)));
       return exitCodes.unreachable;
     }
-    await pause(watchEveryMs, io.signal);
+    await pause(watchEveryMs, io.signal).catch(() => undefined);
   }
   return exitCodes.ok;
-}
-
-function pause(milliseconds: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const timer = setTimeout(done, milliseconds);
-    signal.addEventListener("abort", done);
-  });
 }
 
 /** `revoada status`. */

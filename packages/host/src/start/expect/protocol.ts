@@ -11,6 +11,7 @@ import {
   shortId,
   type Transport,
 } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { ExpectRefusedError, ExpectTimeoutError } from "../../errors.ts";
 import type { Expectation } from "./expectation.ts";
 
@@ -155,15 +156,7 @@ async function askUntilAnswered(around: ExpectDependencies, id: NodeId, genesis:
       signal.throwIfAborted();
       logger.debug("failed to reach a bootstrap node", { node: shortId(id), error: String(error) });
     }
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        cancel();
-        signal.removeEventListener("abort", done);
-        resolve();
-      };
-      const cancel = clock.schedule(retryMs, done);
-      signal.addEventListener("abort", done, { once: true });
-    });
+    await sleep(retryMs, { clock, signal });
   }
 }
 

@@ -1,5 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import type { AgentFrame, PodRuntime, RunStatus } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
 import {
   fencingTokenAnnotation,
   fencingTokenVariable,
@@ -13,7 +14,6 @@ import { limitsOf } from "../../core/agent/run-spec.ts";
 import type { FaceWorker, PodDirectory, ProgramSpec } from "../../faces/worker.ts";
 import { messageOf } from "../../helpers/errors.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
-import { sleep } from "../../helpers/retry.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import { AgentError } from "../calls/call-errors.ts";
 import { removeDirectory } from "../volumes/pod-volumes.ts";
@@ -96,7 +96,7 @@ export class FacePod extends PodWorker {
     const worker = await this.#load();
     if (worker === undefined) return this.runs.stopAll(graceMs);
     try {
-      await Promise.race([worker.terminate(graceMs), sleep(graceMs, { clock, signal: this.closed })]);
+      await waitAtMost(graceMs, worker.terminate(graceMs), { clock, signal: this.closed });
     } catch (error) {
       logger.warn("face worker failed to stop its pod", { pod: this.pod.metadata.name, error });
     }
