@@ -15,7 +15,7 @@ export { SimulatedNode, type SimulatedWorld } from "./cluster/node.ts";
 export { runSeed, type RunOptions, type RunResult } from "./cluster/run.ts";
 export { countedEvents, emptyTotals, type CountedEvent, type Totals } from "./cluster/totals.ts";
 export { formatEvents, parseEvents } from "./consensus/events.ts";
-export { mutations, plant, type Mutation, type Patch } from "./consensus/mutations.ts";
+export { mutations, plant, type Mutation } from "./consensus/mutations.ts";
 export { shrinkEvents, type Shrunk, type ShrinkOptions } from "./consensus/shrink.ts";
 export { consensusEvents, noTotals, type ConsensusEvent, type ConsensusTotals } from "./consensus/totals.ts";
 export { runConsensusSeed, type ConsensusRunOptions, type ConsensusRunResult } from "./consensus/world.ts";
@@ -45,6 +45,7 @@ export {
 } from "./gossip/world.ts";
 export { checkLinearizable, type CheckOptions, type Verdict } from "./linearizability/checker.ts";
 export { applyCall, emptyValue, type Call, type Operation } from "./linearizability/operation.ts";
+export type { Patch, PlantedBug } from "./planted-bug.ts";
 export { Trace } from "./trace.ts";
 export { InvariantViolation } from "./violation.ts";
 export { workloadBugs, type WorkloadBug } from "./workloads/bugs.ts";

@@ -71,11 +71,6 @@ export class Timeline {
     for (const timer of this.#timers) clearTimeout(timer);
   }
 
-  /** A daemon's latest report about a subject. */
-  last(daemon: Daemon, subject: string, aspect: Aspect): string | undefined {
-    return this.#views.get(daemon)?.get(`${subject} ${aspect}`);
-  }
-
   #ask(daemon: Daemon): void {
     if (this.#stopped) return;
     const again = (): void => void this.#timers.push(setTimeout(() => this.#ask(daemon), pollMs));

@@ -28,7 +28,6 @@ export class Clients implements Disposable {
   #loops: Promise<void>[] = [];
   #nextId = 1;
   #lastAcknowledged: Operation | undefined;
-  #longestGapMs = 0;
 
   constructor(group: Group, random: () => number) {
     this.#group = group;
@@ -71,13 +70,6 @@ export class Clients implements Disposable {
     await this.#group.until(`${count} acknowledged operations`, () =>
       this.count("acknowledged") >= goal ? true : undefined,
     );
-  }
-
-  /** The longest time without an acknowledged write since this was last asked. */
-  takeLongestGapMs(): number {
-    const gapMs = this.#longestGapMs;
-    this.#longestGapMs = 0;
-    return gapMs;
   }
 
   async #loop(): Promise<void> {
@@ -133,8 +125,6 @@ export class Clients implements Disposable {
     operation.outcome = outcome;
     this.#settled.set(outcome, this.count(outcome) + 1);
     if (outcome === "acknowledged" && operation.kind === "write") {
-      const sinceMs = this.#lastAcknowledged?.endedMs ?? operation.endedMs;
-      this.#longestGapMs = Math.max(this.#longestGapMs, operation.endedMs - sinceMs);
       this.#lastAcknowledged = operation;
     }
     this.#group.watch.notify();

@@ -147,12 +147,6 @@ export class Group implements AsyncDisposable {
     await Promise.all(members.map((member) => member.kill()));
   }
 
-  /** Stops all in order and starts them again. */
-  async stopAndStart(): Promise<void> {
-    await Promise.all(this.members.map((member) => member.stop()));
-    await this.start(this.members);
-  }
-
   describe(): string {
     return this.members
       .map(({ name, standing }) => {

@@ -162,11 +162,6 @@ export class RaftCore {
     return longestMs < slowDiskMs ? undefined : Math.round(longestMs);
   }
 
-  /** True once this leader may answer reads and change voters: an entry of its own term has committed. */
-  get isSettled(): boolean {
-    return this.#state.isLeader && this.#state.commitIndex >= this.#state.termStartIndex;
-  }
-
   /** True while the leader holds a read lease. */
   holdsLease(nowMs: number): boolean {
     this.#state.nowMs = Math.max(this.#state.nowMs, nowMs);

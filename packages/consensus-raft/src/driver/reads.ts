@@ -239,10 +239,6 @@ export class Reads {
     this.#behind = [];
   }
 
-  resume(): void {
-    this.#stopped = undefined;
-  }
-
   #succeed(reader: Reader, index: number): void {
     if (!this.#settle(reader)) return;
     reader.resolve(index as LogIndex);

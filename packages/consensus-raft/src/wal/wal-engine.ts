@@ -104,10 +104,6 @@ export class WalEngine {
     return this.#failure;
   }
 
-  get isClosed(): boolean {
-    return this.#closed;
-  }
-
   /** Registers a group for cache eviction. */
   watch(cache: unknown, view: GroupView): void {
     this.#views.set(cache, view);

@@ -1,5 +1,6 @@
+import type { PlantedBug } from "../planted-bug.ts";
 import { runInPool } from "./pool.ts";
-import type { Outcome, PlantedBug, Run, Simulator } from "./simulator.ts";
+import type { Outcome, Run, Simulator } from "./simulator.ts";
 
 /** Returns the first run that violates one of the bug's invariants with the bug planted, and passes without it. */
 export async function findBug(

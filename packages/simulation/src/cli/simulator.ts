@@ -1,4 +1,4 @@
-import type { Patch } from "../consensus/mutations.ts";
+import type { PlantedBug } from "../planted-bug.ts";
 import type { Flags } from "./flags.ts";
 
 /** The input of one run. Simulators add their own options. */
@@ -15,15 +15,6 @@ export interface Outcome {
   readonly violation?:
     | { readonly invariant?: string; readonly message: string; readonly latest: readonly string[] }
     | undefined;
-}
-
-/** A known bug that is patched into production code, to check that the simulator detects it. */
-export interface PlantedBug {
-  readonly number: number;
-  readonly title: string;
-  /** The invariants it violates. A run that fails another one has not found it. */
-  readonly breaks: readonly string[];
-  readonly patches: readonly Patch[];
 }
 
 /** A simulator's interface to the command line and the worker pool. */

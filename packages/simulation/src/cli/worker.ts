@@ -1,6 +1,7 @@
 /** `worker.ts SIMULATOR [BUG]`: runs the seeds that the parent process sends. */
 import { registerHooks } from "node:module";
-import { plant, type Patch } from "../consensus/mutations.ts";
+import { plant } from "../consensus/mutations.ts";
+import type { Patch } from "../planted-bug.ts";
 import type { Run } from "./simulator.ts";
 import { simulatorNamed } from "./simulators.ts";
 

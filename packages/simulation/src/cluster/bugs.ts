@@ -1,14 +1,7 @@
-import type { Patch } from "../consensus/mutations.ts";
+import type { PlantedBug } from "../planted-bug.ts";
 
 /** A bug patched into one layer, which the cluster simulator must detect. */
-export interface ClusterBug {
-  readonly number: number;
-  readonly title: string;
-  /** The invariants it violates. Other failures do not count as detection. */
-  readonly breaks: readonly string[];
-  /** Files are below `packages`. */
-  readonly patches: readonly Patch[];
-}
+export type ClusterBug = PlantedBug;
 
 /** The bugs that the cluster world must find, beyond those of the log and of the reactor. */
 export const clusterBugs: readonly ClusterBug[] = [

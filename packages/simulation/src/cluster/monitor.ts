@@ -59,11 +59,6 @@ export class Monitor {
     this.#nowMs = nowMs;
   }
 
-  /** The highest index that any replica has applied. */
-  get highestCommitted(): number {
-    return this.#highest;
-  }
-
   /** Carries a machine's durable state over to its rotated key. */
   renamed(before: NodeId, after: NodeId): void {
     const history = this.#history(before);

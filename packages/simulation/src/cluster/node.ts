@@ -135,11 +135,6 @@ export class SimulatedNode {
     return this.#saved !== undefined;
   }
 
-  /** Whether a key rotation is in progress. */
-  get rotates(): boolean {
-    return this.#next !== undefined;
-  }
-
   /** Supplies peers to the node, in place of discovery. */
   knowPeers(peers: readonly NodeId[]): void {
     this.#peers = peers.filter((id) => id !== this.id);

@@ -122,10 +122,6 @@ export class ConsensusMonitor {
     return this.#configurations.at(-1)?.configuration;
   }
 
-  committedTerm(index: number): number | undefined {
-    return this.#committed[index];
-  }
-
   /** Records a violation unless the condition holds. */
   check(holds: boolean, invariant: string, message: () => string): void {
     if (holds || this.#violation !== undefined) return;
@@ -163,11 +159,6 @@ export class ConsensusMonitor {
   refilled(node: NodeId): void {
     const { store } = this.#node(node);
     if (store !== undefined) store.damaged = false;
-  }
-
-  /** True if the node's disk was found to be damaged, and it has not been refilled yet. */
-  isCorrupt(node: NodeId): boolean {
-    return this.#node(node).core?.storage === "corrupt";
   }
 
   /** Checks that a recovered log holds all durable entries, unless it was corrupted. */

@@ -1,19 +1,8 @@
-/** A text replacement for a planted bug. The original text must occur exactly once in the file. */
-export interface Patch {
-  /** Below `packages/consensus-raft/src`. */
-  readonly file: string;
-  readonly text: string;
-  readonly replacement: string;
-}
+import type { Patch, PlantedBug } from "../planted-bug.ts";
 
 /** A bug known from other implementations, patched into the production code. */
-export interface Mutation {
-  readonly number: number;
-  readonly title: string;
+export interface Mutation extends PlantedBug {
   readonly origin: string;
-  /** The invariants it violates. Other failures do not count as detection. */
-  readonly breaks: readonly string[];
-  readonly patches: readonly Patch[];
 }
 
 /** The bugs that the simulator must find. */

@@ -1,14 +1,7 @@
-import type { Patch } from "../consensus/mutations.ts";
+import type { PlantedBug } from "../planted-bug.ts";
 
 /** A source patch that the simulator must detect. */
-export interface FormationBug {
-  readonly number: number;
-  readonly title: string;
-  /** The invariants it violates. A run that fails another one has not found it. */
-  readonly breaks: readonly string[];
-  /** Files are below `packages`. */
-  readonly patches: readonly Patch[];
-}
+export type FormationBug = PlantedBug;
 
 function bug(
   title: string,

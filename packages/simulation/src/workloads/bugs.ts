@@ -1,14 +1,7 @@
-import type { Patch } from "../consensus/mutations.ts";
+import type { PlantedBug } from "../planted-bug.ts";
 
 /** A source patch that the simulator must detect. */
-export interface WorkloadBug {
-  readonly number: number;
-  readonly title: string;
-  /** The invariants it violates. Other failures do not count as detection. */
-  readonly breaks: readonly string[];
-  /** Files are below `packages`. */
-  readonly patches: readonly Patch[];
-}
+export type WorkloadBug = PlantedBug;
 
 const twice = ["never-twice"];
 
