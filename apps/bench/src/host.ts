@@ -4,13 +4,17 @@ import { readFileSync } from "node:fs";
 /** Linux reports CPU time to user space in hundredths of a second, regardless of the kernel tick. */
 const ticksPerSecond = 100;
 
+function readOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}
+
 /** CPU seconds used by a process since it started, or NaN if unavailable. */
 export function cpuSecondsOf(pid: number): number {
-  try {
-    return cpuSecondsIn(readFileSync(`/proc/${pid}/stat`, "utf8"));
-  } catch {
-    return Number.NaN;
-  }
+  return cpuSecondsIn(readOrEmpty(`/proc/${pid}/stat`));
 }
 
 /** Reads a line of proc(5): the name of the program, in brackets, may hold anything. */
@@ -21,11 +25,7 @@ export function cpuSecondsIn(stat: string): number {
 
 /** Resident bytes of a process, or NaN if unavailable. */
 export function residentBytesOf(pid: number): number {
-  try {
-    return residentBytesIn(readFileSync(`/proc/${pid}/status`, "utf8"));
-  } catch {
-    return Number.NaN;
-  }
+  return residentBytesIn(readOrEmpty(`/proc/${pid}/status`));
 }
 
 export function residentBytesIn(status: string): number {
@@ -34,11 +34,7 @@ export function residentBytesIn(status: string): number {
 
 /** Peak resident bytes of a process, or NaN if unavailable. */
 export function peakResidentBytesOf(pid: number): number {
-  try {
-    return peakResidentBytesIn(readFileSync(`/proc/${pid}/status`, "utf8"));
-  } catch {
-    return Number.NaN;
-  }
+  return peakResidentBytesIn(readOrEmpty(`/proc/${pid}/status`));
 }
 
 export function peakResidentBytesIn(status: string): number {
@@ -50,19 +46,11 @@ export function hostMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
 
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });
-}
+export { setTimeout as pause } from "node:timers/promises";
 
 /** The kind of file system that holds `path`, as the host names it. */
 export function fileSystemOf(path: string): string {
-  try {
-    return fileSystemIn(readFileSync("/proc/mounts", "utf8"), path);
-  } catch {
-    return "a file system of unknown kind";
-  }
+  return fileSystemIn(readOrEmpty("/proc/mounts"), path);
 }
 
 /** Uses the deepest mount that contains `path`, and the last of several on one mount point. */
@@ -74,4 +62,11 @@ export function fileSystemIn(mounts: string, path: string): string {
     if (place !== "" && holds && place.length >= found.place.length) found = { place, kind };
   }
   return found.kind;
+}
+
+/** How long `work` takes. */
+export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await work();
+  return performance.now() - startMs;
 }

@@ -70,3 +70,14 @@ export function boundRun(totalMs: number, say: (line: string) => void, deliver: 
     clearLeftovers();
   };
 }
+
+/** Returns a resource once `start` has succeeded, and disposes of it otherwise. */
+export async function started<Resource extends AsyncDisposable>(
+  resource: Resource,
+  start: (resource: Resource) => Promise<void>,
+): Promise<Resource> {
+  await using stack = new AsyncDisposableStack();
+  await start(stack.use(resource));
+  stack.move();
+  return resource;
+}

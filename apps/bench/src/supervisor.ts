@@ -5,6 +5,7 @@ import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { Fleet, until } from "@revoada/node/unstable/fleet";
+import { elapsedMs } from "./host.ts";
 import { TemporaryDirectory } from "./leftovers.ts";
 import type { Scope } from "./scope.ts";
 import { median } from "./statistics.ts";
@@ -46,12 +47,6 @@ const operations: Readonly<Record<string, (socket: string) => Promise<unknown>>>
   "restart all": (socket) => call(socket, "stopAllProcesses").then(() => call(socket, "startAllProcesses")),
 };
 
-async function durationMs(action: () => Promise<unknown>): Promise<number> {
-  const startedMs = performance.now();
-  await action();
-  return performance.now() - startedMs;
-}
-
 /** The latency of API calls on one node, in turns with a real supervisord that runs the same configuration. */
 export async function measure({ quick }: Scope): Promise<string> {
   if (spawnSync("supervisord", ["--version"]).status !== 0) return "Skipped: supervisord is not installed.";
@@ -81,8 +76,8 @@ export async function measure({ quick }: Scope): Promise<string> {
   for (const [name, operation] of Object.entries(operations)) {
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let round = 0; round < (quick ? 5 : 21); round++) {
-      ours.push(await durationMs(() => operation(face)));
-      theirs.push(await durationMs(() => operation(real)));
+      ours.push(await elapsedMs(() => operation(face)));
+      theirs.push(await elapsedMs(() => operation(real)));
     }
     rows.push([name, figure(median(ours), 1), figure(median(theirs), 1), ratio(median(ours) / median(theirs))]);
   }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { LoadOptions, LoadResult } from "../load.ts";
-import { TemporaryDirectory } from "../leftovers.ts";
+import { started, TemporaryDirectory } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
 
@@ -12,14 +12,7 @@ export class BareProgram implements Program, AsyncDisposable {
   #logs = 0;
 
   static async open(): Promise<BareProgram> {
-    const program = new BareProgram();
-    try {
-      await program.#connect();
-    } catch (error) {
-      await program[Symbol.asyncDispose]();
-      throw error;
-    }
-    return program;
+    return started(new BareProgram(), (program) => program.#connect());
   }
 
   private constructor() {

@@ -1,9 +1,10 @@
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { until, type Daemon } from "@revoada/node/unstable/fleet";
 import { fillUp, removeFile } from "../torture/host.ts";
 import { rollingRestart } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
-import { pause, type Expectation, type Stage } from "./stage.ts";
+import type { Expectation, Stage } from "./stage.ts";
 
 /** Upper bound on the duration of any call, under any fault. */
 const callBoundMs = 15_000;

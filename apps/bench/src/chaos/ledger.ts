@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { isFabricError } from "@revoada/fabric";
 import { isDefiniteRefusal, readEntries, writtenNamespace, type Daemon } from "@revoada/node/unstable/fleet";
 import { checkLinearizable, type Operation } from "@revoada/simulation";
@@ -131,12 +132,6 @@ export function lostEntries(
   return [...acknowledged]
     .filter(([name, value]) => held.get(name) !== value)
     .map(([name, value]) => `lost: ${name} was acknowledged as ${value} and is ${held.get(name) ?? "not there"}`);
-}
-
-function pause(forMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, forMs);
-  });
 }
 
 interface Written {

@@ -1,8 +1,9 @@
+import { setTimeout as pause } from "node:timers/promises";
 import type { Daemon } from "@revoada/node/unstable/fleet";
 import { Guest } from "./guest.ts";
 import { Starved } from "./host.ts";
 import type { Scenario } from "./scenario.ts";
-import { pause, type Expectation, type Stage } from "./stage.ts";
+import type { Expectation, Stage } from "./stage.ts";
 
 const nobody = (): boolean => false;
 /** Time to settle after a fault, before the checks. */

@@ -1,6 +1,7 @@
 import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { seededRandom } from "@revoada/fabric/memory";
 import { Fleet, until, type Daemon } from "@revoada/node/unstable/fleet";
 import { noteEnding } from "../leftovers.ts";
@@ -52,12 +53,6 @@ const dampingMs = 5000;
 /** The reactor's default number of learners. */
 const warmStandbys = 2;
 const chainVerifyTimeoutMs = 60_000;
-
-export function pause(forMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, forMs);
-  });
-}
 
 /** The cluster of real processes, network, callers and timeline of one scenario. Disposal removes them all. */
 export class Stage implements AsyncDisposable {

@@ -5,12 +5,12 @@ import { parseNodeId, type ContentHash } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { Fleet, type Daemon } from "@revoada/node/unstable/fleet";
-import { pause } from "../host.ts";
+import { elapsedMs, pause } from "../host.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { percentile } from "../statistics.ts";
 import { figure, ratio } from "../table.ts";
-import { elapsedMs, randomChunks } from "./peer.ts";
+import { randomChunks } from "./peer.ts";
 import { tableOf, type Row } from "./rows.ts";
 
 const mebibytes = 512;

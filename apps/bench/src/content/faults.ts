@@ -1,10 +1,10 @@
 /** Fetches while processes are killed or stopped. A blob that ends up incomplete or damaged fails the run. */
 import { contentHash } from "@revoada/content-p2p";
 import { seededRandom } from "@revoada/fabric/memory";
-import { pause } from "../host.ts";
+import { elapsedMs, pause } from "../host.ts";
 import type { Scope } from "../scope.ts";
 import { figure } from "../table.ts";
-import { elapsedMs, mebibyte, randomChunks, Swarm, type Order, type Peer } from "./peer.ts";
+import { mebibyte, randomChunks, Swarm, type Order, type Peer } from "./peer.ts";
 import { tableOf, type Row } from "./rows.ts";
 
 const percent = (bytes: number, needed: number): string => `${figure(100 * Math.max(0, bytes / needed - 1), 2)} %`;

@@ -29,12 +29,6 @@ export function randomChunks(mebibytes: number, seed: number): Uint8Array[] {
   return Array.from({ length: mebibytes }, () => chunk);
 }
 
-export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
-  const startMs = performance.now();
-  await work();
-  return performance.now() - startMs;
-}
-
 /** A process with content stores, which keep their keys and files across restarts. */
 export class Peer {
   worker: Worker = new Worker(script);

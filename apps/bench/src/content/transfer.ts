@@ -1,11 +1,12 @@
 /** The speed and cost of hashing and fetching. */
 import { contentHash } from "@revoada/content-p2p";
 import { createBLAKE3 } from "hash-wasm";
+import { elapsedMs } from "../host.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, ratio } from "../table.ts";
 import { Pair } from "../transport/pair.ts";
-import { elapsedMs, mebibyte, randomChunks, Swarm } from "./peer.ts";
+import { mebibyte, randomChunks, Swarm } from "./peer.ts";
 import { tableOf, type Row } from "./rows.ts";
 
 /** Runs both in turns, after one round of warm-up. Gives the median of the ratios, and of each rate. */

@@ -2,7 +2,7 @@ import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { stablePort } from "@revoada/node/unstable/fleet";
 import { cpuSecondsOf, pause, residentBytesOf } from "../host.ts";
-import { noteProcess, TemporaryDirectory } from "../leftovers.ts";
+import { noteProcess, started, TemporaryDirectory } from "../leftovers.ts";
 import type { LoadOptions, LoadResult } from "../load.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
@@ -82,14 +82,7 @@ export class EtcdCluster implements AsyncDisposable {
   readonly caller: Worker;
 
   static async open(): Promise<EtcdCluster> {
-    const cluster = new EtcdCluster();
-    try {
-      await cluster.#start();
-    } catch (error) {
-      await cluster[Symbol.asyncDispose]();
-      throw error;
-    }
-    return cluster;
+    return started(new EtcdCluster(), (cluster) => cluster.#start());
   }
 
   private constructor() {

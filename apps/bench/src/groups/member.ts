@@ -2,68 +2,41 @@
  * One of three processes that run one or many groups over TLS, with an on-disk log and counting state machines.
  * Controlled by its parent over IPC.
  */
-import { identityFromSeed } from "@revoada/attest-blake3";
-import { raft, raftHost, type RaftCodec } from "@revoada/consensus-raft";
+import { raft, raftHost } from "@revoada/consensus-raft";
 import type { Consensus, Generation, NodeId, Protocol, ReplicaId } from "@revoada/fabric";
-import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { tlsTransport } from "@revoada/transport-tls";
 import { runCallers, type LoadResult } from "../load.ts";
 import { takeOrders } from "../processes.ts";
+import { bootstrap, codec, type Layers, openLayers } from "../raft/layers.ts";
 import { CountingMachine } from "../raft/machine.ts";
 import type { GroupStatus, Order, Usage } from "./orders.ts";
 
-const codec: RaftCodec<Uint8Array, Uint8Array> = {
-  encodeCommand: (command) => command,
-  decodeCommand: (bytes) => bytes,
-  encodeResult: (result) => result,
-  decodeResult: (bytes) => bytes,
-};
-
-let transport: ReturnType<typeof tlsTransport>;
-let path = "";
+let layers: Layers;
 let sentFrames = 0;
 let groups: readonly Consensus<Uint8Array, Uint8Array>[] = [];
 
 /** Counts one-way frames, which are all that idle groups send. */
 function countFrames(): void {
-  const send = transport.send.bind(transport);
-  transport.send = (peer: NodeId, protocol: Protocol, payload: Uint8Array): boolean => {
+  const send = layers.transport.send.bind(layers.transport);
+  layers.transport.send = (peer: NodeId, protocol: Protocol, payload: Uint8Array): boolean => {
     sentFrames += 1;
     return send(peer, protocol, payload);
   };
 }
 
 async function open(order: Extract<Order, { type: "open" }>): Promise<unknown> {
-  path = order.path;
-  transport = tlsTransport({
-    privateKey: order.seed,
-    listen: ["127.0.0.1:0"],
-    admission: () => true,
-    clock: systemClock(),
-    random: systemRandom(),
-  });
+  layers = await openLayers(order.path, order.seed);
   countFrames();
-  await transport.start();
-  return { id: identityFromSeed(order.seed).id, addresses: transport.listening() };
+  return { id: layers.id, addresses: layers.transport.listening() };
 }
 
 async function start(order: Extract<Order, { type: "start" }>): Promise<readonly ReplicaId[]> {
   const { kind, founding, peers, electionTimeoutMs } = order;
-  const id = transport.localId;
-  for (const [peer, addresses] of peers) if (peer !== id) transport.setAddresses(peer, addresses);
-  const common = {
-    id,
-    transport,
-    clock: systemClock(),
-    random: systemRandom(),
-    disk: nodeDisk(path),
-    electionTimeoutMs,
-  };
+  const id = layers.id;
+  for (const [peer, addresses] of peers) if (peer !== id) layers.transport.setAddresses(peer, addresses);
+  const common = { ...layers, electionTimeoutMs };
   const own = {
     codec,
-    ...(founding
-      ? { bootstrap: (self: ReplicaId) => ({ voters: [self], learners: [], generation: 0 as Generation }) }
-      : {}),
+    ...(founding ? { bootstrap } : {}),
   };
   if ("alone" in kind) {
     // The groups of a host have no stall tolerance either.
@@ -87,7 +60,7 @@ async function arrangeOne(
     await group.propose(new Uint8Array(0));
     await group.changeVoters({ voters, learners: [], generation: 1 as Generation });
   }
-  if (leader !== transport.localId) await group.transferLeadership(leader);
+  if (leader !== layers.id) await group.transferLeadership(leader);
 }
 
 async function arrange({ replicas, over }: Extract<Order, { type: "arrange" }>): Promise<void> {
@@ -106,7 +79,7 @@ function statuses(): readonly GroupStatus[] {
 
 function usage(): Usage {
   const { user, system } = process.cpuUsage();
-  const sentBytes = transport.statistics().reduce((sum, peer) => sum + peer.sentBytes, 0);
+  const sentBytes = layers.transport.statistics().reduce((sum, peer) => sum + peer.sentBytes, 0);
   return { cpuSeconds: (user + system) / 1e6, sentBytes, sentFrames };
 }
 

@@ -2,7 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import type { NodeClient } from "@revoada/node";
 import { EtcdCluster, EtcdProgram } from "../etcd/cluster.ts";
 import { Daemons } from "../faces/daemons.ts";
-import { residentBytesOf } from "../host.ts";
+import { elapsedMs, residentBytesOf } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
@@ -23,12 +23,6 @@ function manifest(name: string, namespace = "default"): Buffer {
   return Buffer.from(
     JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data: { payload } }),
   );
-}
-
-async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
-  const startMs = performance.now();
-  await work();
-  return performance.now() - startMs;
 }
 
 async function perSecond(count: number, call: (index: number) => Promise<unknown>): Promise<number> {

@@ -2,68 +2,45 @@
  * One of three processes that run `@revoada/consensus-raft` over TLS, with an on-disk WAL and a counting state machine.
  * Controlled by its parent over IPC.
  */
-import { identityFromSeed } from "@revoada/attest-blake3";
-import { raft, type RaftCodec } from "@revoada/consensus-raft";
+import { raft } from "@revoada/consensus-raft";
 import type { Consensus, Generation, NodeId, ReplicaId } from "@revoada/fabric";
-import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { tlsTransport } from "@revoada/transport-tls";
 import { hostMs, pause } from "../host.ts";
 import { runCallers } from "../load.ts";
 import { takeOrders } from "../processes.ts";
 import { SteadyWriter } from "../steady-writer.ts";
+import { bootstrap, codec, type Layers, openLayers } from "./layers.ts";
 import { CountingMachine } from "./machine.ts";
 import type { Held, Order, ReplicaStatus } from "./orders.ts";
 
 const empty = new Uint8Array(0);
-const codec: RaftCodec<Uint8Array, Uint8Array> = {
-  encodeCommand: (command) => command,
-  decodeCommand: (bytes) => bytes,
-  encodeResult: (result) => result,
-  decodeResult: (bytes) => bytes,
-};
 
 const machine = new CountingMachine();
 let consensus: Consensus<Uint8Array, Uint8Array>;
-let transport: ReturnType<typeof tlsTransport>;
-let path = "";
+let layers: Layers;
 let writer: SteadyWriter | undefined;
 let startedMs = 0;
 
-async function open(
-  order: Extract<Order, { type: "open" }>,
-): Promise<{ readonly id: NodeId; readonly addresses: readonly string[] }> {
-  path = order.path;
-  transport = tlsTransport({
-    privateKey: order.seed,
-    listen: order.listen,
-    admission: () => true,
-    clock: systemClock(),
-    random: systemRandom(),
-  });
-  await transport.start();
-  return { id: identityFromSeed(order.seed).id, addresses: transport.listening() };
+async function open(order: Extract<Order, { type: "open" }>): Promise<unknown> {
+  layers = await openLayers(order.path, order.seed, order.listen);
+  return { id: layers.id, addresses: layers.transport.listening() };
 }
 
 async function start(
   order: Extract<Order, { type: "start" }>,
 ): Promise<{ readonly replica: ReplicaId; readonly openMs: number }> {
-  for (const [id, addresses] of order.peers) if (id !== transport.localId) transport.setAddresses(id, addresses);
+  for (const [id, addresses] of order.peers) if (id !== layers.id) layers.transport.setAddresses(id, addresses);
   const { electionTimeoutMs, snapshotIntervalEntries, leaseReads = false } = order.timing;
   consensus = raft({
-    id: transport.localId,
-    transport,
-    clock: systemClock(),
-    random: systemRandom(),
-    disk: nodeDisk(path),
+    ...layers,
     codec,
     electionTimeoutMs,
     leaseReads,
     ...(snapshotIntervalEntries === undefined ? {} : { snapshotIntervalEntries }),
-    ...(order.founding ? { bootstrap: (self) => ({ voters: [self], learners: [], generation: 0 as Generation }) } : {}),
+    ...(order.founding ? { bootstrap } : {}),
   });
   startedMs = hostMs();
   await consensus.start(machine);
-  return { replica: { id: transport.localId, storeId: consensus.status().storeId }, openMs: hostMs() - startedMs };
+  return { replica: { id: layers.id, storeId: consensus.status().storeId }, openMs: hostMs() - startedMs };
 }
 
 function status(): ReplicaStatus {

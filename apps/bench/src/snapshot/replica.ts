@@ -3,11 +3,12 @@
  * and TLS, and measure event loop stalls. Controlled by its parent over IPC.
  */
 import { PerformanceObserver } from "node:perf_hooks";
+import { setTimeout as pause } from "node:timers/promises";
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
 import { ClusterMachine } from "@revoada/formation";
-import { raft, type RaftCodec } from "@revoada/consensus-raft";
+import { raft } from "@revoada/consensus-raft";
 import {
   silentMetrics,
   type ClusterId,
@@ -18,8 +19,8 @@ import {
   type NodeId,
   type ReplicaId,
 } from "@revoada/fabric";
-import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { tlsTransport } from "@revoada/transport-tls";
+import { takeOrders } from "../processes.ts";
+import { bootstrap, codec, type Layers, openLayers } from "../raft/layers.ts";
 
 export type StoreKind = "memory" | "file";
 
@@ -55,12 +56,6 @@ export interface Phase {
 }
 
 const clusterId = "ab".repeat(32) as ClusterId;
-const codec: RaftCodec<Uint8Array, Uint8Array> = {
-  encodeCommand: (command) => command,
-  decodeCommand: (bytes) => bytes,
-  encodeResult: (result) => result,
-  decodeResult: (bytes) => bytes,
-};
 /** A cheap entry: a catalog command that is refused because the cluster has not formed. */
 const small = Uint8Array.of(1, 5, 0);
 const intervalEntries = 2000;
@@ -127,10 +122,9 @@ const metrics: Metrics = {
 };
 
 let consensus: Consensus<Uint8Array, Uint8Array> | undefined;
-let transport: ReturnType<typeof tlsTransport>;
+let layers: Layers;
 let store: MachineStore;
 let seed: Uint8Array;
-let path = "";
 let loading = false;
 
 function running(): Consensus<Uint8Array, Uint8Array> {
@@ -138,20 +132,11 @@ function running(): Consensus<Uint8Array, Uint8Array> {
   return consensus;
 }
 
-async function open(
-  order: Extract<Order, { type: "open" }>,
-): Promise<{ readonly id: NodeId; readonly addresses: readonly string[] }> {
-  ({ path, seed } = order);
-  store = order.store === "memory" ? memoryStore() : await fileStore({ directory: `${path}/store` });
-  transport = tlsTransport({
-    privateKey: seed,
-    listen: ["127.0.0.1:0"],
-    admission: () => true,
-    clock: systemClock(),
-    random: systemRandom(),
-  });
-  await transport.start();
-  return { id: identityFromSeed(seed).id, addresses: transport.listening() };
+async function open(order: Extract<Order, { type: "open" }>): Promise<unknown> {
+  seed = order.seed;
+  store = order.store === "memory" ? memoryStore() : await fileStore({ directory: `${order.path}/store` });
+  layers = await openLayers(order.path, seed);
+  return { id: layers.id, addresses: layers.transport.listening() };
 }
 
 /** Keys and values as a Kubernetes store has them, but smaller. */
@@ -188,23 +173,19 @@ function withoutFlush(inner: MachineStore): MachineStore {
 }
 
 async function start(order: Extract<Order, { type: "start" }>): Promise<ReplicaId> {
-  for (const [id, addresses] of order.peers) if (id !== transport.localId) transport.setAddresses(id, addresses);
+  for (const [id, addresses] of order.peers) if (id !== layers.id) layers.transport.setAddresses(id, addresses);
   consensus = raft({
-    id: transport.localId,
-    transport,
-    clock: systemClock(),
-    random: systemRandom(),
-    disk: nodeDisk(path),
+    ...layers,
     codec,
     metrics,
     electionTimeoutMs: 300,
     snapshotIntervalEntries: intervalEntries,
     limits: { trailingEntries: 10 },
-    ...(order.founding ? { bootstrap: (self) => ({ voters: [self], learners: [], generation: 0 as Generation }) } : {}),
+    ...(order.founding ? { bootstrap } : {}),
   });
   const attestor = blake3Attestor(identityFromSeed(seed));
   await consensus.start(new ClusterMachine({ store, attestor, clusterId, catalog: catalogMachine() }));
-  return { id: transport.localId, storeId: consensus.status().storeId };
+  return { id: layers.id, storeId: consensus.status().storeId };
 }
 
 /** Writes until the machine's state is durable without the first entries of the log. */
@@ -212,7 +193,7 @@ async function compact(): Promise<void> {
   const { firstIndex } = running().status();
   for (let at = 0; at < intervalEntries; at += 100)
     await Promise.all(Array.from({ length: 100 }, () => running().propose(small)));
-  while (running().status().firstIndex === firstIndex) await new Promise((resolve) => setTimeout(resolve, 20));
+  while (running().status().firstIndex === firstIndex) await pause(20);
 }
 
 /** A light background write load. */
@@ -220,7 +201,7 @@ async function load(): Promise<void> {
   for (;;) {
     if (!loading) return;
     await running().propose(small);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await pause(5);
   }
 }
 
@@ -255,13 +236,4 @@ async function carryOut(order: Order): Promise<unknown> {
   }
 }
 
-process.on("message", (message: { readonly id: number; readonly order: Order }) => {
-  carryOut(message.order).then(
-    (result) => process.send?.({ id: message.id, result }),
-    (error: unknown) =>
-      process.send?.({
-        id: message.id,
-        error: error instanceof Error ? (error.stack ?? error.message) : String(error),
-      }),
-  );
-});
+takeOrders(carryOut);

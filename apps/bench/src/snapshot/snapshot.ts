@@ -1,5 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import type { NodeId, ReplicaId } from "@revoada/fabric";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
@@ -34,7 +35,7 @@ async function until(condition: () => Promise<boolean>, withinMs: number): Promi
   const endMs = performance.now() + withinMs;
   while (!(await condition())) {
     if (performance.now() > endMs) throw new Error(`it did not come about within ${withinMs} ms`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await pause(100);
   }
 }
 
@@ -57,7 +58,7 @@ async function measure(store: StoreKind, keys: number): Promise<SnapshotFigures>
   const first = (await tell(0, { type: "start", founding: true, peers })) as ReplicaId;
   await until(async () => ((await tell(0, { type: "status" })) as { role: string }).role === "leader", 60_000);
   await tell(0, { type: "phase", name: "idle" });
-  await new Promise((resolve) => setTimeout(resolve, 3000));
+  await pause(3000);
   await tell(0, { type: "phase", name: "saved" });
   await tell(0, { type: "compact" });
   const second = (await tell(1, { type: "start", founding: false, peers })) as ReplicaId;

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import type { Group } from "./group.ts";
 import type { Operation, Outcome } from "./judge.ts";
 import { type Member, RefusalError } from "./member.ts";
@@ -78,15 +79,11 @@ export class Clients implements Disposable {
       const member = up[Math.floor(this.#random() * up.length)];
       if (member === undefined) {
         // No member is running. The group's own timeout reports that.
-        await new Promise<void>((resolve) => {
-          setTimeout(resolve, thinkMs);
-        });
+        await pause(thinkMs);
         continue;
       }
       await this.#operate(member);
-      await new Promise<void>((resolve) => {
-        setTimeout(resolve, thinkMs);
-      });
+      await pause(thinkMs);
     }
   }
 

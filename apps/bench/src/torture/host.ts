@@ -2,6 +2,7 @@ import { execFile, spawn } from "node:child_process";
 import { readdirSync, readlinkSync } from "node:fs";
 import { constants, copyFile, mkdir, open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { freeBytesAt } from "@revoada/fabric/node";
 import { TortureError } from "./watch.ts";
 
@@ -117,9 +118,7 @@ export class Mounts implements AsyncDisposable {
         return;
       }
       last = text;
-      await new Promise<void>((resolve) => {
-        setTimeout(resolve, unmountPauseMs);
-      });
+      await pause(unmountPauseMs);
     }
     throw new TortureError(`${directory} could not be unmounted: ${last}`);
   }

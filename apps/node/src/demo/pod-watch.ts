@@ -1,7 +1,7 @@
+import { setTimeout as pause } from "node:timers/promises";
 import type { ResourceWatchEvent, Revision } from "@revoada/fabric";
 import { isPodReady, reachedPort, type Pod } from "@revoada/workload";
 import type { NodeClient } from "../client.ts";
-import { pause } from "./waiting.ts";
 
 const decoder = new TextDecoder();
 

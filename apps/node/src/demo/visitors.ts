@@ -1,7 +1,7 @@
 import { Agent, get } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
 import type { Pod } from "@revoada/workload";
 import { addressOf } from "./pod-watch.ts";
-import { pause } from "./waiting.ts";
 
 const visitorCount = 4;
 const pauseMs = 10;

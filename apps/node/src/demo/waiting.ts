@@ -1,12 +1,7 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { DemonstrationError } from "./failure.ts";
 
 const pollMs = 15;
-
-export function pause(forMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, forMs);
-  });
-}
 
 /**
  * Polls `attempt` until it returns a value or `withinMs` has passed. The last rejection becomes the cause of the

@@ -1,6 +1,6 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { isFabricError } from "@revoada/fabric";
 import type { Daemon } from "./process.ts";
-import { pause } from "./waiting.ts";
 
 /** Error codes that guarantee that the write was not applied. */
 const definite = [

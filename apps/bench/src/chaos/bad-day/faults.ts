@@ -1,9 +1,10 @@
 import { readFileSync } from "node:fs";
 import { open } from "node:fs/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import type { Daemon } from "@revoada/node/unstable/fleet";
 import { noteEnding } from "../../leftovers.ts";
 import { command, Starved } from "../host.ts";
-import { pause, type Stage } from "../stage.ts";
+import type { Stage } from "../stage.ts";
 import type { FaultKind } from "./plan.ts";
 
 /** Less than a daemon needs to keep up with the callers. */

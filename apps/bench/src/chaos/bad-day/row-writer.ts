@@ -1,8 +1,8 @@
 import { execFile, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { pause } from "../stage.ts";
 
 const thinkMs = 20;
 const queryTimeoutMs = 30_000;

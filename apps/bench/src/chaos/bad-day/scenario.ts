@@ -1,11 +1,12 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { until, type Daemon } from "@revoada/node/unstable/fleet";
 import { isConditionTrue, refOf, type Job, type KubernetesObject, type Node, type Pod } from "@revoada/workload";
 import { isSchedulable, list } from "../../workloads/objects.ts";
 import { postgresDirectory } from "../host.ts";
 import type { Scenario } from "../scenario.ts";
-import { pause, type Stage } from "../stage.ts";
+import type { Stage } from "../stage.ts";
 import { injections } from "./faults.ts";
 import { describeFault, planFaults, type Fault } from "./plan.ts";
 import { isJob, job, readStarts, replicas, standingPrograms } from "./programs.ts";
