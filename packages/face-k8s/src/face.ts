@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
-import { formatAddress } from "@revoada/fabric/util";
+import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
 import { Authenticator } from "./access/authenticator.ts";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
@@ -73,7 +73,7 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
       {
         host,
         port,
-        names: [node.name, advertised, formatAddress(serviceRange.start + 1), ...names],
+        names: [node.name, advertised, formatIpv4(serviceRange.start + 1), ...names],
         limits,
         access,
         clock,

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { type Burst, BurstLimit } from "./faces/burst-limit.ts";
+export { type Burst, type BurstContext, BurstLimit } from "./faces/burst-limit.ts";
 export {
   admissionSelectors,
   admitFacePod,

@@ -9,7 +9,7 @@ import {
   prescribedStrategies,
   type AutopilotStrategy,
 } from "@revoada/fabric";
-import { hint } from "@revoada/fabric/util";
+import { hint, ipv4Number } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
 import { UnfitSetting } from "./unfit-setting.ts";
 
@@ -99,7 +99,7 @@ export function parseContainers(value: unknown): string {
 export function parsePodRange(value: unknown): string {
   return text("an IPv4 network from /8 to /23, such as 10.244.0.0/16", (range) => {
     const [, host = "", bits] = /^(.*)\/([89]|1\d|2[0-3])$/.exec(range) ?? [];
-    const first = host.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
+    const first = ipv4Number(host);
     return isIPv4(host) && first % 2 ** (32 - Number(bits)) === 0;
   })(value);
 }

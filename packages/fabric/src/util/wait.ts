@@ -3,7 +3,7 @@ import { onAbort } from "./abort.ts";
 
 /** The clock that times a wait, and a signal that ends it early. */
 export interface WaitContext {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "schedule">;
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import type { Random } from "@revoada/fabric";
+import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
 import { invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { internalError, invalidObject } from "../api/status.ts";
@@ -26,10 +27,6 @@ export function parseAddressRange(text: unknown): AddressRange | undefined {
   const size = 2 ** width;
   const number = parts.reduce((sum, part) => sum * 256 + part, 0);
   return { start: number - (number % size), size };
-}
-
-export function formatAddress(number: number): string {
-  return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }
 
 export interface ServiceAddressDependencies {
@@ -104,7 +101,7 @@ export class ServiceAddresses implements AdmissionPlugin {
 
   #checkRequested({ metadata }: KubeObject, address: string): void {
     const { range, isTaken } = this.#dependencies;
-    const offset = address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) - range.start;
+    const offset = ipv4Number(address) - range.start;
     const isInRange = offset > 0 && offset < range.size - 1;
     if (isInRange && !isTaken(address)) return;
     const reason = isInRange
@@ -120,7 +117,7 @@ export class ServiceAddresses implements AdmissionPlugin {
     for (let attempt = 0; attempt < attempts; attempt += 1) {
       // Skips the network and broadcast addresses, and those of the API (1) and of the cluster DNS.
       const offset = 2 + (random.uint32() % (range.size - 3));
-      const address = formatAddress(range.start + offset);
+      const address = formatIpv4(range.start + offset);
       if (offset !== dnsOffset && !isTaken(address)) return address;
     }
     throw internalError("failed to allocate a serviceIP: range is full");

@@ -1,7 +1,8 @@
+import { formatIpv4 } from "@revoada/fabric/util";
 import { timestamp } from "@revoada/workload";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";
-import { addressObject, type AddressRange, formatAddress } from "../admission/service-addresses.ts";
+import { addressObject, type AddressRange } from "../admission/service-addresses.ts";
 import type { KubeObject } from "../api/object.ts";
 import { formationKinds } from "./formation-kinds.ts";
 import { refOf } from "../kinds/kind.ts";
@@ -41,7 +42,7 @@ const initialObjects: readonly KubeObject[] = [
 
 /** The service range, and the Service `kubernetes` on its first address. */
 function serviceObjects({ start, size }: AddressRange): readonly KubeObject[] {
-  const clusterIP = formatAddress(start + 1);
+  const clusterIP = formatIpv4(start + 1);
   const service = {
     apiVersion: "v1",
     kind: "Service",
@@ -58,7 +59,7 @@ function serviceObjects({ start, size }: AddressRange): readonly KubeObject[] {
     },
     status: { loadBalancer: {} },
   };
-  const cidrs = [`${formatAddress(start)}/${32 - Math.log2(size)}`];
+  const cidrs = [`${formatIpv4(start)}/${32 - Math.log2(size)}`];
   return [
     service,
     addressObject(clusterIP, service),

@@ -1,19 +1,19 @@
-import {
-  type AppliedEntry,
-  type Attestor,
-  type ClusterId,
-  type Configuration,
-  type LogBatch,
-  type LogEntry,
-  type LogIndex,
-  type LogStore,
-  type MachineStore,
-  type NodeId,
-  type RecoveredLog,
-  type SubMachine,
-  type Term,
+import type {
+  AppliedEntry,
+  Attestor,
+  ClusterId,
+  Configuration,
+  LogBatch,
+  LogEntry,
+  LogIndex,
+  LogStore,
+  MachineStore,
+  NodeId,
+  RecoveredLog,
+  SubMachine,
+  Term,
+  Transition,
 } from "@revoada/fabric";
-import type { Transition } from "@revoada/fabric/formation";
 import { encodeCanonical } from "../codec.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { sealEnvelope, type CommandKind } from "../machine/envelope.ts";

@@ -1,3 +1,5 @@
+import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+
 /** An IPv4 network. */
 export interface Cidr {
   /** Its first address, as a number. */
@@ -16,14 +18,6 @@ export function isLoopback(address: string): boolean {
   return address.startsWith("127.");
 }
 
-function toNumber(address: string): number {
-  return address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
-}
-
-function toAddress(number: number): string {
-  return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join(".");
-}
-
 function sizeOf(bits: number): number {
   return 2 ** (32 - bits);
 }
@@ -33,19 +27,19 @@ export function parseCidr(value: unknown): Cidr | undefined {
   const [, address, length] = (typeof value === "string" ? /^(.*)\/(\d\d?)$/.exec(value.trim()) : null) ?? [];
   const bits = Number(length);
   if (!isAddress(address) || bits > 32) return undefined;
-  return { base: toNumber(address) - (toNumber(address) % sizeOf(bits)), bits };
+  return { base: ipv4Number(address) - (ipv4Number(address) % sizeOf(bits)), bits };
 }
 
 export function formatCidr({ base, bits }: Cidr): string {
-  return `${toAddress(base)}/${bits}`;
+  return `${formatIpv4(base)}/${bits}`;
 }
 
 export function addressAt({ base }: Cidr, offset: number): string {
-  return toAddress(base + offset);
+  return formatIpv4(base + offset);
 }
 
 export function contains({ base, bits }: Cidr, address: string): boolean {
-  const offset = toNumber(address) - base;
+  const offset = ipv4Number(address) - base;
   return offset >= 0 && offset < sizeOf(bits);
 }
 

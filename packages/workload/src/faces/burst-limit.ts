@@ -1,9 +1,16 @@
-import { sleep, type WaitContext } from "@revoada/fabric/util";
+import type { Clock } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 
 /** Commits of which each has waited for the previous one. */
 export interface Burst {
   readonly startMs: number;
   readonly commits: number;
+}
+
+/** The clock of the pauses, and a signal that ends them early. */
+export interface BurstContext {
+  readonly clock: Clock;
+  readonly signal?: AbortSignal;
 }
 
 const maxCommits = 32;
@@ -13,9 +20,9 @@ const maxPauseMs = 1_000;
 
 /** Pauses between bursts. Without that, a busy server on the leader would win every race for an object against the other servers and the controllers. */
 export class BurstLimit {
-  readonly #context: WaitContext;
+  readonly #context: BurstContext;
 
-  constructor(context: WaitContext) {
+  constructor(context: BurstContext) {
     this.#context = context;
   }
 

@@ -1,4 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
 import { nodePortBlock, nodePortRange } from "../../contract/node-ports.ts";
 import { withServiceDefaults } from "../../defaults/service.ts";
 import { hash32, isSame } from "../../helpers/canonical.ts";
@@ -59,20 +60,16 @@ function firstFree(
   return undefined;
 }
 
-function formatAddress(number: number): string {
-  return [24, 16, 8, 0].map((shift) => (number >>> shift) & 255).join(".");
-}
-
 function freeAddress(ref: ResourceRef, { index }: ClusterView): string | undefined {
   const range = index.usable<ServiceCidr>({ group, kind: "ServiceCIDR", name: "kubernetes" });
   const [base = "", bits] = (range?.spec?.cidrs?.[0] ?? defaultRange).split("/");
   const size = 2 ** (32 - Number(bits));
   const skipped = Math.min(staticAddresses, size / 2);
-  const first = base.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) + skipped;
+  const first = ipv4Number(base) + skipped;
   const isTaken = (number: number): boolean =>
-    index.get({ group, kind: "IPAddress", name: formatAddress(number) }) !== undefined;
+    index.get({ group, kind: "IPAddress", name: formatIpv4(number) }) !== undefined;
   const found = firstFree(refText(ref), { first, count: size - skipped - 1 }, isTaken);
-  return found === undefined ? undefined : formatAddress(found);
+  return found === undefined ? undefined : formatIpv4(found);
 }
 
 function reservationsOf({ name, namespace = "default" }: ResourceRef, { index }: ClusterView): readonly IpAddress[] {
