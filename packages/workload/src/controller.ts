@@ -17,7 +17,13 @@ export { admissionGate, admissionRefusalOf, hasAdmissionGate, refusalAnnotation 
 export { type Findings, type Shape, shapeFault, shapes, withoutNulls } from "./core/engine/shape.ts";
 export { derivedUid } from "./driver/derived-uid.ts";
 export type { FaceControllerContext, FaceControllerModule } from "@revoada/fabric";
-export { changedRef, Informer, type InformerContext, type InformerListener } from "./faces/informer.ts";
+export {
+  changedRef,
+  Informer,
+  type InformerContext,
+  type InformerListener,
+  type InformerSource,
+} from "./faces/informer.ts";
 export { InvalidObjects, isDecodable, storedFault, usableObject } from "./faces/invalid-objects.ts";
 export { keepInMemory } from "./faces/memory-directory.ts";
 export { type Reconcile, WorkQueue } from "./faces/work-queue.ts";

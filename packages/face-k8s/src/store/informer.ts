@@ -1,6 +1,19 @@
-import { EventEmitter, once } from "node:events";
-import { formatResourceRef, type Logger, type ResourceRef, type Revision } from "@revoada/fabric";
-import { changedRef, keepWatching, type TaskContext } from "@revoada/workload";
+import {
+  type CatalogObject,
+  formatResourceRef,
+  type Logger,
+  type ObjectChange,
+  type ObjectValue,
+  type ResourceRef,
+  type Revision,
+} from "@revoada/fabric";
+import { mapAsync } from "@revoada/fabric/util";
+import {
+  changedRef,
+  type InformerSource,
+  Informer as ObjectInformer,
+  type TaskContext,
+} from "@revoada/workload/controller";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "./store.ts";
@@ -8,47 +21,66 @@ import type { Store } from "./store.ts";
 /** A change of an object. `object` is absent for a deletion. */
 export interface Notice {
   readonly ref: ResourceRef;
-  readonly object?: KubeObject;
-  readonly previous?: KubeObject;
+  readonly object?: KubeObject | undefined;
+  readonly previous?: KubeObject | undefined;
 }
 
 /** The objects with a key in an index. */
 export type Lookup = (key: string) => readonly KubeObject[];
 
-/** An in-memory cache of one kind, updated by a watch. */
+/** Lists and watches a kind as the API presents it. An object that cannot be presented counts as deleted. */
+function sourceOf(kind: Kind, store: Store, signal: AbortSignal): InformerSource {
+  const present = (item: CatalogObject): CatalogObject | undefined => {
+    const value = store.listable.present(kind, item) as ObjectValue | undefined;
+    return value && { ref: item.ref, revision: item.revision, createRevision: item.createRevision, value };
+  };
+  return {
+    name: kind.plural,
+    async list() {
+      const items: CatalogObject[] = [];
+      let revision = 0 as Revision;
+      for await (const page of store.pages(kind, { namespace: "" }, { signal })) {
+        items.push(...page.items.flatMap((item) => present(item) ?? []));
+        ({ revision } = page);
+      }
+      return { revision, items };
+    },
+    watch: (after) =>
+      mapAsync(store.follow(kind, after, signal), ({ changes, revision }) => ({
+        revision,
+        changes: changes.map((change): ObjectChange => {
+          const object = change.type === "put" ? present(change.object) : undefined;
+          return object === undefined ? { type: "delete", ref: changedRef(change), revision } : { type: "put", object };
+        }),
+      })),
+  };
+}
+
+const objectOf = ({ value }: CatalogObject): KubeObject => value as KubeObject;
+
+/** The cached objects of one kind. */
 export class Informer {
   readonly kind: Kind;
-  readonly #store: Store;
+  /** Resolves after the first list, or when the informer is stopped. */
+  readonly ready: Promise<void>;
+  readonly #cache: ObjectInformer;
   readonly #logger: Logger;
-  readonly #objects = new Map<string, { readonly ref: ResourceRef; readonly object: KubeObject }>();
-  readonly #listeners = new Set<(notice: Notice) => void>();
-  readonly #ready = Promise.withResolvers<void>();
-  readonly #indexes: ((notice: Notice) => void)[] = [];
-  readonly #progress = new EventEmitter().setMaxListeners(0);
-  #revision = 0;
   #byNamespace: Lookup | undefined;
 
-  constructor(kind: Kind, store: Store, options: TaskContext) {
+  constructor(kind: Kind, store: Store, context: TaskContext) {
     this.kind = kind;
-    this.#store = store;
-    this.#logger = options.logger;
-    void keepWatching(`failed to watch ${kind.plural}`, options, () => this.#listAndWatch(options.signal)).then(
-      this.#ready.resolve,
-    );
-  }
-
-  /** Resolves after the first list, or when the informer is stopped. */
-  get ready(): Promise<void> {
-    return this.#ready.promise;
+    this.#logger = context.logger;
+    this.#cache = new ObjectInformer(context, sourceOf(kind, store, context.signal));
+    this.ready = this.#cache.synced().catch(() => undefined);
   }
 
   /** Resolves once the cache includes a revision. If that revision changed no object of this kind, this waits for a progress notification. */
-  async synced(revision: number, signal: AbortSignal): Promise<void> {
-    while (this.#revision < revision) await once(this.#progress, "revision", { signal });
+  synced(revision: number, signal: AbortSignal): Promise<void> {
+    return this.#cache.synced(revision, signal);
   }
 
   *all(): Generator<KubeObject, void, undefined> {
-    for (const { object } of this.#objects.values()) yield object;
+    for (const item of this.#cache.ofKind(this.kind.kind)) yield objectOf(item);
   }
 
   inNamespace(namespace: string): readonly KubeObject[] {
@@ -60,89 +92,34 @@ export class Informer {
 
   /** Keeps an index of the objects by their keys, and returns its lookup. The index is updated before listeners are called. */
   groupBy(keysOf: (object: KubeObject) => readonly string[]): Lookup {
-    const groups = new Map<string, Map<string, KubeObject>>();
-    const update = ({ ref, object, previous }: Notice): void => {
-      const keys = object === undefined ? [] : keysOf(object);
-      for (const key of previous === undefined ? [] : keysOf(previous)) {
-        const left = keys.includes(key) ? undefined : groups.get(key);
-        if (left?.delete(keyOf(ref)) === true && left.size === 0) groups.delete(key);
-      }
-      if (object === undefined) return;
-      for (const key of keys)
-        groups.set(key, (groups.get(key) ?? new Map<string, KubeObject>()).set(keyOf(ref), object));
-    };
-    this.#objects.forEach(update);
-    this.#indexes.push(update);
-    return (key) => [...(groups.get(key)?.values() ?? [])];
+    const lookup = this.#cache.groupBy((item) => this.#guarded(item.ref, () => keysOf(objectOf(item))) ?? []);
+    return (key) => lookup(key).map(objectOf);
   }
 
   get(namespace: string, name: string): KubeObject | undefined {
-    return this.#objects.get(`${namespace}/${name}`)?.object;
+    const item = this.#cache.get({ group: this.kind.storageGroup, kind: this.kind.kind, namespace, name });
+    return item && objectOf(item);
   }
 
   /** Calls `listener` for the current objects and for each change, until the returned function is called. */
   onChange(listener: (notice: Notice) => void): () => void {
-    for (const { ref, object } of this.#objects.values()) listener({ ref, object });
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  async #listAndWatch(signal: AbortSignal): Promise<void> {
-    const listed = await this.#load(signal);
-    this.#advance(listed);
-    this.#ready.resolve();
-    for await (const { changes, revision } of this.#store.follow(this.kind, listed, signal)) {
+    for (const item of this.#cache.ofKind(this.kind.kind)) listener({ ref: item.ref, object: objectOf(item) });
+    return this.#cache.onChange((changes) => {
       for (const change of changes) {
-        const object = change.type === "put" ? this.#store.listable.present(this.kind, change.object) : undefined;
-        if (object === undefined) this.#remove(changedRef(change));
-        else this.#put(changedRef(change), object);
+        const ref = changedRef(change);
+        const object = change.type === "put" ? objectOf(change.object) : undefined;
+        const previous = change.previous && objectOf(change.previous);
+        if (object !== previous) this.#guarded(ref, () => listener({ ref, object, previous }));
       }
-      this.#advance(revision);
+    });
+  }
+
+  /** One malformed object must not hide the changes of the others. */
+  #guarded<Result>(ref: ResourceRef, work: () => Result): Result | undefined {
+    try {
+      return work();
+    } catch (error) {
+      return void this.#logger.error("informer listener failed", { object: formatResourceRef(ref), error });
     }
   }
-
-  #advance(revision: Revision): void {
-    this.#revision = revision;
-    this.#progress.emit("revision");
-  }
-
-  /** Lists all objects and notifies listeners of the differences. */
-  async #load(signal: AbortSignal): Promise<Revision> {
-    const { revision, objects } = await this.#store.list(this.kind, signal);
-    const gone = new Set(this.#objects.keys());
-    for (const { ref, object } of objects) {
-      gone.delete(keyOf(ref));
-      this.#put(ref, object);
-    }
-    for (const key of gone) this.#remove((this.#objects.get(key) as { readonly ref: ResourceRef }).ref);
-    return revision;
-  }
-
-  #put(ref: ResourceRef, object: KubeObject): void {
-    const previous = this.#objects.get(keyOf(ref))?.object;
-    if (previous?.metadata.resourceVersion === object.metadata.resourceVersion) return;
-    this.#objects.set(keyOf(ref), { ref, object });
-    this.#notify({ ref, object, ...(previous === undefined ? {} : { previous }) });
-  }
-
-  #remove(ref: ResourceRef): void {
-    const previous = this.#objects.get(keyOf(ref))?.object;
-    if (previous === undefined) return;
-    this.#objects.delete(keyOf(ref));
-    this.#notify({ ref, previous });
-  }
-
-  #notify(notice: Notice): void {
-    for (const listener of [...this.#indexes, ...this.#listeners]) {
-      try {
-        listener(notice);
-      } catch (error) {
-        this.#logger.error("informer listener failed", { object: formatResourceRef(notice.ref), error });
-      }
-    }
-  }
-}
-
-function keyOf({ namespace = "", name }: ResourceRef): string {
-  return `${namespace}/${name}`;
 }

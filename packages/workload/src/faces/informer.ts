@@ -7,6 +7,7 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
+import { mapAsync, Notifier } from "@revoada/fabric/util";
 import { refText } from "../helpers/objects.ts";
 import { keepWatching, type TaskContext } from "../helpers/retry.ts";
 import { TimeSlice } from "./time-slice.ts";
@@ -17,6 +18,35 @@ export type InformerListener = (changes: readonly ObjectChange[], revision: Revi
 /** A served face's context and a controller's context both fit. */
 export interface InformerContext extends TaskContext {
   readonly objects: Pick<ObjectCatalog, "list" | "watch">;
+}
+
+/** Where an informer gets its objects, if not straight from the catalog. */
+export interface InformerSource {
+  /** Names it in the log. */
+  readonly name: string;
+  /** All objects at one revision. */
+  list(): Promise<{ readonly revision: Revision; readonly items: readonly CatalogObject[] }>;
+  /** The changes after a revision. If it ends or fails, the informer lists again. */
+  watch(after: Revision): AsyncIterable<{ readonly revision: Revision; readonly changes: readonly ObjectChange[] }>;
+}
+
+function catalogSource({ objects, signal }: InformerContext, selectors: readonly ResourceSelector[]): InformerSource {
+  const selects = (change: ObjectChange): boolean =>
+    selectors.some((selector) => matchesSelector(selector, changedRef(change)));
+  return {
+    name: "the catalog",
+    async list() {
+      const { revision } = await objects.list({}, { limit: 1, count: false, signal });
+      const pages = await Promise.all(selectors.map((selector) => objects.list(selector, { revision, signal })));
+      return { revision, items: pages.flatMap(({ items }) => items) };
+    },
+    // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
+    watch: (after) =>
+      mapAsync(objects.watch({}, { fromRevision: (after + 1) as Revision, signal, within: selectors }), (batch) => ({
+        revision: batch.revision,
+        changes: batch.type === "changes" ? batch.changes.filter(selects) : [],
+      })),
+  };
 }
 
 /**
@@ -30,13 +60,13 @@ export interface InformerContext extends TaskContext {
  * ```
  */
 export class Informer {
-  readonly #context: InformerContext;
-  readonly #selectors: readonly ResourceSelector[];
+  readonly #context: TaskContext;
+  readonly #source: InformerSource;
   /** By kind and `refText`. */
   readonly #objects = new Map<string, Map<string, CatalogObject>>();
   readonly #listeners = new Set<InformerListener>();
   readonly #indexes: ((change: ObjectChange) => void)[] = [];
-  readonly #waiters = new Set<() => void>();
+  readonly #advanced = new Notifier();
   readonly #prepare: ((object: CatalogObject) => void) | undefined;
   readonly #accepts: (object: CatalogObject) => boolean;
   /** The revisions of the objects that were not accepted, by `refText`. */
@@ -53,14 +83,21 @@ export class Informer {
     context: InformerContext,
     selectors: readonly ResourceSelector[],
     prepare?: (object: CatalogObject) => void,
+    accepts?: (object: CatalogObject) => boolean,
+  );
+  /** Caches the objects of another source. */
+  constructor(context: TaskContext, source: InformerSource);
+  constructor(
+    context: TaskContext,
+    source: InformerSource | readonly ResourceSelector[],
+    prepare?: (object: CatalogObject) => void,
     accepts: (object: CatalogObject) => boolean = () => true,
   ) {
     this.#accepts = accepts;
     this.#prepare = prepare;
     this.#context = context;
-    this.#selectors = selectors;
-    context.signal.addEventListener("abort", () => this.#wakeWaiters(), { once: true });
-    void keepWatching("failed to watch the catalog", context, () => this.#listAndWatch());
+    this.#source = "watch" in source ? source : catalogSource(context as InformerContext, source);
+    void keepWatching(`failed to watch ${this.#source.name}`, context, () => this.#listAndWatch());
   }
 
   /** The revision of the cache; -1 before the first list. */
@@ -80,9 +117,12 @@ export class Informer {
   /** The cached objects that match, in no particular order. */
   list(selector: ResourceSelector = {}): readonly CatalogObject[] {
     const kinds = selector.kind === undefined ? [...this.#objects.keys()] : [selector.kind];
-    return kinds.flatMap((kind) =>
-      [...(this.#objects.get(kind)?.values() ?? [])].filter(({ ref }) => matchesSelector(selector, ref)),
-    );
+    return kinds.flatMap((kind) => [...this.ofKind(kind)].filter(({ ref }) => matchesSelector(selector, ref)));
+  }
+
+  /** The cached objects of a kind, without a copy. */
+  ofKind(kind: string): Iterable<CatalogObject> {
+    return this.#objects.get(kind)?.values() ?? [];
   }
 
   /** Keeps an index, and returns its lookup. It is updated before listeners are called. `keysOf` must not throw. */
@@ -111,32 +151,21 @@ export class Informer {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Resolves after the first list, and once the cache includes the write at `revision`. Rejects when the informer stops. */
-  async synced(revision = 0): Promise<void> {
-    while (this.#revision < revision) {
-      this.#context.signal.throwIfAborted();
-      await new Promise<void>((resolve) => this.#waiters.add(resolve));
-    }
+  /** Resolves after the first list, and once the cache includes the write at `revision`. Rejects when the signal aborts, by default the informer's. */
+  synced(revision = 0, signal: AbortSignal = this.#context.signal): Promise<void> {
+    return this.#advanced.until(() => this.#revision >= revision, signal);
   }
 
   async #listAndWatch(): Promise<void> {
-    const { objects, signal } = this.#context;
-    const fromRevision = ((await this.#list()) + 1) as Revision;
-    // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
-    for await (const batch of objects.watch({}, { fromRevision, signal, within: this.#selectors })) {
-      const changes = batch.type === "changes" ? batch.changes.filter((change) => this.#selects(change)) : [];
-      this.#apply(
-        changes.map((change) => this.#screen(change)),
-        batch.revision,
-      );
+    for await (const { changes, revision } of this.#source.watch(await this.#list())) {
+      const screened = changes.map((change) => this.#screen(change));
+      this.#apply(screened, revision);
     }
   }
 
   async #list(): Promise<Revision> {
-    const { objects, signal } = this.#context;
-    const { revision } = await objects.list({}, { limit: 1, count: false, signal });
-    const pages = await Promise.all(this.#selectors.map((selector) => objects.list(selector, { revision, signal })));
-    const listed = new Map(pages.flatMap(({ items }) => items.map((object) => [refText(object.ref), object] as const)));
+    const { revision, items } = await this.#source.list();
+    const listed = new Map(items.map((object) => [refText(object.ref), object]));
     const changes: ObjectChange[] = [];
     for (const ofKind of this.#objects.values())
       for (const [key, { ref }] of ofKind) if (!listed.has(key)) changes.push({ type: "delete", ref, revision });
@@ -147,14 +176,10 @@ export class Informer {
       changes.push(this.#screen({ type: "put", object }));
       this.#prepare?.(object);
       await slice.pause();
-      signal.throwIfAborted();
+      this.#context.signal.throwIfAborted();
     }
     this.#apply(changes, revision);
     return revision;
-  }
-
-  #selects(change: ObjectChange): boolean {
-    return this.#selectors.some((selector) => matchesSelector(selector, changedRef(change)));
   }
 
   /** Turns the put of an object that is not accepted into a deletion. */
@@ -178,7 +203,7 @@ export class Informer {
     });
     for (const update of this.#indexes) applied.forEach(update);
     this.#revision = revision;
-    this.#wakeWaiters();
+    this.#advanced.notify();
     if (applied.length === 0) return;
     for (const listener of this.#listeners) {
       try {
@@ -187,11 +212,6 @@ export class Informer {
         this.#context.logger.error("informer listener failed", { error });
       }
     }
-  }
-
-  #wakeWaiters(): void {
-    for (const wake of this.#waiters) wake();
-    this.#waiters.clear();
   }
 }
 
