@@ -119,7 +119,8 @@ export class Informer {
     try {
       return work();
     } catch (error) {
-      return void this.#logger.error("informer listener failed", { object: formatResourceRef(ref), error });
+      this.#logger.error("informer listener failed", { object: formatResourceRef(ref), error });
+      return undefined;
     }
   }
 }
