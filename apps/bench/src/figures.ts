@@ -1,3 +1,4 @@
+import { isRecord } from "@revoada/fabric/util";
 import type { ChainFigures } from "./chain/chain.ts";
 import type { FaceFigures } from "./faces/faces.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
@@ -66,8 +67,4 @@ export function parseFigures(text: string): Figures {
       throw new Error(`the conditions of ${JSON.stringify(section)} hold no date`);
   }
   return figures as Figures;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

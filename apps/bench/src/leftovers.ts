@@ -72,7 +72,7 @@ export function boundRun(totalMs: number, say: (line: string) => void, deliver: 
 }
 
 /** Returns a resource once `start` has succeeded, and disposes of it otherwise. */
-export async function started<Resource extends AsyncDisposable>(
+export async function startOrDispose<Resource extends AsyncDisposable>(
   resource: Resource,
   start: (resource: Resource) => Promise<void>,
 ): Promise<Resource> {

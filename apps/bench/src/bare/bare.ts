@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { LoadOptions, LoadResult } from "../load.ts";
-import { started, TemporaryDirectory } from "../leftovers.ts";
+import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
 
@@ -12,7 +12,7 @@ export class BareProgram implements Program, AsyncDisposable {
   #logs = 0;
 
   static async open(): Promise<BareProgram> {
-    return started(new BareProgram(), (program) => program.#connect());
+    return startOrDispose(new BareProgram(), (program) => program.#connect());
   }
 
   private constructor() {

@@ -1,9 +1,9 @@
-import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { stablePort } from "@revoada/node/unstable/fleet";
-import { cpuSecondsOf, pause, residentBytesOf } from "../host.ts";
-import { noteProcess, started, TemporaryDirectory } from "../leftovers.ts";
+import { pause } from "../host.ts";
+import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import type { LoadOptions, LoadResult } from "../load.ts";
+import { PeerProcess, versionOf } from "../peer-process.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
 import { EtcdClient } from "./client.ts";
@@ -13,23 +13,17 @@ const patienceMs = 60_000;
 
 /** The version of the `etcd` on the path, or undefined if it is not installed. */
 export function etcdVersion(): string | undefined {
-  try {
-    const said = execFileSync("etcd", ["--version"], { encoding: "utf8", timeout: 10_000 });
-    return /^etcd Version: (\S+)/m.exec(said)?.[1];
-  } catch {
-    return undefined;
-  }
+  return versionOf("etcd", "--version", /^etcd Version: (\S+)/m);
 }
 
-/** One member. A restart replaces its process. */
-export class EtcdMember implements Member {
+/** One member. */
+export class EtcdMember extends PeerProcess {
   readonly name: string;
   readonly endpoint: string;
   readonly #arguments: readonly string[];
-  #child: ChildProcess | undefined;
-  #ended: Promise<void> = Promise.resolve();
 
   constructor(name: string, directory: string, client: number, peer: number, cluster: string) {
+    super();
     this.name = name;
     this.endpoint = `127.0.0.1:${client}`;
     this.#arguments = [
@@ -48,29 +42,7 @@ export class EtcdMember implements Member {
   }
 
   start(): void {
-    const child = spawn("etcd", this.#arguments, { stdio: "ignore" });
-    const forget = noteProcess(child.pid ?? 0);
-    this.#ended = new Promise((resolve) => {
-      child.once("exit", () => {
-        forget();
-        resolve();
-      });
-    });
-    child.on("error", () => {});
-    this.#child = child;
-  }
-
-  async kill(): Promise<void> {
-    this.#child?.kill("SIGKILL");
-    await this.#ended;
-  }
-
-  get cpuSeconds(): number {
-    return cpuSecondsOf(this.#child?.pid ?? 0);
-  }
-
-  get residentBytes(): number {
-    return residentBytesOf(this.#child?.pid ?? 0);
+    this.spawn("etcd", this.#arguments);
   }
 }
 
@@ -82,7 +54,7 @@ export class EtcdCluster implements AsyncDisposable {
   readonly caller: Worker;
 
   static async open(): Promise<EtcdCluster> {
-    return started(new EtcdCluster(), (cluster) => cluster.#start());
+    return startOrDispose(new EtcdCluster(), (cluster) => cluster.#start());
   }
 
   private constructor() {

@@ -1,8 +1,7 @@
-import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { stablePort } from "@revoada/node/unstable/fleet";
 import { hostMs, pause } from "../host.ts";
-import { noteProcess } from "../leftovers.ts";
+import { PeerProcess, versionOf } from "../peer-process.ts";
 import type { Scope } from "../scope.ts";
 
 /** Timings of three agents with the `local` profile, in milliseconds. */
@@ -16,31 +15,25 @@ const patienceMs = 60_000;
 
 /** The version of the `serf` on the path, or undefined if it is not installed. */
 export function serfVersion(): string | undefined {
-  try {
-    const said = execFileSync("serf", ["version"], { encoding: "utf8", timeout: 10_000 });
-    return /^(?:Serf )?v?(\d\S*)/m.exec(said)?.[1];
-  } catch {
-    return undefined;
-  }
+  return versionOf("serf", "version", /^(?:Serf )?v?(\d\S*)/m);
 }
 
 /** A Serf agent and its output. */
-class SerfAgent {
+class SerfAgent extends PeerProcess {
   readonly name: string;
   readonly address: string;
   readonly #rpc: string;
   readonly #waiting = new Map<string, (atMs: number) => void>();
-  #child: ChildProcess | undefined;
-  #ended: Promise<void> = Promise.resolve();
 
   constructor(name: string, port: number, rpcPort: number) {
+    super();
     this.name = name;
     this.address = `127.0.0.1:${port}`;
     this.#rpc = `127.0.0.1:${rpcPort}`;
   }
 
   start(join: readonly string[]): void {
-    const child = spawn(
+    const { stdout } = this.spawn(
       "serf",
       [
         "agent",
@@ -49,16 +42,7 @@ class SerfAgent {
       ],
       { stdio: ["ignore", "pipe", "ignore"] },
     );
-    const forget = noteProcess(child.pid ?? 0);
-    this.#ended = new Promise((resolve) => {
-      child.once("exit", () => {
-        forget();
-        resolve();
-      });
-    });
-    child.on("error", () => {});
-    createInterface({ input: child.stdout }).on("line", (line) => this.#heard(line));
-    this.#child = child;
+    if (stdout !== null) createInterface({ input: stdout }).on("line", (line) => this.#heard(line));
   }
 
   #heard(line: string): void {
@@ -80,11 +64,6 @@ class SerfAgent {
         resolve(atMs);
       });
     });
-  }
-
-  async kill(): Promise<void> {
-    this.#child?.kill("SIGKILL");
-    await this.#ended;
   }
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId, ReplicaId } from "@revoada/fabric";
 import { pause } from "../host.ts";
-import { started, TemporaryDirectory } from "../leftovers.ts";
+import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import type { LoadOptions, LoadResult } from "../load.ts";
 import { Worker } from "../processes.ts";
 import type { FleetKind, GroupStatus, Order, Usage } from "./orders.ts";
@@ -32,7 +32,7 @@ export class Fleet implements AsyncDisposable {
     electionTimeoutMs: number,
     nodeArguments: readonly string[] = [],
   ): Promise<Fleet> {
-    return started(new Fleet(name, kind, nodeArguments), (fleet) => fleet.#found(electionTimeoutMs));
+    return startOrDispose(new Fleet(name, kind, nodeArguments), (fleet) => fleet.#found(electionTimeoutMs));
   }
 
   private constructor(name: string, kind: FleetKind, nodeArguments: readonly string[]) {

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeId, ReplicaId } from "@revoada/fabric";
 import { pause } from "../host.ts";
-import { started, TemporaryDirectory } from "../leftovers.ts";
+import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import type { LoadOptions, LoadResult } from "../load.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
@@ -38,7 +38,7 @@ export class RaftGroup implements AsyncDisposable {
   readonly members: GroupMember[] = [];
 
   static async open(timing: GroupTiming, nodeArguments: readonly string[] = []): Promise<RaftGroup> {
-    return started(new RaftGroup(timing, nodeArguments), (group) => group.#found());
+    return startOrDispose(new RaftGroup(timing, nodeArguments), (group) => group.#found());
   }
 
   private constructor(timing: GroupTiming, nodeArguments: readonly string[]) {
