@@ -26,15 +26,13 @@ const frameFields = 5;
 const fieldCounts = [6, 4, 6, 7, 5, 4, 2] as const;
 const maxMessageHeadBytes = 8 * maxHeadBytes;
 
-const allocate = (length: number): Buffer => Buffer.allocUnsafe(length);
-
 /** Appends a byte string that the caller must fill. */
-function reserveBytes(out: CborWriter<Buffer>, length: number): Buffer {
+function reserveBytes(out: CborWriter, length: number): Buffer {
   const start = out.head(cborMajor.bytes, length).skip(length);
-  return out.bytes.subarray(start, out.length);
+  return Buffer.from(out.bytes.buffer, out.bytes.byteOffset + start, length);
 }
 
-function writeMessage(out: CborWriter<Buffer>, message: Message, encoder: EntriesEncoder): CborWriter<Buffer> {
+function writeMessage(out: CborWriter, message: Message, encoder: EntriesEncoder): CborWriter {
   const tag = tags.indexOf(message.type);
   out
     .list(fieldCounts[tag] as number)
@@ -72,7 +70,8 @@ export function encodeMessages(
   let capacity = (1 + frameFields) * maxHeadBytes + groupId.length + fromStore.length + toStore.length;
   for (const message of messages)
     capacity += maxMessageHeadBytes + (message.type === "append" ? entriesBytes(message.entries) : 0);
-  const out = new CborWriter(capacity, allocate);
+  const { buffer, byteOffset } = Buffer.allocUnsafe(capacity);
+  const out = new CborWriter(new Uint8Array(buffer, byteOffset, capacity));
   out.list(frameFields).number(frameVersion).byteString(groupId).text(fromStore).text(toStore).list(messages.length);
   for (const message of messages) writeMessage(out, message, encoder);
   return out.bytes.subarray(0, out.length);

@@ -22,7 +22,7 @@ interface Field {
 }
 
 class Writer {
-  readonly out = new CborWriter(scratchBytes, (length) => new Uint8Array(length));
+  readonly out = new CborWriter(new Uint8Array(scratchBytes));
   /** The fields of the maps that are being written, outermost first. */
   readonly #fields: Field[] = [];
 

@@ -12,29 +12,20 @@ const shortBytes = new Uint8Array(3 * shortText);
 const word = new DataView(new ArrayBuffer(8));
 
 /** Appends CBOR items to a buffer that grows. Heads have their shortest form. */
-export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
+export class CborWriter {
   /** The bytes written so far. Setting it back discards the later ones. */
   length = 0;
-  #bytes: Bytes;
-  /** The length of `#bytes`, which is slower to read from arrays of several classes. */
-  #capacity: number;
-  readonly #allocate: (length: number) => Bytes;
-
-  constructor(capacity: number, allocate: (length: number) => Bytes) {
-    this.#bytes = allocate(capacity);
-    this.#capacity = capacity;
-    this.#allocate = allocate;
-  }
-
   /** The buffer. Growing replaces it. */
-  get bytes(): Bytes {
-    return this.#bytes;
+  bytes: Uint8Array;
+
+  /** `bytes` should be no `Buffer`: a second class of array slows every writer down. */
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
   }
 
   /** Starts over in `bytes`. */
-  reset(bytes: Bytes): void {
-    this.#bytes = bytes;
-    this.#capacity = bytes.length;
+  reset(bytes: Uint8Array): void {
+    this.bytes = bytes;
     this.length = 0;
   }
 
@@ -136,15 +127,14 @@ export class CborWriter<Bytes extends Uint8Array = Uint8Array> {
     return this;
   }
 
-  #reserve(count: number): Bytes {
-    return this.length + count <= this.#capacity ? this.#bytes : this.#grow(count);
+  #reserve(count: number): Uint8Array {
+    return this.length + count <= this.bytes.length ? this.bytes : this.#grow(count);
   }
 
-  #grow(count: number): Bytes {
-    const larger = this.#allocate(Math.max(2 * this.bytes.length, this.length + count + tailBytes));
+  #grow(count: number): Uint8Array {
+    const larger = new Uint8Array(Math.max(2 * this.bytes.length, this.length + count + tailBytes));
     larger.set(this.bytes.subarray(0, this.length));
-    this.#bytes = larger;
-    this.#capacity = larger.length;
+    this.bytes = larger;
     return larger;
   }
 }

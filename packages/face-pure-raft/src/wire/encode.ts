@@ -1,29 +1,29 @@
 import { cborMajor, cborSimple, CborWriter } from "@revoada/fabric/cbor";
+import { allocateBytes, writeUint32 } from "@revoada/fabric/util";
 
 const firstBytes = 1_024;
 /** A larger buffer is released after use. */
 const keptBytes = 128 * 1024;
-const allocate = (length: number): Buffer => Buffer.allocUnsafe(length);
 
 /** A buffer for {@link writeFrame}, so that the frames of a batch need no buffers of their own. */
-export function wireWriter(): CborWriter<Buffer> {
-  return new CborWriter(firstBytes, allocate);
+export function wireWriter(): CborWriter {
+  return new CborWriter(allocateBytes(firstBytes));
 }
 
 /** Appends a value after its length in 4 big-endian bytes, and returns that length. */
-export function writeFrame(out: CborWriter<Buffer>, value: unknown): number {
+export function writeFrame(out: CborWriter, value: unknown): number {
   const start = out.skip(4);
   writeValue(out, value);
   const length = out.length - start - 4;
-  out.bytes.writeUInt32BE(length, start);
+  writeUint32(out.bytes, start, length);
   return length;
 }
 
 /** Returns a copy of the written bytes, and starts over. */
-export function takeWritten(out: CborWriter<Buffer>): Uint8Array {
+export function takeWritten(out: CborWriter): Uint8Array {
   const bytes = Buffer.allocUnsafe(out.length);
-  out.bytes.copy(bytes, 0, 0, out.length);
-  out.reset(out.bytes.length > keptBytes ? allocate(firstBytes) : out.bytes);
+  bytes.set(out.bytes.subarray(0, out.length));
+  out.reset(out.bytes.length > keptBytes ? allocateBytes(firstBytes) : out.bytes);
   return bytes;
 }
 

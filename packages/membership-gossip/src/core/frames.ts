@@ -142,7 +142,7 @@ function writeBody(to: CborWriter, frame: Frame): void {
   }
 }
 
-const writer = new CborWriter(1_024, (length) => new Uint8Array(length));
+const writer = new CborWriter(new Uint8Array(1_024));
 
 /** One frame as bytes, in CBOR: version, cluster, kind, body. */
 export function encodeFrame(clusterId: ClusterId, frame: Frame): Uint8Array {
