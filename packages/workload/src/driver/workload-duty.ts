@@ -15,7 +15,7 @@ import type { WorkloadDutyOptions } from "./options.ts";
  */
 export function workloadDuty(
   options: WorkloadDutyOptions,
-): Omit<Duty, "start"> & { start(context: DriverContext): Promise<AsyncDisposable> } {
+): Omit<Duty, "start"> & { start(context: DutyContext | DriverContext): Promise<AsyncDisposable> } {
   return {
     name: "workloads",
     kind: "singleton",
