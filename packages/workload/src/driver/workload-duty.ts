@@ -1,4 +1,4 @@
-import type { Duty } from "@revoada/fabric";
+import type { Duty, DutyContext } from "@revoada/fabric";
 import { type DriverContext, WorkloadDriver } from "./driver.ts";
 import type { WorkloadDutyOptions } from "./options.ts";
 
