@@ -3,8 +3,8 @@ import { ownModuleResolver } from "../src/tuning/module-resolution.ts";
 
 const main = "file:///modules/@revoada/node/dist/main.js";
 
-function resolver() {
-  const hook = ownModuleResolver(main);
+function resolver(directories = new Map()) {
+  const hook = ownModuleResolver(main, directories);
   const delegated: string[] = [];
   const resolve = (specifier: string, parentURL: string | undefined) =>
     hook(specifier, { parentURL, conditions: ["import"], importAttributes: {} }, () => {
@@ -34,4 +34,12 @@ test("other packages, other file types and files outside dist are left to Node",
   resolve("./entry.js", undefined);
   resolve("./nested.js", "file:///modules/@revoada/node/dist/node_modules/other/index.js");
   expect(delegated).toEqual(["pino", "./tools.js", "./data.json", "../setup.js", "./entry.js", "./nested.js"]);
+});
+
+test("a later resolver that shares the directories covers the lazy imports of a loaded package", () => {
+  const directories = new Map();
+  const format = resolver(directories).resolve("@revoada/format", main);
+  const later = resolver(directories);
+  expect(later.resolve("./json.js", format)).toBe("file:///modules/@revoada/format/dist/json.js");
+  expect(later.delegated).toEqual([]);
 });

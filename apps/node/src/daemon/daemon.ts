@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { createNode, type Node } from "@revoada/cluster";
+import { createNode, type CreateNodeOptions, type Node } from "@revoada/cluster";
 import type { Logger } from "@revoada/fabric";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revoada/host/client";
@@ -7,6 +7,7 @@ import type { NodeService } from "@revoada/host/plugins";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
 import { FaceDoesNotListenError, NotReloadableError } from "../errors.ts";
 import { facePlugins } from "../face-packages.ts";
+import { withFastResolution } from "../tuning/module-resolution.ts";
 import { checkDeclaration, checkOperators, foundingOperators, rawFace } from "./declare.ts";
 import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
 import { compareSettings, discoverySettings, logReload, type ReloadReport } from "./reload.ts";
@@ -52,7 +53,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     name: "settings",
     create: () => ({ start: ({ control }) => void control.register("reload", async () => toPlain(await reload())) }),
   };
-  const starting: Promise<Node> = createNode({
+  const nodeOptions: CreateNodeOptions = {
     ...{ ...plainOptionsOf(config), declaration, join, expect, logger, signal },
     operators: (founded) => foundingOperators(config, founded),
     faces: await facePlugins(config.faces ?? []),
@@ -63,7 +64,8 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
       if (isNew) await checkOperators(config, genesis, committed);
     },
     restarts: false,
-  });
+  };
+  const starting: Promise<Node> = withFastResolution(import.meta.url, () => createNode(nodeOptions));
   return Object.assign(await starting, { reload });
 }
 

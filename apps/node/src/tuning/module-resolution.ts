@@ -3,15 +3,21 @@ import { registerHooks, type ResolveFnOutput, type ResolveHookSync } from "node:
 /** The scope of the packages that are built from this repository. */
 export const ownScope = "@revoada/";
 
+/** For each `dist` directory, the `@revoada` packages that were imported from it. */
+type Directories = Map<string, Map<string, ResolveFnOutput>>;
+
+/** Outlives each use of the resolver, so that the next one also covers the lazy imports of packages that are loaded already. */
+const knownDirectories: Directories = new Map();
+
 /**
  * Resolves the imports within compiled `@revoada` packages without the file system.
  *
  * For every import statement, Node stats the file, resolves symbolic links and looks up its `package.json`. That is a quarter of the daemon's start
  * time. The `dist` directories of these packages hold only ES modules and no links, so joining URLs gives the same result.
  */
-export function ownModuleResolver(entryUrl: string): ResolveHookSync {
-  /** For each `dist` directory, the `@revoada` packages that were imported from it. */
-  const directories = new Map([[distOf(entryUrl), new Map<string, ResolveFnOutput>()]]);
+export function ownModuleResolver(entryUrl: string, directories: Directories = new Map()): ResolveHookSync {
+  const add = (url: string): void => void directories.set(distOf(url), directories.get(distOf(url)) ?? new Map());
+  add(entryUrl);
   return (specifier, context, nextResolve) => {
     const { parentURL = "" } = context;
     const directory = distOf(parentURL);
@@ -24,8 +30,7 @@ export function ownModuleResolver(entryUrl: string): ResolveHookSync {
     if (!specifier.startsWith(ownScope)) return nextResolve(specifier, context);
     const resolved = imported.get(specifier) ?? { ...nextResolve(specifier, context), shortCircuit: true };
     imported.set(specifier, resolved);
-    const target = distOf(resolved.url);
-    if (!directories.has(target)) directories.set(target, new Map());
+    add(resolved.url);
     return resolved;
   };
 }
@@ -38,7 +43,7 @@ function distOf(url: string): string {
 /** Runs `load` with {@link ownModuleResolver}. `entryUrl` is a module of a `@revoada` package. Sources are left to Node. */
 export async function withFastResolution<T>(entryUrl: string, load: () => Promise<T>): Promise<T> {
   if (!entryUrl.endsWith(".js")) return load();
-  const hooks = registerHooks({ resolve: ownModuleResolver(entryUrl) });
+  const hooks = registerHooks({ resolve: ownModuleResolver(entryUrl, knownDirectories) });
   try {
     return await load();
   } finally {
