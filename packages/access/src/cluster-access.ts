@@ -117,6 +117,16 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
     await this.#reconciling;
   }
 
+  /** Loads the certificate library ahead of its first use, if this cluster has issued certificates. Never rejects. */
+  async preload(): Promise<void> {
+    try {
+      const record = await this.#catalog.get(Buffer.from(signingRecordKey), { signal: this.#stop.signal });
+      if (record !== undefined) await import("./request.ts");
+    } catch {
+      // The first use loads it, and reports a failure.
+    }
+  }
+
   async certificateAuthority(): Promise<string> {
     return joinPem(authoritiesOf((await this.#trust.keys()).record));
   }

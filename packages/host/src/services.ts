@@ -127,6 +127,8 @@ export class NodeServices implements AsyncDisposable {
         onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
       });
     if (faces !== undefined) this.#release.use(faces);
+    // While the faces load in their thread.
+    if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
     this.#parts = { cluster, access, nodes, faces };
     this.#started.resolve(this.#parts);
   }
