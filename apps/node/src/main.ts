@@ -9,7 +9,7 @@ import { restartWithOneArena } from "./tuning/malloc-arenas.ts";
 if (process.argv[2] === "up") {
   // Before anything else is loaded, because a restart would load it again.
   restartWithOneArena();
-  await (await import("./tuning/v8-tuning.ts")).tuneV8();
+  (await import("./tuning/v8-tuning.ts")).tuneV8();
 }
 const { withFastResolution } = await import("./tuning/module-resolution.ts");
 // Loaded separately, because importing `cli/main.ts` also runs the command.

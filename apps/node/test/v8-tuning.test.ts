@@ -7,7 +7,7 @@ const flags = (policy: V8Policy, utilization: number, youngMiB = 8, oldMiB = 30,
 
 test("the heap shrinks after a quiet period and may grow at the second busy sample", () => {
   const policy = new V8Policy();
-  for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.01)).toContain("--no-optimize-for-size");
+  for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0.01)).not.toContain("--optimize-for-size");
   expect(flags(policy, 0.01)).toContain("--optimize-for-size");
   flags(policy, 0.9);
   expect(flags(policy, 0.9)).toEqual(
@@ -22,7 +22,7 @@ test("a large young generation stops growing under load", () => {
 test("code is optimized early under load, but not during the start or while idle", () => {
   const policy = new V8Policy();
   const [late, early] = ["--invocation-count-for-turbofan=3000", "--invocation-count-for-turbofan=400"];
-  for (let sample = 0; sample < 8; sample++) expect(flags(policy, 1)).toContain(late);
+  for (let sample = 0; sample < 16; sample++) expect(flags(policy, 1)).not.toContain(early);
   for (let sample = 0; sample < 20; sample++) expect(flags(policy, 0.05)).toContain(late);
   flags(policy, 0.25);
   expect(flags(policy, 0.25)).toContain(early);
@@ -41,8 +41,10 @@ test("early optimization ends after 20 busy seconds and resumes after an idle pe
   expect([isEarly(0, 40), isEarly(1, 2)]).toEqual([false, true]);
 });
 
-test("V8's memory reducer shrinks the heap only while the daemon is idle", () => {
+test("V8's memory reducer shrinks the heap unless the daemon has load", () => {
   const policy = new V8Policy();
+  expect(after(policy, 0, 20)).toContain("--memory-reducer-favors-memory");
+  after(policy, 1, 5);
   for (let sample = 1; sample < 40; sample++) expect(flags(policy, 0)).toContain("--no-memory-reducer-favors-memory");
   expect(flags(policy, 0)).toContain("--memory-reducer-favors-memory");
 });
@@ -56,9 +58,15 @@ test("a single slow sample leaves an idle daemon idle", () => {
 const after = (policy: V8Policy, utilization: number, samples: number) =>
   Array.from({ length: samples }, () => flags(policy, utilization)).at(-1);
 
+test("a start changes no flag until its young generation is large", () => {
+  const policy = new V8Policy();
+  expect(after(policy, 1, 15)).toEqual([""]);
+  expect(flags(policy, 1, 32)).toEqual(expect.arrayContaining(["--battery-saver-mode", "--heap-growing-percent=100"]));
+});
+
 test("a busy start or a short burst does not enable TurboFan, and a second of load does", () => {
   const policy = new V8Policy();
-  expect(after(policy, 1, 16)).toEqual(expect.arrayContaining(["--battery-saver-mode", "--heap-growing-percent=100"]));
+  after(policy, 1, 16);
   expect(after(policy, 0, 5)).toContain("--battery-saver-mode");
   expect(after(policy, 1, 4)).toContain("--battery-saver-mode");
   expect(after(policy, 1, 1)).toContain("--no-battery-saver-mode");
@@ -73,9 +81,9 @@ test("bytecode and TurboFan are kept for a minute after a load", () => {
   expect(after(policy, 1, 5)).toEqual(expect.arrayContaining(kept));
 });
 
-test("V8 accepts the flags, stops at Maglev during the start, and optimizes the same function under load", () => {
+test("V8 accepts the flags, stops at Maglev without load, and optimizes the same function under load", () => {
   const policy = new V8Policy();
-  const phases = [after(policy, 1, 1), after(policy, 1, 20)];
+  const phases = [after(policy, 0, 17), after(policy, 1, 20)];
   const script = `
     const hot = (value) => (3 * value + 1) & 255;
     function run(flags) {

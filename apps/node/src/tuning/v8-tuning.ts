@@ -1,6 +1,5 @@
 import { type EventLoopUtilization, performance } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import { loadBuiltinModules } from "./builtin-modules.ts";
 
 const sampleMs = 250;
 /** Event loop utilization above which the daemon is busy. A follower reaches it when one caller writes without a pause. */
@@ -73,6 +72,8 @@ export class V8Policy {
     else if (this.#lastBusySample === this.#samples) this.#busySamples += 1;
     this.#hadLoad = phase !== "dormant" && (this.#hadLoad || this.#busySamples >= busySamplesUntilLoad);
     if (this.#hadLoad) this.#collectionsDue = sample.collections + collectionsAfterLoad;
+    // Once a flag has changed, V8 rejects all cached code, that of Node's own modules too. So a start runs with the defaults while its heap is small.
+    if (phase === "starting" && sample.youngBytes < youngGrowthBytes) return "";
     const isCollecting = phase === "dormant" && sample.collections < this.#collectionsDue;
     const isIdle = phase === "idle" || phase === "dormant";
     return [
@@ -84,8 +85,8 @@ export class V8Policy {
       "--retain-maps-for-n-gc=100",
       ...this.#compilerFlags(phase),
       isIdle ? "--optimize-for-size" : "--no-optimize-for-size",
-      // 100 s after a full collection V8 shrinks even a busy heap, which discards optimized code.
-      ...(isV8Version13 ? [`--${isIdle ? "" : "no-"}memory-reducer-favors-memory`] : []),
+      // 100 s after a full collection V8 shrinks even a busy heap, which discards optimized code. An idle worker shrinks only this way.
+      ...(isV8Version13 ? [`--${isIdle || !this.#hadLoad ? "" : "no-"}memory-reducer-favors-memory`] : []),
       // V8 scavenges once young buffers reach four times this, which fits `bufferBytes`. By default they cause full collections first.
       ...(isV8Version13 ? ["--scavenger-max-new-space-capacity-mb=4"] : []),
       // An idle daemon takes many minutes to reach the limit that the load has left. This starts an incremental collection at 1 % of the way.
@@ -168,12 +169,11 @@ export class LoadMeter {
  * Applies {@link V8Policy} to this process. By default V8 sizes its heap by the host's memory, which belongs to the workloads. Does nothing if the
  * operator has set `--max-semi-space-size`.
  */
-export async function tuneV8(): Promise<void> {
+export function tuneV8(): void {
   const options = `${process.execArgv.join(" ")} ${process.env["NODE_OPTIONS"] ?? ""}`;
   if (!knownV8.test(process.versions.v8) || /semi.space.size/.test(options)) return;
   // The first detached buffer discards all optimized code that uses typed arrays. Otherwise that happens at the first flush, under load.
   new ArrayBuffer(1).transfer();
-  await loadBuiltinModules();
   const policy = new V8Policy();
   const collections = new CollectionCounter();
   const load = new LoadMeter();
@@ -189,6 +189,5 @@ export async function tuneV8(): Promise<void> {
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
   };
-  adjust();
   setInterval(adjust, sampleMs).unref();
 }
