@@ -97,6 +97,15 @@ test("V8 accepts the flags, stops at Maglev without load, and optimizes the same
   expect({ stdout, stderr }).toEqual({ stdout: "Maglev\nTurboFan\n", stderr: "" });
 });
 
+test("beside a large young generation, that of a worker may grow for the first three seconds of each load", () => {
+  const policy = new V8Policy();
+  const growing = (utilization: number) =>
+    Array.from({ length: 30 }, () =>
+      policy.flagsFor({ utilization, isWorker: true, youngBytes: 2 ** 25, oldBytes: 0, collections: 0 }),
+    ).filter((text) => text.includes("--semi-space-growth-factor=2")).length;
+  expect([0, 1, 1, 0, 1].map(growing)).toEqual([0, 12, 0, 0, 12]);
+});
+
 const collecting = "--incremental-marking-hard-trigger=1";
 
 test("a minute after a load three full collections are requested, and none without a load", () => {
@@ -142,10 +151,10 @@ test("a busy worker counts as load while the main thread waits", () => {
     await once(worker, "message");
     meter.sample();
     await setTimeout(10);
-    console.log(String(meter.sample()));
+    console.log(Object.values(meter.sample()).join());
     await worker.terminate();`;
   const options = ["--input-type=module", "--eval", script];
-  expect(spawnSync(process.execPath, options, { encoding: "utf8", timeout: 10_000 }).stdout).toBe("1\n");
+  expect(spawnSync(process.execPath, options, { encoding: "utf8", timeout: 10_000 }).stdout).toBe("1,true\n");
 });
 
 test.each([

@@ -17,6 +17,8 @@ const busySamplesUntilLoad = 4;
 const warmUpSamples = 80;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
 const youngGrowthBytes = 24 * 1024 * 1024;
+/** The flag for that holds for workers too, whose young generation cannot be read. It may grow in this many samples of their load, and again after a pause as long. */
+const workerGrowthSamples = 12;
 /** V8 counts buffers that die young as growth of the old generation. Without room for them, a follower runs a full collection every two seconds. */
 const bufferBytes = 20 * 1024 * 1024;
 /** An old generation that keeps growing by this much per sample would fill that room with garbage, so it gets none. */
@@ -38,6 +40,8 @@ const growthPercent = { starting: 100, idle: 30, dormant: 5 };
 
 interface Sample {
   readonly utilization: number;
+  /** True if that is the utilization of a worker. */
+  readonly isWorker?: boolean;
   readonly youngBytes: number;
   /** The rest of the heap. */
   readonly oldBytes: number;
@@ -57,6 +61,8 @@ export class V8Policy {
   #collectionsDue = 0;
   #lastPromotingSample = 0;
   #growthBytes = 0;
+  #workerSamples = 0;
+  #lastWorkerSample = 0;
   #last: Sample | undefined;
 
   flagsFor(sample: Sample): string {
@@ -91,7 +97,7 @@ export class V8Policy {
       ...(isV8Version13 ? ["--scavenger-max-new-space-capacity-mb=4"] : []),
       // An idle daemon takes many minutes to reach the limit that the load has left. This starts an incremental collection at 1 % of the way.
       `--incremental-marking-hard-trigger=${isCollecting ? 1 : 0}`,
-      `--semi-space-growth-factor=${isIdle || sample.youngBytes >= youngGrowthBytes ? 1 : 2}`,
+      `--semi-space-growth-factor=${!isIdle && (this.#mayWorkerGrow(sample) || sample.youngBytes < youngGrowthBytes) ? 2 : 1}`,
       `--heap-growing-percent=${phase === "active" ? 40 + this.#bufferPercent(sample.oldBytes) : growthPercent[phase]}`,
     ].join(" ");
   }
@@ -101,6 +107,13 @@ export class V8Policy {
     const quietSamples = this.#samples - this.#lastBusySample;
     if (quietSamples < quietSamplesUntilIdle) return "active";
     return this.#hadLoad && quietSamples < quietSamplesUntilDormant ? "idle" : "dormant";
+  }
+
+  #mayWorkerGrow({ utilization, isWorker = false }: Sample): boolean {
+    if (!isWorker || utilization <= busyUtilization || !this.#hadLoad) return false;
+    if (this.#samples - this.#lastWorkerSample > workerGrowthSamples) this.#workerSamples = 0;
+    this.#lastWorkerSample = this.#samples;
+    return ++this.#workerSamples <= workerGrowthSamples;
   }
 
   #compilerFlags(phase: Phase): readonly string[] {
@@ -154,12 +167,12 @@ export class LoadMeter {
   }
 
   /** The utilization of the busiest loop since the last call. */
-  sample(): number {
-    let highest = 0;
+  sample(): Pick<Sample, "utilization" | "isWorker"> {
+    let highest = { utilization: 0, isWorker: false };
     for (const [thread, last] of this.#last) {
       const { utilization } = thread.eventLoopUtilization(last);
       this.#last.set(thread, thread.eventLoopUtilization());
-      if (utilization > highest) highest = utilization;
+      if (utilization > highest.utilization) highest = { utilization, isWorker: thread !== performance };
     }
     return highest;
   }
@@ -179,13 +192,12 @@ export function tuneV8(): void {
   const load = new LoadMeter();
   let applied = "";
   const adjust = (): void => {
-    const utilization = load.sample();
     let [youngBytes, oldBytes] = [0, 0];
     for (const space of getHeapSpaceStatistics()) {
       if (space.space_name === "new_space") youngBytes = space.space_size;
       else oldBytes += space.space_used_size;
     }
-    const flags = policy.flagsFor({ utilization, youngBytes, oldBytes, collections: collections.count });
+    const flags = policy.flagsFor({ ...load.sample(), youngBytes, oldBytes, collections: collections.count });
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
   };
