@@ -124,6 +124,8 @@ export interface ObjectCatalog {
       readonly ignores?: (object: CatalogObject) => boolean;
       /** The `within` hint of `Catalog.watch`, for objects. */
       readonly within?: readonly ResourceSelector[];
+      /** False if the consumer does not need `previous`. It may then be left out. */
+      readonly previous?: boolean;
     },
   ): AsyncIterable<ObjectWatchBatch>;
 }

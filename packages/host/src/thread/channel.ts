@@ -35,6 +35,7 @@ interface PendingCall {
 
 /** The most messages under way. Node empties a port before it runs timers, so without a limit one thread could hold the other's event loop. */
 const windowSize = 512;
+const laterMs = 20;
 
 /** Calls in both directions between two threads. The messages of one turn travel together, and in order. */
 export class Channel<Remote extends Methods<Remote>, Local extends Methods<Local>> {
@@ -49,6 +50,7 @@ export class Channel<Remote extends Methods<Remote>, Local extends Methods<Local
   #credit = windowSize;
   #received = 0;
   #isFlushDue = false;
+  #laterFlush: NodeJS.Timeout | undefined;
 
   constructor(port: MessagePort, handlers: Handlers<Local>, hooks: ChannelHooks<Remote> = {}) {
     this.#hooks = hooks;
@@ -83,6 +85,17 @@ export class Channel<Remote extends Methods<Remote>, Local extends Methods<Local
   /** A call without an answer. */
   notify<Name extends keyof Remote>(method: Name, input: Parameters<Remote[Name]>): void {
     this.#send(["notify", 0, method, input]);
+  }
+
+  /** Like `notify`, but waits a little for other messages, to save waking the other thread. */
+  notifyLater<Name extends keyof Remote>(method: Name, input: Parameters<Remote[Name]>): void {
+    if (this.closed.aborted) return;
+    this.#queue.push(["notify", 0, method, input]);
+    if (this.#laterFlush !== undefined) return;
+    this.#laterFlush = setTimeout(() => {
+      this.#laterFlush = undefined;
+      this.flushSoon();
+    }, laterMs);
   }
 
   /** Sends what the window allows, without waiting for the end of the turn. */

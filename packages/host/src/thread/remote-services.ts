@@ -125,9 +125,9 @@ function remoteLogger(channel: NodeChannel, shared: LogFields): Logger {
 
 function remoteMetrics(channel: NodeChannel): Metrics {
   return {
-    count: (...input) => channel.notify("count", input),
-    gauge: (...input) => channel.notify("gauge", input),
-    observe: (...input) => channel.notify("observe", input),
+    count: (...input) => channel.notifyLater("count", input),
+    gauge: (...input) => channel.notifyLater("gauge", input),
+    observe: (...input) => channel.notifyLater("observe", input),
     beforeRead(update) {
       const timer = setInterval(update, gaugeRefreshMs);
       return () => clearInterval(timer);

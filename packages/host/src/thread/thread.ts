@@ -16,7 +16,7 @@ const entryUrl = import.meta.url.endsWith(".ts")
 const stopTimeoutMs = 5_000;
 /** V8 aborts the whole process if a large allocation crosses a thread's heap limit. So that limit is far beyond the one of the watchdog. */
 const heapReserveMiB = 4096;
-const youngGenerationMiB = 24;
+const youngGenerationMiB = 48;
 
 /** A thread has ended with its tasks. */
 export class ThreadFailedError extends FabricError {

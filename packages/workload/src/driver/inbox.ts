@@ -121,7 +121,8 @@ export class Inbox {
     // The driver's state is current only while it waits with an empty inbox.
     const ignores = (object: CatalogObject): boolean =>
       this.#isWaiting && this.#batches.length === 0 && feed.ignores(object);
-    for await (const batch of feed.catalog.watch({}, { fromRevision: feed.from, signal: this.#signal, ignores }))
+    const options = { fromRevision: feed.from, signal: this.#signal, ignores, previous: false };
+    for await (const batch of feed.catalog.watch({}, options))
       if (batch.type === "changes") await this.#push({ type: "objects", changes: batch.changes });
   }
 
