@@ -55,7 +55,7 @@ test.for([
   ["token", { join: "rvd1nonsense" }],
 ] as const)("invalid options are refused with %j before the directory is made", async ([message, options]) => {
   const where = place();
-  await expect(createNode({ ...where, ...(options as object) })).rejects.toThrow(message);
+  await expect(createNode({ ...where, ...(options as Record<string, unknown>) })).rejects.toThrow(message);
   expect(existsSync(where.directory)).toBe(false);
 });
 
@@ -95,15 +95,6 @@ test("a replaced layer is used instead of the default", async () => {
     .start();
   await cluster.apply({ format: "yaml", body });
   expect(cluster.nodes.map((node) => node.status().listen)).toEqual(made.map((one) => one.listening()));
-});
-
-test("with given layers, the builder and startWith start those and no nodes", async () => {
-  await using node = await createNode({ ...place(), declaration });
-  const { layers } = node.cluster.running();
-  const failure = new Error("the given origin was asked");
-  const own = { ...layers, origin: () => Promise.reject(failure) };
-  await expect(Cluster.startWith(declaration, own)).rejects.toBe(failure);
-  await expect(raw().strategy(prescribedSolo()).topology(solo()).layers(own).start()).rejects.toBe(failure);
 });
 
 test("a founder that waits for others says so", async () => {

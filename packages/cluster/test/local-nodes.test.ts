@@ -32,7 +32,7 @@ test.for([
   await using cluster = await builder.start();
   await cluster.apply({ format: "yaml", body });
   const statuses = cluster.nodes.map((node) => node.status());
-  expect(statuses).toMatchObject(Array(3).fill({ replica: "voter", faces: [{ name, state: "serving" }] }));
+  expect(statuses).toMatchObject([1, 2, 3].map(() => ({ replica: "voter", faces: [{ name, state: "serving" }] })));
   for (const { faces } of statuses) {
     const endpoint = faces[0]!.endpoints[0]!;
     const socket = endpoint.startsWith("/") ? connect(endpoint) : connect(Number(new URL(endpoint).port), "127.0.0.1");

@@ -32,8 +32,8 @@ export class NodeContent implements ServiceInstance, AsyncDisposable {
     this.#registerControl(context.control);
     this.#options.resolve(options);
     this.#unregister = options.transport.handle(contentProtocol, {
-      onRequest: async (payload, context) => (await this.#load()).handler.onRequest(payload, context),
-      onStream: async (stream, context) => (await this.#load()).handler.onStream(stream, context),
+      onRequest: async (payload, call) => (await this.#load()).handler.onRequest(payload, call),
+      onStream: async (stream, call) => (await this.#load()).handler.onStream(stream, call),
     });
     if ((options.config.registry ?? []).length === 0 && !existsSync(options.directory)) return this;
     this.#load().catch((error: unknown) =>
