@@ -18,7 +18,7 @@ const faults: Readonly<Record<string, () => unknown>> = {
   exit: () => process.exit(3),
   array: () => forever(() => kept.push(kept.length)),
   objects: () => forever(() => kept.push({ at: [kept.length] })),
-  buffers: () => setInterval(() => kept.push(Buffer.alloc(4e6, 1)), 10),
+  buffers: () => kept.push(Buffer.alloc(2 ** 27, 1)),
 };
 
 export type FaultySettings = { readonly name?: string; readonly listen?: string; readonly atStart?: string };
