@@ -27,7 +27,7 @@ export interface Conditions {
   readonly fileSystem: string;
   readonly quick: boolean;
   /** The one-minute load average before the section. */
-  readonly loadBefore: number;
+  readonly loadBefore?: number;
   readonly tookSeconds: number;
 }
 
