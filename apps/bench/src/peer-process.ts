@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn, type SpawnOptions, spawnSync } from "node:child_process";
-import { cpuSecondsOf, residentBytesOf } from "./host.ts";
+import { cpuSecondsOf, peakResidentBytesOf, residentBytesOf } from "./host.ts";
 import { noteProcess } from "./leftovers.ts";
-import type { Member } from "./turns.ts";
 
 /** The first group of `pattern` in a program's output, or undefined if the program is not installed. */
 export function versionOf(program: string, argument: string, pattern: RegExp): string | undefined {
@@ -9,8 +8,8 @@ export function versionOf(program: string, argument: string, pattern: RegExp): s
   return status === 0 ? pattern.exec(stdout)?.[1] : undefined;
 }
 
-/** A program that Revoada is compared with. A restart replaces its process. */
-export class PeerProcess implements Member, AsyncDisposable {
+/** A program whose CPU time and memory are measured. A restart replaces its process. */
+export class PeerProcess implements AsyncDisposable {
   protected child: ChildProcess | undefined;
   #ended: Promise<unknown> = Promise.resolve();
 
@@ -22,14 +21,27 @@ export class PeerProcess implements Member, AsyncDisposable {
     return child;
   }
 
+  get pid(): number {
+    return this.child?.pid ?? 0;
+  }
+
+  get isAlive(): boolean {
+    return this.child?.exitCode === null && this.child.signalCode === null;
+  }
+
+  get peakResidentBytes(): number {
+    return peakResidentBytesOf(this.pid);
+  }
+
   get cpuSeconds(): number {
-    return cpuSecondsOf(this.child?.pid ?? 0);
+    return cpuSecondsOf(this.pid);
   }
 
   get residentBytes(): number {
-    return residentBytesOf(this.child?.pid ?? 0);
+    return residentBytesOf(this.pid);
   }
 
+  /** Sends SIGKILL, and resolves once the process is gone. */
   async kill(): Promise<void> {
     if (this.child?.pid !== undefined) this.child.kill("SIGKILL");
     await this.#ended;

@@ -1,119 +1,106 @@
-import { fork, type ChildProcess } from "node:child_process";
-import { cpuSecondsOf, peakResidentBytesOf, residentBytesOf } from "./host.ts";
-import { noteProcess } from "./leftovers.ts";
+import { fileURLToPath } from "node:url";
+import { PeerProcess } from "./peer-process.ts";
 
 /** A process that does not answer within this time has failed. */
-const orderTimeoutMs = 180_000;
+const callTimeoutMs = 180_000;
+const main = new URL("./worker-main.ts", import.meta.url);
 
-interface Waiting {
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: Error) => void;
-  readonly timer: NodeJS.Timeout;
+/** What a parent sends to its worker. */
+export interface Call {
+  readonly id: number;
+  readonly name: string;
+  readonly args: readonly unknown[];
 }
 
-/** Benchmarks run compiled code: type stripping would add 30 MiB per process. */
-function compiledOf(script: URL): URL {
-  return new URL(script.href.replace(/\/src\/(.+)\.ts$/, "/dist/$1.js"));
+/** What a worker sends to its parent. */
+export type Message =
+  | { readonly type: "answer"; readonly id: number; readonly result: unknown }
+  | { readonly type: "refusal"; readonly id: number; readonly code: string; readonly message: string }
+  | { readonly type: "event"; readonly event: unknown };
+
+/** A call failed although its process is alive. */
+export class RefusalError extends Error {
+  override readonly name = "RefusalError";
+  readonly code: string;
+
+  constructor(code: string, message: string) {
+    super(message);
+    this.code = code;
+  }
 }
 
-/** A process that takes orders one by one and answers each. */
-export class Worker implements AsyncDisposable {
-  readonly #child: ChildProcess;
-  readonly #waiting = new Map<number, Waiting>();
-  readonly #ended: Promise<void>;
-  #next = 0;
+export interface WorkerOptions {
+  readonly nodeArguments?: readonly string[] | undefined;
+  /** Benchmarks run compiled code: type stripping would add 30 MiB per process. */
+  readonly fromSources?: boolean;
+  readonly env?: NodeJS.ProcessEnv;
+}
 
-  constructor(script: URL, nodeArguments: readonly string[] = []) {
-    this.#child = fork(compiledOf(script), {
-      execArgv: [...nodeArguments],
+type ArgumentsOf<Export> = Export extends (...args: infer Arguments) => unknown ? Arguments : never;
+type ResultOf<Export> = Export extends (...args: never) => infer Result ? Awaited<Result> : never;
+
+/** A process that loads a module, whose exported functions this process calls. */
+export class Worker<Module> extends PeerProcess {
+  readonly #arguments: readonly string[];
+  readonly #env: NodeJS.ProcessEnv | undefined;
+  readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();
+  #calls = 0;
+
+  constructor(module: URL, { nodeArguments = [], fromSources = false, env }: WorkerOptions = {}) {
+    super();
+    const located = ({ href }: URL): string =>
+      fromSources ? href : href.replace(/^(.*)\/src\/(.+)\.ts$/, "$1/dist/$2.js");
+    const conditions = fromSources ? ["--conditions=@revoada/source"] : [];
+    this.#arguments = [...conditions, ...nodeArguments, fileURLToPath(located(main)), located(module)];
+    this.#env = env;
+    this.start();
+  }
+
+  /** Starts a new process, unless one runs. */
+  start(): void {
+    if (this.isAlive) return;
+    const child = this.spawn(process.execPath, this.#arguments, {
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       serialization: "advanced",
+      env: this.#env,
     });
-    const forget = noteProcess(this.pid);
-    this.#child.on("message", (message) => this.#onAnswer(message as Answer));
-    // Ignore send errors; the exit handler rejects pending calls.
-    this.#child.on("error", () => {});
-    this.#ended = new Promise((resolve) => {
-      this.#child.once("exit", (code, signal) => {
-        forget();
-        for (const id of this.#waiting.keys()) this.#take(id)?.reject(new Error(`a worker ended (${code ?? signal})`));
-        resolve();
-      });
+    child.on("message", (message: Message) => {
+      if (message.type === "answer") this.#waiting.get(message.id)?.resolve(message.result);
+      else if (message.type === "refusal")
+        this.#waiting.get(message.id)?.reject(new RefusalError(message.code, message.message));
+      else if (child === this.child && !child.killed) this.onEvent?.(message.event);
     });
-  }
-
-  get pid(): number {
-    return this.#child.pid ?? 0;
-  }
-
-  get isAlive(): boolean {
-    return this.#child.exitCode === null && this.#child.signalCode === null;
-  }
-
-  /** Resident bytes, as the host counts them. */
-  get residentBytes(): number {
-    return residentBytesOf(this.pid);
-  }
-
-  /** Peak resident bytes. */
-  get peakResidentBytes(): number {
-    return peakResidentBytesOf(this.pid);
-  }
-
-  get cpuSeconds(): number {
-    return cpuSecondsOf(this.pid);
-  }
-
-  ask(order: unknown): Promise<unknown> {
-    this.#next += 1;
-    const id = this.#next;
-    return new Promise((resolve, reject) => {
-      if (!this.isAlive) return reject(new Error("a worker has ended"));
-      const timer = setTimeout(() => {
-        this.#take(id)?.reject(new Error(`no answer to ${JSON.stringify(order)} within ${orderTimeoutMs} ms`));
-      }, orderTimeoutMs);
-      this.#waiting.set(id, { resolve, reject, timer });
-      this.#child.send({ id, order });
+    child.once("exit", (code, signal) => {
+      for (const { reject } of this.#waiting.values()) reject(new Error(`a worker ended (${code ?? signal})`));
+      if (!child.killed) this.onCrash?.(code ?? signal);
     });
   }
 
-  /** Kills it, and resolves once it is gone. */
-  async kill(): Promise<void> {
-    if (this.isAlive) this.#child.kill("SIGKILL");
-    await this.#ended;
+  /** Receives the events of the process, except those that arrive after a kill. */
+  protected onEvent?(event: unknown): void;
+
+  /** Called when the process ends by itself. */
+  protected onCrash?(how: number | string | null): void;
+
+  /** Calls a function of the module. Any error but a {@link RefusalError} means that the process has ended. */
+  async call<Name extends keyof Module & string>(
+    name: Name,
+    ...args: ArgumentsOf<Module[Name]>
+  ): Promise<ResultOf<Module[Name]>> {
+    if (!this.isAlive) throw new Error("a worker has ended");
+    const id = (this.#calls += 1);
+    const answer = Promise.withResolvers<unknown>();
+    const giveUp = (): void =>
+      answer.reject(new RefusalError("TIMEOUT", `no answer to ${name} within ${callTimeoutMs} ms`));
+    const timer = setTimeout(giveUp, callTimeoutMs);
+    this.#waiting.set(id, answer);
+    try {
+      // Ignore send errors; the exit handler rejects pending calls.
+      this.child?.send({ id, name, args } satisfies Call, () => {});
+      return (await answer.promise) as ResultOf<Module[Name]>;
+    } finally {
+      clearTimeout(timer);
+      this.#waiting.delete(id);
+    }
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.kill();
-  }
-
-  #take(id: number): Waiting | undefined {
-    const waiting = this.#waiting.get(id);
-    this.#waiting.delete(id);
-    clearTimeout(waiting?.timer);
-    return waiting;
-  }
-
-  #onAnswer({ id, result, error }: Answer): void {
-    if (error === undefined) this.#take(id)?.resolve(result);
-    else this.#take(id)?.reject(new Error(error));
-  }
-}
-
-interface Answer {
-  readonly id: number;
-  readonly result?: unknown;
-  readonly error?: string;
-}
-
-/** The other side of a {@link Worker}: carries out orders until its parent is gone. */
-export function takeOrders<Order>(carryOut: (order: Order) => Promise<unknown>): void {
-  process.on("message", (message: { readonly id: number; readonly order: Order }) => {
-    const answer = (rest: Omit<Answer, "id">): void => void process.send?.({ id: message.id, ...rest });
-    carryOut(message.order).then(
-      (result) => answer({ result }),
-      (error: unknown) => answer({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
-    );
-  });
-  process.on("disconnect", () => process.exit());
 }

@@ -11,6 +11,14 @@ export function median(values: readonly number[]): number {
   );
 }
 
+/** The median of each figure over several rounds. */
+export function medians<Round extends { readonly [Name in keyof Round]?: number }>(rounds: readonly Round[]): Round {
+  const names = Object.keys(rounds[0] ?? {}) as (keyof Round)[];
+  return Object.fromEntries(
+    names.map((name) => [name, median(rounds.map((round) => round[name] ?? Number.NaN))]),
+  ) as Round;
+}
+
 /** Summary statistics of a series of durations. */
 export interface Distribution {
   readonly samples: number;

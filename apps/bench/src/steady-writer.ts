@@ -1,57 +1,46 @@
+/** The open-loop writer of a worker: starts writes at a fixed interval and records when each is acknowledged. */
+import { EventEmitter, once } from "node:events";
 import { hostMs } from "./host.ts";
 
+const everyMs = 5;
+const payload = new Uint8Array(256).fill(7);
 /** Bounds the writes in flight while there is no leader. */
 const maxOut = 500;
 
-/** An open-loop writer: starts writes at a fixed interval and records when each is acknowledged. */
-export class SteadyWriter {
-  readonly #write: (turn: number) => Promise<unknown>;
-  readonly #timer: NodeJS.Timeout;
-  readonly #acknowledged: { readonly begunMs: number; readonly endedMs: number }[] = [];
-  #waiting: { readonly sinceMs: number; readonly resolve: (endedMs: number) => void }[] = [];
-  #out = 0;
-  #turn = 0;
-  #failed = 0;
+const events = new EventEmitter();
+let acknowledged: { readonly begunMs: number; readonly endedMs: number }[] = [];
+let timer: NodeJS.Timeout | undefined;
 
-  constructor(write: (turn: number) => Promise<unknown>, everyMs: number) {
-    this.#write = write;
-    this.#timer = setInterval(() => this.#begin(), everyMs);
-  }
-
-  #begin(): void {
-    if (this.#out >= maxOut) return;
-    this.#out += 1;
-    this.#turn += 1;
+export function beginSteadyWrites(write: (payload: Uint8Array, turn: number) => Promise<unknown>): void {
+  // Late answers of an earlier round must not count in this one.
+  const own: typeof acknowledged = [];
+  acknowledged = own;
+  let [out, turn] = [0, 0];
+  timer = setInterval(() => {
+    if (out >= maxOut) return;
+    out += 1;
+    turn += 1;
     const begunMs = hostMs();
-    this.#write(this.#turn).then(
-      () => this.#end(begunMs),
-      () => {
-        this.#out -= 1;
-        this.#failed += 1;
-      },
-    );
-  }
+    const end = (): void => {
+      out -= 1;
+      own.push({ begunMs, endedMs: hostMs() });
+      events.emit("acknowledged");
+    };
+    write(payload, turn).then(end, () => (out -= 1));
+  }, everyMs);
+}
 
-  #end(begunMs: number): void {
-    this.#out -= 1;
-    const endedMs = hostMs();
-    this.#acknowledged.push({ begunMs, endedMs });
-    for (const { sinceMs, resolve } of this.#waiting) if (begunMs >= sinceMs) resolve(endedMs);
-    this.#waiting = this.#waiting.filter(({ sinceMs }) => begunMs < sinceMs);
+/** When the first write that began after `sinceMs`, by the host's clock, was acknowledged. */
+export async function nextWrite(sinceMs: number): Promise<number> {
+  for (;;) {
+    const first = acknowledged.find(({ begunMs }) => begunMs >= sinceMs);
+    if (first !== undefined) return first.endedMs;
+    await once(events, "acknowledged");
   }
+}
 
-  /** When the first write that began after `sinceMs`, by the host's clock, was acknowledged. */
-  nextAfter(sinceMs: number): Promise<number> {
-    const already = this.#acknowledged.find(({ begunMs }) => begunMs >= sinceMs);
-    if (already !== undefined) return Promise.resolve(already.endedMs);
-    return new Promise((resolve) => {
-      this.#waiting.push({ sinceMs, resolve });
-    });
-  }
-
-  /** Stops and returns the acknowledgement times. */
-  stop(): { readonly acknowledgedMs: readonly number[]; readonly failed: number } {
-    clearInterval(this.#timer);
-    return { acknowledgedMs: this.#acknowledged.map(({ endedMs }) => endedMs), failed: this.#failed };
-  }
+/** Stops and returns the acknowledgement times. */
+export function endWrites(): readonly number[] {
+  clearInterval(timer);
+  return acknowledged.map(({ endedMs }) => endedMs);
 }

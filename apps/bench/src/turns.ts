@@ -1,7 +1,7 @@
 /** Compared programs take turns in rounds, so that background load affects all of them alike. */
-import type { Worker } from "./processes.ts";
+import type { PeerProcess } from "./peer-process.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
-import { median } from "./statistics.ts";
+import { median, medians } from "./statistics.ts";
 
 /** The measurements of one program in one turn. */
 export interface Turn extends LoadResult {
@@ -15,7 +15,7 @@ export interface Turn extends LoadResult {
 }
 
 /** A process whose CPU time and memory are measured. */
-export type Member = Pick<Worker, "cpuSeconds" | "residentBytes">;
+export type Member = Pick<PeerProcess, "cpuSeconds" | "residentBytes">;
 
 /** One of the programs that take turns. */
 export interface Program {
@@ -64,30 +64,6 @@ export interface Comparison {
   readonly standings: Readonly<Record<string, Standing>>;
 }
 
-const figures = [
-  "callers",
-  "operations",
-  "allOperations",
-  "failed",
-  "perSecond",
-  "p50Ms",
-  "p99Ms",
-  "p999Ms",
-  "leaderCpuSeconds",
-  "allCpuSeconds",
-  "residentBytes",
-] as const;
-
-/** The median of each figure over all rounds. */
-function summarise(turns: readonly Turn[]): Turn {
-  const callerCpu = turns.flatMap((turn) => turn.callerCpuSeconds ?? []);
-  const medians = figures.map((name) => [name, median(turns.map((turn) => turn[name]))]);
-  return {
-    ...(Object.fromEntries(medians) as unknown as Turn),
-    ...(callerCpu.length > 0 ? { callerCpuSeconds: median(callerCpu) } : {}),
-  };
-}
-
 /** Puts the rounds of all programs under one load together. Each element of `rounds` holds one turn of each program. */
 export function compare(
   load: Pick<LoadOptions, "callers" | "payloadBytes">,
@@ -98,10 +74,10 @@ export function compare(
   for (const name of names) {
     const turns = rounds.map((round) => round[name] as Turn);
     const others = names.filter((other) => other !== name);
-    const byRound = (figure: (typeof figures)[number], other: string): readonly number[] =>
+    const byRound = (figure: "perSecond" | "p99Ms" | "allCpuSeconds", other: string): readonly number[] =>
       rounds.map((round) => (round[name] as Turn)[figure] / (round[other] as Turn)[figure]);
     standings[name] = {
-      ...summarise(turns),
+      ...medians(turns),
       rounds: turns.map((turn) => turn.perSecond),
       ratios: Object.fromEntries(others.map((other) => [other, median(byRound("perSecond", other))])),
       p99Ratios: Object.fromEntries(others.map((other) => [other, byRound("p99Ms", other)])),

@@ -1,53 +1,24 @@
 import { join } from "node:path";
-import type { LoadOptions, LoadResult } from "../load.ts";
-import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
+import { TemporaryDirectory } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
-import type { Member, Program } from "../turns.ts";
+import type { Program } from "../turns.ts";
+import type * as Replica from "./replica.ts";
 
-/** Three processes of the bare program. The first one leads, always. */
-export class BareProgram implements Program, AsyncDisposable {
-  readonly name = "bare";
-  readonly #directory: TemporaryDirectory;
-  readonly #workers: readonly Worker[];
-  #logs = 0;
-
-  static async open(): Promise<BareProgram> {
-    return startOrDispose(new BareProgram(), (program) => program.#connect());
-  }
-
-  private constructor() {
-    this.#directory = new TemporaryDirectory("bare");
-    this.#workers = [0, 1, 2].map(() => new Worker(new URL("./replica.ts", import.meta.url)));
-  }
-
-  async #connect(): Promise<void> {
-    const [leader, ...followers] = this.#workers as [Worker, Worker, Worker];
-    await this.#beginLogs();
-    const ports = await Promise.all(followers.map((follower) => follower.ask({ type: "follow" })));
-    await leader.ask({ type: "lead", ports });
-  }
-
-  /** Starts a new log for each load, because this program never compacts. */
-  async #beginLogs(): Promise<void> {
-    this.#logs += 1;
-    await Promise.all(
-      this.#workers.map((worker, index) =>
-        worker.ask({ type: "open", path: join(this.#directory.path, `log-${index}-${this.#logs}`) }),
-      ),
-    );
-  }
-
-  members(): Promise<readonly Member[]> {
-    return Promise.resolve(this.#workers);
-  }
-
-  async load(options: LoadOptions): Promise<LoadResult> {
-    await this.#beginLogs();
-    return (await (this.#workers[0] as Worker).ask({ type: "load", options })) as LoadResult;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#workers.map((worker) => worker.kill()));
-    await this.#directory[Symbol.asyncDispose]();
-  }
+/** Three processes of the bare program, which end with `stack`. The first one leads, always. */
+export async function bareProgram(stack: AsyncDisposableStack): Promise<Program> {
+  const directory = stack.use(new TemporaryDirectory("bare")).path;
+  const start = () => stack.use(new Worker<typeof Replica>(new URL("./replica.ts", import.meta.url)));
+  const workers = [start(), start(), start()] as const;
+  const [leader, ...followers] = workers;
+  await leader.call("lead", await Promise.all(followers.map((follower) => follower.call("follow"))));
+  let logs = 0;
+  return {
+    name: "bare",
+    members: async () => workers,
+    async load(options) {
+      // Each load has new logs, because this program never compacts.
+      await Promise.all(workers.map((worker) => worker.call("beginLog", join(directory, `log-${(logs += 1)}`))));
+      return leader.call("load", options);
+    },
+  };
 }

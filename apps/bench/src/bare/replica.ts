@@ -2,26 +2,18 @@
  * One of the three processes of the bare baseline: append, `fdatasync`, majority. It has no terms, elections or checks,
  * so it measures the minimum cost of a replicated log. Controlled by its parent over IPC.
  */
+import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { runCallers, type LoadOptions } from "../load.ts";
-import { takeOrders } from "../processes.ts";
+import { type LoadOptions, type LoadResult, runCallers } from "../load.ts";
 import { AppendLog } from "./append-log.ts";
-
-type Order =
-  | { readonly type: "open"; readonly path: string }
-  | { readonly type: "follow" }
-  | { readonly type: "lead"; readonly ports: readonly number[] }
-  | { readonly type: "load"; readonly options: LoadOptions };
 
 let log: AppendLog | undefined;
 let propose: ((payload: Uint8Array) => Promise<void>) | undefined;
 
 /** A follower takes frames (sequence number, length, bytes), and answers with the sequence number that is durable. */
-async function follow(): Promise<number> {
+export async function follow(): Promise<number> {
   const server = createServer({ noDelay: true }, (socket) => serve(socket));
-  await new Promise<void>((resolve) => {
-    server.listen(0, "127.0.0.1", resolve);
-  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as { port: number }).port;
 }
 
@@ -52,7 +44,7 @@ function serve(socket: Socket): void {
 /**
  * The leader sends to both followers in parallel with its own flush, and commits entries stored on two of three nodes.
  */
-async function lead(ports: readonly number[]): Promise<(payload: Uint8Array) => Promise<void>> {
+export async function lead(ports: readonly number[]): Promise<void> {
   const durable = [0, 0, 0];
   const waiting: { readonly sequence: number; readonly resolve: () => void }[] = [];
   let head = 0;
@@ -85,7 +77,7 @@ async function lead(ports: readonly number[]): Promise<(payload: Uint8Array) => 
       settle();
     });
   };
-  return (payload) =>
+  propose = (payload) =>
     new Promise((resolve) => {
       sequence += 1;
       const frame = Buffer.allocUnsafe(12 + payload.length);
@@ -107,28 +99,16 @@ async function dial(port: number, acknowledge: (sequence: number) => void): Prom
     if (whole > 0) acknowledge(Number(pending.readBigUInt64BE(whole - 8)));
     pending = pending.subarray(whole);
   });
-  await new Promise<void>((resolve) => {
-    socket.once("connect", resolve);
-  });
+  await once(socket, "connect");
   return socket;
 }
 
-async function carryOut(order: Order): Promise<unknown> {
-  switch (order.type) {
-    case "open": {
-      const before = log;
-      log = await AppendLog.open(order.path);
-      await before?.discard();
-      return undefined;
-    }
-    case "follow":
-      return follow();
-    case "lead":
-      propose = await lead(order.ports);
-      return undefined;
-    case "load":
-      return runCallers(order.options, propose ?? (() => Promise.reject(new Error("this replica does not lead"))));
-  }
+export async function beginLog(path: string): Promise<void> {
+  const before = log;
+  log = await AppendLog.open(path);
+  await before?.discard();
 }
 
-takeOrders(carryOut);
+export function load(options: LoadOptions): Promise<LoadResult> {
+  return runCallers(options, propose ?? (() => Promise.reject(new Error("this replica does not lead"))));
+}

@@ -1,7 +1,8 @@
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { until, type Daemon } from "@revoada/node/unstable/fleet";
-import { fillUp, removeFile } from "../torture/host.ts";
+import { fillUp } from "../torture/host.ts";
 import { rollingRestart } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Expectation, Stage } from "./stage.ts";
@@ -103,7 +104,7 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   await stage.writesGoOn();
   await pause(5000);
   const findings = unended(stage, stage.fleet.daemons, sinceMs);
-  await removeFile(filler);
+  await rm(filler);
   stage.note("there is room again");
   // A node checks its free space every five seconds.
   await until("a healthy disk", 15_000, async () => (await leader.ask((client) => client.health())).ok || undefined);

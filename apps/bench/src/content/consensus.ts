@@ -10,7 +10,7 @@ import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { percentile } from "../statistics.ts";
 import { figure, ratio } from "../table.ts";
-import { randomChunks } from "./peer.ts";
+import { randomChunks } from "./chunks.ts";
 import { tableOf, type Row } from "./rows.ts";
 
 const mebibytes = 512;

@@ -4,7 +4,8 @@ import { seededRandom } from "@revoada/fabric/memory";
 import { elapsedMs, pause } from "../host.ts";
 import type { Scope } from "../scope.ts";
 import { figure } from "../table.ts";
-import { mebibyte, randomChunks, Swarm, type Order, type Peer } from "./peer.ts";
+import { mebibyte, randomChunks } from "./chunks.ts";
+import { Swarm, type Peer } from "./peer.ts";
 import { tableOf, type Row } from "./rows.ts";
 
 const percent = (bytes: number, needed: number): string => `${figure(100 * Math.max(0, bytes / needed - 1), 2)} %`;
@@ -17,11 +18,11 @@ async function untilReceived(peer: Peer, bytes: number): Promise<void> {
   }
 }
 
-/** Repeats an order whose process, or every holder, was killed. */
-async function retry(peer: Peer, order: Order): Promise<unknown> {
+/** Repeats a call whose process, or every holder, was killed. */
+async function retry(call: () => Promise<unknown>): Promise<unknown> {
   for (const deadlineMs = performance.now() + 120_000; ; await pause(20)) {
     try {
-      return await peer.tell(order);
+      return await call();
     } catch (error) {
       if (performance.now() > deadlineMs || !/worker (has )?ended|no reachable node/.test(String(error))) throw error;
     }
@@ -39,8 +40,8 @@ async function losingHolders(): Promise<Row[]> {
       await untilReceived(fetcher, (mebibytes * mebibyte) / 2);
       for (const { worker } of swarm.peers.slice(0, 2)) if (worker.pid > 0) process.kill(worker.pid, signal);
     };
-    const ms = await elapsedMs(() => Promise.all([fetcher.tell({ type: "fetch", hash }), strike()]));
-    await fetcher.tell({ type: "verify", hash });
+    const ms = await elapsedMs(() => Promise.all([fetcher.worker.call("fetch", hash), strike()]));
+    await fetcher.worker.call("verify", hash);
     return { ms, extraMiB: swarm.bytes("sent") / mebibyte - mebibytes };
   };
   const undisturbed = await run("SIGCONT");
@@ -62,8 +63,8 @@ async function losingTheFetcher({ quick }: Scope): Promise<Row[]> {
   const [holder, fetcher] = [await swarm.add(), await swarm.add()];
   const hash = await holder.put(mebibytes);
   const restart = untilReceived(fetcher, (mebibytes * mebibyte) / 2).then(() => swarm.restart(fetcher));
-  await Promise.all([retry(fetcher, { type: "fetch", hash }), restart]);
-  await fetcher.tell({ type: "verify", hash });
+  await Promise.all([retry(() => fetcher.worker.call("fetch", hash)), restart]);
+  await fetcher.worker.call("verify", hash);
   return [
     [
       `the fetcher dies at half of ${mebibytes} MiB: sent twice`,
@@ -88,11 +89,10 @@ async function randomKills({ quick }: Scope): Promise<Row[]> {
   const transfer = async (): Promise<void> => {
     for (; progress.kills < kills && !progress.hasFailed; progress.blobs++) {
       const hash = await contentHash(randomChunks(mebibytes, progress.blobs));
-      await Promise.all(
-        swarm.peers.slice(0, 2).map((peer) => retry(peer, { type: "put", mebibytes, seed: progress.blobs })),
-      );
-      for (const type of ["fetch", "collect", "verify"] as const)
-        await Promise.all(swarm.peers.map((peer) => retry(peer, { type, hash })));
+      await Promise.all(swarm.peers.slice(0, 2).map((peer) => retry(() => peer.put(mebibytes, progress.blobs))));
+      await Promise.all(swarm.peers.map((peer) => retry(() => peer.worker.call("fetch", hash))));
+      await Promise.all(swarm.peers.map((peer) => retry(() => peer.worker.call("collect"))));
+      await Promise.all(swarm.peers.map((peer) => retry(() => peer.worker.call("verify", hash))));
     }
   };
   const tasks = [kill(), transfer()];

@@ -3,13 +3,19 @@ import { hash as digest } from "node:crypto";
 import { mkdirSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { openContent, type PeerContent } from "@revoada/content-p2p";
-import { silentMetrics, type Metrics, type NodeId, type Transport } from "@revoada/fabric";
+import { type ContentHash, type Metrics, type NodeId, silentMetrics, type Transport } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { tlsTransport } from "@revoada/transport-tls";
 import { pause } from "../host.ts";
-import { takeOrders } from "../processes.ts";
-import type { Place } from "../transport/orders.ts";
-import { randomChunks, type Order } from "./peer.ts";
+import type { Place } from "../layers.ts";
+import { randomChunks } from "./chunks.ts";
+
+export interface PeerOptions {
+  /** The number of nodes in the process, each with its own store and transport. */
+  readonly stores?: number;
+  readonly countsTraffic?: boolean;
+  readonly uploadBytesPerSecond?: number;
+}
 
 const nodes: { readonly transport: Transport; readonly content: PeerContent }[] = [];
 let known: readonly NodeId[] = [];
@@ -27,7 +33,7 @@ function trafficMetrics(directory: string): Metrics {
   return { ...silentMetrics, count };
 }
 
-async function open({ directory, options }: Extract<Order, { type: "open" }>): Promise<Place[]> {
+export async function open(directory: string, options: PeerOptions): Promise<Place[]> {
   const { stores = 1, countsTraffic = true, uploadBytesPerSecond = Infinity } = options;
   const metrics = countsTraffic ? trafficMetrics(directory) : silentMetrics;
   for (let index = 0; index < stores; index++) {
@@ -50,31 +56,34 @@ async function open({ directory, options }: Extract<Order, { type: "open" }>): P
   return nodes.map(({ transport }) => ({ id: transport.localId, addresses: transport.listening() }));
 }
 
-async function carryOut(
-  { transport, content }: (typeof nodes)[number],
-  order: Exclude<Order, { type: "open" }>,
-): Promise<unknown> {
-  switch (order.type) {
-    case "meet":
-      known = order.places.map(({ id }) => id);
-      for (const { id, addresses } of order.places) if (id !== transport.localId) transport.setAddresses(id, addresses);
-      return undefined;
-    case "put":
-      return content.put(randomChunks(order.mebibytes, order.seed), { tag: "current" });
-    case "fetch":
-      await content.tag("current", order.hash);
-      return content.fetch(order.hash);
-    case "read-slowly":
-      for await (const _chunk of content.read(order.hash)) await pause(1);
-      return undefined;
-    case "verify":
-      if (await content.verify(order.hash)) return undefined;
-      throw new Error(`blob ${order.hash} is incomplete or damaged`);
-    case "collect":
-      return content.collect();
-  }
+/** Works on all stores at once, and returns the result of the first. */
+async function onAll<Result>(work: (content: PeerContent) => Promise<Result>): Promise<Result> {
+  return (await Promise.all(nodes.map(({ content }) => work(content))))[0] as Result;
 }
 
-takeOrders<Order>(async (order) =>
-  order.type === "open" ? open(order) : (await Promise.all(nodes.map((node) => carryOut(node, order))))[0],
-);
+export function meet(places: readonly Place[]): void {
+  known = places.map(({ id }) => id);
+  for (const { transport } of nodes)
+    for (const { id, addresses } of places) if (id !== transport.localId) transport.setAddresses(id, addresses);
+}
+
+export function put(mebibytes: number, seed: number): Promise<ContentHash> {
+  return onAll((content) => content.put(randomChunks(mebibytes, seed), { tag: "current" }));
+}
+
+export async function fetch(hash: ContentHash): Promise<void> {
+  await onAll((content) => content.tag("current", hash).then(() => content.fetch(hash)));
+}
+
+export async function readSlowly(hash: ContentHash): Promise<void> {
+  for (const { content } of nodes) for await (const _chunk of content.read(hash)) await pause(1);
+}
+
+export async function verify(hash: ContentHash): Promise<void> {
+  for (const { content } of nodes)
+    if (!(await content.verify(hash))) throw new Error(`blob ${hash} is incomplete or damaged`);
+}
+
+export async function collect(): Promise<void> {
+  await onAll((content) => content.collect());
+}

@@ -1,58 +1,33 @@
-import { createCipheriv } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ContentHash } from "@revoada/fabric";
+import type { Place } from "../layers.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
-import type { Place } from "../transport/orders.ts";
+import type * as Stores from "./peer-main.ts";
 
-export const mebibyte = 1_048_576;
 const script = new URL("./peer-main.ts", import.meta.url);
-
-export interface PeerOptions {
-  /** The number of nodes in the process, each with its own store and transport. */
-  readonly stores?: number;
-  readonly countsTraffic?: boolean;
-  readonly uploadBytesPerSecond?: number;
-}
-
-export type Order =
-  | { readonly type: "open"; readonly directory: string; readonly options: PeerOptions }
-  | { readonly type: "meet"; readonly places: readonly Place[] }
-  | { readonly type: "put"; readonly mebibytes: number; readonly seed: number }
-  | { readonly type: "fetch" | "read-slowly" | "verify"; readonly hash: ContentHash }
-  | { readonly type: "collect" };
-
-/** One pseudo-random MiB, repeated. */
-export function randomChunks(mebibytes: number, seed: number): Uint8Array[] {
-  const chunk = createCipheriv("aes-128-ctr", Buffer.alloc(16, seed), Buffer.alloc(16)).update(Buffer.alloc(mebibyte));
-  return Array.from({ length: mebibytes }, () => chunk);
-}
 
 /** A process with content stores, which keep their keys and files across restarts. */
 export class Peer {
-  worker: Worker = new Worker(script);
+  worker: Worker<typeof Stores> = new Worker(script);
   places: readonly Place[] = [];
   readonly #directory: string;
-  readonly #options: PeerOptions;
+  readonly #options: Stores.PeerOptions;
 
-  constructor(directory: string, options: PeerOptions) {
+  constructor(directory: string, options: Stores.PeerOptions) {
     this.#directory = directory;
     this.#options = options;
   }
 
   async open(): Promise<void> {
-    const worker = this.worker.isAlive ? this.worker : new Worker(script);
-    this.places = (await worker.ask({ type: "open", directory: this.#directory, options: this.#options })) as Place[];
+    const worker = this.worker.isAlive ? this.worker : new Worker<typeof Stores>(script);
+    this.places = await worker.call("open", this.#directory, this.#options);
     this.worker = worker;
   }
 
-  tell(order: Order): Promise<unknown> {
-    return this.worker.ask(order);
-  }
-
   put(mebibytes: number, seed = 0): Promise<ContentHash> {
-    return this.tell({ type: "put", mebibytes, seed }) as Promise<ContentHash>;
+    return this.worker.call("put", mebibytes, seed);
   }
 
   /** The bytes of blobs that it has handed to the transport, or has verified and stored, over all restarts. */
@@ -69,7 +44,7 @@ export class Swarm implements AsyncDisposable {
   readonly peers: Peer[] = [];
   readonly #directory = new TemporaryDirectory("content");
 
-  async add(options: PeerOptions = {}): Promise<Peer> {
+  async add(options: Stores.PeerOptions = {}): Promise<Peer> {
     const peer = new Peer(join(this.#directory.path, String(this.peers.length)), options);
     this.peers.push(peer);
     await this.#open(peer);
@@ -94,8 +69,6 @@ export class Swarm implements AsyncDisposable {
   async #open(peer: Peer): Promise<void> {
     await peer.open();
     const places = this.peers.flatMap((one) => one.places);
-    await Promise.all(
-      this.peers.filter(({ worker }) => worker.isAlive).map((one) => one.tell({ type: "meet", places })),
-    );
+    await Promise.all(this.peers.filter(({ worker }) => worker.isAlive).map((one) => one.worker.call("meet", places)));
   }
 }

@@ -6,7 +6,8 @@ import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, ratio } from "../table.ts";
 import { Pair } from "../transport/pair.ts";
-import { mebibyte, randomChunks, Swarm } from "./peer.ts";
+import { mebibyte, randomChunks } from "./chunks.ts";
+import { Swarm } from "./peer.ts";
 import { tableOf, type Row } from "./rows.ts";
 
 /** Runs both in turns, after one round of warm-up. Gives the median of the ratios, and of each rate. */
@@ -45,11 +46,11 @@ async function fetching({ quick }: Scope): Promise<Row[]> {
   const mebibytes = quick ? 128 : 256;
   const fetch = async (round: number): Promise<number> => {
     const hash = await holder.put(mebibytes, round);
-    for (const peer of swarm.peers) await peer.tell({ type: "collect" });
-    return (1000 * mebibytes) / (await elapsedMs(() => fetcher.tell({ type: "fetch", hash })));
+    for (const peer of swarm.peers) await peer.worker.call("collect");
+    return (1000 * mebibytes) / (await elapsedMs(() => fetcher.worker.call("fetch", hash)));
   };
   const raw = (): Promise<number> =>
-    bare.bulk(65_536, 700).then(({ bytes, tookMs }) => (1000 * bytes) / mebibyte / tookMs);
+    bare.client.call("bulk", 65_536, 700).then(({ bytes, tookMs }) => (1000 * bytes) / mebibyte / tookMs);
   return [["fetch, verify and sync, to raw TLS", await compare(quick ? 3 : 5, fetch, raw), "≥ 0.25"]];
 }
 
@@ -60,8 +61,8 @@ async function memory({ quick }: Scope): Promise<Row[]> {
   const hash = await holder.put(mebibytes);
   await swarm.restart(holder);
   const before = swarm.peers.map(({ worker }) => worker.residentBytes);
-  await fetcher.tell({ type: "fetch", hash });
-  await reader.tell({ type: "read-slowly", hash });
+  await fetcher.worker.call("fetch", hash);
+  await reader.worker.call("readSlowly", hash);
   const growth = swarm.peers.map(({ worker }, index) =>
     figure((worker.peakResidentBytes - (before[index] ?? 0)) / mebibyte),
   );
@@ -80,7 +81,7 @@ async function fanOut({ quick }: Scope): Promise<Row[]> {
   const holder = await swarm.add();
   for (let process = 0; process < 5; process++) await swarm.add({ stores: 10 });
   const hash = await holder.put(mebibytes);
-  await Promise.all(swarm.peers.map((peer) => peer.tell({ type: "fetch", hash })));
+  await Promise.all(swarm.peers.map((peer) => peer.worker.call("fetch", hash)));
   const copies = (bytes: number): string => figure(bytes / mebibytes / mebibyte, 1);
   const result = `${copies(holder.bytes("sent"))} (all nodes: ${copies(swarm.bytes("sent"))})`;
   return [[`copies that the first holder sends when 50 nodes fetch ${mebibytes} MiB`, result, "≤ 3"]];

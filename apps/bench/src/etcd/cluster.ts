@@ -1,13 +1,11 @@
 import { join } from "node:path";
-import { stablePort } from "@revoada/node/unstable/fleet";
-import { pause } from "../host.ts";
+import { stablePort, until } from "@revoada/node/unstable/fleet";
 import { startOrDispose, TemporaryDirectory } from "../leftovers.ts";
-import type { LoadOptions, LoadResult } from "../load.ts";
 import { PeerProcess, versionOf } from "../peer-process.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
+import type * as Caller from "./caller.ts";
 import { EtcdClient } from "./client.ts";
-import type { EtcdOrder } from "./caller.ts";
 
 const patienceMs = 60_000;
 
@@ -48,18 +46,13 @@ export class EtcdMember extends PeerProcess {
 
 /** Three members of etcd with its default timings and its default fsync, and a process of callers. */
 export class EtcdCluster implements AsyncDisposable {
-  readonly #directory: TemporaryDirectory;
+  readonly #directory = new TemporaryDirectory("etcd");
   readonly #clients: EtcdClient[] = [];
   members: readonly EtcdMember[] = [];
-  readonly caller: Worker;
+  readonly caller: Worker<typeof Caller> = new Worker(new URL("./caller.ts", import.meta.url));
 
   static async open(): Promise<EtcdCluster> {
     return startOrDispose(new EtcdCluster(), (cluster) => cluster.#start());
-  }
-
-  private constructor() {
-    this.#directory = new TemporaryDirectory("etcd");
-    this.caller = new Worker(new URL("./caller.ts", import.meta.url));
   }
 
   async #start(): Promise<void> {
@@ -78,22 +71,26 @@ export class EtcdCluster implements AsyncDisposable {
 
   /** Resolves once all members follow one leader. */
   async whole(): Promise<{ readonly leader: EtcdMember; readonly followers: readonly EtcdMember[] }> {
-    const untilMs = performance.now() + patienceMs;
-    while (performance.now() < untilMs) {
-      const statuses = await Promise.all(this.#clients.map((client) => client.status().catch(() => undefined)));
+    return until("a leader of etcd", patienceMs, async () => {
+      const statuses = await Promise.all(this.#clients.map((client) => client.status()));
       const leaderId = statuses[0]?.leaderId ?? 0n;
-      const at = statuses.findIndex((status) => status?.memberId === leaderId);
-      if (at >= 0 && leaderId !== 0n && statuses.every((status) => status?.leaderId === leaderId)) {
-        const leader = this.members[at] as EtcdMember;
-        return { leader, followers: this.members.filter((member) => member !== leader) };
-      }
-      await pause(50);
-    }
-    throw new Error(`etcd was not whole within ${patienceMs} ms`);
+      const leader = this.members[statuses.findIndex((status) => status.memberId === leaderId)];
+      if (leader === undefined || statuses.some((status) => status.leaderId !== leaderId)) return undefined;
+      return { leader, followers: this.members.filter((member) => member !== leader) };
+    });
   }
 
-  ask(order: EtcdOrder): Promise<unknown> {
-    return this.caller.ask(order);
+  /** Callers of the leader. */
+  program(reads = false): Program {
+    const { caller } = this;
+    let connected: EtcdMember | undefined;
+    const members = async (): Promise<readonly Member[]> => {
+      const { leader, followers } = await this.whole();
+      if (connected !== leader) await caller.call("connect", [leader.endpoint]);
+      connected = leader;
+      return [leader, ...followers];
+    };
+    return { name: "etcd", caller, members, load: (options) => caller.call("load", options, reads) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -101,33 +98,5 @@ export class EtcdCluster implements AsyncDisposable {
     await this.caller.kill();
     await Promise.all(this.members.map((member) => member.kill()));
     await this.#directory[Symbol.asyncDispose]();
-  }
-}
-
-/** Callers of the leader. */
-export class EtcdProgram implements Program {
-  readonly name = "etcd";
-  readonly caller: Member;
-  readonly #cluster: EtcdCluster;
-  readonly #reads: boolean;
-  #connected = "";
-
-  constructor(cluster: EtcdCluster, reads = false) {
-    this.#cluster = cluster;
-    this.#reads = reads;
-    this.caller = cluster.caller;
-  }
-
-  async members(): Promise<readonly Member[]> {
-    const { leader, followers } = await this.#cluster.whole();
-    if (this.#connected !== leader.endpoint) {
-      await this.#cluster.ask({ type: "connect", endpoints: [leader.endpoint] });
-      this.#connected = leader.endpoint;
-    }
-    return [leader, ...followers];
-  }
-
-  async load(options: LoadOptions): Promise<LoadResult> {
-    return (await this.#cluster.ask({ type: "load", options, reads: this.#reads })) as LoadResult;
   }
 }

@@ -1,22 +1,18 @@
 /** The load generator for the native and Kubernetes APIs. Its parent controls it over IPC. */
 import { Agent, request } from "node:https";
 import { connectNode, type NodeClient } from "@revoada/node";
-import { runCallers, type LoadOptions } from "../load.ts";
-import { takeOrders } from "../processes.ts";
+import { type LoadOptions, type LoadResult, runCallers } from "../load.ts";
 
 export type FaceName = "native" | "kubernetes";
 
 /** A request to the load generator. */
-export type FaceOrder =
-  | { readonly type: "connect"; readonly directory: string }
-  | {
-      readonly type: "load";
-      readonly face: FaceName;
-      readonly reads: boolean;
-      readonly options: LoadOptions;
-      /** Spreads the calls at random over this many objects. By default each caller has its own. */
-      readonly objects?: number;
-    };
+export interface FaceLoad {
+  readonly face: FaceName;
+  readonly reads: boolean;
+  readonly options: LoadOptions;
+  /** Spreads the calls at random over this many objects. By default each caller has its own. */
+  readonly objects?: number;
+}
 
 /** As many as the callers of etcd have. */
 const connections = 4;
@@ -35,7 +31,7 @@ function manifest(caller: number, value: string): Buffer {
   return Buffer.from(JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { value } }));
 }
 
-async function connect(directory: string): Promise<void> {
+export async function connect(directory: string): Promise<void> {
   await Promise.all(clients.map((client) => client[Symbol.asyncDispose]()));
   agent?.destroy();
   agent = undefined;
@@ -102,16 +98,10 @@ async function kubernetesCall(reads: boolean): Promise<Call> {
   };
 }
 
-async function load({ face, reads, options, objects }: Extract<FaceOrder, { type: "load" }>): Promise<unknown> {
+export async function load({ face, reads, options, objects }: FaceLoad): Promise<LoadResult> {
   const call = face === "kubernetes" ? await kubernetesCall(reads) : reads ? nativeRead : nativeWrite;
   // Every value is new, because an unchanged apply writes nothing.
   const next = (length: number): string => String((writes += 1)).padStart(length, "0");
   const target = (caller: number): number => (objects === undefined ? caller : Math.floor(Math.random() * objects));
   return await runCallers(options, (payload, caller) => call(target(caller), reads ? "" : next(payload.length)));
 }
-
-function carryOut(order: FaceOrder): Promise<unknown> {
-  return order.type === "connect" ? connect(order.directory) : load(order);
-}
-
-takeOrders(carryOut);

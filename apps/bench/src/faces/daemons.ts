@@ -4,7 +4,7 @@ import { cpuSecondsOf, pause, residentBytesOf } from "../host.ts";
 import { noteEnding } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
 import type { Member } from "../turns.ts";
-import type { FaceOrder } from "./caller.ts";
+import type * as Caller from "./caller.ts";
 
 const size = 3;
 export const compiledMain: string = fileURLToPath(
@@ -13,7 +13,7 @@ export const compiledMain: string = fileURLToPath(
 
 /** Three compiled daemons, and a process of callers. */
 export class Daemons implements AsyncDisposable {
-  readonly caller: Worker = new Worker(new URL("./caller.ts", import.meta.url));
+  readonly caller: Worker<typeof Caller> = new Worker(new URL("./caller.ts", import.meta.url));
   readonly fleet: Fleet;
   #connectedPid: number | undefined;
 
@@ -36,7 +36,7 @@ export class Daemons implements AsyncDisposable {
   async members(): Promise<readonly Member[]> {
     const { daemon: leader } = await this.fleet.leader();
     if (this.#connectedPid !== leader.pid) {
-      await this.ask({ type: "connect", directory: leader.directory });
+      await this.caller.call("connect", leader.directory);
       this.#connectedPid = leader.pid;
     }
     const followers = this.fleet.daemons.filter((daemon) => daemon !== leader);
@@ -59,10 +59,6 @@ export class Daemons implements AsyncDisposable {
       await pause(sampleMs);
       return cpuMs() - before < sampleMs / 3 || undefined;
     });
-  }
-
-  ask(order: FaceOrder): Promise<unknown> {
-    return this.caller.ask(order);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

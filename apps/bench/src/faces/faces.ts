@@ -1,11 +1,10 @@
-import { EtcdCluster, EtcdProgram } from "../etcd/cluster.ts";
+import { EtcdCluster } from "../etcd/cluster.ts";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
-import type { LoadOptions, LoadResult } from "../load.ts";
 import { comparedTiming } from "../raft/commits.ts";
-import { RaftGroup, RaftProgram } from "../raft/group.ts";
+import { RaftGroup } from "../raft/group.ts";
 import type { Scope } from "../scope.ts";
-import { takeTurns, type Comparison, type Member, type Program } from "../turns.ts";
+import { takeTurns, type Comparison, type Program } from "../turns.ts";
 import type { FaceName } from "./caller.ts";
 import { Daemons } from "./daemons.ts";
 
@@ -28,28 +27,13 @@ const payloadBytes = 256;
 const compactionMs = 3_000;
 
 /** Callers of one face on the leader. */
-class FaceProgram implements Program {
-  readonly name: string;
-  readonly caller: Member;
-  readonly #daemons: Daemons;
-  readonly #face: FaceName;
-  readonly #reads: boolean;
-
-  constructor(face: FaceName, daemons: Daemons, reads: boolean, name: string = face) {
-    this.name = name;
-    this.#face = face;
-    this.caller = daemons.caller;
-    this.#daemons = daemons;
-    this.#reads = reads;
-  }
-
-  members(): Promise<readonly Member[]> {
-    return this.#daemons.members();
-  }
-
-  async load(options: LoadOptions): Promise<LoadResult> {
-    return (await this.#daemons.ask({ type: "load", face: this.#face, reads: this.#reads, options })) as LoadResult;
-  }
+function faceProgram(face: FaceName, daemons: Daemons, reads: boolean, name: string = face): Program {
+  return {
+    name,
+    caller: daemons.caller,
+    members: () => daemons.members(),
+    load: (options) => daemons.caller.call("load", { face, reads, options }),
+  };
 }
 
 /** Writes and reads through the faces of three daemons, the log alone, and etcd if it is installed, taking turns. */
@@ -70,10 +54,10 @@ async function compareFaces({ quick, etcd, say }: Scope): Promise<FaceFigures> {
   const log = stack.use(await RaftGroup.open(comparedTiming));
   const members = etcd === undefined ? undefined : stack.use(await EtcdCluster.open());
   const programs = (reads: boolean): readonly Program[] => [
-    new FaceProgram("native", native, reads),
-    new FaceProgram("kubernetes", kubernetes, reads),
-    new RaftProgram("log", log, "leader", reads),
-    ...(members === undefined ? [] : [new EtcdProgram(members, reads)]),
+    faceProgram("native", native, reads),
+    faceProgram("kubernetes", kubernetes, reads),
+    log.program("log", "leader", reads),
+    ...(members === undefined ? [] : [members.program(reads)]),
   ];
   const compare = (compared: readonly Program[], timing: Timing): Promise<readonly Comparison[]> => {
     const { measureMs, ...turns } = timing;
@@ -87,8 +71,8 @@ async function compareFaces({ quick, etcd, say }: Scope): Promise<FaceFigures> {
   const leased = await form("leased", ["--lease-reads"]);
   // Creates the resources that the callers read.
   await leased.members();
-  await new FaceProgram("native", leased, false).load({ callers: 1000, payloadBytes, warmUpMs: 0, measureMs: 500 });
-  const readers = [...programs(true), new FaceProgram("native", leased, true, "leased")];
+  await faceProgram("native", leased, false).load({ callers: 1000, payloadBytes, warmUpMs: 0, measureMs: 500 });
+  const readers = [...programs(true), faceProgram("native", leased, true, "leased")];
   const reads = await compare(readers, { measureMs: 800, withinMs: 250_000, firstWarmUpMs: 2_000 });
   return { writes, reads };
 }
@@ -99,7 +83,7 @@ async function measureCompacting({ quick, say }: Scope): Promise<readonly Compar
   await using daemons = new Daemons(directory.path, ["--history-seconds", "1"]);
   await daemons.form();
   await using log = await RaftGroup.open(comparedTiming);
-  const native = new FaceProgram("native", daemons, false);
+  const native = faceProgram("native", daemons, false);
   const compacting: Program = {
     name: native.name,
     members: () => native.members(),
@@ -112,5 +96,5 @@ async function measureCompacting({ quick, say }: Scope): Promise<readonly Compar
   // Daemons that wait ten seconds for their next turn count as idle, and lose optimized code.
   const load = { callers: 1000, payloadBytes, warmUpMs: 300, measureMs: quick ? 1_000 : 3_000 };
   const rounds = { rounds: quick ? 1 : 9, withinMs: 150_000, firstWarmUpMs: quick ? 1_000 : 20_000 };
-  return await takeTurns([compacting, new RaftProgram("log", log, "leader", false)], [load], rounds, say);
+  return await takeTurns([compacting, log.program("log", "leader", false)], [load], rounds, say);
 }

@@ -5,7 +5,6 @@ import { finished } from "node:stream/promises";
 import type { Daemon } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
-import type { LoadResult } from "../load.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
@@ -177,8 +176,7 @@ async function updatesPerSecond(daemons: Daemons, objects: number | undefined, m
   await daemons.members();
   const options = { callers: 100, payloadBytes, warmUpMs: measureMs / 8, measureMs };
   const spread = objects === undefined ? {} : { objects };
-  return ((await daemons.ask({ type: "load", face: "native", reads: false, options, ...spread })) as LoadResult)
-    .perSecond;
+  return (await daemons.caller.call("load", { face: "native", reads: false, options, ...spread })).perSecond;
 }
 
 function storeFileOf(daemon: Daemon): string {

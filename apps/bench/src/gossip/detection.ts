@@ -1,8 +1,8 @@
-import type { ClusterId, NodeId } from "@revoada/fabric";
 import { hostMs, pause } from "../host.ts";
-import { Worker } from "../processes.ts";
+import { type GroupNode, NodeGroup } from "../node-group.ts";
 import type { Scope } from "../scope.ts";
-import type { GossipOrder, Opened, Seen } from "./orders.ts";
+import type { Seen } from "./member.ts";
+import type * as Member from "./member.ts";
 import { measureSerf, type SerfFigures } from "./serf.ts";
 
 /** Times in milliseconds, one per trial. */
@@ -23,63 +23,29 @@ export interface DetectionFigures {
 
 const script = new URL("./member.ts", import.meta.url);
 const size = 5;
-const clusterId = "be".repeat(32) as ClusterId;
 
-interface GossipMember {
-  readonly seed: Uint8Array;
-  worker: Worker;
-  id: NodeId;
-  addresses: readonly string[];
-}
+type GossipMember = GroupNode<typeof Member>;
 
 /** Five processes that gossip over TLS on loopback. */
-class GossipGroup implements AsyncDisposable {
-  readonly members: GossipMember[] = [];
+class GossipGroup extends NodeGroup<typeof Member> {
   #generation = Math.floor(Date.now() / 1_000);
 
-  static async open(): Promise<GossipGroup> {
-    const group = new GossipGroup();
-    try {
-      for (let index = 0; index < size; index += 1) {
-        const seed = new Uint8Array(32).fill(index + 101);
-        const member = { seed, worker: new Worker(script), id: "" as NodeId, addresses: [] };
-        group.members.push(member);
-        await group.#listen(member);
-      }
-      for (const member of group.members) await group.#start(member);
-      await group.whole();
-    } catch (error) {
-      await group[Symbol.asyncDispose]();
-      throw error;
-    }
-    return group;
-  }
-
-  async #listen(member: GossipMember): Promise<void> {
-    const listen = member.addresses.length > 0 ? member.addresses : ["127.0.0.1:0"];
-    const { id, addresses } = (await ask(member, { type: "open", seed: member.seed, listen })) as Opened;
-    member.id = id;
-    member.addresses = addresses;
+  async form(): Promise<void> {
+    await this.each((member) => member.open());
+    for (const member of this.members) await this.#start(member);
+    await this.whole();
   }
 
   async #start(member: GossipMember): Promise<number> {
     this.#generation += 1;
-    const peers = this.members.filter((each) => each !== member).map(({ id, addresses }) => [id, addresses] as const);
-    await ask(member, { type: "start", clusterId, generation: this.#generation, peers });
+    const peers = this.others(member).map(({ place }) => place);
+    await member.call("start", member.home.seed, this.#generation, peers);
     return this.#generation;
-  }
-
-  others(than: GossipMember): readonly GossipMember[] {
-    return this.members.filter((member) => member !== than);
   }
 
   /** The time at which the last member observed the state. */
   async allSee(member: GossipMember, status: "alive" | "dead", generation = 0): Promise<readonly Seen[]> {
-    return Promise.all(
-      this.others(member).map(
-        async (other) => (await ask(other, { type: "seen", member: member.id, status, generation })) as Seen,
-      ),
-    );
+    return Promise.all(this.others(member).map((other) => other.call("seen", member.place.id, status, generation)));
   }
 
   async whole(): Promise<void> {
@@ -87,19 +53,10 @@ class GossipGroup implements AsyncDisposable {
   }
 
   async restart(member: GossipMember): Promise<void> {
-    member.worker = new Worker(script);
-    await this.#listen(member);
+    await member.open();
     await this.allSee(member, "alive", await this.#start(member));
     await this.whole();
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.members.map(({ worker }) => worker.kill()));
-  }
-}
-
-function ask(member: GossipMember, order: GossipOrder): Promise<unknown> {
-  return member.worker.ask(order);
 }
 
 function last(seen: readonly Seen[], sinceMs: number, evidence?: Seen["evidence"]): number {
@@ -117,7 +74,7 @@ async function killOnce(group: GossipGroup, victim: GossipMember): Promise<numbe
   await settle();
   const known = group.allSee(victim, "dead");
   const killedMs = hostMs();
-  await victim.worker.kill();
+  await victim.kill();
   const tookMs = last(await known, killedMs, "closed");
   await group.restart(victim);
   return tookMs;
@@ -130,10 +87,10 @@ async function silenceOnce(
   await settle();
   const known = group.allSee(victim, "dead");
   const stoppedMs = hostMs();
-  process.kill(victim.worker.pid, "SIGSTOP");
+  process.kill(victim.pid, "SIGSTOP");
   const silentMs = last(await known, stoppedMs, "silent");
   const continuedMs = hostMs();
-  process.kill(victim.worker.pid, "SIGCONT");
+  process.kill(victim.pid, "SIGCONT");
   const backMs = last(await group.allSee(victim, "alive"), continuedMs);
   await group.whole();
   return { silentMs, backMs };
@@ -141,10 +98,8 @@ async function silenceOnce(
 
 async function tellOnce(group: GossipGroup, speaker: GossipMember, value: string): Promise<number> {
   await pause(Math.random() * 200);
-  const heard = group
-    .others(speaker)
-    .map(async (other) => (await ask(other, { type: "heard", member: speaker.id, key: "news", value })) as Seen);
-  const setMs = (await ask(speaker, { type: "set", key: "news", value })) as number;
+  const heard = group.others(speaker).map((other) => other.call("heard", speaker.place.id, "news", value));
+  const setMs = await speaker.call("set", "news", value);
   return last(await Promise.all(heard), setMs);
 }
 
@@ -153,10 +108,10 @@ async function rest(
   ms: number,
 ): Promise<Pick<DetectionFigures, "restCoreShare" | "restBytesPerSecond">> {
   const sent = async (): Promise<number> => {
-    const all = await Promise.all(group.members.map(async (member) => (await ask(member, { type: "sent" })) as number));
+    const all = await group.each((member) => member.call("sent"));
     return all.reduce((sum, each) => sum + each, 0);
   };
-  const cpu = (): number => group.members.reduce((sum, { worker }) => sum + worker.cpuSeconds, 0);
+  const cpu = (): number => group.members.reduce((sum, worker) => sum + worker.cpuSeconds, 0);
   await pause(2_000);
   const [bytesBefore, cpuBefore, beganMs] = [await sent(), cpu(), hostMs()];
   await pause(ms);
@@ -184,7 +139,8 @@ export async function measureDetection({ quick, serf, say }: Scope): Promise<Det
 }
 
 async function measureOurs(quick: boolean, say: Scope["say"]): Promise<DetectionFigures> {
-  await using group = await GossipGroup.open();
+  await using group = new GossipGroup(script, size);
+  await group.form();
   const atRest = await rest(group, quick ? 2_000 : 10_000);
   say(`at rest: ${(atRest.restCoreShare * 100).toFixed(1)} % of a core, ${Math.round(atRest.restBytesPerSecond)} B/s`);
   const newsMs: number[] = [];

@@ -1,31 +1,34 @@
 /** One of five processes that run `@revoada/membership-gossip` over TLS. Controlled by its parent over IPC. */
 import { ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
-import { type Member, type Membership, prescribedHomelab } from "@revoada/fabric";
-import { systemClock, systemRandom } from "@revoada/fabric/node";
+import {
+  type ClusterId,
+  type DeathEvidence,
+  type Membership,
+  type MemberStatus,
+  type NodeId,
+  prescribedHomelab,
+  silentMetrics,
+} from "@revoada/fabric";
+import { Notifier } from "@revoada/fabric/util";
 import { gossipMembership } from "@revoada/membership-gossip";
-import { tlsTransport } from "@revoada/transport-tls";
 import { hostMs } from "../host.ts";
-import { takeOrders } from "../processes.ts";
-import type { GossipOrder, Opened, Seen } from "./orders.ts";
+import { layers, type Place } from "../layers.ts";
 
-type Order<Type> = Extract<GossipOrder, { type: Type }>;
+export { open } from "../layers.ts";
 
-const clock = systemClock();
-const random = systemRandom();
-const listeners = new Set<() => void>();
-let seed = new Uint8Array(32);
-let transport: ReturnType<typeof tlsTransport>;
+/** When something was seen, on the host's monotonic clock. */
+export interface Seen {
+  readonly atMs: number;
+  readonly evidence?: DeathEvidence | undefined;
+}
+
+const clusterId = "be".repeat(32) as ClusterId;
+const changed = new Notifier();
 let membership: Membership;
 let sentBytes = 0;
 
-async function open(order: Order<"open">): Promise<Opened> {
-  seed = new Uint8Array(order.seed);
-  transport = tlsTransport({ privateKey: seed, listen: order.listen, admission: () => true, clock, random });
-  await transport.start();
-  return { id: transport.localId, addresses: transport.listening() };
-}
-
-async function start({ clusterId, generation, peers }: Order<"start">): Promise<void> {
+export async function start(seed: Uint8Array, generation: number, seeds: readonly Place[]): Promise<void> {
+  const { transport, clock, random } = layers;
   membership = gossipMembership({
     identity: identityFromSeed(seed),
     verifier: ed25519Verifier(),
@@ -36,13 +39,12 @@ async function start({ clusterId, generation, peers }: Order<"start">): Promise<
     strategy: prescribedHomelab().membership,
     generation,
     addresses: () => transport.listening(),
-    seeds: peers.map(([id, addresses]) => ({ id, addresses })),
+    seeds,
     metrics: {
+      ...silentMetrics,
       count(name, value = 1) {
         if (name === "revoada_membership_sent_bytes") sentBytes += value;
       },
-      gauge() {},
-      observe() {},
     },
   });
   await membership.start();
@@ -51,56 +53,29 @@ async function start({ clusterId, generation, peers }: Order<"start">): Promise<
 
 /** Wakes waiters after each change. */
 async function follow(): Promise<void> {
-  for await (const _ of membership.changes({ signal: new AbortController().signal }))
-    for (const look of [...listeners]) look();
+  for await (const _ of membership.changes({ signal: new AbortController().signal })) changed.notify();
 }
 
-function once(isSo: () => Seen | undefined): Promise<Seen> {
-  return new Promise((resolve) => {
-    const look = (): void => {
-      const found = isSo();
-      if (found === undefined) return;
-      listeners.delete(look);
-      resolve(found);
-    };
-    listeners.add(look);
-    look();
-  });
+/** Returns the time at which the member was seen in this state, waiting if necessary. */
+export async function seen(member: NodeId, status: MemberStatus, generation: number): Promise<Seen> {
+  for (;;) {
+    const found = membership.view().members.get(member);
+    if (found?.status === status && found.generation >= generation) return { atMs: hostMs(), evidence: found.evidence };
+    await changed.next();
+  }
 }
 
-function seen({ member, status, generation = 0 }: Order<"seen">): Promise<Seen> {
-  return once(() => {
-    const found: Member | undefined = membership.view().members.get(member);
-    if (found?.status !== status || found.generation < generation) return undefined;
-    return { atMs: hostMs(), ...(found.evidence === undefined ? {} : { evidence: found.evidence }) };
-  });
+export async function heard(member: NodeId, key: string, value: string): Promise<Seen> {
+  await changed.until(() => membership.view().members.get(member)?.keys.get(key) === value);
+  return { atMs: hostMs() };
 }
 
-function heard({ member, key, value }: Order<"heard">): Promise<Seen> {
-  return once(() => (membership.view().members.get(member)?.keys.get(key) === value ? { atMs: hostMs() } : undefined));
-}
-
-async function set({ key, value }: Order<"set">): Promise<number> {
+export function set(key: string, value: string): number {
   const atMs = hostMs();
   membership.set(key, value);
   return atMs;
 }
 
-function carryOut(order: GossipOrder): Promise<unknown> {
-  switch (order.type) {
-    case "open":
-      return open(order);
-    case "start":
-      return start(order);
-    case "seen":
-      return seen(order);
-    case "set":
-      return set(order);
-    case "heard":
-      return heard(order);
-    case "sent":
-      return Promise.resolve(sentBytes);
-  }
+export function sent(): number {
+  return sentBytes;
 }
-
-takeOrders(carryOut);

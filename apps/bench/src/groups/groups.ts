@@ -1,12 +1,11 @@
 import { pause } from "../host.ts";
 import type { LoadResult } from "../load.ts";
 import type { Scope } from "../scope.ts";
-import { median } from "../statistics.ts";
+import { median, medians } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, ratio } from "../table.ts";
 import { Fleet } from "./fleet.ts";
-import type { Usage } from "./orders.ts";
+import type { Usage } from "./member.ts";
 
-const electionTimeoutMs = 150;
 const callers = 100;
 const payloadBytes = 256;
 /** Time for groups to quiesce, and for the JIT and garbage collector to settle. */
@@ -67,25 +66,14 @@ async function loadTurn(fleet: Fleet, quick: boolean): Promise<FleetLoad> {
   const results = await fleet.load({ callers, payloadBytes, ...timing });
   const { cpuSeconds } = await fleet.usage();
   const sum = (pick: (result: LoadResult) => number): number => results.reduce((all, each) => all + pick(each), 0);
+  const operations = sum((each) => each.allOperations);
   return {
     perSecond: sum((each) => each.perSecond),
     p50Ms: Math.max(...results.map((each) => each.p50Ms)),
     p99Ms: Math.max(...results.map((each) => each.p99Ms)),
     failed: sum((each) => each.failed),
-    cpuSecondsPer100k:
-      ((cpuSeconds - before.cpuSeconds) * 100_000) /
-      Math.max(
-        1,
-        sum((each) => each.allOperations),
-      ),
+    cpuSecondsPer100k: ((cpuSeconds - before.cpuSeconds) * 100_000) / Math.max(1, operations),
   };
-}
-
-function medians<T extends { readonly [Name in keyof T]: number }>(turns: readonly T[]): T {
-  const [first] = turns;
-  if (first === undefined) throw new Error("no turn was taken");
-  const names = Object.keys(first) as (keyof T)[];
-  return Object.fromEntries(names.map((name) => [name, median(turns.map((turn) => turn[name]))])) as T;
 }
 
 function figuresOf(fleet: Fleet, { idle, load }: Taken, reference: readonly IdleCost[]): FleetFigures {
@@ -106,12 +94,11 @@ function figuresOf(fleet: Fleet, { idle, load }: Taken, reference: readonly Idle
  */
 export async function measureGroups({ quick, say }: Pick<Scope, "quick" | "say">): Promise<readonly FleetFigures[]> {
   await using stack = new AsyncDisposableStack();
-  const fleets: Fleet[] = [];
-  const open = async (...args: Parameters<typeof Fleet.open>): Promise<void> =>
-    void fleets.push(stack.use(await Fleet.open(...args)));
-  await open("one of raft", { alone: true }, electionTimeoutMs);
-  await open("1 on a host", { groups: 1 }, electionTimeoutMs);
-  await open("100 on a host", { groups: 100 }, electionTimeoutMs);
+  const fleets = [
+    stack.use(await Fleet.open("one of raft", { alone: true })),
+    stack.use(await Fleet.open("1 on a host", { groups: 1 })),
+    stack.use(await Fleet.open("100 on a host", { groups: 100 })),
+  ];
   const taken = fleets.map((): Taken => ({ idle: [], load: [] }));
   // Warm up the JIT.
   for (const fleet of fleets) await loadTurn(fleet, quick);

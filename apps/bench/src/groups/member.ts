@@ -3,14 +3,25 @@
  * Controlled by its parent over IPC.
  */
 import { raft, raftHost } from "@revoada/consensus-raft";
-import type { Consensus, Generation, NodeId, Protocol, ReplicaId } from "@revoada/fabric";
-import { runCallers, type LoadResult } from "../load.ts";
-import { takeOrders } from "../processes.ts";
-import { bootstrap, codec, type Layers, openLayers } from "../raft/layers.ts";
+import type { Consensus, ConsensusStatus, Generation, NodeId, Protocol, ReplicaId } from "@revoada/fabric";
+import { bootstrap, codec, layers, meet, type Place } from "../layers.ts";
+import { type LoadOptions, type LoadResult, runCallers } from "../load.ts";
 import { CountingMachine } from "../raft/machine.ts";
-import type { GroupStatus, Order, Usage } from "./orders.ts";
 
-let layers: Layers;
+export { open } from "../layers.ts";
+
+/** A process runs either one `raft` replica or a number of groups on a `raftHost`. */
+export type FleetKind = { readonly alone: true } | { readonly groups: number };
+
+/** Resource usage of a process since it started. */
+export interface Usage {
+  readonly cpuSeconds: number;
+  readonly sentBytes: number;
+  readonly sentFrames: number;
+}
+
+const electionTimeoutMs = 150;
+
 let sentFrames = 0;
 let groups: readonly Consensus<Uint8Array, Uint8Array>[] = [];
 
@@ -23,21 +34,15 @@ function countFrames(): void {
   };
 }
 
-async function open(order: Extract<Order, { type: "open" }>): Promise<unknown> {
-  layers = await openLayers(order.path, order.seed);
+export async function start(
+  kind: FleetKind,
+  founding: boolean,
+  peers: readonly Place[],
+): Promise<readonly ReplicaId[]> {
   countFrames();
-  return { id: layers.id, addresses: layers.transport.listening() };
-}
-
-async function start(order: Extract<Order, { type: "start" }>): Promise<readonly ReplicaId[]> {
-  const { kind, founding, peers, electionTimeoutMs } = order;
-  const id = layers.id;
-  for (const [peer, addresses] of peers) if (peer !== id) layers.transport.setAddresses(peer, addresses);
+  meet(peers);
   const common = { ...layers, electionTimeoutMs };
-  const own = {
-    codec,
-    ...(founding ? { bootstrap } : {}),
-  };
+  const own = { codec, ...(founding ? { bootstrap } : {}) };
   if ("alone" in kind) {
     // The groups of a host have no stall tolerance either.
     groups = [raft({ ...common, ...own, stallToleranceMs: 0 })];
@@ -46,7 +51,7 @@ async function start(order: Extract<Order, { type: "start" }>): Promise<readonly
     groups = Array.from({ length: kind.groups }, (_, at) => host.group({ ...own, groupId: Uint8Array.of(at + 1) }));
   }
   await Promise.all(groups.map((group) => group.start(new CountingMachine())));
-  return groups.map((group) => ({ id, storeId: group.status().storeId }));
+  return groups.map((group) => ({ id: layers.id, storeId: group.status().storeId }));
 }
 
 async function arrangeOne(
@@ -63,49 +68,28 @@ async function arrangeOne(
   if (leader !== layers.id) await group.transferLeadership(leader);
 }
 
-async function arrange({ replicas, over }: Extract<Order, { type: "arrange" }>): Promise<void> {
+/** Adds all replicas as voters and distributes leadership. Repeat it until it succeeds. */
+export async function arrange(replicas: readonly (readonly ReplicaId[])[], over: readonly NodeId[]): Promise<void> {
   // On a busy machine a leader may lose its place meanwhile.
   const arranged = groups.map((group, at) => arrangeOne(group, replicas[at] ?? [], over[at % over.length] as NodeId));
   await Promise.allSettled(arranged);
 }
 
-function statuses(): readonly GroupStatus[] {
-  return groups.map((group) => {
-    const { role, leader, configuration, commitIndex, appliedIndex } = group.status();
-    const voters = configuration.voters.length;
-    return { role, voters, commitIndex, appliedIndex, ...(leader === undefined ? {} : { leader }) };
-  });
+export function statuses(): readonly ConsensusStatus[] {
+  return groups.map((group) => group.status());
 }
 
-function usage(): Usage {
+export function usage(): Usage {
   const { user, system } = process.cpuUsage();
   const sentBytes = layers.transport.statistics().reduce((sum, peer) => sum + peer.sentBytes, 0);
   return { cpuSeconds: (user + system) / 1e6, sentBytes, sentFrames };
 }
 
-function load(options: Extract<Order, { type: "load" }>["options"]): Promise<LoadResult> {
+/** Closed loop: callers take the groups that this process leads, in turn. */
+export function load(options: LoadOptions): Promise<LoadResult> {
   const led = groups.filter((group) => group.status().role === "leader");
   return runCallers(options, (payload, caller) => {
     const group = led[caller % led.length];
     return group === undefined ? Promise.reject(new Error("no group is led here")) : group.propose(payload);
   });
 }
-
-function carryOut(order: Order): Promise<unknown> {
-  switch (order.type) {
-    case "open":
-      return open(order);
-    case "start":
-      return start(order);
-    case "arrange":
-      return arrange(order);
-    case "statuses":
-      return Promise.resolve(statuses());
-    case "usage":
-      return Promise.resolve(usage());
-    case "load":
-      return load(order.options);
-  }
-}
-
-takeOrders(carryOut);

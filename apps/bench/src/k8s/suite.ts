@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import type { NodeClient } from "@revoada/node";
-import { EtcdCluster, EtcdProgram } from "../etcd/cluster.ts";
+import { EtcdCluster } from "../etcd/cluster.ts";
 import { Daemons } from "../faces/daemons.ts";
 import { elapsedMs, residentBytesOf } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
@@ -35,7 +35,7 @@ async function perSecond(count: number, call: (index: number) => Promise<unknown
 
 async function etcdWritesPerSecond(): Promise<number> {
   await using cluster = await EtcdCluster.open();
-  const program = new EtcdProgram(cluster);
+  const program = cluster.program();
   await program.members();
   return (await program.load({ callers: 500, payloadBytes, warmUpMs: 1_000, measureMs: 4_000 })).perSecond;
 }

@@ -1,9 +1,9 @@
-import { BareProgram } from "../bare/bare.ts";
-import { EtcdCluster, EtcdProgram } from "../etcd/cluster.ts";
+import { bareProgram } from "../bare/bare.ts";
+import { EtcdCluster } from "../etcd/cluster.ts";
 import type { LoadOptions } from "../load.ts";
 import type { Scope } from "../scope.ts";
 import { takeTurns, type Comparison, type Program } from "../turns.ts";
-import { RaftGroup, RaftProgram } from "./group.ts";
+import { RaftGroup } from "./group.ts";
 
 /** The election timeout of comparisons, etcd's default: all three processes and their callers share the machine's cores. */
 export const comparedTiming: { readonly electionTimeoutMs: number; readonly snapshotIntervalEntries: number } = {
@@ -25,13 +25,9 @@ function commitLoads(quick: boolean): readonly LoadOptions[] {
 /** Measures commit throughput and cost of the bare baseline, this package, and etcd if installed, in turn. */
 export async function measureCommits({ quick, etcd, say }: Scope): Promise<readonly Comparison[]> {
   await using stack = new AsyncDisposableStack();
-  const bare = stack.use(await BareProgram.open());
+  const bare = await bareProgram(stack);
   const group = stack.use(await RaftGroup.open(comparedTiming));
-  const programs: Program[] = [
-    bare,
-    new RaftProgram("leader", group, "leader"),
-    new RaftProgram("follower", group, "follower"),
-  ];
-  if (etcd !== undefined) programs.push(new EtcdProgram(stack.use(await EtcdCluster.open())));
+  const programs: Program[] = [bare, group.program("leader", "leader"), group.program("follower", "follower")];
+  if (etcd !== undefined) programs.push(stack.use(await EtcdCluster.open()).program());
   return await takeTurns(programs, commitLoads(quick), { rounds: quick ? 1 : 3, withinMs }, say);
 }

@@ -2,7 +2,7 @@ import { EtcdCluster } from "../etcd/cluster.ts";
 import { hostMs, pause } from "../host.ts";
 import type { Scope } from "../scope.ts";
 import { longestGap } from "../statistics.ts";
-import { ask, RaftGroup, type GroupMember } from "./group.ts";
+import { RaftGroup, type GroupMember } from "./group.ts";
 
 /** Times without writes, in milliseconds, one for each loss or transfer. */
 export interface FailoverFigures {
@@ -19,28 +19,21 @@ export interface FailoverFigures {
 }
 
 const failoverElectionTimeoutMs = 150;
-/** How often each writer begins a write. */
-const writeEveryMs = 5;
-const writes = { type: "begin-writes", payloadBytes: 256, everyMs: writeEveryMs } as const;
 /** Time for writers to reach a steady rate before the fault. */
 const settleMs = 300;
 
-type Stopped = { readonly acknowledgedMs: readonly number[] };
-
 async function killOnce(group: RaftGroup): Promise<number> {
   const { leader, followers } = await group.whole();
-  for (const follower of followers) await ask(follower, writes);
+  for (const follower of followers) await follower.call("beginWrites");
   // Out of phase with heartbeats, so that rounds differ.
   await pause(settleMs + Math.random() * failoverElectionTimeoutMs);
   const killedMs = hostMs();
-  const gone = leader.worker.kill();
-  const back = followers.map(
-    async (member) => (await ask(member, { type: "next-write", sinceMs: killedMs })) as number,
-  );
+  const gone = leader.kill();
+  const back = followers.map((member) => member.call("nextWrite", killedMs));
   const acknowledgedMs = await Promise.race(back);
   // The other one's answer must not be left waiting.
   await Promise.all(back);
-  for (const follower of followers) await ask(follower, { type: "end-writes" });
+  for (const follower of followers) await follower.call("endWrites");
   await gone;
   await group.restart(leader);
   return acknowledgedMs - killedMs;
@@ -54,20 +47,16 @@ interface Transfer {
 /** Returns undefined if the leader aborted the transfer. */
 async function transferOnce(group: RaftGroup, say: Scope["say"]): Promise<Transfer | undefined> {
   const { leader, followers } = await group.whole();
-  for (const member of group.members) await ask(member, writes);
+  for (const member of group.members) await member.call("beginWrites");
   await pause(settleMs + Math.random() * failoverElectionTimeoutMs);
   const to = followers[Math.floor(Math.random() * followers.length)] as GroupMember;
-  const done = await ask(leader, { type: "transfer", to: to.id }).then(
-    (answer) => answer as { readonly begunMs: number; readonly endedMs: number },
-    (error: unknown) => {
-      say(`a transfer was given up: ${String(error).split("\n")[0]}`);
-      return undefined;
-    },
-  );
+  const done = await leader.call("transfer", to.place.id).catch((error: unknown) => {
+    say(`a transfer was given up: ${String(error).split("\n")[0]}`);
+    return undefined;
+  });
   await pause(settleMs);
   const acknowledged: number[] = [];
-  for (const member of group.members)
-    acknowledged.push(...((await ask(member, { type: "end-writes" })) as Stopped).acknowledgedMs);
+  for (const member of group.members) acknowledged.push(...(await member.call("endWrites")));
   if (done === undefined) return undefined;
   const { begunMs, endedMs } = done;
   return { tookMs: endedMs - begunMs, gapMs: longestGap(acknowledged, begunMs, endedMs + settleMs) };
@@ -75,13 +64,16 @@ async function transferOnce(group: RaftGroup, say: Scope["say"]): Promise<Transf
 
 async function killEtcdOnce(cluster: EtcdCluster): Promise<number> {
   const { leader, followers } = await cluster.whole();
-  await cluster.ask({ type: "connect", endpoints: followers.map(({ endpoint }) => endpoint) });
-  await cluster.ask(writes);
+  await cluster.caller.call(
+    "connect",
+    followers.map(({ endpoint }) => endpoint),
+  );
+  await cluster.caller.call("beginWrites");
   await pause(1000 + Math.random() * 1000);
   const killedMs = hostMs();
   const gone = leader.kill();
-  const acknowledgedMs = (await cluster.ask({ type: "next-write", sinceMs: killedMs })) as number;
-  await cluster.ask({ type: "end-writes" });
+  const acknowledgedMs = await cluster.caller.call("nextWrite", killedMs);
+  await cluster.caller.call("endWrites");
   await gone;
   leader.start();
   return acknowledgedMs - killedMs;

@@ -1,7 +1,7 @@
 import { pause } from "../host.ts";
 import type { Scope } from "../scope.ts";
-import { ask, RaftGroup, type GroupMember, type Restart } from "./group.ts";
-import type { Held } from "./orders.ts";
+import { RaftGroup, type GroupMember, type Restart } from "./group.ts";
+import type { Held } from "./replica.ts";
 
 const growthPayloadBytes = 256;
 /** Entries between compactions, if compaction is on. Equals the package default. */
@@ -43,13 +43,13 @@ export interface CatchUp {
 async function fill(leader: GroupMember, entries: number): Promise<void> {
   for (let left = entries; left > 0; left -= partEntries) {
     const part = Math.min(left, partEntries);
-    await ask(leader, { type: "fill", entries: part, payloadBytes: growthPayloadBytes, callers });
+    await leader.call("fill", part, growthPayloadBytes, callers);
   }
 }
 
-async function weigh({ worker }: GroupMember): Promise<Weight> {
+async function weigh(worker: GroupMember): Promise<Weight> {
   const { residentBytes, peakResidentBytes: peakBytes } = worker;
-  const held = (await worker.ask({ type: "collect" })) as Held;
+  const held = await worker.call("collect");
   return { peakBytes, residentBytes, steadyBytes: worker.residentBytes, ...held };
 }
 
@@ -71,9 +71,9 @@ async function growOnce(entries: number, compacted: boolean): Promise<Growth> {
   const weights = await Promise.all([leader, ...followers].map(weigh));
   const [led, one, other] = weights as [Weight, Weight, Weight];
   const victim = followers[0] as GroupMember;
-  await victim.worker.kill();
+  await victim.kill();
   const restart = await group.restart(victim);
-  const restartedResidentBytes = victim.worker.residentBytes;
+  const restartedResidentBytes = victim.residentBytes;
   return { entries, compacted, leader: led, follower: larger(one, other), restart, restartedResidentBytes };
 }
 
@@ -99,7 +99,7 @@ export async function measureCatchUp({ quick, say }: Scope): Promise<CatchUp> {
   await using group = await RaftGroup.open({ electionTimeoutMs: 1000, snapshotIntervalEntries: 100_000_000 });
   const { leader, followers } = await group.whole();
   const victim = followers[0] as GroupMember;
-  await victim.worker.kill();
+  await victim.kill();
   await fill(leader, entries);
   const { openMs, appliedMs } = await group.restart(victim);
   const tookMs = appliedMs - openMs;

@@ -1,8 +1,8 @@
-import { EtcdCluster, EtcdProgram } from "../etcd/cluster.ts";
+import { EtcdCluster } from "../etcd/cluster.ts";
 import type { Scope } from "../scope.ts";
 import { takeTurns, type Comparison, type Program } from "../turns.ts";
 import { comparedTiming } from "./commits.ts";
-import { RaftGroup, RaftProgram } from "./group.ts";
+import { RaftGroup } from "./group.ts";
 
 const withinMs = 110_000;
 
@@ -12,12 +12,12 @@ export async function measureReads({ quick, etcd, say }: Scope): Promise<readonl
   const group = stack.use(await RaftGroup.open(comparedTiming));
   const leased = stack.use(await RaftGroup.open({ ...comparedTiming, leaseReads: true }));
   const programs: Program[] = [
-    new RaftProgram("leader", group, "leader", true),
-    new RaftProgram("follower", group, "follower", true),
-    new RaftProgram("leader, lease", leased, "leader", true),
-    new RaftProgram("follower, lease", leased, "follower", true),
+    group.program("leader", "leader", true),
+    group.program("follower", "follower", true),
+    leased.program("leader, lease", "leader", true),
+    leased.program("follower, lease", "follower", true),
   ];
-  if (etcd !== undefined) programs.push(new EtcdProgram(stack.use(await EtcdCluster.open()), true));
+  if (etcd !== undefined) programs.push(stack.use(await EtcdCluster.open()).program(true));
   const timing = quick ? { warmUpMs: 200, measureMs: 500 } : { warmUpMs: 400, measureMs: 1200 };
   const loads = [1, 100, 1000].map((callers) => ({ callers, payloadBytes: 0, ...timing }));
   return await takeTurns(programs, loads, { rounds: quick ? 1 : 3, withinMs }, say);

@@ -3,55 +3,55 @@
  * Controlled by its parent over IPC.
  */
 import { raft } from "@revoada/consensus-raft";
-import type { Consensus, Generation, NodeId, ReplicaId } from "@revoada/fabric";
+import type { Consensus, ConsensusStatus, Generation, NodeId, ReplicaId } from "@revoada/fabric";
 import { hostMs, pause } from "../host.ts";
-import { runCallers } from "../load.ts";
-import { takeOrders } from "../processes.ts";
-import { SteadyWriter } from "../steady-writer.ts";
-import { bootstrap, codec, type Layers, openLayers } from "./layers.ts";
+import { bootstrap, codec, layers, meet, type Place } from "../layers.ts";
+import { type LoadOptions, type LoadResult, runCallers } from "../load.ts";
+import { beginSteadyWrites } from "../steady-writer.ts";
 import { CountingMachine } from "./machine.ts";
-import type { Held, Order, ReplicaStatus } from "./orders.ts";
+
+export { open } from "../layers.ts";
+export { endWrites, nextWrite } from "../steady-writer.ts";
+
+/** How a group is run. */
+export interface GroupTiming {
+  readonly electionTimeoutMs: number;
+  /** Defaults to the package's value. */
+  readonly snapshotIntervalEntries?: number;
+  readonly leaseReads?: boolean;
+}
+
+/** Memory retained by a replica's process after garbage collection, in bytes. */
+export interface Held {
+  readonly heapBytes: number;
+  /** Off-heap memory: buffers and native allocations. */
+  readonly externalBytes: number;
+}
 
 const empty = new Uint8Array(0);
 
 const machine = new CountingMachine();
 let consensus: Consensus<Uint8Array, Uint8Array>;
-let layers: Layers;
-let writer: SteadyWriter | undefined;
 let startedMs = 0;
 
-async function open(order: Extract<Order, { type: "open" }>): Promise<unknown> {
-  layers = await openLayers(order.path, order.seed, order.listen);
-  return { id: layers.id, addresses: layers.transport.listening() };
-}
-
-async function start(
-  order: Extract<Order, { type: "start" }>,
+export async function start(
+  founding: boolean,
+  peers: readonly Place[],
+  timing: GroupTiming,
 ): Promise<{ readonly replica: ReplicaId; readonly openMs: number }> {
-  for (const [id, addresses] of order.peers) if (id !== layers.id) layers.transport.setAddresses(id, addresses);
-  const { electionTimeoutMs, snapshotIntervalEntries, leaseReads = false } = order.timing;
-  consensus = raft({
-    ...layers,
-    codec,
-    electionTimeoutMs,
-    leaseReads,
-    ...(snapshotIntervalEntries === undefined ? {} : { snapshotIntervalEntries }),
-    ...(order.founding ? { bootstrap } : {}),
-  });
+  meet(peers);
+  consensus = raft({ ...layers, codec, leaseReads: false, ...timing, ...(founding ? { bootstrap } : {}) });
   startedMs = hostMs();
   await consensus.start(machine);
   return { replica: { id: layers.id, storeId: consensus.status().storeId }, openMs: hostMs() - startedMs };
 }
 
-function status(): ReplicaStatus {
-  const { role, term, firstIndex, lastIndex, commitIndex, appliedIndex, leader, configuration } = consensus.status();
-  const voters = configuration.voters.length;
-  const indexes = { firstIndex, lastIndex, commitIndex, appliedIndex };
-  return { role, term, ...indexes, voters, ...(leader === undefined ? {} : { leader }) };
+export function status(): ConsensusStatus {
+  return consensus.status();
 }
 
 /** Appends the given number of commands with many concurrent callers. */
-async function fill({ entries, payloadBytes, callers }: Extract<Order, { type: "fill" }>): Promise<void> {
+export async function fill(entries: number, payloadBytes: number, callers: number): Promise<void> {
   let left = entries;
   const caller = async (): Promise<void> => {
     const payload = new Uint8Array(payloadBytes).fill(7);
@@ -64,7 +64,7 @@ async function fill({ entries, payloadBytes, callers }: Extract<Order, { type: "
 }
 
 /** Collects twice, because objects freed by the first pass may retain memory until the second. */
-async function collect(): Promise<Held> {
+export async function collect(): Promise<Held> {
   if (globalThis.gc === undefined) throw new Error("this process was not started with --expose-gc");
   for (let time = 1; time <= 2; time += 1) {
     globalThis.gc({ type: "major", execution: "sync", flavor: "last-resort" });
@@ -79,49 +79,27 @@ async function read(): Promise<number> {
   return machine.commands;
 }
 
-async function transfer(to: NodeId): Promise<{ readonly begunMs: number; readonly endedMs: number }> {
+export async function transfer(to: NodeId): Promise<{ readonly begunMs: number; readonly endedMs: number }> {
   const begunMs = hostMs();
   await consensus.transferLeadership(to);
   return { begunMs, endedMs: hostMs() };
 }
 
-async function grow(replicas: readonly ReplicaId[]): Promise<void> {
+export async function grow(replicas: readonly ReplicaId[]): Promise<void> {
   await consensus.propose(empty);
   await consensus.changeVoters({ voters: replicas, learners: [], generation: 1 as Generation });
 }
 
-async function beginWrites({ payloadBytes, everyMs }: Extract<Order, { type: "begin-writes" }>): Promise<void> {
-  const payload = new Uint8Array(payloadBytes).fill(7);
-  writer = new SteadyWriter(() => consensus.propose(payload), everyMs);
+export function beginWrites(): void {
+  beginSteadyWrites((payload) => consensus.propose(payload));
 }
 
-function carryOut(order: Order): Promise<unknown> {
-  switch (order.type) {
-    case "open":
-      return open(order);
-    case "start":
-      return start(order);
-    case "grow":
-      return grow(order.replicas);
-    case "status":
-      return Promise.resolve(status());
-    case "load":
-      return runCallers(order.options, order.reads ? read : (payload) => consensus.propose(payload));
-    case "fill":
-      return fill(order);
-    case "reached":
-      return machine.reached(order.index).then(() => hostMs() - startedMs);
-    case "collect":
-      return collect();
-    case "transfer":
-      return transfer(order.to);
-    case "begin-writes":
-      return beginWrites(order);
-    case "next-write":
-      return writer?.nextAfter(order.sinceMs) ?? Promise.reject(new Error("nobody writes"));
-    case "end-writes":
-      return Promise.resolve(writer?.stop());
-  }
+export function load(options: LoadOptions, reads: boolean): Promise<LoadResult> {
+  return runCallers(options, reads ? read : (payload) => consensus.propose(payload));
 }
 
-takeOrders(carryOut);
+/** The time from the start of the replica until it has applied `index`. */
+export async function reached(index: number): Promise<number> {
+  await machine.reached(index);
+  return hostMs() - startedMs;
+}

@@ -10,35 +10,20 @@ import { fileStore } from "@revoada/catalog/file";
 import { ClusterMachine } from "@revoada/formation";
 import { raft } from "@revoada/consensus-raft";
 import {
-  silentMetrics,
   type ClusterId,
   type Consensus,
+  type ConsensusStatus,
   type Generation,
   type MachineStore,
   type Metrics,
-  type NodeId,
   type ReplicaId,
+  silentMetrics,
 } from "@revoada/fabric";
-import { takeOrders } from "../processes.ts";
-import { bootstrap, codec, type Layers, openLayers } from "../raft/layers.ts";
+import { bootstrap, codec, layers, meet, type Place } from "../layers.ts";
+
+export { open } from "../layers.ts";
 
 export type StoreKind = "memory" | "file";
-
-/** A command for a replica process. */
-export type Order =
-  | { readonly type: "open"; readonly path: string; readonly seed: Uint8Array; readonly store: StoreKind }
-  | { readonly type: "fill"; readonly from: number; readonly to: number }
-  | {
-      readonly type: "start";
-      readonly founding: boolean;
-      readonly peers: readonly (readonly [NodeId, readonly string[]])[];
-    }
-  | { readonly type: "compact" }
-  | { readonly type: "grow"; readonly replicas: readonly ReplicaId[] }
-  | { readonly type: "load"; readonly on: boolean }
-  | { readonly type: "phase"; readonly name: string }
-  | { readonly type: "phases" }
-  | { readonly type: "status" };
 
 /** The duration of a phase and its longest event loop stall. */
 export interface Phase {
@@ -89,7 +74,7 @@ new PerformanceObserver((list) => {
   for (const { duration } of list.getEntries()) longestCollectionMs = Math.max(longestCollectionMs, duration);
 }).observe({ entryTypes: ["gc"] });
 
-function beginPhase(name: string): void {
+export function beginPhase(name: string): void {
   if (phaseName !== "") {
     const sorted = Float64Array.from(stallsMs).toSorted();
     phases.push({
@@ -122,9 +107,7 @@ const metrics: Metrics = {
 };
 
 let consensus: Consensus<Uint8Array, Uint8Array> | undefined;
-let layers: Layers;
 let store: MachineStore;
-let seed: Uint8Array;
 let loading = false;
 
 function running(): Consensus<Uint8Array, Uint8Array> {
@@ -132,15 +115,12 @@ function running(): Consensus<Uint8Array, Uint8Array> {
   return consensus;
 }
 
-async function open(order: Extract<Order, { type: "open" }>): Promise<unknown> {
-  seed = order.seed;
-  store = order.store === "memory" ? memoryStore() : await fileStore({ directory: `${order.path}/store` });
-  layers = await openLayers(order.path, seed);
-  return { id: layers.id, addresses: layers.transport.listening() };
+export async function openStore(kind: StoreKind, directory: string): Promise<void> {
+  store = kind === "memory" ? memoryStore() : await fileStore({ directory });
 }
 
 /** Keys and values as a Kubernetes store has them, but smaller. */
-async function fill(from: number, to: number): Promise<void> {
+export async function fill(from: number, to: number): Promise<void> {
   using catalog = localCatalog({ store: withoutFlush(store) });
   const value = new Uint8Array(64).fill(7);
   const perWrite = 100;
@@ -172,8 +152,8 @@ function withoutFlush(inner: MachineStore): MachineStore {
   };
 }
 
-async function start(order: Extract<Order, { type: "start" }>): Promise<ReplicaId> {
-  for (const [id, addresses] of order.peers) if (id !== layers.id) layers.transport.setAddresses(id, addresses);
+export async function start(founding: boolean, peers: readonly Place[], seed: Uint8Array): Promise<ReplicaId> {
+  meet(peers);
   consensus = raft({
     ...layers,
     codec,
@@ -181,7 +161,7 @@ async function start(order: Extract<Order, { type: "start" }>): Promise<ReplicaI
     electionTimeoutMs: 300,
     snapshotIntervalEntries: intervalEntries,
     limits: { trailingEntries: 10 },
-    ...(order.founding ? { bootstrap } : {}),
+    ...(founding ? { bootstrap } : {}),
   });
   const attestor = blake3Attestor(identityFromSeed(seed));
   await consensus.start(new ClusterMachine({ store, attestor, clusterId, catalog: catalogMachine() }));
@@ -189,7 +169,7 @@ async function start(order: Extract<Order, { type: "start" }>): Promise<ReplicaI
 }
 
 /** Writes until the machine's state is durable without the first entries of the log. */
-async function compact(): Promise<void> {
+export async function compact(): Promise<void> {
   const { firstIndex } = running().status();
   for (let at = 0; at < intervalEntries; at += 100)
     await Promise.all(Array.from({ length: 100 }, () => running().propose(small)));
@@ -205,35 +185,20 @@ async function load(): Promise<void> {
   }
 }
 
-async function carryOut(order: Order): Promise<unknown> {
-  switch (order.type) {
-    case "open":
-      return open(order);
-    case "fill":
-      return fill(order.from, order.to);
-    case "start":
-      return start(order);
-    case "compact":
-      return compact();
-    case "grow": {
-      const [self, ...others] = order.replicas;
-      if (self === undefined) throw new Error("nobody to grow by");
-      return running().changeVoters({ voters: [self], learners: others, generation: 1 as Generation });
-    }
-    case "load":
-      loading = order.on;
-      if (loading) void load().catch((error: unknown) => process.stderr.write(`${String(error)}\n`));
-      return undefined;
-    case "phase":
-      return beginPhase(order.name);
-    case "phases":
-      beginPhase("");
-      return phases.splice(0);
-    case "status": {
-      const { role, term, appliedIndex, firstIndex } = running().status();
-      return { role, term, appliedIndex, firstIndex };
-    }
-  }
+export function setLoad(on: boolean): void {
+  loading = on;
+  if (on) void load().catch((error: unknown) => process.stderr.write(`${String(error)}\n`));
 }
 
-takeOrders(carryOut);
+export async function addLearner(self: ReplicaId, learner: ReplicaId): Promise<void> {
+  await running().changeVoters({ voters: [self], learners: [learner], generation: 1 as Generation });
+}
+
+export function endPhases(): readonly Phase[] {
+  beginPhase("");
+  return phases.splice(0);
+}
+
+export function status(): ConsensusStatus {
+  return running().status();
+}

@@ -1,11 +1,9 @@
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { NodeId, ReplicaId } from "@revoada/fabric";
-import { TemporaryDirectory } from "../leftovers.ts";
-import { Worker } from "../processes.ts";
+import { type GroupNode, NodeGroup } from "../node-group.ts";
 import type { Scope } from "../scope.ts";
-import type { Order, Phase, StoreKind } from "./replica.ts";
+import type { Phase, StoreKind } from "./replica.ts";
+import type * as Replica from "./replica.ts";
 
 /** The phases of a snapshot transfer between two replicas. */
 export interface SnapshotFigures {
@@ -40,40 +38,29 @@ async function until(condition: () => Promise<boolean>, withinMs: number): Promi
 }
 
 async function measure(store: StoreKind, keys: number): Promise<SnapshotFigures> {
-  await using directory = new TemporaryDirectory("snapshot");
-  await using stack = new AsyncDisposableStack();
-  const workers = [0, 1].map(() => stack.use(new Worker(script)));
-  const tell = (at: number, order: Order): Promise<unknown> => (workers[at] as Worker).ask(order);
-  const peers: (readonly [NodeId, readonly string[]])[] = [];
-  for (const at of [0, 1]) {
-    const path = join(directory.path, `node-${at}`);
-    await mkdir(path);
-    const opened = await tell(at, { type: "open", path, seed: new Uint8Array(32).fill(at + 1), store });
-    const { id, addresses } = opened as { readonly id: NodeId; readonly addresses: readonly string[] };
-    peers.push([id, addresses]);
-  }
+  await using group = new NodeGroup<typeof Replica>(script, 2);
+  const [sender, receiver] = group.members as [GroupNode<typeof Replica>, GroupNode<typeof Replica>];
+  await group.each((member) => member.open());
+  await group.each((member) => member.call("openStore", store, join(member.home.directory, "store")));
   // Use batches, so that no command times out on a busy host.
   for (let from = 0; from < keys; from += keysPerOrder)
-    await tell(0, { type: "fill", from, to: Math.min(keys, from + keysPerOrder) });
-  const first = (await tell(0, { type: "start", founding: true, peers })) as ReplicaId;
-  await until(async () => ((await tell(0, { type: "status" })) as { role: string }).role === "leader", 60_000);
-  await tell(0, { type: "phase", name: "idle" });
+    await sender.call("fill", from, Math.min(keys, from + keysPerOrder));
+  const first = await sender.call("start", true, group.places, sender.home.seed);
+  await until(async () => (await sender.call("status")).role === "leader", 60_000);
+  await sender.call("beginPhase", "idle");
   await pause(3000);
-  await tell(0, { type: "phase", name: "saved" });
-  await tell(0, { type: "compact" });
-  const second = (await tell(1, { type: "start", founding: false, peers })) as ReplicaId;
-  await tell(0, { type: "load", on: true });
-  await tell(1, { type: "phase", name: "receive" });
-  await tell(0, { type: "phase", name: "sent" });
-  await tell(0, { type: "grow", replicas: [first, second] });
-  const target = ((await tell(0, { type: "status" })) as { appliedIndex: number }).appliedIndex;
-  await until(
-    async () => ((await tell(1, { type: "status" })) as { appliedIndex: number }).appliedIndex >= target,
-    600_000,
-  );
-  const leader = (await tell(0, { type: "phases" })) as readonly Phase[];
-  await tell(0, { type: "load", on: false });
-  const follower = (await tell(1, { type: "phases" })) as readonly Phase[];
+  await sender.call("beginPhase", "saved");
+  await sender.call("compact");
+  const second = await receiver.call("start", false, group.places, receiver.home.seed);
+  await sender.call("setLoad", true);
+  await receiver.call("beginPhase", "receive");
+  await sender.call("beginPhase", "sent");
+  await sender.call("addLearner", first, second);
+  const { appliedIndex } = await sender.call("status");
+  await until(async () => (await receiver.call("status")).appliedIndex >= appliedIndex, 600_000);
+  const leader = await sender.call("endPhases");
+  await sender.call("setLoad", false);
+  const follower = await receiver.call("endPhases");
   const idle = phaseOf(leader, "idle");
   return {
     store,

@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { RefusalError } from "../processes.ts";
 import type { Group } from "./group.ts";
 import type { Operation, Outcome } from "./judge.ts";
-import { type Member, RefusalError } from "./member.ts";
+import type { Member } from "./member.ts";
 import { registerCount } from "./register-machine.ts";
 
 /** Refusals that say for certain that nothing was appended. */
@@ -101,8 +102,8 @@ export class Clients implements Disposable {
     };
     this.operations.push(operation);
     try {
-      if (reads) Object.assign(operation, await member.ask("read", { key: operation.key }));
-      else Object.assign(operation, await member.ask("write", { id: operation.id, key: operation.key }));
+      if (reads) Object.assign(operation, await member.call("read", operation.key));
+      else operation.ordinal = await member.call("write", { id: operation.id, key: operation.key });
       this.#settle(operation, "acknowledged");
     } catch (error) {
       this.#settle(operation, this.#outcomeOf(error));

@@ -1,9 +1,9 @@
-import { mkdir, rename, stat, writeFile } from "node:fs/promises";
+import { mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { seededRandom } from "@revoada/fabric/memory";
 import { Clients } from "./clients.ts";
 import { Group } from "./group.ts";
-import { CallFault, copyAsAfterPowerCut, fillUp, lostFiles, missing, Mounts, type Need, removeFile } from "./host.ts";
+import { copyAsAfterPowerCut, failCalls, fillUp, lostFiles, missing, Mounts, type Need } from "./host.ts";
 import { judgeTwice } from "./kills.ts";
 import type { Member } from "./member.ts";
 
@@ -55,7 +55,6 @@ interface Fault {
 const imageBytes = 64 * 1024 * 1024;
 const memoryBytes = 24 * 1024 * 1024;
 const leftBytes = 3 * 4096;
-const withinMs = 60_000;
 const powerCuts = 3;
 const imageOf = (directory: string): string => `${directory}.img`;
 
@@ -74,8 +73,12 @@ interface LeaderFault {
   met(leader: Member): string | undefined;
 }
 
-function counter(member: Member, name: string): number {
-  return member.standing?.counters[name] ?? 0;
+/** Evidence of a fault from one of the replica's counters. */
+function counted(counter: string, what: string): LeaderFault["met"] {
+  return ({ standing }) => {
+    const times = standing?.counters[counter] ?? 0;
+    return times > 0 ? `${what} ${times} times` : undefined;
+  };
 }
 
 /** The course of every fault of a leader's disk: it steps down, the others go on, and it heals in the same process. */
@@ -89,16 +92,12 @@ async function playOnLeader(scene: Scene, fault: LeaderFault): ReturnType<Fault[
   const since = (): string => `+${Math.round(performance.now() - beganMs)} ms`;
   await fault.begin(leader, scene);
   report(`  ${since()} the fault is in force on ${leader.name}, which leads`);
-  await group.until(
-    `${leader.name} to step down`,
-    () => (leader.standing?.role === "leader" ? undefined : true),
-    withinMs,
-  );
+  await group.until(`${leader.name} to step down`, () => (leader.standing?.role === "leader" ? undefined : true));
   const steppedDownMs = performance.now() - beganMs;
   report(`  ${since()} ${leader.name} has stepped down`);
   const writesBackMs = (await clients.writesBack(beganMs + steppedDownMs)) - beganMs;
   await clients.acknowledgedMore(100);
-  const met = await group.until("the fault to be met", () => fault.met(leader), withinMs);
+  const met = await group.until("the fault to be met", () => fault.met(leader));
   report(
     `  ${since()} the others go on, writes were back after ${Math.round(writesBackMs)} ms; ${leader.name}: ${met}`,
   );
@@ -109,14 +108,14 @@ async function playOnLeader(scene: Scene, fault: LeaderFault): ReturnType<Fault[
   const healedMs = performance.now() - endedMs;
   report(`  ${since()} ${leader.name} has caught up, ${Math.round(healedMs)} ms after the end of the fault`);
   const findings = leader.pid === pid ? [] : [`${leader.name} is another process`];
-  const { directory } = leader.place;
+  const { directory } = leader.home;
   await group.until("every removed file to be closed", () =>
-    lostFiles(pid ?? 0, directory).length === 0 ? true : undefined,
+    lostFiles(pid, directory).length === 0 ? true : undefined,
   );
   return { findings, figures: { steppedDownMs, writesBackMs, healedMs } };
 }
 
-const ballast = (member: Member): string => join(member.place.directory, "ballast");
+const ballast = (member: Member): string => join(member.home.directory, "ballast");
 
 const full: Fault = {
   name: "full",
@@ -127,12 +126,9 @@ const full: Fault = {
   },
   play: (scene) =>
     playOnLeader(scene, {
-      begin: async (leader) => void (await fillUp(leader.place.directory, ballast(leader), leftBytes)),
-      end: (leader) => removeFile(ballast(leader)),
-      met: (leader) => {
-        const times = counter(leader, "revoada_raft_disk_full_total");
-        return times > 0 ? `no room ${times} times` : undefined;
-      },
+      begin: async (leader) => void (await fillUp(leader.home.directory, ballast(leader), leftBytes)),
+      end: (leader) => rm(ballast(leader)),
+      met: counted("revoada_raft_disk_full_total", "no room"),
     }),
 };
 
@@ -141,20 +137,17 @@ const failingSync: Fault = {
   what: "syncs and writes to files fail with EIO",
   needs: "strace",
   play: async (scene) => {
-    let injected: CallFault | undefined;
+    let release: (() => Promise<void>) | undefined;
     return playOnLeader(scene, {
       begin: async (leader) => {
         const trace = join(scene.directory, "strace.out");
         // The log is written with O_DSYNC, so a failed sync is reported by the write.
         const calls = ["fsync", "fdatasync", "pwrite64", "pwritev"];
-        injected = await CallFault.inject(leader.pid ?? 0, calls, "error=EIO", trace);
-        scene.stack.use(injected);
+        release = await failCalls(leader.pid, calls, "error=EIO", trace);
+        scene.stack.defer(release);
       },
-      end: async () => injected?.release(),
-      met: (leader) => {
-        const times = counter(leader, "revoada_raft_storage_failures_total");
-        return times > 0 ? `its log has failed ${times} times` : undefined;
-      },
+      end: async () => release?.(),
+      met: counted("revoada_raft_storage_failures_total", "its log has failed"),
     });
   },
 };
@@ -166,16 +159,13 @@ const readOnly: Fault = {
   prepare: onImages,
   play: (scene) =>
     playOnLeader(scene, {
-      begin: ({ place }) => scene.mounts.abort(place.directory),
-      end: async ({ place: { directory } }) => {
+      begin: ({ home }) => scene.mounts.abort(home.directory),
+      end: async ({ home: { directory } }) => {
         await scene.mounts.unmount(directory);
         await scene.mounts.check(imageOf(directory));
         await scene.mounts.ext4(imageOf(directory), directory);
       },
-      met: (leader) => {
-        const times = counter(leader, "revoada_raft_storage_failures_total");
-        return times > 0 ? `its log has failed ${times} times` : undefined;
-      },
+      met: counted("revoada_raft_storage_failures_total", "its log has failed"),
     }),
 };
 
@@ -188,10 +178,10 @@ const hung: Fault = {
     let durable = -1;
     return playOnLeader(scene, {
       begin: async (leader) => {
-        await scene.mounts.freeze(leader.place.directory);
+        await scene.mounts.freeze(leader.home.directory);
         durable = leader.standing?.durableIndex ?? -1;
       },
-      end: ({ place }) => scene.mounts.thaw(place.directory),
+      end: ({ home }) => scene.mounts.thaw(home.directory),
       met: ({ standing }) => {
         if (standing === undefined || standing.lastIndex <= standing.durableIndex) return undefined;
         return `${standing.lastIndex - standing.durableIndex} entries wait for the disk, ${standing.durableIndex - durable} were written since`;
@@ -211,16 +201,16 @@ const powerCut: Fault = {
     for (let cut = 1; cut <= powerCuts; cut += 1) {
       await group.whole();
       await clients.acknowledgedMore(200);
-      const canaries = group.members.map(({ place }) => join(place.directory, `canary-${cut}`));
+      const canaries = group.members.map(({ home }) => join(home.directory, `canary-${cut}`));
       await Promise.all(canaries.map((canary) => writeFile(canary, "never synced")));
       const cutMs = performance.now();
       await group.kill(group.members);
-      for (const { place } of group.members) {
-        const image = imageOf(place.directory);
+      for (const { home } of group.members) {
+        const image = imageOf(home.directory);
         await copyAsAfterPowerCut(image, `${image}.after`);
-        await mounts.unmount(place.directory);
+        await mounts.unmount(home.directory);
         await rename(`${image}.after`, image);
-        await mounts.ext4(image, place.directory);
+        await mounts.ext4(image, home.directory);
       }
       const survived = await Promise.all(
         canaries.map((canary) =>
@@ -257,7 +247,7 @@ export async function torturedByDisk(name: string, options: DiskOptions): Promis
   const directories = [1, 2, 3].map((number) => join(directory, `node-${number}`));
   await fault.prepare?.(mounts, directories);
   const settings = { electionTimeoutMs: options.electionTimeoutMs ?? 1000, snapshotIntervalEntries: 500 };
-  const group = new Group({ directory, directories, signal, settings });
+  const group = new Group({ directory, signal, settings });
   // A process that waits for a frozen disk cannot be killed: thaw first. Mounts go last, when no process is left.
   stack.use(group);
   stack.defer(() => mounts.thawAll());

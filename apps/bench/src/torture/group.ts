@@ -1,19 +1,16 @@
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ReplicaId } from "@revoada/fabric";
-import { Member, RefusalError } from "./member.ts";
-import type { Dump, Peers, ReplicaSettings } from "./orders.ts";
+import { RefusalError } from "../processes.ts";
+import { Member } from "./member.ts";
+import type { Dump, ReplicaSettings } from "./worker.ts";
 import { Watch } from "./watch.ts";
 
 export interface GroupOptions {
-  /** For log lines, and for the data unless `directories` says otherwise. Must exist. */
+  /** For log lines and data. Must exist. */
   readonly directory: string;
-  readonly directories?: readonly string[];
   readonly settings?: Partial<ReplicaSettings>;
   readonly signal: AbortSignal;
   readonly execArgv?: readonly string[];
-  /** How long anything may take that is waited for. */
-  readonly withinMs?: number;
 }
 
 const size = 3;
@@ -33,29 +30,22 @@ export class Group implements AsyncDisposable {
   readonly watch: Watch = new Watch();
   readonly members: readonly Member[];
   readonly settings: ReplicaSettings;
-  readonly #withinMs: number;
   readonly #signal: AbortSignal;
   #formed = false;
 
   constructor(options: GroupOptions) {
-    const { directory, directories } = options;
     this.settings = { ...defaultSettings, ...options.settings };
-    this.#withinMs = options.withinMs ?? 60_000;
     this.#signal = options.signal;
     this.members = Array.from({ length: size }, (_, index) => {
-      const name = `node-${index + 1}`;
-      const place = {
-        directory: directories?.[index] ?? join(directory, name),
-        logFile: join(directory, `${name}.log`),
-        seed: new Uint8Array(32).fill(index + 1),
-      };
-      return new Member(name, place, this.watch, options.execArgv);
+      const directory = join(options.directory, `node-${index + 1}`);
+      // Each start takes a new port: the old one may be in use by then.
+      const home = { directory, seed: new Uint8Array(32).fill(index + 1), listen: ["127.0.0.1:0"] };
+      return new Member(home, this.watch, options.execArgv);
     });
   }
 
   /** Founds the group, and resolves once all three vote. */
   async form(): Promise<void> {
-    await Promise.all(this.members.map(({ place }) => mkdir(place.directory, { recursive: true })));
     const replicas = await this.start(this.members);
     await this.#grow(replicas);
     this.#formed = true;
@@ -66,9 +56,9 @@ export class Group implements AsyncDisposable {
   async #grow(replicas: readonly ReplicaId[]): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       const leader = await this.until("a leader that forms the group", () => this.leader());
-      if (leader.standing?.voters === size) return;
+      if (leader.standing?.configuration.voters.length === size) return;
       try {
-        return await leader.ask("grow", { replicas });
+        return await leader.call("grow", replicas);
       } catch (error) {
         if (!(error instanceof RefusalError) || !error.code.startsWith("RAFT_") || attempt === maxFormAttempts)
           throw error;
@@ -78,24 +68,17 @@ export class Group implements AsyncDisposable {
 
   /** Starts the processes of these members and their replicas. */
   async start(members: readonly Member[]): Promise<readonly ReplicaId[]> {
-    await Promise.all(
-      members.map(async (member) => {
-        member.spawn();
-        member.peers = (await member.ask("open", { place: member.place })).peers;
-      }),
-    );
-    const peers: Peers = this.members.flatMap((member) => member.peers);
+    await Promise.all(members.map((member) => member.open()));
+    const peers = this.members.map(({ place }) => place);
     const others = this.members.filter((member) => !members.includes(member) && member.isUp);
-    await Promise.all(others.map((member) => member.ask("peers", { peers })));
+    await Promise.all(others.map((member) => member.call("meet", peers)));
     return Promise.all(
-      members.map((member, index) =>
-        member.ask("start", { founding: !this.#formed && index === 0, peers, settings: this.settings }),
-      ),
+      members.map((member, index) => member.call("start", !this.#formed && index === 0, peers, this.settings)),
     );
   }
 
   /** Resolves with the first answer; looks again whenever a member says something. Fails where a member gave up by itself. */
-  until<T>(what: string, condition: () => T | undefined, withinMs: number = this.#withinMs): Promise<T> {
+  until<T>(what: string, condition: () => T | undefined, withinMs = 60_000): Promise<T> {
     const checked = (): T | undefined => {
       for (const member of this.members) member.check();
       return condition();
@@ -123,7 +106,8 @@ export class Group implements AsyncDisposable {
   #isWhole(committed: number): boolean {
     const formed = this.members.every(({ standing }) => {
       if (standing === undefined || standing.storage !== "ok" || standing.appliedIndex < committed) return false;
-      return standing.voters === size && !standing.joint && ["leader", "follower"].includes(standing.role);
+      const { voters, outgoing } = standing.configuration;
+      return voters.length === size && outgoing === undefined && ["leader", "follower"].includes(standing.role);
     });
     return formed && this.leader() !== undefined;
   }
@@ -137,7 +121,7 @@ export class Group implements AsyncDisposable {
         ? true
         : undefined;
     });
-    const dumps = await Promise.all(this.members.map((member) => member.ask("dump", {})));
+    const dumps = await Promise.all(this.members.map((member) => member.call("dump")));
     if (new Set(dumps.map((dump) => dump.appliedIndex)).size > 1) return this.settled();
     return dumps;
   }

@@ -1,6 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { readdirSync, readlinkSync } from "node:fs";
-import { constants, copyFile, mkdir, open, readFile, rm } from "node:fs/promises";
+import { constants, copyFile, mkdir, open } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { freeBytesAt } from "@revoada/fabric/node";
@@ -166,56 +166,34 @@ export function lostFiles(pid: number, directory: string): readonly string[] {
   return links.filter((link) => link.startsWith(`${directory}/`) && link.endsWith(" (deleted)"));
 }
 
-export async function removeFile(path: string): Promise<void> {
-  await rm(path, { force: true });
-}
-
-/** Makes system calls of a running process fail, for as long as it is attached. */
-export class CallFault {
-  readonly #ended: Promise<void>;
-  readonly #interrupt: () => void;
-  readonly #trace: string;
-
-  private constructor(trace: string, ended: Promise<void>, interrupt: () => void) {
-    this.#trace = trace;
-    this.#ended = ended;
-    this.#interrupt = interrupt;
-  }
-
-  /** Resolves once the fault is in force. `trace` is a file for what strace has seen. */
-  static async inject(pid: number, calls: readonly string[], how: string, trace: string): Promise<CallFault> {
-    const names = calls.join(",");
-    const args = ["-f", "-o", trace, "-e", `trace=${names}`, "-e", `inject=${names}:${how}`, "-p", String(pid)];
-    const child = spawn("strace", args, { stdio: ["ignore", "ignore", "pipe"] });
-    const ended = new Promise<void>((resolve) => {
-      child.once("error", () => resolve());
-      child.once("exit", () => resolve());
+/**
+ * Makes system calls of a running process fail. Resolves once the fault is in force, with a function that ends it and may be called
+ * twice. `trace` is a file for what strace has seen.
+ */
+export async function failCalls(
+  pid: number,
+  calls: readonly string[],
+  how: string,
+  trace: string,
+): Promise<() => Promise<void>> {
+  const names = calls.join(",");
+  const args = ["-f", "-o", trace, "-e", `trace=${names}`, "-e", `inject=${names}:${how}`, "-p", String(pid)];
+  const child = spawn("strace", args, { stdio: ["ignore", "ignore", "pipe"] });
+  const ended = new Promise<void>((resolve) => {
+    child.once("error", () => resolve());
+    child.once("exit", () => resolve());
+  });
+  const attached = new Promise<boolean>((resolve) => {
+    let said = "";
+    child.stderr.on("data", (chunk: Buffer) => {
+      said += chunk.toString("utf8");
+      if (/attached/.test(said)) resolve(true);
     });
-    const attached = new Promise<boolean>((resolve) => {
-      let said = "";
-      child.stderr.on("data", (chunk: Buffer) => {
-        said += chunk.toString("utf8");
-        if (/attached/.test(said)) resolve(true);
-      });
-      void ended.then(() => resolve(false));
-    });
-    const fault = new CallFault(trace, ended, () => void child.kill("SIGINT"));
-    if (!(await attached)) throw new TortureError(`strace could not attach to process ${pid}`);
-    return fault;
-  }
-
-  /** How many calls have failed because of this. */
-  async count(): Promise<number> {
-    return (await readFile(this.#trace, "utf8")).split("(INJECTED)").length - 1;
-  }
-
-  /** Ends the fault; the process goes on. May be called twice. */
-  async release(): Promise<void> {
-    this.#interrupt();
-    await this.#ended;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
-  }
+    void ended.then(() => resolve(false));
+  });
+  if (!(await attached)) throw new TortureError(`strace could not attach to process ${pid}`);
+  return () => {
+    child.kill("SIGINT");
+    return ended;
+  };
 }

@@ -5,7 +5,7 @@ import { percentile } from "../statistics.ts";
 import { Clients } from "./clients.ts";
 import { Group } from "./group.ts";
 import { judge } from "./judge.ts";
-import type { Dump, ReplicaSettings } from "./orders.ts";
+import type { Dump, ReplicaSettings } from "./worker.ts";
 
 export interface KillOptions {
   /** Must exist. The caller cleans it up. */
@@ -123,8 +123,8 @@ function judgeDumps(group: Group, clients: Clients, dumps: readonly Dump[]): rea
 /** The logs of stopped replicas, as an operator would check them. */
 async function verifyLogs(group: Group): Promise<readonly string[]> {
   const found = await Promise.all(
-    group.members.map(async ({ name, place }) => {
-      const { ok, report } = await verifyWal(nodeDisk(place.directory));
+    group.members.map(async ({ name, home }) => {
+      const { ok, report } = await verifyWal(nodeDisk(home.directory));
       return ok ? [] : [`the log of ${name} is ${report.verdict}`];
     }),
   );

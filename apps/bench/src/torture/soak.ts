@@ -2,7 +2,7 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Group } from "./group.ts";
 import type { Member } from "./member.ts";
-import type { Sample } from "./orders.ts";
+import type { Sample } from "./worker.ts";
 import { type Fit, fitLine, judgeSlope } from "./slope.ts";
 
 export interface SoakOptions {
@@ -69,7 +69,7 @@ export async function soak(options: SoakOptions): Promise<SoakFigures> {
   await using group = new Group({ directory, signal, settings, execArgv: ["--expose-gc"] });
   await group.form();
   const leader = await group.until("a leader", () => group.leader());
-  await leader.ask("load", { perSecond: rate });
+  await leader.call("offerLoad", rate);
   const startedMs = performance.now();
   const rounds: (readonly SoakSample[])[] = [];
   for (let round = 1; round <= samples; round += 1) {
@@ -79,20 +79,17 @@ export async function soak(options: SoakOptions): Promise<SoakFigures> {
     const atSeconds = (performance.now() - startedMs) / 1000;
     const taken = await Promise.all(
       group.members.map(async (member) => ({
-        ...(await member.ask("sample", {})),
+        ...(await member.call("sample")),
         atSeconds,
-        directoryBytes: await bytesUnder(member.place.directory),
+        directoryBytes: await bytesUnder(member.home.directory),
       })),
     );
     rounds.push(taken);
     const heaps = taken.map(({ heapBytes }) => (heapBytes / 2 ** 20).toFixed(1)).join(" / ");
     report(`${round}/${samples}: ${taken[0]?.commitIndex ?? 0} committed, heaps ${heaps} MiB`);
   }
-  const roles = group.members.map((member) => (member === leader ? "leader" : "follower"));
-  return summed(
-    rounds,
-    group.members.map(({ name }, index) => ({ name, role: roles[index] ?? "" })),
-  );
+  const roles = group.members.map((member) => ({ name: member.name, role: member === leader ? "leader" : "follower" }));
+  return summed(rounds, roles);
 }
 
 /** Resolves at a time, unless a process gives up before. */
@@ -153,22 +150,11 @@ function figuresOf(name: string, role: string, samples: readonly SoakSample[]): 
   const steady = samples.slice(Math.floor(samples.length * warmUpShare));
   const heap = fitLine(steady.map(({ commitIndex, heapBytes }) => ({ x: commitIndex, y: heapBytes })));
   const resident = fitLine(steady.map(({ commitIndex, residentBytes }) => ({ x: commitIndex, y: residentBytes })));
+  const series = (figure: keyof SoakSample): number[] => steady.map((sample) => sample[figure]);
   const findings = [
-    ...grown(
-      "file descriptors",
-      steady.map(({ descriptors }) => descriptors),
-      transientDescriptors,
-    ),
-    ...grown(
-      "handles",
-      steady.map(({ handles }) => handles),
-      transientDescriptors,
-    ),
-    ...grown(
-      "bytes on disk",
-      steady.map(({ directoryBytes }) => directoryBytes),
-      transientBytes,
-    ),
+    ...grown("file descriptors", series("descriptors"), transientDescriptors),
+    ...grown("handles", series("handles"), transientDescriptors),
+    ...grown("bytes on disk", series("directoryBytes"), transientBytes),
     ...(steady.length < leastSamples
       ? [`${steady.length} samples after warming up, at least ${leastSamples} are needed`]
       : []),

@@ -4,20 +4,56 @@
  */
 import { appendFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { identityFromSeed } from "@revoada/attest-blake3";
 import { raft, walLogStore } from "@revoada/consensus-raft";
 import {
-  isFabricError,
   type Consensus,
+  type ConsensusStatus,
   type Generation,
   type Logger,
   type Metrics,
   type ReplicaId,
+  silentMetrics,
 } from "@revoada/fabric";
-import { nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
-import { tlsTransport } from "@revoada/transport-tls";
-import type { Message, Order, Orders, Peers, Place, ReplicaSettings, Standing } from "./orders.ts";
-import { encodeWrite, RegisterMachine, registerCodec } from "./register-machine.ts";
+import { bootstrap, type Home, layers, meet, open as openLayers, type Place } from "../layers.ts";
+import type { Message } from "../processes.ts";
+import { encodeWrite, type History, registerCodec, RegisterMachine, type Write } from "./register-machine.ts";
+
+export { meet } from "../layers.ts";
+
+/** What a replica is made with. */
+export interface ReplicaSettings {
+  readonly electionTimeoutMs: number;
+  readonly snapshotIntervalEntries: number;
+  readonly segmentBytes: number;
+  readonly allocateBytes: number;
+  /** Of one write. */
+  readonly payloadBytes: number;
+  /** Whether the machine remembers every write, so that the whole history can be judged. */
+  readonly keepsHistory: boolean;
+}
+
+/** All of a machine. */
+export interface Dump extends History {
+  readonly appliedIndex: number;
+}
+
+/** What a process holds after its garbage was collected, and what it has done. */
+export interface Sample {
+  readonly heapBytes: number;
+  readonly residentBytes: number;
+  readonly handles: number;
+  readonly descriptors: number;
+  readonly cpuSeconds: number;
+  readonly commitIndex: number;
+  readonly acknowledged: number;
+  readonly failed: number;
+}
+
+/** A replica's status, pushed on each change. */
+export interface Standing extends ConsensusStatus {
+  /** Counters of the replica since its process began, by name. */
+  readonly counters: Readonly<Record<string, number>>;
+}
 
 /** How often a replica looks whether there is something new to say of itself. */
 const standingMs = 25;
@@ -25,13 +61,9 @@ const standingMs = 25;
 const portionMs = 10;
 const maxUnanswered = 4096;
 
-const clock = systemClock();
-const random = systemRandom();
 const counters: Record<string, number> = {};
-let logFile = "";
-let place: Place;
+const logFile = process.env["TORTURE_LOG_FILE"] ?? "";
 let settings: ReplicaSettings;
-let transport: ReturnType<typeof tlsTransport>;
 let machine: RegisterMachine;
 let consensus: Consensus<Uint8Array, number> | undefined;
 let lastStanding = "";
@@ -39,12 +71,11 @@ let acknowledged = 0;
 let failed = 0;
 
 const metrics: Metrics = {
+  ...silentMetrics,
   count(name, value = 1, labels = {}) {
     const key = [name, ...Object.values(labels)].join(" ");
     counters[key] = (counters[key] ?? 0) + value;
   },
-  gauge() {},
-  observe() {},
 };
 
 function logLine(level: string, message: string, fields: Readonly<Record<string, unknown>> = {}): void {
@@ -66,10 +97,6 @@ const logger: Logger = {
   child: () => logger,
 };
 
-function tell(message: Message): void {
-  if (process.connected) process.send?.(message, undefined, undefined, () => {});
-}
-
 function running(): Consensus<Uint8Array, number> {
   if (consensus === undefined) throw new Error("this replica was not started");
   return consensus;
@@ -78,51 +105,31 @@ function running(): Consensus<Uint8Array, number> {
 /** Says what has changed since it was said last. */
 function tellStanding(): void {
   if (consensus === undefined) return;
-  const status = consensus.status();
-  const { role, term, quorum, storage, firstIndex, lastIndex, durableIndex, commitIndex, appliedIndex } = status;
-  const standing: Standing = {
-    ...{ role, term, quorum, storage, firstIndex, lastIndex, durableIndex, commitIndex, appliedIndex },
-    voters: status.configuration.voters.length,
-    joint: status.configuration.outgoing !== undefined,
-    counters: { ...counters },
-  };
+  const standing: Standing = { ...consensus.status(), counters };
   const text = JSON.stringify(standing);
   if (text === lastStanding) return;
   lastStanding = text;
-  tell({ type: "standing", standing });
+  process.send?.({ type: "event", event: standing } satisfies Message, () => {});
 }
 
-async function open(order: { readonly place: Place }): Promise<{ readonly peers: Peers }> {
-  place = order.place;
-  logFile = place.logFile;
-  transport = tlsTransport({
-    privateKey: place.seed,
-    listen: ["127.0.0.1:0"],
-    admission: () => true,
-    clock,
-    random,
-    logger,
-  });
-  await transport.start();
-  return { peers: [[identityFromSeed(place.seed).id, transport.listening()]] };
+export function open(home: Home): Promise<Place> {
+  return openLayers(home, logger);
 }
 
-function learnPeers(peers: Peers): void {
-  for (const [id, addresses] of peers) if (id !== transport.localId) transport.setAddresses(id, addresses);
-}
-
-async function start(order: Orders["start"]["with"]): Promise<ReplicaId> {
-  settings = order.settings;
-  learnPeers(order.peers);
-  machine = new RegisterMachine({ keepsHistory: settings.keepsHistory });
-  const disk = nodeDisk(place.directory);
+export async function start(founding: boolean, peers: readonly Place[], given: ReplicaSettings): Promise<ReplicaId> {
+  settings = given;
+  meet(peers);
+  machine = new RegisterMachine(settings);
+  const { disk, random, clock } = layers;
   const { electionTimeoutMs, snapshotIntervalEntries, segmentBytes, allocateBytes } = settings;
-  const founding = order.founding
-    ? { bootstrap: (self: ReplicaId) => ({ voters: [self], learners: [], generation: 0 as Generation }) }
-    : {};
   const made = raft<Uint8Array, number>({
-    ...{ id: transport.localId, transport, clock, random, disk, logger, metrics, codec: registerCodec },
-    ...{ electionTimeoutMs, snapshotIntervalEntries, ...founding },
+    ...layers,
+    logger,
+    metrics,
+    codec: registerCodec,
+    electionTimeoutMs,
+    snapshotIntervalEntries,
+    ...(founding ? { bootstrap } : {}),
     logStore: () => walLogStore({ disk, random, clock, logger, metrics, segmentBytes, allocateBytes }),
   });
   await made.start(machine);
@@ -130,15 +137,15 @@ async function start(order: Orders["start"]["with"]): Promise<ReplicaId> {
   made.onChange(tellStanding);
   setInterval(tellStanding, standingMs).unref();
   tellStanding();
-  return { id: transport.localId, storeId: made.status().storeId };
+  return { id: layers.id, storeId: made.status().storeId };
 }
 
 /** An open loop: so many writes per second, whatever becomes of them, within a bound of those that wait. */
-function offerLoad(perSecond: number): void {
-  const startedMs = clock.monotonicMs();
+export function offerLoad(perSecond: number): void {
+  const startedMs = layers.clock.monotonicMs();
   let offered = 0;
   const portion = (): void => {
-    const due = Math.floor(((clock.monotonicMs() - startedMs) * perSecond) / 1000);
+    const due = Math.floor(((layers.clock.monotonicMs() - startedMs) * perSecond) / 1000);
     for (; offered < due && offered - acknowledged - failed < maxUnanswered; offered += 1) {
       const command = encodeWrite({ id: offered + 1, key: offered % 64 }, settings.payloadBytes);
       running()
@@ -152,11 +159,11 @@ function offerLoad(perSecond: number): void {
   setInterval(portion, portionMs);
 }
 
-async function sample(): Promise<Orders["sample"]["answer"]> {
+export async function sample(): Promise<Sample> {
   if (globalThis.gc === undefined) throw new Error("this process was not started with --expose-gc");
   // The second collection frees what the first one's finalizers released.
   globalThis.gc();
-  await new Promise<void>((resolve) => clock.nextTurn(resolve));
+  await new Promise<void>((resolve) => layers.clock.nextTurn(resolve));
   globalThis.gc();
   const memory = process.memoryUsage();
   const used = process.cpuUsage();
@@ -172,46 +179,28 @@ async function sample(): Promise<Orders["sample"]["answer"]> {
   };
 }
 
-async function carryOut(order: Order): Promise<unknown> {
-  switch (order.type) {
-    case "open":
-      return open(order);
-    case "peers":
-      return learnPeers(order.peers);
-    case "start":
-      return start(order);
-    case "grow":
-      return running().changeVoters({ voters: [...order.replicas], learners: [], generation: 1 as Generation });
-    case "write": {
-      const { result } = await running().propose(encodeWrite(order, settings.payloadBytes));
-      return { ordinal: result };
-    }
-    case "read":
-      await running().readBarrier();
-      return machine.read(order.key);
-    case "dump":
-      return { ...machine.history(), appliedIndex: machine.position().index };
-    case "load":
-      return offerLoad(order.perSecond);
-    case "sample":
-      return sample();
-    case "stop":
-      await consensus?.shutdown();
-      await transport.shutdown();
-      return undefined;
-  }
+export async function grow(voters: readonly ReplicaId[]): Promise<void> {
+  await running().changeVoters({ voters, learners: [], generation: 1 as Generation });
 }
 
-process.on("message", ({ id, order }: { readonly id: number; readonly order: Order }) => {
-  carryOut(order).then(
-    (result) => tell({ type: "answer", id, result }),
-    (error: unknown) => {
-      const message =
-        error instanceof Error ? (isFabricError(error) ? error.message : String(error.stack)) : String(error);
-      tell({ type: "refusal", id, code: isFabricError(error) ? error.code : "UNEXPECTED", message });
-    },
-  );
-});
+/** Resolves with the ordinal of the write. */
+export async function write(written: Write): Promise<number> {
+  return (await running().propose(encodeWrite(written, settings.payloadBytes))).result;
+}
+
+export async function read(key: number): Promise<{ readonly value: number; readonly ordinal: number }> {
+  await running().readBarrier();
+  return machine.read(key);
+}
+
+export function dump(): Dump {
+  return { ...machine.history(), appliedIndex: machine.position().index };
+}
+
+export async function stop(): Promise<void> {
+  await consensus?.shutdown();
+  await layers.transport.shutdown();
+}
+
 // Ignore Ctrl-C; the parent handles shutdown.
 process.on("SIGINT", () => {});
-process.on("disconnect", () => process.exit(0));

@@ -2,8 +2,20 @@
 import { randomBytes } from "node:crypto";
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
-import { credentialsOf, type Credentials } from "./certificate.ts";
-import type { Attack, AttackResult, Place } from "./orders.ts";
+import type { Place } from "../layers.ts";
+import type { Credentials } from "./certificate.ts";
+
+/**
+ * `strangers`: hellos from unadmitted keys, and non-TLS bytes. `member`: an admitted key sends random frames over
+ * repeated connections.
+ */
+export type Attack = "strangers" | "member";
+
+/** How much an attacker sent. */
+export interface AttackResult {
+  readonly connections: number;
+  readonly frames: number;
+}
 
 const framesPerConnection = 500;
 const concurrent = 4;
@@ -34,22 +46,14 @@ function closed(socket: Socket): Promise<void> {
 
 /** Attacks until stopped. */
 export class Attacker {
-  readonly #seed: Uint8Array;
-  #credentials: Credentials | undefined;
+  readonly #credentials: Credentials;
   #stopped = false;
-  #running: Promise<unknown> = Promise.resolve();
+  readonly #running: Promise<unknown>;
   #connections = 0;
   #frames = 0;
 
-  constructor(seed: Uint8Array) {
-    this.#seed = seed;
-  }
-
-  async begin(victim: Place, attack: Attack): Promise<void> {
-    this.#credentials ??= await credentialsOf(this.#seed);
-    this.#stopped = false;
-    this.#connections = 0;
-    this.#frames = 0;
+  constructor(credentials: Credentials, victim: Place, attack: Attack) {
+    this.#credentials = credentials;
     const port = Number(victim.addresses[0]?.split(":").at(-1));
     const run = async (number: number): Promise<void> => {
       while (!this.#stopped) {

@@ -6,9 +6,9 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { identityFromSeed } from "@revoada/attest-blake3";
+import type { Place } from "../layers.ts";
 import { credentialsOf, type Credentials } from "./certificate.ts";
 import type { Endpoint } from "./endpoint.ts";
-import type { Place } from "./orders.ts";
 
 const headerBytes = 8;
 

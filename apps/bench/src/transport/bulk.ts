@@ -1,5 +1,5 @@
 import type { Scope } from "../scope.ts";
-import { median } from "../statistics.ts";
+import { medians } from "../statistics.ts";
 import { Pair } from "./pair.ts";
 
 const messages = [65_536, 1_048_576] as const;
@@ -22,17 +22,10 @@ export interface BulkFigures {
 
 async function turn(pair: Pair, messageBytes: number, forMs: number): Promise<BulkStanding> {
   const before = pair.cpuSeconds;
-  const { bytes, tookMs } = await pair.bulk(messageBytes, forMs);
+  const { bytes, tookMs } = await pair.client.call("bulk", messageBytes, forMs);
   return {
     bytesPerSecond: (bytes * 1000) / tookMs,
     cpuSecondsPerGiB: ((pair.cpuSeconds - before) * 2 ** 30) / bytes,
-  };
-}
-
-function standing(turns: readonly BulkStanding[]): BulkStanding {
-  return {
-    bytesPerSecond: median(turns.map(({ bytesPerSecond }) => bytesPerSecond)),
-    cpuSecondsPerGiB: median(turns.map(({ cpuSecondsPerGiB }) => cpuSecondsPerGiB)),
   };
 }
 
@@ -55,6 +48,6 @@ export async function measureBulk({ quick, say }: Scope): Promise<readonly BulkF
   return messages.map((messageBytes, at) => {
     const { transport: ours, bare: plain } = taken[at] as (typeof taken)[number];
     const ratios = ours.map(({ bytesPerSecond }, round) => bytesPerSecond / (plain[round]?.bytesPerSecond ?? 0));
-    return { messageBytes, transport: standing(ours), bare: standing(plain), ratios };
+    return { messageBytes, transport: medians(ours), bare: medians(plain), ratios };
   });
 }

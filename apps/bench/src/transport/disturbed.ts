@@ -1,7 +1,8 @@
 import type { Scope } from "../scope.ts";
-import { median } from "../statistics.ts";
-import type { Attack, AttackResult, PaceResult, Place } from "./orders.ts";
-import { Member, Pair } from "./pair.ts";
+import { median, medians } from "../statistics.ts";
+import type { Attack, AttackResult } from "./attacker.ts";
+import type { PaceResult } from "./member.ts";
+import { type Member, Pair, startMember } from "./pair.ts";
 
 const everyMs = 2;
 
@@ -21,13 +22,6 @@ interface Round {
   readonly during: PaceResult;
 }
 
-const names = ["requests", "failed", "p50Ms", "p99Ms", "worstMs"] as const;
-
-function medians(results: readonly PaceResult[]): PaceResult {
-  const entries = names.map((name) => [name, median(results.map((result) => result[name]))]);
-  return Object.fromEntries(entries) as PaceResult;
-}
-
 function figuresOf(what: string, beside: string, rounds: readonly Round[]): DisturbedFigures {
   return {
     what,
@@ -44,8 +38,11 @@ interface BulkRound extends Round {
 
 /** Runs one round during a bulk transfer, and also returns the transfer's rate. */
 async function besideBulk(pair: Pair, forMs: number): Promise<BulkRound> {
-  const idle = await pair.pace(everyMs, forMs);
-  const [during, { bytes, tookMs }] = await Promise.all([pair.pace(everyMs, forMs), pair.bulk(1_048_576, forMs + 100)]);
+  const idle = await pair.client.call("pace", everyMs, forMs);
+  const [during, { bytes, tookMs }] = await Promise.all([
+    pair.client.call("pace", everyMs, forMs),
+    pair.client.call("bulk", 1_048_576, forMs + 100),
+  ]);
   return { idle, during, bytesPerSecond: (bytes * 1000) / tookMs };
 }
 
@@ -91,24 +88,22 @@ export interface HostileFigures extends DisturbedFigures {
 async function underAttack(pair: Pair, attacker: Member, attack: Attack, scope: Scope): Promise<HostileFigures> {
   const forMs = scope.quick ? 500 : 3000;
   const seed = new Uint8Array(32).fill(attack === "member" ? 3 : 4);
-  const once = async (): Promise<{ readonly during: PaceResult; readonly attempts: AttackResult }> => {
-    await attacker.tell({ type: "attack", seed, victim: pair.place, attack });
-    const during = await pair.pace(everyMs, forMs);
-    return { during, attempts: await attacker.tell<AttackResult>({ type: "end-attack" }) };
-  };
-  await pair.pace(everyMs, forMs);
+
+  await pair.client.call("pace", everyMs, forMs);
   const rounds: Round[] = [];
   const total = { connections: 0, frames: 0 };
-  const before = pair.server.worker.residentBytes;
+  const before = pair.server.residentBytes;
   for (let round = 1; round <= (scope.quick ? 1 : 5); round += 1) {
-    const idle = await pair.pace(everyMs, forMs);
-    const { during, attempts } = await once();
+    const idle = await pair.client.call("pace", everyMs, forMs);
+    await attacker.call("beginAttack", seed, pair.place, attack);
+    const during = await pair.client.call("pace", everyMs, forMs);
+    const attempts = await attacker.call("endAttack");
     rounds.push({ idle, during });
     total.connections += attempts.connections;
     total.frames += attempts.frames;
     scope.say(`${attack}, round ${round}: p99 ${idle.p99Ms.toFixed(2)} ms idle, ${during.p99Ms.toFixed(2)} ms during`);
   }
-  const grownBytes = pair.server.worker.residentBytes - before;
+  const grownBytes = pair.server.residentBytes - before;
   const perSecond = (total.connections * 1000) / (forMs * rounds.length);
   const beside = `${Math.round(perSecond)} connections/s`;
   return { ...figuresOf(attacks[attack], beside, rounds), attack, attempts: total, grownBytes };
@@ -116,9 +111,9 @@ async function underAttack(pair: Pair, attacker: Member, attack: Attack, scope: 
 
 /** Measures a well-behaved peer's requests while a separate process attacks the listener at full speed. */
 export async function measureHostile(scope: Scope): Promise<readonly HostileFigures[]> {
-  await using attacker = new Member();
+  await using attacker = startMember();
   const seed = new Uint8Array(32).fill(3);
-  const member = await attacker.tell<Place>({ type: "open", program: "transport", seed });
+  const member = await attacker.call("open", "transport", seed);
   await using pair = await Pair.open("transport", [member]);
   const figures: HostileFigures[] = [];
   for (const attack of ["strangers", "member"] as const) figures.push(await underAttack(pair, attacker, attack, scope));

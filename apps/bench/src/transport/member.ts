@@ -1,43 +1,87 @@
 /** A process that runs an endpoint of either program, or an attacker. Controlled by its parent over IPC. */
-import { runCallers } from "../load.ts";
-import { takeOrders } from "../processes.ts";
-import { Attacker } from "./attacker.ts";
+import type { Place } from "../layers.ts";
+import { type LoadOptions, type LoadResult, runCallers } from "../load.ts";
+import { distribution } from "../statistics.ts";
+import { type Attack, Attacker, type AttackResult } from "./attacker.ts";
 import { BareEndpoint } from "./bare.ts";
-import { pace, timedBulk, type Endpoint } from "./endpoint.ts";
-import type { Order } from "./orders.ts";
+import { credentialsOf } from "./certificate.ts";
+import type { Endpoint } from "./endpoint.ts";
 import { TransportEndpoint } from "./ours.ts";
 
-let opened: Endpoint | undefined;
-let attacker: Attacker | undefined;
+/** Which of the two programs a process runs. */
+export type ProgramName = "transport" | "bare";
 
-function endpoint(): Endpoint {
-  if (opened === undefined) throw new Error("this end is not open");
-  return opened;
+/** How fast bytes went from one process to the other. */
+export interface BulkResult {
+  readonly bytes: number;
+  readonly tookMs: number;
 }
 
-async function attack({ victim, attack: kind, seed }: Extract<Order, { type: "attack" }>): Promise<void> {
-  attacker = new Attacker(seed);
-  await attacker.begin(victim, kind);
+/** Latencies of requests that were made at a steady pace. */
+export interface PaceResult {
+  readonly requests: number;
+  readonly failed: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+  readonly worstMs: number;
 }
 
-function carryOut(order: Order): Promise<unknown> {
-  switch (order.type) {
-    case "open":
-      opened = order.program === "transport" ? new TransportEndpoint(order.seed) : new BareEndpoint(order.seed);
-      return opened.open();
-    case "meet":
-      return endpoint().meet(order.peers);
-    case "load":
-      return runCallers(order.options, (payload) => endpoint().request(payload));
-    case "bulk":
-      return timedBulk(endpoint(), order.messageBytes, order.forMs);
-    case "pace":
-      return pace(endpoint(), order);
-    case "attack":
-      return attack(order);
-    case "end-attack":
-      return attacker?.end() ?? Promise.reject(new Error("nobody attacks"));
-  }
+let endpoint: Endpoint;
+let attacker: Attacker;
+
+export function open(program: ProgramName, seed: Uint8Array): Promise<Place> {
+  endpoint = program === "transport" ? new TransportEndpoint(seed) : new BareEndpoint(seed);
+  return endpoint.open();
 }
 
-takeOrders(carryOut);
+/** Sets the admitted peers and their addresses. */
+export function meet(peers: readonly Place[]): Promise<void> {
+  return endpoint.meet(peers);
+}
+
+export function load(options: LoadOptions): Promise<LoadResult> {
+  return runCallers(options, (payload) => endpoint.request(payload));
+}
+
+export async function beginAttack(seed: Uint8Array, victim: Place, attack: Attack): Promise<void> {
+  attacker = new Attacker(await credentialsOf(seed), victim, attack);
+}
+
+export function endAttack(): Promise<AttackResult> {
+  return attacker.end();
+}
+
+/** Times a bulk transfer until the peer has acknowledged every byte. */
+export async function bulk(messageBytes: number, forMs: number): Promise<BulkResult> {
+  const beganMs = performance.now();
+  const bytes = await endpoint.bulk(messageBytes, forMs);
+  return { bytes, tookMs: performance.now() - beganMs };
+}
+
+/** Sends requests at a fixed rate, which avoids coordinated omission. */
+export async function pace(everyMs: number, forMs: number): Promise<PaceResult> {
+  const payload = new Uint8Array(256).fill(7);
+  const latencies: number[] = [];
+  let failed = 0;
+  const asked: Promise<void>[] = [];
+  const ask = async (): Promise<void> => {
+    const beganMs = performance.now();
+    try {
+      await endpoint.request(payload);
+      latencies.push(performance.now() - beganMs);
+    } catch {
+      failed += 1;
+    }
+  };
+  await new Promise<void>((resolve) => {
+    const endMs = performance.now() + forMs;
+    const timer = setInterval(() => {
+      if (performance.now() < endMs) return void asked.push(ask());
+      clearInterval(timer);
+      resolve();
+    }, everyMs);
+  });
+  await Promise.all(asked);
+  const { samples, p50, p99, worst } = distribution(latencies);
+  return { requests: samples, failed, p50Ms: p50, p99Ms: p99, worstMs: worst };
+}

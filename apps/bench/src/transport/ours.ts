@@ -1,8 +1,8 @@
 import type { Duplex, Protocol, Transport } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { tlsTransport } from "@revoada/transport-tls";
+import type { Place } from "../layers.ts";
 import type { Endpoint } from "./endpoint.ts";
-import type { Place } from "./orders.ts";
 
 const echo: Protocol = { name: "/bench/echo/1", channel: "consensus" };
 const sink: Protocol = { name: "/bench/sink/1", channel: "bulk" };

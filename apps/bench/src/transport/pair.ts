@@ -1,79 +1,53 @@
-import type { LoadResult } from "../load.ts";
+import type { Place } from "../layers.ts";
+import { startOrDispose } from "../leftovers.ts";
 import { Worker } from "../processes.ts";
 import type { Program } from "../turns.ts";
-import type { BulkResult, Order, PaceResult, Place, ProgramName } from "./orders.ts";
+import type * as End from "./member.ts";
 
 const script = new URL("./member.ts", import.meta.url);
 
-/** A process that takes orders of this suite. */
-export class Member implements AsyncDisposable {
-  readonly worker: Worker;
+export type Member = Worker<typeof End>;
 
-  constructor(nodeArguments: readonly string[] = []) {
-    this.worker = new Worker(script, nodeArguments);
-  }
-
-  tell<Answer>(order: Order): Promise<Answer> {
-    return this.worker.ask(order) as Promise<Answer>;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.worker[Symbol.asyncDispose]();
-  }
+/** Starts a process of this suite. */
+export function startMember(): Member {
+  return new Worker(script);
 }
 
 /** One program in two processes: a server, and a client that asks it. */
 export class Pair implements AsyncDisposable {
-  readonly name: ProgramName;
-  readonly server: Member;
-  readonly client: Member;
-  readonly place: Place;
+  readonly name: End.ProgramName;
+  readonly server: Member = startMember();
+  readonly client: Member = startMember();
+  /** The server's. */
+  place!: Place;
 
-  private constructor(name: ProgramName, server: Member, client: Member, place: Place) {
+  private constructor(name: End.ProgramName) {
     this.name = name;
-    this.server = server;
-    this.client = client;
-    this.place = place;
   }
 
   /** The server also admits `others`. */
-  static async open(name: ProgramName, others: readonly Place[] = []): Promise<Pair> {
-    const members = [new Member(), new Member()] as const;
-    try {
-      const [server, client] = members;
-      const seedOf = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
-      const place = await server.tell<Place>({ type: "open", program: name, seed: seedOf(1) });
-      const from = await client.tell<Place>({ type: "open", program: name, seed: seedOf(2) });
-      await server.tell({ type: "meet", peers: [from, ...others] });
-      await client.tell({ type: "meet", peers: [place] });
-      return new Pair(name, server, client, place);
-    } catch (error) {
-      for (const member of members) await member[Symbol.asyncDispose]();
-      throw error;
-    }
+  static open(name: End.ProgramName, others: readonly Place[] = []): Promise<Pair> {
+    return startOrDispose(new Pair(name), async (pair) => {
+      pair.place = await pair.server.call("open", name, new Uint8Array(32).fill(1));
+      const from = await pair.client.call("open", name, new Uint8Array(32).fill(2));
+      await pair.server.call("meet", [from, ...others]);
+      await pair.client.call("meet", [pair.place]);
+    });
   }
 
   /** Wraps the pair as a program for interleaved measurement. */
   program(): Program {
     return {
       name: this.name,
-      members: () => Promise.resolve([this.server.worker]),
-      caller: this.client.worker,
-      load: (options) => this.client.tell<LoadResult>({ type: "load", options }),
+      members: () => Promise.resolve([this.server]),
+      caller: this.client,
+      load: (options) => this.client.call("load", options),
     };
-  }
-
-  bulk(messageBytes: number, forMs: number): Promise<BulkResult> {
-    return this.client.tell({ type: "bulk", messageBytes, forMs });
-  }
-
-  pace(everyMs: number, forMs: number): Promise<PaceResult> {
-    return this.client.tell({ type: "pace", everyMs, forMs, payloadBytes: 256 });
   }
 
   /** CPU seconds of both processes together. */
   get cpuSeconds(): number {
-    return this.server.worker.cpuSeconds + this.client.worker.cpuSeconds;
+    return this.server.cpuSeconds + this.client.cpuSeconds;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
