@@ -74,19 +74,11 @@ export function parseCommand(args: readonly string[]): Command {
   } catch (error) {
     throw new UsageError((error as Error).message, { cause: error });
   }
-  const { quick, rounds, only, json, plots, report, from, "limit-seconds": limit } = parsed.values;
+  const { rounds, only, "limit-seconds": limit, ...given } = parsed.values;
   const limitMs = Number(limit) * 1000;
   if (!(limitMs > 0)) throw new UsageError(`--limit-seconds is ${JSON.stringify(limit)}, expected a number above 0`);
   if (rounds !== undefined && !/^[1-9]\d*$/.test(rounds))
     throw new UsageError(`--rounds is ${JSON.stringify(rounds)}, expected a whole number above 0`);
-  return {
-    sections: sectionsOf(parsed.positionals, only),
-    quick,
-    limitMs,
-    ...(rounds === undefined ? {} : { rounds: Number(rounds) }),
-    ...(json === undefined ? {} : { json }),
-    ...(plots === undefined ? {} : { plots }),
-    ...(report === undefined ? {} : { report }),
-    ...(from === undefined ? {} : { from }),
-  };
+  const sections = sectionsOf(parsed.positionals, only);
+  return { ...given, sections, limitMs, ...(rounds === undefined ? {} : { rounds: Number(rounds) }) };
 }

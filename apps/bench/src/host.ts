@@ -1,4 +1,4 @@
-/** Process statistics and clocks of the host. */
+/** Process statistics, clocks and output of the host. */
 import { readFileSync } from "node:fs";
 
 /** Linux reports CPU time to user space in hundredths of a second, regardless of the kernel tick. */
@@ -69,4 +69,9 @@ export async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
   await work();
   return performance.now() - startMs;
+}
+
+/** Prints a line. */
+export function say(line: string): void {
+  process.stdout.write(`${line}\n`);
 }

@@ -33,15 +33,20 @@ export class TemporaryDirectory implements AsyncDisposable {
   }
 }
 
-/** Ends every process and removes every directory that is left. */
-function clearLeftovers(): void {
-  for (const end of endings) {
+/** Runs cleanup steps, ignoring failures. */
+export function attempt(...steps: readonly (() => unknown)[]): void {
+  for (const step of steps) {
     try {
-      end();
+      step();
     } catch {
-      // Already exited.
+      // Already removed, or never created.
     }
   }
+}
+
+/** Ends every process and removes every directory that is left. */
+function clearLeftovers(): void {
+  attempt(...endings);
   endings.clear();
   for (const path of directories) rmSync(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 });
   directories.clear();

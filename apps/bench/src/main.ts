@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { etcdVersion } from "./etcd/cluster.ts";
 import { serfVersion } from "./gossip/serf.ts";
 import { parseFigures, type Conditions, type Figures } from "./figures.ts";
-import { fileSystemOf } from "./host.ts";
+import { fileSystemOf, say } from "./host.ts";
 import { boundRun } from "./leftovers.ts";
 import { parseCommand, usage, UsageError, type Command } from "./command.ts";
 import { plotsOf } from "./plots.ts";
@@ -16,10 +16,6 @@ import { renderReport } from "./report.ts";
 import { measureSection } from "./sections.ts";
 import type { Scope } from "./scope.ts";
 import { tablesOf } from "./tables.ts";
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
 
 function conditionsNow({ quick, etcd, serf }: Scope): Omit<Conditions, "tookSeconds"> {
   return {
@@ -100,7 +96,7 @@ class Run {
   deliver(): void {
     const { plots, report } = this.#command;
     const tables = tablesOf(this.figures);
-    for (const { caption, markdown } of tables) if (markdown !== undefined) say(`\n${caption}\n\n${markdown}`);
+    for (const [caption, markdown] of tables) if (markdown !== undefined) say(`\n${caption}\n\n${markdown}`);
     say("");
     writeFigures(this.figures, this.#command);
     if (plots !== undefined) {

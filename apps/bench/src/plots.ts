@@ -2,79 +2,61 @@
 import type { Figures } from "./figures.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
 import type { SimulatedSize } from "./gossip/spread.ts";
-import type { MasterFigures } from "./masters.ts";
+import type { MasterFigures } from "./losses.ts";
 import type { FailoverFigures } from "./raft/failover.ts";
 import type { Growth } from "./raft/growth.ts";
 import { lineChart, stripChart, type Panel, type Series } from "./svg/chart.ts";
 import { payloadName } from "./table.ts";
-import type { Comparison, Standing } from "./turns.ts";
+import type { Comparison } from "./turns.ts";
 
 const callersAxis = { label: "callers, each with one operation out", kind: "log" } as const;
-/** Each program's mark, consistent across plots. */
-const kinds: Readonly<Record<string, number>> = {
-  leader: 0,
-  follower: 1,
-  bare: 2,
-  etcd: 3,
-  // Marks can be reused, because no plot shows both the bare baseline and leases.
-  "leader, lease": 2,
-  "follower, lease": 4,
-};
-const names: Readonly<Record<string, string>> = {
-  leader: "callers on the leader",
-  follower: "callers on a follower",
-  bare: "bare program",
-  etcd: "etcd",
-  "leader, lease": "leader, lease",
-  "follower, lease": "follower, lease",
-};
+type Legend = readonly { readonly key: string; readonly name: string; readonly kind: number }[];
 
-function seriesOf(comparisons: readonly Comparison[], value: (standing: Standing) => number): readonly Series[] {
-  const present = Object.keys(names).filter((name) => comparisons.some(({ standings }) => name in standings));
-  return present.map((name) => ({
-    name: names[name] as string,
-    kind: kinds[name] as number,
+/** Each program's name and mark, consistent across plots. */
+const raftLegend: Legend = [
+  { key: "leader", name: "callers on the leader", kind: 0 },
+  { key: "follower", name: "callers on a follower", kind: 1 },
+  { key: "bare", name: "bare program", kind: 2 },
+  { key: "etcd", name: "etcd", kind: 3 },
+  // Marks can be reused, because no plot shows both the bare baseline and leases.
+  { key: "leader, lease", name: "leader, lease", kind: 2 },
+  { key: "follower, lease", name: "follower, lease", kind: 4 },
+];
+const transportLegend: Legend = [
+  { key: "transport", name: "this package", kind: 0 },
+  { key: "bare", name: "bare TLS", kind: 2 },
+];
+
+type Plotted = "perSecond" | "p50Ms" | "p99Ms" | "p999Ms";
+
+function seriesOf(comparisons: readonly Comparison[], plotted: Plotted, legend = raftLegend): readonly Series[] {
+  const present = legend.filter(({ key }) => comparisons.some(({ standings }) => key in standings));
+  return present.map(({ key, name, kind }) => ({
+    name,
+    kind,
     points: comparisons.flatMap(({ callers, standings }) => {
-      const standing = standings[name];
-      return standing === undefined ? [] : [[callers, value(standing)] as const];
+      const standing = standings[key];
+      return standing === undefined ? [] : [[callers, standing[plotted]] as const];
     }),
   }));
 }
 
-function payloadsOf(commits: readonly Comparison[]): readonly number[] {
-  return [...new Set(commits.map(({ payloadBytes }) => payloadBytes))];
-}
-
-function commitsChart(commits: readonly Comparison[]): string {
-  const panels: Panel[] = payloadsOf(commits).map((payloadBytes) => ({
+/** Operations per second, with a panel for each size of payload. */
+function ratesChart(title: string, comparisons: readonly Comparison[], label: string, legend: Legend): string {
+  const panels = [...Map.groupBy(comparisons, (each) => each.payloadBytes)].map(([payloadBytes, ofSize]) => ({
     title: payloadName(payloadBytes),
-    series: seriesOf(
-      commits.filter((each) => each.payloadBytes === payloadBytes),
-      ({ perSecond }) => perSecond,
-    ),
+    series: seriesOf(ofSize, "perSecond", legend),
   }));
-  return lineChart({
-    title: "Commits per second, three processes, every write synced",
-    x: callersAxis,
-    y: { label: "commits per second", kind: "log" },
-    panels,
-  });
+  return lineChart({ title, x: callersAxis, y: { label, kind: "log" }, panels });
 }
 
 function latencyChart(title: string, comparisons: readonly Comparison[]): string {
-  const panel = (name: string, value: (standing: Standing) => number): Panel => ({
-    title: name,
-    series: seriesOf(comparisons, value),
-  });
+  const panel = (name: string, plotted: Plotted): Panel => ({ title: name, series: seriesOf(comparisons, plotted) });
   return lineChart({
     title,
     x: callersAxis,
     y: { label: "milliseconds", kind: "log" },
-    panels: [
-      panel("p50", ({ p50Ms }) => p50Ms),
-      panel("p99", ({ p99Ms }) => p99Ms),
-      panel("p99.9", ({ p999Ms }) => p999Ms),
-    ],
+    panels: [panel("p50", "p50Ms"), panel("p99", "p99Ms"), panel("p99.9", "p999Ms")],
   });
 }
 
@@ -83,7 +65,7 @@ function readsChart(reads: readonly Comparison[]): string {
     title: "Linearizable reads",
     x: callersAxis,
     y: { label: "reads per second", kind: "log" },
-    panels: [{ title: "", series: seriesOf(reads, ({ perSecond }) => perSecond) }],
+    panels: [{ title: "", series: seriesOf(reads, "perSecond") }],
   });
 }
 
@@ -99,65 +81,34 @@ function failoverChart({ killedMs, transferGapMs, etcdKilledMs }: FailoverFigure
   });
 }
 
+function growthSeries(growth: readonly Growth[], value: (growth: Growth) => number): readonly Series[] {
+  return [true, false].map((compacted) => ({
+    name: compacted ? "compacted every 10,000 entries" : "never compacted",
+    kind: compacted ? 0 : 1,
+    points: growth.filter((each) => each.compacted === compacted).map((each) => [each.entries, value(each)] as const),
+  }));
+}
+
 function growthChart(growth: readonly Growth[]): string {
-  const series = (value: (growth: Growth) => number): readonly Series[] =>
-    [true, false].map((compacted) => ({
-      name: compacted ? "compacted every 10,000 entries" : "never compacted",
-      kind: compacted ? 0 : 1,
-      points: growth.filter((each) => each.compacted === compacted).map((each) => [each.entries, value(each)] as const),
-    }));
   return lineChart({
     title: "Restart of a member, until everything is applied",
     x: { label: "entries of 256 B", kind: "log" },
     y: { label: "milliseconds", kind: "log" },
-    panels: [{ title: "", series: series(({ restart }) => restart.appliedMs) }],
+    panels: [{ title: "", series: growthSeries(growth, ({ restart }) => restart.appliedMs) }],
   });
 }
 
 function memoryChart(growth: readonly Growth[]): string {
-  const series = (compacted: boolean, value: (growth: Growth) => number): Series => ({
-    name: compacted ? "compacted every 10,000 entries" : "never compacted",
-    kind: compacted ? 0 : 1,
-    points: growth
-      .filter((each) => each.compacted === compacted)
-      .map((each) => [each.entries, value(each) / 2 ** 20] as const),
-  });
-  const both = (value: (growth: Growth) => number): readonly Series[] => [series(true, value), series(false, value)];
+  const largest = (of: "steadyBytes" | "peakBytes"): readonly Series[] =>
+    growthSeries(growth, ({ leader, follower }) => Math.max(leader[of], follower[of]) / 2 ** 20);
   return lineChart({
     title: "Resident memory of the largest member",
     x: { label: "entries of 256 B", kind: "log" },
     y: { label: "MiB", kind: "linear" },
     panels: [
-      {
-        title: "after collections",
-        series: both(({ leader, follower }) => Math.max(leader.steadyBytes, follower.steadyBytes)),
-      },
-      { title: "peak", series: both(({ leader, follower }) => Math.max(leader.peakBytes, follower.peakBytes)) },
+      { title: "after collections", series: largest("steadyBytes") },
+      { title: "peak", series: largest("peakBytes") },
     ],
-  });
-}
-
-const transportNames = [
-  { key: "transport", name: "this package", kind: 0 },
-  { key: "bare", name: "bare TLS", kind: 2 },
-] as const;
-
-function requestsChart(requests: readonly Comparison[]): string {
-  const panels: Panel[] = payloadsOf(requests).map((payloadBytes) => ({
-    title: payloadName(payloadBytes),
-    series: transportNames.map(({ key, name, kind }) => ({
-      name,
-      kind,
-      points: requests
-        .filter((each) => each.payloadBytes === payloadBytes)
-        .map(({ callers, standings }) => [callers, standings[key]?.perSecond ?? Number.NaN] as const),
-    })),
-  }));
-  return lineChart({
-    title: "Requests per second over one connection between two processes",
-    x: callersAxis,
-    y: { label: "requests per second", kind: "log" },
-    panels,
   });
 }
 
@@ -220,27 +171,37 @@ function spreadChart(sizes: readonly SimulatedSize[]): string {
   });
 }
 
+/** The alternative text of each plot, by file name. */
+export const plotTexts = {
+  "commits.svg": "Commits per second by callers, for three sizes of payload",
+  "latency.svg": "Latency of a commit by callers",
+  "reads.svg": "Linearizable reads per second by callers",
+  "failover.svg": "Times without writes",
+  "restart.svg": "Restart of a member by entries",
+  "memory.svg": "Resident memory by entries",
+  "masters.svg": "Times until a lost master was replaced",
+  "requests.svg": "Requests per second by callers, for three sizes of payload",
+  "detection.svg": "Times until a death is known, and until news is everywhere",
+  "spread.svg": "Share of the nodes that know, by rounds, for three shares of lost frames",
+};
+
+export type PlotName = keyof typeof plotTexts;
+
 /** All plots by file name. Undefined for those without data. */
-export function plotsOf({
-  commits,
-  reads,
-  failover,
-  growth,
-  masters,
-  requests,
-  detection,
-  spread,
-}: Figures): Readonly<Record<string, string | undefined>> {
+export function plotsOf(figures: Figures): Readonly<Record<PlotName, string | undefined>> {
+  const { commits, reads, failover, growth, masters, requests, detection, spread } = figures;
+  const commitsTitle = "Commits per second, three processes, every write synced";
+  const requestsTitle = "Requests per second over one connection between two processes";
   const middle = commits?.filter(({ payloadBytes }) => payloadBytes === 256);
   return {
-    "commits.svg": commits && commitsChart(commits),
+    "commits.svg": commits && ratesChart(commitsTitle, commits, "commits per second", raftLegend),
     "latency.svg": middle && latencyChart("Latency of a commit of 256 B", middle),
     "reads.svg": reads && readsChart(reads),
     "failover.svg": failover && failoverChart(failover),
     "masters.svg": masters && mastersChart(masters),
     "restart.svg": growth && growthChart(growth),
     "memory.svg": growth && memoryChart(growth),
-    "requests.svg": requests && requestsChart(requests),
+    "requests.svg": requests && ratesChart(requestsTitle, requests, "requests per second", transportLegend),
     "detection.svg": detection && detectionChart(detection),
     "spread.svg": spread && spreadChart(spread),
   };

@@ -1,3 +1,4 @@
+import { plotTexts } from "./plots.ts";
 import type { NamedTable } from "./tables.ts";
 
 const introduction =
@@ -5,10 +6,10 @@ const introduction =
 
 /** Renders the measured tables and their plots as a Markdown page. */
 export function renderReport(tables: readonly NamedTable[]): string {
-  const sections = tables.flatMap(({ caption, markdown, pictures = [] }) =>
+  const sections = tables.flatMap(([caption, markdown, ...plots]) =>
     markdown === undefined
       ? []
-      : [`## ${caption}`, markdown, ...pictures.map(([file, alternative]) => `![${alternative}](plots/${file})`)],
+      : [`## ${caption}`, markdown, ...plots.map((file) => `![${plotTexts[file]}](plots/${file})`)],
   );
   return `${["# Results", introduction, ...sections].join("\n\n")}\n`;
 }

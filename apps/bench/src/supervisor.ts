@@ -9,7 +9,7 @@ import { elapsedMs } from "./host.ts";
 import { TemporaryDirectory } from "./leftovers.ts";
 import type { Scope } from "./scope.ts";
 import { median } from "./statistics.ts";
-import { figure, markdownTable, ratio } from "./table.ts";
+import { figure, markdownTable, ratio, words } from "./table.ts";
 
 const processes = 100;
 const configuration = `[supervisord]
@@ -81,5 +81,5 @@ export async function measure({ quick }: Scope): Promise<string> {
     }
     rows.push([name, figure(median(ours), 1), figure(median(theirs), 1), ratio(median(ours) / median(theirs))]);
   }
-  return markdownTable([{ heading: "call", words: true }, "face, median ms", "supervisord, median ms", "ratio"], rows);
+  return markdownTable([words("call"), "face, median ms", "supervisord, median ms", "ratio"], rows);
 }

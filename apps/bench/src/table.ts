@@ -3,6 +3,11 @@ import { median } from "./statistics.ts";
 /** A column: its heading, and whether its cells are words rather than figures. */
 export type Column = string | { readonly heading: string; readonly words: true };
 
+/** A column of words. */
+export function words(heading: string): Column {
+  return { heading, words: true };
+}
+
 /** A table in Markdown. */
 export function markdownTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string {
   const headings = columns.map((column) => (typeof column === "string" ? column : column.heading));
@@ -10,6 +15,16 @@ export function markdownTable(columns: readonly Column[], rows: readonly (readon
   const lines = [`| ${headings.join(" | ")} |`, `|${rule.join("|")}|`];
   for (const row of rows) lines.push(`| ${row.join(" | ")} |`);
   return lines.join("\n");
+}
+
+/** A table with a row for each item, from the heading and the cell of each column. */
+export function tableBy<Item>(
+  items: readonly Item[],
+  columns: readonly (readonly [Column, (item: Item) => string])[],
+): string {
+  const headings = columns.map(([heading]) => heading);
+  const rows = items.map((item) => columns.map(([, cell]) => cell(item)));
+  return markdownTable(headings, rows);
 }
 
 /** Formats a number with thousands separators, or a dash if it was not measured. */

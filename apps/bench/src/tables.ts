@@ -6,17 +6,15 @@ import type { Conditions, Figures } from "./figures.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
 import type { SimulatedSize } from "./gossip/spread.ts";
 import { groupsTable } from "./groups/groups.ts";
-import type { Loss, LossFigures } from "./losses.ts";
-import type { MasterFigures } from "./masters.ts";
+import type { Loss, LossFigures, MasterFigures } from "./losses.ts";
+import type { PlotName } from "./plots.ts";
 import type { SnapshotFigures } from "./snapshot/snapshot.ts";
 import type { FailoverFigures } from "./raft/failover.ts";
 import type { CatchUp, Growth, Weight } from "./raft/growth.ts";
 import { distribution } from "./statistics.ts";
-import { figure, markdownTable, mebibytes, milliseconds, payloadName, ratio } from "./table.ts";
+import { figure, markdownTable, mebibytes, milliseconds, payloadName, ratio, tableBy, words } from "./table.ts";
 import { bulkTable, channelsTable, hostileTable, requestsTable } from "./transport/tables.ts";
 import type { Comparison, Standing } from "./turns.ts";
-
-const words = (heading: string) => ({ heading, words: true }) as const;
 
 function perSecond(standing: Standing | undefined): string {
   return standing === undefined ? "no etcd" : figure(standing.perSecond);
@@ -113,27 +111,23 @@ function readsTable(reads: readonly Comparison[]): string {
   return markdownTable(["callers", ...names, "leader to etcd", "follower to etcd"], rows);
 }
 
-function failoverTable({
-  killedMs,
-  transferMs,
-  transferGapMs,
-  transfersRefused,
-  etcdKilledMs,
-}: FailoverFigures): string {
-  const row = (what: string, samples: readonly number[] | undefined): readonly string[] => {
-    if (samples === undefined) return [what, "no etcd", "–", "–", "–", "–"];
-    const { p50, p90, p99, worst } = distribution(samples);
-    return [what, figure(samples.length), ...[p50, p90, p99, worst].map(milliseconds)];
-  };
-  const table = markdownTable(
-    [words("what"), "times", "p50", "p90", "p99", "longest"],
-    [
-      row("leader killed → next write", killedMs),
-      row("planned transfer, until done", transferMs),
-      row("planned transfer, longest time without a write", transferGapMs),
-      row("etcd: leader killed → next write", etcdKilledMs),
-    ],
-  );
+/** A row for each series of durations. `absent` stands for a program that was not installed. */
+function durationsTable(absent: string, series: Readonly<Record<string, readonly number[] | undefined>>): string {
+  const rows = Object.entries(series).map(([what, samples]) => {
+    const { p50, p90, p99, worst } = distribution(samples ?? []);
+    return [what, samples === undefined ? absent : figure(samples.length), ...[p50, p90, p99, worst].map(milliseconds)];
+  });
+  return markdownTable([words("what"), "times", "p50", "p90", "p99", "longest"], rows);
+}
+
+function failoverTable(figures: FailoverFigures): string {
+  const { killedMs, transferMs, transferGapMs, transfersRefused, etcdKilledMs } = figures;
+  const table = durationsTable("no etcd", {
+    "leader killed → next write": killedMs,
+    "planned transfer, until done": transferMs,
+    "planned transfer, longest time without a write": transferGapMs,
+    "etcd: leader killed → next write": etcdKilledMs,
+  });
   return transfersRefused > 0
     ? `${table}\n\nTransfers that the leader gave up, and that were asked for again: ${transfersRefused}.`
     : table;
@@ -144,29 +138,19 @@ function weightOf({ peakBytes, residentBytes, steadyBytes }: Weight): string {
 }
 
 function growthTable(growth: readonly Growth[]): string {
-  const rows = growth.map((each) => [
-    figure(each.entries),
-    each.compacted ? "every 10,000" : "never",
-    weightOf(each.leader),
-    weightOf(each.follower),
-    `${mebibytes(each.leader.heapBytes)} + ${mebibytes(each.leader.externalBytes)}`,
-    milliseconds(each.restart.openMs),
-    milliseconds(each.restart.appliedMs),
-    mebibytes(each.restartedResidentBytes),
-  ]);
-  return markdownTable(
+  return tableBy(growth, [
+    ["entries", (each) => figure(each.entries)],
+    [words("compacted"), (each) => (each.compacted ? "every 10,000" : "never")],
+    ["RSS: leader", (each) => weightOf(each.leader)],
+    ["follower", (each) => weightOf(each.follower)],
     [
-      "entries",
-      words("compacted"),
-      "RSS: leader",
-      "follower",
       "leader: heap + external",
-      "restart: log open",
-      "all applied",
-      "RSS then",
+      (each) => `${mebibytes(each.leader.heapBytes)} + ${mebibytes(each.leader.externalBytes)}`,
     ],
-    rows,
-  );
+    ["restart: log open", (each) => milliseconds(each.restart.openMs)],
+    ["all applied", (each) => milliseconds(each.restart.appliedMs)],
+    ["RSS then", (each) => mebibytes(each.restartedResidentBytes)],
+  ]);
 }
 
 function catchUpTable({ entries, payloadBytes, tookMs, entriesPerSecond }: CatchUp): string {
@@ -227,21 +211,13 @@ function snapshotsTable(snapshots: readonly SnapshotFigures[]): string {
 
 function detectionTable(figures: DetectionFigures): string {
   const { killedMs, silentMs, backMs, newsMs, restCoreShare, restBytesPerSecond, serf } = figures;
-  const row = (what: string, samples: readonly number[] | undefined): readonly string[] => {
-    if (samples === undefined) return [what, "no serf", "–", "–", "–", "–"];
-    const { p50, p90, p99, worst } = distribution(samples);
-    return [what, figure(samples.length), ...[p50, p90, p99, worst].map(milliseconds)];
-  };
-  const table = markdownTable(
-    [words("what"), "times", "p50", "p90", "p99", "longest"],
-    [
-      row("`SIGKILL` → known dead by the four others", killedMs),
-      row("`SIGSTOP` → known dead by the four others", silentMs),
-      row("`SIGCONT` of one taken for dead → alive for all", backMs),
-      row("a value is set → the four others have it", newsMs),
-      row("serf, three agents: `SIGKILL` → failed for both others", serf?.killedMs),
-    ],
-  );
+  const table = durationsTable("no serf", {
+    "`SIGKILL` → known dead by the four others": killedMs,
+    "`SIGSTOP` → known dead by the four others": silentMs,
+    "`SIGCONT` of one taken for dead → alive for all": backMs,
+    "a value is set → the four others have it": newsMs,
+    "serf, three agents: `SIGKILL` → failed for both others": serf?.killedMs,
+  });
   const ours = distribution(killedMs).p50;
   const beside = serf === undefined ? "" : ` serf takes ${ratio(distribution(serf.killedMs).p50 / ours)} as long.`;
   const cost = `At rest each of the five takes ${figure(restCoreShare * 100, 1)} % of a core, and its gossip sends ${figure(restBytesPerSecond / 1_000, 1)} kB/s.`;
@@ -265,101 +241,39 @@ function spreadTable(sizes: readonly SimulatedSize[]): string {
   return markdownTable([...columns, "idle: signs of life, B/s per node", "state, B/s"], rows);
 }
 
-/** A table that stands in the page under a name of its own, and the pictures below it. */
-export interface NamedTable {
-  readonly name: string;
-  readonly caption: string;
-  /** Undefined if nothing was measured. */
-  readonly markdown: string | undefined;
-  readonly pictures?: readonly (readonly [file: string, alternative: string])[];
-}
-
-type Add = (
-  name: string,
-  caption: string,
-  markdown: string | undefined,
-  ...pictures: (readonly [file: string, alternative: string])[]
-) => void;
+/** A table of the page and the plots below it. Its Markdown is undefined if nothing was measured. */
+export type NamedTable = readonly [caption: string, markdown: string | undefined, ...plots: PlotName[]];
 
 /** Every table, those that these figures do not fill too. */
 export function tablesOf(figures: Figures): readonly NamedTable[] {
-  const tables: NamedTable[] = [];
-  const add: Add = (name, caption, markdown, ...pictures) => void tables.push({ name, caption, markdown, pictures });
-  add("conditions", "Conditions", conditionsTable(figures.conditions));
-  add("aims", "Aims", aimsTable(figures));
-  addRaft(figures, add);
-  addFaces(figures, add);
-  addLosses(figures, add);
-  addTransport(figures, add);
-  addGossip(figures, add);
-  for (const [name, markdown] of Object.entries(figures.tables ?? {})) add(name, name, markdown);
-  return tables;
-}
-
-function addRaft({ commits, reads, failover, growth, catchUp }: Figures, add: Add): void {
+  const { commits, reads, failover, growth, catchUp, faces, groups, losses, masters, snapshots, chain } = figures;
+  const { requests, bulk, channels, hostile, detection, spread } = figures;
   const programs = ["bare", "leader", "follower", "etcd"];
-  const cost = "CPU seconds per 100,000 commits, leader's / all members', and RSS";
-  add("commits", "Commits per second", commits && commitsTable(commits), [
-    "commits.svg",
-    "Commits per second by callers, for three sizes of payload",
-  ]);
-  add("latencies", "Latency of a commit, p50 / p99 / p99.9 in ms", commits && latenciesTable(commits, programs, true), [
-    "latency.svg",
-    "Latency of a commit by callers",
-  ]);
-  add("costs", cost, commits && costsTable(commits));
-  add("reads", "Linearizable reads per second", reads && readsTable(reads), [
-    "reads.svg",
-    "Linearizable reads per second by callers",
-  ]);
-  const latencies = reads && latenciesTable(reads, readProgramsOf(reads), false);
-  add("read-latencies", "Latency of a read, p50 / p99 / p99.9 in ms", latencies);
-  add("failover", "Time without writes", failover && failoverTable(failover), ["failover.svg", "Times without writes"]);
-  add(
-    "growth",
-    "Memory and restart",
-    growth && growthTable(growth),
-    ["restart.svg", "Restart of a member by entries"],
-    ["memory.svg", "Resident memory by entries"],
-  );
-  add("catch-up", "A follower catches up", catchUp && catchUpTable(catchUp));
-}
-
-function addFaces({ faces }: Figures, add: Add): void {
-  add("faces", "Writes and reads per second through a daemon, and p50", faces && facesTable(faces));
-  const cost = "CPU seconds per 100,000 writes, leader's / all members', and RSS";
-  add("face-costs", cost, faces && faceCostsTable(faces));
-  add("face-compacting", "The same while history is compacted", faces?.compacting && compactingTable(faces));
-}
-
-function addLosses({ groups, losses, masters, snapshots, chain }: Figures, add: Add): void {
-  add("groups", "Many groups in one process", groups && groupsTable(groups));
-  add("losses", "Losing the leader of five daemons", losses && lossesTable(losses));
-  add("masters", "Replacing a master of seven daemons", masters && mastersTable(masters), [
-    "masters.svg",
-    "Times until a lost master was replaced",
-  ]);
-  add("chain", "Verifying a chain offline", chain && chainsTable(chain));
-  add("snapshots", "Event loops while a snapshot goes through", snapshots && snapshotsTable(snapshots));
-}
-
-function addTransport({ requests, bulk, channels, hostile }: Figures, add: Add): void {
-  add("requests", "Requests per second over one connection", requests && requestsTable(requests), [
-    "requests.svg",
-    "Requests per second by callers, for three sizes of payload",
-  ]);
-  add("bulk", "Bytes one way", bulk && bulkTable(bulk));
-  add("channels", "Requests during a bulk transfer", channels && channelsTable(channels));
-  add("hostile", "A good peer's requests during an attack", hostile && hostileTable(hostile));
-}
-
-function addGossip({ detection, spread }: Figures, add: Add): void {
-  add("detection", "Five members, and one of them gone", detection && detectionTable(detection), [
-    "detection.svg",
-    "Times until a death is known, and until news is everywhere",
-  ]);
-  add("spread", "News among many simulated nodes", spread && spreadTable(spread), [
-    "spread.svg",
-    "Share of the nodes that know, by rounds, for three shares of lost frames",
-  ]);
+  return [
+    ["Conditions", conditionsTable(figures.conditions)],
+    ["Aims", aimsTable(figures)],
+    ["Commits per second", commits && commitsTable(commits), "commits.svg"],
+    ["Latency of a commit, p50 / p99 / p99.9 in ms", commits && latenciesTable(commits, programs, true), "latency.svg"],
+    ["CPU seconds per 100,000 commits, leader's / all members', and RSS", commits && costsTable(commits)],
+    ["Linearizable reads per second", reads && readsTable(reads), "reads.svg"],
+    ["Latency of a read, p50 / p99 / p99.9 in ms", reads && latenciesTable(reads, readProgramsOf(reads), false)],
+    ["Time without writes", failover && failoverTable(failover), "failover.svg"],
+    ["Memory and restart", growth && growthTable(growth), "restart.svg", "memory.svg"],
+    ["A follower catches up", catchUp && catchUpTable(catchUp)],
+    ["Writes and reads per second through a daemon, and p50", faces && facesTable(faces)],
+    ["CPU seconds per 100,000 writes, leader's / all members', and RSS", faces && faceCostsTable(faces)],
+    ["The same while history is compacted", faces?.compacting && compactingTable(faces)],
+    ["Many groups in one process", groups && groupsTable(groups)],
+    ["Losing the leader of five daemons", losses && lossesTable(losses)],
+    ["Replacing a master of seven daemons", masters && mastersTable(masters), "masters.svg"],
+    ["Verifying a chain offline", chain && chainsTable(chain)],
+    ["Event loops while a snapshot goes through", snapshots && snapshotsTable(snapshots)],
+    ["Requests per second over one connection", requests && requestsTable(requests), "requests.svg"],
+    ["Bytes one way", bulk && bulkTable(bulk)],
+    ["Requests during a bulk transfer", channels && channelsTable(channels)],
+    ["A good peer's requests during an attack", hostile && hostileTable(hostile)],
+    ["Five members, and one of them gone", detection && detectionTable(detection), "detection.svg"],
+    ["News among many simulated nodes", spread && spreadTable(spread), "spread.svg"],
+    ...Object.entries(figures.tables ?? {}),
+  ];
 }

@@ -6,7 +6,7 @@ import { Fleet, until } from "@revoada/node/unstable/fleet";
 import { TemporaryDirectory } from "./leftovers.ts";
 import type { Scope } from "./scope.ts";
 import { median } from "./statistics.ts";
-import { figure, markdownTable, milliseconds, ratio } from "./table.ts";
+import { figure, markdownTable, milliseconds, ratio, words } from "./table.ts";
 
 /** The private memory of the processes whose command line matches. */
 function privateKiB(pattern: RegExp): number {
@@ -55,6 +55,6 @@ export async function measure({ quick }: Scope): Promise<string> {
   await time("systemctl stop UNIT");
   const [baseMs = Number.NaN] = medians.values();
   const rows = [...medians].map(([line, tookMs]) => [`\`${line}\``, milliseconds(tookMs), ratio(tookMs / baseMs)]);
-  const table = markdownTable([{ heading: `${units.length} units`, words: true }, "median", "relative"], rows);
+  const table = markdownTable([words(`${units.length} units`), "median", "relative"], rows);
   return `${table}\n\nThe shim and the relay of a unit hold ${figure(shimKiB / 1024, 1)} MiB of private memory.`;
 }

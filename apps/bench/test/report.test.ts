@@ -6,11 +6,9 @@ import { plotsOf } from "../src/plots.ts";
 import { renderReport } from "../src/report.ts";
 import { tablesOf } from "../src/tables.ts";
 
-const table = (name: string, markdown: string | undefined) => ({ name, caption: name, markdown });
-
 test("a measured section gets a heading, its table and its plots", () => {
-  const page = renderReport([{ ...table("one", "rows"), pictures: [["one.svg", "One"]] }]);
-  expect(page).toContain("## one\n\nrows\n\n![One](plots/one.svg)\n");
+  const page = renderReport([["one", "rows", "failover.svg"]]);
+  expect(page).toContain("## one\n\nrows\n\n![Times without writes](plots/failover.svg)\n");
 });
 
 test("sections that were not measured have no heading and no plot", () => {

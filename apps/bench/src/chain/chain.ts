@@ -11,8 +11,9 @@ import {
   verifyChainWith,
   verifyProofWith,
 } from "@revoada/attest-blake3";
+import { elapsedMs } from "../host.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, ratio } from "../table.ts";
+import { figure, ratio, tableBy } from "../table.ts";
 import { BareCheckers, type Check } from "./bare-checkers.ts";
 import { makeChain, type ChainShape, type MadeChain } from "./build.ts";
 
@@ -61,6 +62,7 @@ function checkAll(checks: readonly Check[]): void {
   for (const check of checks) if (!verifier.verify(...check)) throw new Error("a signature does not hold");
 }
 
+const jobs = availableParallelism();
 const attestor = blake3Attestor(identityFromSeed(new Uint8Array(32)));
 
 function hashAll(file: Uint8Array): void {
@@ -70,46 +72,31 @@ function hashAll(file: Uint8Array): void {
 type Times = Pick<ChainFigures, "verifyMs" | "signaturesMs" | "hashesMs" | "parallelMs" | "parallelSignaturesMs">;
 
 /** The best times of several interleaved rounds. */
-async function timesOf({ file, clusterId }: MadeChain, checks: readonly Check[], scope: Rounds): Promise<Times> {
-  const never = Number.POSITIVE_INFINITY;
-  const best = {
-    verifyMs: never,
-    signaturesMs: never,
-    hashesMs: never,
-    parallelMs: never,
-    parallelSignaturesMs: never,
-  };
+async function timesOf({ file, clusterId }: MadeChain, checks: readonly Check[], rounds: number): Promise<Times> {
+  const best: Partial<Record<keyof Times, number>> = {};
   const note = (name: keyof Times, ms: number): void => {
-    best[name] = Math.min(best[name], ms);
+    best[name] = Math.min(best[name] ?? ms, ms);
   };
-  await using checkers = new BareCheckers(scope.jobs);
+  await using checkers = new BareCheckers(jobs);
   await checkers.load(checks);
-  for (let round = 0; round < scope.rounds; round += 1) {
+  for (let round = 0; round < rounds; round += 1) {
     note("signaturesMs", timed(() => checkAll(checks)).ms);
     note("verifyMs", timed(() => verifyChainWith(file, clusterId, ed25519Verifier())).ms);
     note("hashesMs", timed(() => hashAll(file)).ms);
-    let startMs = performance.now();
-    await checkers.checkAll();
-    note("parallelSignaturesMs", performance.now() - startMs);
-    startMs = performance.now();
-    const verdict = await verifyChainInParallel(file, clusterId, { jobs: scope.jobs });
+    note("parallelSignaturesMs", await elapsedMs(() => checkers.checkAll()));
+    const startMs = performance.now();
+    const verdict = await verifyChainInParallel(file, clusterId, { jobs });
     if (!verdict.ok) throw new Error(`the chain does not verify: ${verdict.fault.message}`);
     note("parallelMs", performance.now() - startMs);
   }
-  return best;
-}
-
-interface Rounds {
-  readonly rounds: number;
-  readonly jobs: number;
+  return best as Times;
 }
 
 async function measureChain(shape: ChainShape, rounds: number): Promise<ChainFigures> {
   const chain = makeChain(shape);
   const { file, clusterId, node } = chain;
   const { checks, blocks } = signaturesOf(chain);
-  const jobs = availableParallelism();
-  const times = await timesOf(chain, checks, { rounds, jobs });
+  const times = await timesOf(chain, checks, rounds);
   const request = { node, atMs: chain.middleMs };
   const proof = timed(() => proveNode(file, clusterId, request));
   const judged = timed(() => verifyProofWith(proof.value, clusterId, ed25519Verifier()));
@@ -152,48 +139,29 @@ export async function measureChains({ quick, say }: Scope): Promise<readonly Cha
 
 export function chainsTable(chains: readonly ChainFigures[]): string {
   const rate = (blocks: number, ms: number): string => figure((blocks / ms) * 1000);
-  const speeds = chains.map((chain) => [
-    figure(chain.voters),
-    figure(chain.blocks),
-    figure(chain.blocksPerCommand),
-    figure(chain.fileBytes / 1024),
-    figure(chain.signatures),
-    rate(chain.blocks, chain.verifyMs),
-    ratio(chain.signaturesMs / chain.verifyMs),
-    ratio((chain.signaturesMs + chain.hashesMs) / chain.verifyMs),
-    figure(chain.jobs),
-    rate(chain.blocks, chain.parallelMs),
-    ratio(chain.parallelSignaturesMs / chain.parallelMs),
-  ]);
-  const shape = ["voters", "blocks", "mostly per command"];
-  const speedColumns = [
+  const shape = [
+    ["voters", (chain: ChainShape) => figure(chain.voters)],
+    ["blocks", (chain: ChainShape) => figure(chain.blocks)],
+    ["mostly per command", (chain: ChainShape) => figure(chain.blocksPerCommand)],
+  ] as const;
+  const speeds = tableBy(chains, [
     ...shape,
-    "file, KiB",
-    "signatures",
-    "blocks verified per second",
-    "to the bare rate of ed25519",
-    "to ed25519 and BLAKE3",
-    "threads",
-    "blocks per second on them",
-    "to the bare rate on as many",
-  ];
-  const proofs = chains.map((chain) => [
-    figure(chain.voters),
-    figure(chain.blocks),
-    figure(chain.blocksPerCommand),
-    figure(chain.proofBytes),
-    figure(chain.shortProofBytes),
-    figure(chain.checkpointBytes),
-    figure(chain.proveMs, 0),
-    figure(chain.verifyProofMs, 1),
+    ["file, KiB", (chain) => figure(chain.fileBytes / 1024)],
+    ["signatures", (chain) => figure(chain.signatures)],
+    ["blocks verified per second", (chain) => rate(chain.blocks, chain.verifyMs)],
+    ["to the bare rate of ed25519", (chain) => ratio(chain.signaturesMs / chain.verifyMs)],
+    ["to ed25519 and BLAKE3", (chain) => ratio((chain.signaturesMs + chain.hashesMs) / chain.verifyMs)],
+    ["threads", (chain) => figure(chain.jobs)],
+    ["blocks per second on them", (chain) => rate(chain.blocks, chain.parallelMs)],
+    ["to the bare rate on as many", (chain) => ratio(chain.parallelSignaturesMs / chain.parallelMs)],
   ]);
-  const proofColumns = [
+  const proofs = tableBy(chains, [
     ...shape,
-    "proof, bytes",
-    "proof from a checkpoint, bytes",
-    "checkpoint, bytes",
-    "made in ms",
-    "verified in ms",
-  ];
-  return `${markdownTable(speedColumns, speeds)}\n\n${markdownTable(proofColumns, proofs)}`;
+    ["proof, bytes", (chain) => figure(chain.proofBytes)],
+    ["proof from a checkpoint, bytes", (chain) => figure(chain.shortProofBytes)],
+    ["checkpoint, bytes", (chain) => figure(chain.checkpointBytes)],
+    ["made in ms", (chain) => figure(chain.proveMs, 0)],
+    ["verified in ms", (chain) => figure(chain.verifyProofMs, 1)],
+  ]);
+  return `${speeds}\n\n${proofs}`;
 }

@@ -170,7 +170,6 @@ export const formationScenarios: readonly Scenario[] = [
     name: "slow-links",
     about: "round trips of 250 ± 100 ms under the datacenter strategy: no churn",
     sizes: [5, 7],
-    needs: [],
     setting: {
       delay: { oneWayMs: 125, jitterMs: 50 },
       ...{ topology: "cluster_5m_nw", strategy: "datacenter", masters: 5 },
@@ -197,21 +196,18 @@ export const formationScenarios: readonly Scenario[] = [
     name: "mid-commit",
     about: "the leader killed three times while callers do not pause",
     sizes: [5, 7],
-    needs: [],
     play: leaderKilled,
   },
   {
     name: "rolling-restart-7",
     about: "seven nodes restarted one after the other",
     sizes: [7],
-    needs: [],
     play: rollingRestart,
   },
   {
     name: "three-at-once",
     about: "all three voters killed at once: no quorum, whole again after their restart",
     sizes: [5, 7],
-    needs: [],
     play: threeAtOnce,
   },
 ];

@@ -1,23 +1,18 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { noteEnding } from "../leftovers.ts";
+import { attempt, noteEnding } from "../leftovers.ts";
 
 /** Timeout for host commands. */
 const commandTimeoutMs = 10_000;
 
-/** A timeout or a failed host command. */
-class ChaosError extends Error {
-  override readonly name = "ChaosError";
-}
-
-/** Runs a host program to completion. Throws {@link ChaosError} with its output on failure. */
+/** Runs a host program to completion. Throws with its output on failure. */
 export function command(program: string, args: readonly string[], input = ""): string {
   try {
     return execFileSync(program, args, { input, timeout: commandTimeoutMs, encoding: "utf8", stdio: "pipe" });
   } catch (error) {
     const said = (error as { readonly stderr?: string }).stderr?.trim();
-    throw new ChaosError(`${program} ${args.join(" ")} failed: ${said ?? (error as Error).message}`, { cause: error });
+    throw new Error(`${program} ${args.join(" ")} failed: ${said ?? (error as Error).message}`, { cause: error });
   }
 }
 
@@ -30,19 +25,8 @@ function works(program: string, ...args: readonly string[]): boolean {
   }
 }
 
-/** Runs cleanup steps, ignoring failures. */
-export function attempt(...steps: readonly (() => unknown)[]): void {
-  for (const step of steps) {
-    try {
-      step();
-    } catch {
-      // Already removed, or never created.
-    }
-  }
-}
-
 /** A host capability that a scenario requires. */
-export type Need = "namespaces" | "cpu" | "clock" | "mounts" | "images" | "postgres";
+export type Need = "namespaces" | "clock" | "mounts" | "images" | "postgres";
 
 const isRoot = process.platform === "linux" && process.getuid?.() === 0;
 
@@ -74,8 +58,6 @@ export function missing(need: Need): string | undefined {
       return postgresDirectory === undefined ? "there is no PostgreSQL (Debian: apt install postgresql)" : undefined;
     case "clock":
       return clockLibrary === undefined ? "there is no libfaketime (Debian: apt install libfaketime)" : undefined;
-    case "cpu":
-      return undefined;
   }
 }
 
@@ -113,9 +95,8 @@ export class Starved implements Disposable {
   readonly #release: () => void;
 
   constructor(pid: number, share: number) {
-    const group = isRoot ? controlGroup(share) : undefined;
-    this.how = group?.how ?? `stopped and continued every ${periodMicroseconds / 1000} ms`;
-    const { release, throttlings } = group === undefined ? dutyCycle(pid, share) : group.hold(pid);
+    const { how, release, throttlings } = (isRoot ? controlGroup(pid, share) : undefined) ?? dutyCycle(pid, share);
+    this.how = how;
     this.throttlings = throttlings;
     const forget = noteEnding(release);
     this.#release = () => {
@@ -130,58 +111,37 @@ export class Starved implements Disposable {
 }
 
 interface Hold {
+  readonly how: string;
   readonly release: () => void;
   readonly throttlings: () => number;
 }
 
-interface ControlGroup {
-  readonly how: string;
-  /** Adds a process to the cgroup. Releasing it removes the group. */
-  hold(pid: number): Hold;
-}
-
-function controlGroup(share: number): ControlGroup | undefined {
+/** Moves a process to a new control group, if the host has them. Releasing it removes the group. */
+function controlGroup(pid: number, share: number): Hold | undefined {
+  const isUnified = existsSync(unified) && readFileSync(unified, "utf8").split(/\s+/).includes("cpu");
+  if (!isUnified && !existsSync(legacy)) return undefined;
+  const root = isUnified ? "/sys/fs/cgroup" : "/sys/fs/cgroup/cpu";
+  const path = join(root, `revoada-chaos-${process.pid}`);
   const quota = Math.round(share * periodMicroseconds);
-  const name = `revoada-chaos-${process.pid}`;
-  if (existsSync(unified) && readFileSync(unified, "utf8").split(/\s+/).includes("cpu")) {
-    const root = "/sys/fs/cgroup";
-    return groupAt(join(root, name), root, "cgroup.procs", `cpu.max of a control group (version 2)`, (path) => {
-      attempt(() => writeFileSync(join(root, "cgroup.subtree_control"), "+cpu"));
-      writeFileSync(join(path, "cpu.max"), `${quota} ${periodMicroseconds}`);
-    });
-  }
-  if (!existsSync(legacy)) return undefined;
-  const root = "/sys/fs/cgroup/cpu";
-  return groupAt(join(root, name), root, "cgroup.procs", "cpu.cfs_quota_us of a control group (version 1)", (path) => {
+  mkdirSync(path, { recursive: true });
+  if (isUnified) {
+    attempt(() => writeFileSync(join(root, "cgroup.subtree_control"), "+cpu"));
+    writeFileSync(join(path, "cpu.max"), `${quota} ${periodMicroseconds}`);
+  } else {
     writeFileSync(join(path, "cpu.cfs_period_us"), String(periodMicroseconds));
     writeFileSync(join(path, "cpu.cfs_quota_us"), String(quota));
-  });
-}
-
-function groupAt(
-  path: string,
-  root: string,
-  members: string,
-  how: string,
-  limit: (path: string) => void,
-): ControlGroup {
+  }
+  writeFileSync(join(path, "cgroup.procs"), String(pid));
+  const read = (file: string): string => readFileSync(join(path, file), "utf8");
+  const moveOut = (): void => {
+    // The process may have started others meanwhile.
+    for (const member of read("cgroup.procs").match(/\d+/g) ?? [])
+      attempt(() => writeFileSync(join(root, "cgroup.procs"), member));
+  };
   return {
-    how,
-    hold(pid): Hold {
-      mkdirSync(path, { recursive: true });
-      limit(path);
-      writeFileSync(join(path, members), String(pid));
-      const read = (file: string): string => readFileSync(join(path, file), "utf8");
-      const moveOut = (): void => {
-        // The process may have started others meanwhile.
-        for (const member of read(members).match(/\d+/g) ?? [])
-          attempt(() => writeFileSync(join(root, members), member));
-      };
-      return {
-        release: () => attempt(moveOut, () => rmdirSync(path)),
-        throttlings: () => Number(/^nr_throttled (\d+)/m.exec(read("cpu.stat"))?.[1]),
-      };
-    },
+    how: isUnified ? "cpu.max of a control group (version 2)" : "cpu.cfs_quota_us of a control group (version 1)",
+    release: () => attempt(moveOut, () => rmdirSync(path)),
+    throttlings: () => Number(/^nr_throttled (\d+)/m.exec(read("cpu.stat"))?.[1]),
   };
 }
 
@@ -200,5 +160,5 @@ function dutyCycle(pid: number, share: number): Hold {
     clearTimeout(rest);
     send("SIGCONT");
   };
-  return { release, throttlings: () => turns };
+  return { how: `stopped and continued every ${periodMs} ms`, release, throttlings: () => turns };
 }

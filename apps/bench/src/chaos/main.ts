@@ -3,6 +3,7 @@
  * timeline of what every node saw of it, and a verdict.
  */
 import { writeFileSync } from "node:fs";
+import { say } from "../host.ts";
 import { boundRun } from "../leftovers.ts";
 import { inScratch } from "../torture/scratch.ts";
 import { chosen, helpText, parseChaosCommand, type ChaosCommand, type Choice } from "./command.ts";
@@ -10,10 +11,6 @@ import { missing } from "./host.ts";
 import type { PlayOptions, Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 import { linesOf, printed, type Line } from "./timeline.ts";
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
 
 /** The result of one scenario. */
 interface Outcome {
@@ -33,7 +30,7 @@ interface Outcome {
 }
 
 async function play({ scenario, nodes }: Choice, { seed, faults, keep }: ChaosCommand): Promise<Outcome> {
-  const { name, about, needs, setting } = scenario;
+  const { name, about, needs = [], setting } = scenario;
   const why = needs.map((need) => missing(need)).find((reason) => reason !== undefined);
   say(`\n# ${name}, ${nodes} nodes: ${about}`);
   if (why !== undefined) {

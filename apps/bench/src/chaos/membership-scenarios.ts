@@ -165,21 +165,18 @@ export const membershipScenarios: readonly Scenario[] = [
     name: "stall-1s",
     about: "a worker, then the leader, stopped for 1 s, which is shorter than the suspicion: nobody dies",
     sizes: [5],
-    needs: [],
     play: shortStall,
   },
   {
     name: "stall-10s",
     about: "a voter stopped for 10 s: evicted, replaced, and back by itself",
     sizes: [5],
-    needs: [],
     play: longStall,
   },
   {
     name: "cpu-5",
     about: "a worker with 5 % of a core for 15 s: it accuses nobody",
     sizes: [5],
-    needs: ["cpu"],
     play: starvedOfCpu,
   },
   {
@@ -215,14 +212,12 @@ export const membershipScenarios: readonly Scenario[] = [
     name: "removed-member",
     about: "a member with connections to every node is removed: all of them end within a second of the commit",
     sizes: [5],
-    needs: [],
     play: removedMember,
   },
   {
     name: "rolling-restart-5",
     about: "five nodes restarted one after the other",
     sizes: [5],
-    needs: [],
     play: rollingRestart,
   },
 ];

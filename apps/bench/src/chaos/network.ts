@@ -1,6 +1,6 @@
 import { stablePort, type DaemonHost } from "@revoada/node/unstable/fleet";
-import { noteEnding } from "../leftovers.ts";
-import { attempt, command, missing } from "./host.ts";
+import { attempt, noteEnding } from "../leftovers.ts";
+import { command, missing } from "./host.ts";
 
 /** The network that connects the daemons. */
 export interface Network extends Disposable {
@@ -128,38 +128,23 @@ class Namespaces implements Network {
 }
 
 /** All daemons on loopback, without packet filtering. */
-class Loopback implements Network {
-  readonly describe = "loopback";
-  readonly here = "127.0.0.1";
-  readonly #ports: readonly number[];
-
-  constructor(ports: readonly number[]) {
-    this.#ports = ports;
-  }
-
-  hostOf(index: number): DaemonHost {
-    return { listen: `127.0.0.1:${this.addressOf(index).port}` };
-  }
-
-  addressOf(index: number): { readonly host: string; readonly port: number } {
-    return { host: this.here, port: this.#ports[index] ?? 0 };
-  }
-
-  drop(): void {
-    throw new Error("nothing can be dropped on loopback");
-  }
-
-  dropped(): number {
-    return 0;
-  }
-
-  [Symbol.dispose](): void {
-    // Nothing was made.
-  }
+function loopback(ports: readonly number[]): Network {
+  const here = "127.0.0.1";
+  return {
+    describe: "loopback",
+    here,
+    hostOf: (index) => ({ listen: `${here}:${ports[index]}` }),
+    addressOf: (index) => ({ host: here, port: ports[index] ?? 0 }),
+    drop() {
+      throw new Error("nothing can be dropped on loopback");
+    },
+    dropped: () => 0,
+    [Symbol.dispose]() {},
+  };
 }
 
 /** Uses network namespaces if the host allows them, else loopback. */
 export async function makeNetwork(count: number): Promise<Network> {
   if (missing("namespaces") === undefined) return new Namespaces(count);
-  return new Loopback(await Promise.all(Array.from({ length: count }, stablePort)));
+  return loopback(await Promise.all(Array.from({ length: count }, stablePort)));
 }

@@ -16,7 +16,7 @@ export interface Scenario {
   readonly about: string;
   /** The cluster sizes to run with. */
   readonly sizes: readonly number[];
-  readonly needs: readonly Need[];
+  readonly needs?: readonly Need[];
   readonly setting?: Omit<Setting, "nodes">;
   /** Injects the fault and heals it. Expectations are checked once all nodes are back. */
   readonly play: (stage: Stage, options: PlayOptions) => Promise<Expectation>;

@@ -70,13 +70,7 @@ export class Stage implements AsyncDisposable {
   private constructor(
     setting: Setting,
     directory: string,
-    parts: {
-      readonly fleet: Fleet;
-      readonly network: Network;
-      readonly clocks: readonly ToldClock[];
-      readonly mounts: Mounts;
-      readonly random: () => number;
-    },
+    parts: Pick<Stage, "fleet" | "network" | "clocks" | "mounts"> & { readonly random: () => number },
   ) {
     this.setting = setting;
     this.directory = directory;
@@ -97,15 +91,15 @@ export class Stage implements AsyncDisposable {
     await using cleanup = new AsyncDisposableStack();
     const network = cleanup.use(await makeNetwork(setting.nodes));
     const mounts = cleanup.use(new Mounts());
-    const clocks =
-      setting.clocks === undefined
-        ? []
-        : everyNode(setting, (index) => new ToldClock(join(directory, `clock-${index + 1}`)));
-    const links =
-      setting.delay === undefined
-        ? []
-        : await slowLinks(setting, setting.delay, { network, random: () => random.float() });
-    for (const link of links) cleanup.use(link);
+    const { nodes, delay } = setting;
+    const clocks: ToldClock[] = [];
+    const links: SlowLink[] = [];
+    for (let index = 0; index < nodes; index += 1) {
+      if (setting.clocks !== undefined) clocks.push(new ToldClock(join(directory, `clock-${index + 1}`)));
+      if (delay === undefined) continue;
+      const link = await SlowLink.open(network.here, network.addressOf(index), { delay, random: () => random.float() });
+      links.push(cleanup.use(link));
+    }
     const fleet = cleanup.use(
       new Fleet({
         ...{ directory: join(directory, "nodes"), size: setting.nodes, extraArguments: setting.flags ?? [] },
@@ -316,21 +310,6 @@ export class Stage implements AsyncDisposable {
     await this.#cleanup.disposeAsync();
     await ended;
   }
-}
-
-function everyNode<T>({ nodes }: Setting, make: (index: number) => T): readonly T[] {
-  return Array.from({ length: nodes }, (_, index) => make(index));
-}
-
-async function slowLinks(
-  { nodes }: Setting,
-  delay: Delay,
-  { network, random }: { readonly network: Network; readonly random: () => number },
-): Promise<readonly SlowLink[]> {
-  const links: SlowLink[] = [];
-  for (let index = 0; index < nodes; index += 1)
-    links.push(await SlowLink.open(network.here, network.addressOf(index), { delay, random }));
-  return links;
 }
 
 /** Finds false and missed failure detections. */

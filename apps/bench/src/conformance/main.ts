@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { say } from "../host.ts";
 import { bounded, inScratch } from "../torture/scratch.ts";
 import { TestCluster } from "./cluster.ts";
 import { type ConformanceCommand, helpText, parseConformanceCommand } from "./command.ts";
@@ -11,10 +12,6 @@ import type { Result } from "./transcript.ts";
 
 const cache = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-conformance");
 const maxBuildMinutes = 120;
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
 
 function refuse(reason: string): never {
   process.stderr.write(`error CLI_BAD_VALUE: ${reason}\n`);

@@ -3,7 +3,7 @@ import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing"
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
-import { markdownTable, milliseconds, ratioOfRounds } from "../table.ts";
+import { markdownTable, milliseconds, ratioOfRounds, words } from "../table.ts";
 
 /** The times of one round, in milliseconds. */
 export type Round = Record<"bare" | "container" | "process" | "endpoint", number>;
@@ -54,7 +54,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     return [title, milliseconds(median(times)), milliseconds(Math.max(...times)), ratioOfRounds(ratios)];
   };
   return markdownTable(
-    [{ heading: "until the first answer", words: true }, "median", "worst", "× bare CRI"],
+    [words("until the first answer"), "median", "worst", "× bare CRI"],
     [
       row("bare CRI calls", "bare"),
       row("apply a Deployment of a container", "container"),

@@ -1,5 +1,5 @@
 import type { Scope } from "../scope.ts";
-import { markdownTable } from "../table.ts";
+import { markdownTable, words } from "../table.ts";
 
 /** What was measured, the figure, and its aim. */
 export type Row = readonly [string, string, string];
@@ -16,8 +16,5 @@ export async function tableOf(
       rows.push(row);
     }
   }
-  return markdownTable(
-    ["measurement", "result", "aim"].map((heading) => ({ heading, words: true })),
-    rows,
-  );
+  return markdownTable(["measurement", "result", "aim"].map(words), rows);
 }

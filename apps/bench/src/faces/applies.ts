@@ -5,7 +5,7 @@ import { connectNode, type NodeClient } from "@revoada/node";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { type LoadResult, runCallers } from "../load.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, ratio, ratioOfRounds } from "../table.ts";
+import { figure, markdownTable, ratio, ratioOfRounds, words } from "../table.ts";
 import { type Program, takeTurns } from "../turns.ts";
 import { Daemons } from "./daemons.ts";
 import { followerOf } from "./recovery.ts";
@@ -119,5 +119,5 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     `${figure(totals.failed)} of ${figure(totals.applies)} applies failed.`,
     `The watches received ${figure(totals.events)} of ${figure(totals.watched)} changes before their turns ended.`,
   ];
-  return `${markdownTable([{ heading: "100 callers", words: true }, "applies/s", "to JSON", "CPU per apply, to JSON"], rows)}\n\n${notes.join(" ")}`;
+  return `${markdownTable([words("100 callers"), "applies/s", "to JSON", "CPU per apply, to JSON"], rows)}\n\n${notes.join(" ")}`;
 }

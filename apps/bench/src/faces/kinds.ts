@@ -3,7 +3,7 @@ import { ApiClient } from "../k8s/api-client.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { runCallers } from "../load.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, mebibytes, ratio, ratioOfRounds } from "../table.ts";
+import { figure, markdownTable, mebibytes, ratio, ratioOfRounds, words } from "../table.ts";
 import { type Program, takeTurns } from "../turns.ts";
 import { Daemons } from "./daemons.ts";
 import { controllerFailoverMs, controllerNodeOf } from "./recovery.ts";
@@ -132,7 +132,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     );
   }
   const headings = [
-    { heading: `${figure(count)} of each kind, 50 callers`, words: true } as const,
+    words(`${figure(count)} of each kind, 50 callers`),
     "created and deleted/s",
     "to an empty cluster",
     "CPU, to an empty cluster",

@@ -1,7 +1,7 @@
-import { aimOf, type Aim } from "../aim.ts";
+import { type Aim, atLeast, atMost } from "../aim.ts";
 import type { Figures } from "../figures.ts";
 import { median } from "../statistics.ts";
-import { figure, markdownTable, mebibytes, milliseconds, ratio, ratioOfRounds } from "../table.ts";
+import { figure, markdownTable, mebibytes, milliseconds, ratio, ratioOfRounds, words } from "../table.ts";
 import type { Standing } from "../turns.ts";
 import type { FaceFigures } from "./faces.ts";
 
@@ -14,7 +14,7 @@ export function facesTable({ writes, reads }: FaceFigures): string {
   };
   const rows = [...writes.map((each) => ["writes", each] as const), ...reads.map((each) => ["reads", each] as const)];
   return markdownTable(
-    [{ heading: "", words: true }, "callers", ...programs, "native to etcd", "with lease reads", "kubernetes to etcd"],
+    [words(""), "callers", ...programs, "native to etcd", "with lease reads", "kubernetes to etcd"],
     rows.map(([what, { callers, standings }]) => [
       what,
       figure(callers),
@@ -56,7 +56,6 @@ export function compactingTable({ compacting = [] }: FaceFigures): string {
 export function faceAims({ faces }: Figures): readonly Aim[] {
   const native = (of: "writes" | "reads", callers: number): Standing | undefined =>
     faces?.[of].find((each) => each.callers === callers)?.standings["native"];
-  const times = (least: number) => (is: number) => is >= least;
   const log = faces?.writes.find((each) => each.callers === 1)?.standings["log"];
   const one = native("writes", 1);
   const leased = faces?.reads.find((each) => each.callers === 1)?.standings["leased"];
@@ -70,14 +69,14 @@ export function faceAims({ faces }: Figures): readonly Aim[] {
   // Figures that were recorded earlier have no rounds.
   const cpu = cpuRounds === undefined ? relative("allCpuSeconds", "log") : median(cpuRounds);
   return [
-    aimOf("writes/s through a daemon, 1 caller: as many as etcd", native("writes", 1)?.ratios["etcd"], ratio, times(1)),
-    aimOf("the same, 100 callers: 3 times etcd", native("writes", 100)?.ratios["etcd"], ratio, times(3)),
-    aimOf("the same, 1,000 callers: 3 times etcd", native("writes", 1000)?.ratios["etcd"], ratio, times(3)),
-    aimOf("reads/s through a daemon, 100 callers: 3 times etcd", native("reads", 100)?.ratios["etcd"], ratio, times(3)),
-    aimOf("the same, 1 caller: 3 times etcd", native("reads", 1)?.ratios["etcd"], ratio, times(3)),
-    aimOf("the same with --lease-reads: 3 times etcd", leased?.ratios["etcd"], ratio, times(3)),
-    aimOf("p50 of a write, 1 caller: at most 1.7 times the log alone", slower, ratio, (is) => is <= 1.7),
-    aimOf("CPU per write: at most 4 times the log alone", cpu, ratio, (is) => is <= 4),
-    aimOf("RSS under load: at most 1.5 times etcd", relative("residentBytes", "etcd"), ratio, (is) => is <= 1.5),
+    atLeast(1, "writes/s through a daemon, 1 caller: as many as etcd", native("writes", 1)?.ratios["etcd"]),
+    atLeast(3, "the same, 100 callers: 3 times etcd", native("writes", 100)?.ratios["etcd"]),
+    atLeast(3, "the same, 1,000 callers: 3 times etcd", native("writes", 1000)?.ratios["etcd"]),
+    atLeast(3, "reads/s through a daemon, 100 callers: 3 times etcd", native("reads", 100)?.ratios["etcd"]),
+    atLeast(3, "the same, 1 caller: 3 times etcd", native("reads", 1)?.ratios["etcd"]),
+    atLeast(3, "the same with --lease-reads: 3 times etcd", leased?.ratios["etcd"]),
+    atMost(1.7, "p50 of a write, 1 caller: at most 1.7 times the log alone", slower),
+    atMost(4, "CPU per write: at most 4 times the log alone", cpu),
+    atMost(1.5, "RSS under load: at most 1.5 times etcd", relative("residentBytes", "etcd")),
   ];
 }

@@ -2,7 +2,7 @@ import { pause } from "../host.ts";
 import type { LoadResult } from "../load.ts";
 import type { Scope } from "../scope.ts";
 import { median, medians } from "../statistics.ts";
-import { figure, markdownTable, mebibytes, ratio } from "../table.ts";
+import { figure, markdownTable, mebibytes, ratio, words } from "../table.ts";
 import { Fleet } from "./fleet.ts";
 import type { Usage } from "./member.ts";
 
@@ -133,5 +133,5 @@ export function groupsTable(fleets: readonly FleetFigures[]): string {
   ]);
   const idle = ["idle CPU", "to the first", "frames", "bytes"];
   const load = ["commits, 100 callers", "to the first", "p50 / p99", "CPU s per 100k"];
-  return markdownTable([{ heading: "groups", words: true }, ...idle, ...load, "RSS of all three"], rows);
+  return markdownTable([words("groups"), ...idle, ...load, "RSS of all three"], rows);
 }

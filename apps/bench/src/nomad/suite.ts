@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Fleet, until } from "@revoada/node/unstable/fleet";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, ratio } from "../table.ts";
+import { figure, markdownTable, ratio, words } from "../table.ts";
 
 const jobs = 20;
 /** Time for a spurious wake-up to show, and for the server to become idle. */
@@ -113,11 +113,7 @@ export async function measure({ quick }: Scope): Promise<string> {
     return [`${name} per waiting client`, `${figure(bytes / clients / 1000, 1)} kB`, ratio(bytes / bareBytes)];
   });
   return markdownTable(
-    [
-      { heading: `${figure(clients)} blocking queries on ${jobs} jobs`, words: true },
-      "result",
-      "to a bare HTTP server",
-    ],
+    [words(`${figure(clients)} blocking queries on ${jobs} jobs`), "result", "to a bare HTTP server"],
     [
       ["woken by a change of their job", `${rightly} of ${clients / jobs}`, ""],
       ["woken by a change of another job", `${waiters.woken.length - rightly} of ${clients - clients / jobs}`, ""],

@@ -7,7 +7,7 @@ import { Daemons } from "../faces/daemons.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { runCallers } from "../load.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, ratio } from "../table.ts";
+import { figure, markdownTable, ratio, words } from "../table.ts";
 import { type Program, takeTurns } from "../turns.ts";
 
 const baseline = "native Secrets";
@@ -67,6 +67,6 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     ]),
   ]);
   const headings = loads.flatMap(({ callers }) => [`writes/s, ${callers} at a time`, `to ${baseline}`]);
-  const table = markdownTable([{ heading: "three daemons", words: true }, ...headings], rows);
+  const table = markdownTable([words("three daemons"), ...headings], rows);
   return `${table}\n\n${figure(totals.failed)} of ${figure(totals.all)} writes failed.`;
 }

@@ -27,14 +27,6 @@ export interface NamedHistory extends History {
   readonly name: string;
 }
 
-class Findings {
-  readonly lines: string[] = [];
-
-  add(line: string): void {
-    if (this.lines.length < maxFindings) this.lines.push(line);
-  }
-}
-
 /**
  * Returns the violations found. All replicas must have the same history, with each acknowledged write once at its
  * reported position, refused ones never and unknown ones at most once, in an order consistent with real time.
@@ -43,7 +35,7 @@ class Findings {
  * from the clients' results alone.
  */
 export function judge(operations: readonly Operation[], histories: readonly NamedHistory[]): readonly string[] {
-  const findings = new Findings();
+  const findings: string[] = [];
   const [first] = histories;
   if (first === undefined) return ["there is no history"];
   for (const history of histories) compare(findings, first, history);
@@ -55,30 +47,30 @@ export function judge(operations: readonly Operation[], histories: readonly Name
   checkRegisters(findings, operations);
   const done = operations.filter(({ outcome }) => outcome === "acknowledged").length;
   if (2 * done < operations.length)
-    findings.add(`only ${done} of ${operations.length} operations succeeded: that proves little`);
-  return findings.lines;
+    findings.push(`only ${done} of ${operations.length} operations succeeded: that proves little`);
+  return findings.slice(0, maxFindings);
 }
 
-function compare(findings: Findings, first: NamedHistory, other: NamedHistory): void {
+function compare(findings: string[], first: NamedHistory, other: NamedHistory): void {
   if (first.hash !== other.hash)
-    findings.add(`${first.name} and ${other.name} differ: ${first.hash} and ${other.hash}`);
+    findings.push(`${first.name} and ${other.name} differ: ${first.hash} and ${other.hash}`);
   if (first.ids.length !== other.ids.length)
-    findings.add(`${first.name} holds ${first.ids.length} writes and ${other.name} ${other.ids.length}`);
+    findings.push(`${first.name} holds ${first.ids.length} writes and ${other.name} ${other.ids.length}`);
   const at = first.ids.findIndex((id, index) => id !== other.ids[index] || first.keys[index] !== other.keys[index]);
-  if (at >= 0) findings.add(`${first.name} and ${other.name} hold different writes at ${at + 1}`);
+  if (at >= 0) findings.push(`${first.name} and ${other.name} hold different writes at ${at + 1}`);
 }
 
 /** The hash that a replica kept, over restarts and snapshots, is that of the history that it tells. */
-function checkHash(findings: Findings, history: NamedHistory): void {
+function checkHash(findings: string[], history: NamedHistory): void {
   let hash: Uint8Array = new Uint8Array(32);
   history.ids.forEach((id, at) => (hash = nextHash(hash, { id, key: history.keys[at] ?? 0 })));
   const own = Buffer.from(hash).toString("hex");
-  if (own !== history.hash) findings.add(`${history.name} says ${history.hash} of a history that hashes to ${own}`);
+  if (own !== history.hash) findings.push(`${history.name} says ${history.hash} of a history that hashes to ${own}`);
 }
 
 /** Where each write stands. */
 function locate(
-  findings: Findings,
+  findings: string[],
   operations: readonly Operation[],
   history: NamedHistory,
 ): ReadonlyMap<number, number> {
@@ -86,32 +78,32 @@ function locate(
   const ordinalOf = new Map<number, number>();
   history.ids.forEach((id, at) => {
     const known = ordinalOf.get(id);
-    if (known !== undefined) findings.add(`write ${id} stands at ${known} and again at ${at + 1}`);
+    if (known !== undefined) findings.push(`write ${id} stands at ${known} and again at ${at + 1}`);
     else ordinalOf.set(id, at + 1);
-    if (keys.get(id) !== history.keys[at]) findings.add(`nobody wrote ${id} to register ${history.keys[at]}`);
+    if (keys.get(id) !== history.keys[at]) findings.push(`nobody wrote ${id} to register ${history.keys[at]}`);
   });
   return ordinalOf;
 }
 
 function checkOutcome(
-  findings: Findings,
+  findings: string[],
   operation: Operation,
   history: NamedHistory,
   ordinalOf: ReadonlyMap<number, number>,
 ): void {
   const { kind, id, outcome, ordinal } = operation;
-  if (outcome === "pending") findings.add(`the ${kind} ${id} never ended`);
+  if (outcome === "pending") findings.push(`the ${kind} ${id} never ended`);
   if (kind !== "write") return;
   if (outcome === "acknowledged" && history.ids[ordinal - 1] !== id)
-    findings.add(
+    findings.push(
       `lost: write ${id} was acknowledged at ${ordinal}, where ${history.ids[ordinal - 1] ?? "nothing"} stands`,
     );
   if (outcome === "refused" && ordinalOf.has(id))
-    findings.add(`write ${id} was refused and stands at ${ordinalOf.get(id)}`);
+    findings.push(`write ${id} was refused and stands at ${ordinalOf.get(id)}`);
 }
 
 /** Every read saw what the writes up to its ordinal had left in its register. */
-function checkReads(findings: Findings, operations: readonly Operation[], history: NamedHistory): void {
+function checkReads(findings: string[], operations: readonly Operation[], history: NamedHistory): void {
   const reads = operations.filter(({ kind, outcome }) => kind === "read" && outcome === "acknowledged");
   const registers = new Map<number, number>();
   let taken = 0;
@@ -120,13 +112,13 @@ function checkReads(findings: Findings, operations: readonly Operation[], histor
       registers.set(history.keys[taken] ?? 0, history.ids[taken] ?? 0);
     const expected = registers.get(read.key) ?? 0;
     if (read.ordinal > history.ids.length || read.value !== expected)
-      findings.add(`a read of register ${read.key} at ${read.ordinal} saw ${read.value}, where ${expected} stood`);
+      findings.push(`a read of register ${read.key} at ${read.ordinal} saw ${read.value}, where ${expected} stood`);
   }
 }
 
 /** In the order of the history, nothing comes after what began only when it had ended. */
 function checkOrder(
-  findings: Findings,
+  findings: string[],
   operations: readonly Operation[],
   ordinalOf: ReadonlyMap<number, number>,
 ): void {
@@ -143,7 +135,7 @@ function checkOrder(
     // Nobody knows when an unknown write ended, only that it took effect.
     const endedMs = each.operation.outcome === "acknowledged" ? each.operation.endedMs : Infinity;
     if (latest !== undefined && endedMs < latest.operation.invokedMs) {
-      findings.add(
+      findings.push(
         `out of order: the ${each.operation.kind} at ${each.ordinal} had ended before the ${latest.operation.kind} at ${latest.ordinal} began`,
       );
     }
@@ -152,7 +144,7 @@ function checkOrder(
 }
 
 /** Whether some order explains what the callers of each register saw, whatever the replicas say. Undecided counts as not. */
-function checkRegisters(findings: Findings, operations: readonly Operation[]): void {
+function checkRegisters(findings: string[], operations: readonly Operation[]): void {
   // One length for all, so that no value is part of another one.
   const text = (value: number): string => (value === 0 ? "" : String(value).padStart(10, "0"));
   const seen = operations.flatMap(({ kind, id, key, invokedMs, endedMs, outcome, value }, at) => {
@@ -164,5 +156,5 @@ function checkRegisters(findings: Findings, operations: readonly Operation[]): v
   });
   const verdict = checkLinearizable(seen);
   if (verdict.verdict !== "linearizable")
-    findings.add(`what callers of register ${verdict.key} saw is ${verdict.verdict}`);
+    findings.push(`what callers of register ${verdict.key} saw is ${verdict.verdict}`);
 }

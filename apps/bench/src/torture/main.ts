@@ -1,14 +1,11 @@
 /** Subjects real processes under load to kills, disk faults or a burst of callers, and verifies the result. */
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
+import { say } from "../host.ts";
 import { burst } from "./burst.ts";
 import { diskFaults, type DiskVerdict, torturedByDisk } from "./disk.ts";
 import { spread, torturedByKills } from "./kills.ts";
 import { bounded, inScratch, wholeNumber } from "./scratch.ts";
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
 
 const kinds = ["kills", "disk", "burst"] as const;
 
@@ -16,21 +13,24 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture burst [--callers N] [--rounds N]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
-interface Flags {
-  readonly kills: string;
-  readonly all: string;
-  readonly clients: string;
-  readonly callers: string;
-  readonly large: string;
-  readonly rounds: string;
-  readonly busy: string;
-  readonly seed: string;
-  readonly "election-timeout-ms": string;
-  readonly "snapshot-entries": string;
-  readonly "max-minutes": string;
-  readonly json?: string | undefined;
-  readonly keep: boolean;
-}
+const options = {
+  kills: { type: "string", default: "200" },
+  all: { type: "string", default: "50" },
+  clients: { type: "string", default: "8" },
+  callers: { type: "string", default: "1000" },
+  large: { type: "string", default: "4" },
+  rounds: { type: "string", default: "3" },
+  busy: { type: "string", default: "2" },
+  seed: { type: "string", default: String(Date.now() % 2 ** 32) },
+  "election-timeout-ms": { type: "string", default: "150" },
+  "snapshot-entries": { type: "string", default: "1000" },
+  "max-minutes": { type: "string", default: "60" },
+  json: { type: "string" },
+  keep: { type: "boolean", default: false },
+  help: { type: "boolean", default: false },
+} as const;
+
+type Flags = ReturnType<typeof parseArgs<{ options: typeof options }>>["values"];
 
 function verdictOf(findings: readonly string[]): void {
   for (const finding of findings) say(`WRONG: ${finding}`);
@@ -118,25 +118,7 @@ async function bursts(flags: Flags, signal: AbortSignal): Promise<boolean> {
 }
 
 async function main(): Promise<void> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      kills: { type: "string", default: "200" },
-      all: { type: "string", default: "50" },
-      clients: { type: "string", default: "8" },
-      callers: { type: "string", default: "1000" },
-      large: { type: "string", default: "4" },
-      rounds: { type: "string", default: "3" },
-      busy: { type: "string", default: "2" },
-      seed: { type: "string", default: String(Date.now() % 2 ** 32) },
-      "election-timeout-ms": { type: "string", default: "150" },
-      "snapshot-entries": { type: "string", default: "1000" },
-      "max-minutes": { type: "string", default: "60" },
-      json: { type: "string" },
-      keep: { type: "boolean", default: false },
-      help: { type: "boolean", default: false },
-    },
-  });
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) return say(usage);
   const [kind, ...rest] = positionals;
   const known = kind === "disk" ? diskFaults : [];

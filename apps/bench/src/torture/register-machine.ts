@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { RaftCodec } from "@revoada/consensus-raft";
 import type { AppliedEntry, LogIndex, MachinePosition, MachineSnapshot, StateMachine, Term } from "@revoada/fabric";
+import { uint32Bytes } from "@revoada/fabric/util";
 
 /** Sets a register to a value that no other write ever sets: the number of the write itself, from 1 on. */
 export interface Write {
@@ -39,12 +40,6 @@ function decodeWrite(bytes: Uint8Array): Write {
   return { key, id };
 }
 
-function encodeOrdinal(ordinal: Ordinal): Uint8Array {
-  const bytes = new Uint8Array(4);
-  new DataView(bytes.buffer).setUint32(0, ordinal);
-  return bytes;
-}
-
 function decodeOrdinal(bytes: Uint8Array): Ordinal {
   if (bytes.length !== 4) throw new Error(`an ordinal of ${bytes.length} bytes`);
   return new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0);
@@ -54,7 +49,7 @@ function decodeOrdinal(bytes: Uint8Array): Ordinal {
 export const registerCodec: RaftCodec<Uint8Array, Ordinal> = {
   encodeCommand: (command) => command,
   decodeCommand: (bytes) => bytes,
-  encodeResult: encodeOrdinal,
+  encodeResult: uint32Bytes,
   decodeResult: decodeOrdinal,
 };
 
@@ -79,13 +74,11 @@ export class RegisterMachine implements StateMachine<Uint8Array, Ordinal> {
   #count = 0;
   #hash: Uint8Array = new Uint8Array(hashBytes);
   #registers = new Uint32Array(registerCount);
-  #ids: Uint32Array;
-  #keys: Uint8Array;
+  #ids: number[] = [];
+  #keys: number[] = [];
 
   constructor(options: { readonly keepsHistory: boolean }) {
     this.#keepsHistory = options.keepsHistory;
-    this.#ids = new Uint32Array(options.keepsHistory ? 1024 : 0);
-    this.#keys = new Uint8Array(this.#ids.length);
   }
 
   position(): MachinePosition {
@@ -105,8 +98,8 @@ export class RegisterMachine implements StateMachine<Uint8Array, Ordinal> {
 
   history(): History {
     return {
-      ids: this.#ids.slice(0, this.#keepsHistory ? this.#count : 0),
-      keys: this.#keys.slice(0, this.#keepsHistory ? this.#count : 0),
+      ids: Uint32Array.from(this.#ids),
+      keys: Uint8Array.from(this.#keys),
       hash: Buffer.from(this.#hash).toString("hex"),
     };
   }
@@ -122,22 +115,13 @@ export class RegisterMachine implements StateMachine<Uint8Array, Ordinal> {
 
   #write(write: Write): Ordinal {
     if (this.#keepsHistory) {
-      if (this.#count === this.#ids.length) this.#grow(2 * this.#count);
-      this.#ids[this.#count] = write.id;
-      this.#keys[this.#count] = write.key;
+      this.#ids.push(write.id);
+      this.#keys.push(write.key);
     }
     this.#count += 1;
     this.#registers[write.key] = write.id;
     this.#hash = nextHash(this.#hash, write);
     return this.#count;
-  }
-
-  #grow(length: number): void {
-    const [ids, keys] = [this.#ids, this.#keys];
-    this.#ids = new Uint32Array(length);
-    this.#keys = new Uint8Array(length);
-    this.#ids.set(ids);
-    this.#keys.set(keys);
   }
 
   async snapshot(): Promise<MachineSnapshot> {
@@ -160,7 +144,7 @@ export class RegisterMachine implements StateMachine<Uint8Array, Ordinal> {
     bytes.set(this.#hash, 8);
     this.#registers.forEach((value, key) => view.setUint32(8 + hashBytes + 4 * key, value));
     for (let at = 0; at < kept; at += 1) view.setUint32(snapshotHeaderBytes + 4 * at, this.#ids[at] as number);
-    bytes.set(this.#keys.subarray(0, kept), snapshotHeaderBytes + 4 * kept);
+    bytes.set(this.#keys, snapshotHeaderBytes + 4 * kept);
     return bytes;
   }
 
@@ -179,10 +163,7 @@ export class RegisterMachine implements StateMachine<Uint8Array, Ordinal> {
     this.#count = count;
     this.#hash = Uint8Array.from(bytes.subarray(8, 8 + hashBytes));
     this.#registers = Uint32Array.from({ length: registerCount }, (_, key) => view.getUint32(8 + hashBytes + 4 * key));
-    this.#ids = Uint32Array.from({ length: Math.max(kept, 1024) }, (_, at) =>
-      at < kept ? view.getUint32(snapshotHeaderBytes + 4 * at) : 0,
-    );
-    this.#keys = new Uint8Array(this.#ids.length);
-    this.#keys.set(bytes.subarray(snapshotHeaderBytes + 4 * kept));
+    this.#ids = Array.from({ length: kept }, (_, at) => view.getUint32(snapshotHeaderBytes + 4 * at));
+    this.#keys = [...bytes.subarray(snapshotHeaderBytes + 4 * kept)];
   }
 }

@@ -4,13 +4,10 @@
  */
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
+import { say } from "../host.ts";
 import { bounded, inScratch, wholeNumber } from "./scratch.ts";
 import type { Fit } from "./slope.ts";
 import { soak, type SoakFigures } from "./soak.ts";
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
-}
 
 function interval({ slope, low, high }: Fit): string {
   return `${slope.toFixed(2)} (${low.toFixed(2)} to ${high.toFixed(2)})`;

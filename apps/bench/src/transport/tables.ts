@@ -1,10 +1,10 @@
 /**
  * The transport's figures as tables.
  */
-import { aimOf, type Aim } from "../aim.ts";
+import { type Aim, atLeast, atMost } from "../aim.ts";
 import type { Figures } from "../figures.ts";
 import { median } from "../statistics.ts";
-import { figure, markdownTable, mebibytes, milliseconds, payloadName, ratio, ratioOfRounds } from "../table.ts";
+import { figure, markdownTable, mebibytes, milliseconds, payloadName, ratio, ratioOfRounds, words } from "../table.ts";
 import type { Comparison } from "../turns.ts";
 import type { BulkFigures } from "./bulk.ts";
 import type { DisturbedFigures, HostileFigures } from "./disturbed.ts";
@@ -51,7 +51,7 @@ function disturbedRow({ what, beside, idle, during, p99Ratios: toIdle }: Disturb
 }
 
 const disturbedColumns = [
-  { heading: "beside", words: true },
+  words("beside"),
   "at",
   "p50 idle",
   "p50 during",
@@ -75,39 +75,18 @@ export function hostileTable(hostile: readonly HostileFigures[]): string {
 }
 
 /** The transport's targets and results. */
-export function transportAims({ requests, bulk, channels, hostile }: Figures): readonly Aim[] {
-  const least = (values: readonly number[] | undefined): number | undefined =>
-    values === undefined || values.length === 0 ? undefined : Math.min(...values);
-  const most = (values: readonly number[] | undefined): number | undefined =>
-    values === undefined || values.length === 0 ? undefined : Math.max(...values);
-  const toBare = requests?.map(({ standings }) => standings["transport"]?.ratios["bare"] ?? Number.NaN);
-  const beside = channels?.[0] && median(channels[0].p99Ratios);
+export function transportAims({ requests = [], bulk = [], channels = [], hostile = [] }: Figures): readonly Aim[] {
+  const toBare = requests.map(({ standings }) => standings["transport"]?.ratios["bare"] ?? Number.NaN);
+  const p99ToBare = requests.map((each) => median(p99Ratios(each)));
+  const beside = channels[0] && median(channels[0].p99Ratios);
+  const attacked = hostile.map((each) => median(each.p99Ratios));
+  const grown = hostile.map(({ grownBytes }) => Math.max(0, grownBytes));
   return [
-    aimOf(
-      "requests/s over one connection, every load: at least 0.7 of bare TLS",
-      least(toBare),
-      ratio,
-      (is) => is >= 0.7,
-    ),
-    aimOf(
-      "p99 of a request, every load: at most 1.5 times that of bare TLS",
-      most(requests?.map((each) => median(p99Ratios(each)))),
-      ratio,
-      (is) => is <= 1.5,
-    ),
-    aimOf("bulk: at least 0.8 of bare TLS", least(bulk?.map(({ ratios }) => median(ratios))), ratio, (is) => is >= 0.8),
-    aimOf("p99 on the consensus channel during a bulk transfer: at most 3 times idle", beside, ratio, (is) => is <= 3),
-    aimOf(
-      "p99 of a good peer during an attack: at most 2 times idle",
-      most(hostile?.map(({ p99Ratios: each }) => median(each))),
-      ratio,
-      (is) => is <= 2,
-    ),
-    aimOf(
-      "growth of a listener's RSS through an attack: at most 64 MiB",
-      most(hostile?.map(({ grownBytes }) => Math.max(0, grownBytes))),
-      mebibytes,
-      (is) => is <= 64 * 2 ** 20,
-    ),
+    atLeast(0.7, "requests/s over one connection, every load: at least 0.7 of bare TLS", Math.min(...toBare)),
+    atMost(1.5, "p99 of a request, every load: at most 1.5 times that of bare TLS", Math.max(...p99ToBare)),
+    atLeast(0.8, "bulk: at least 0.8 of bare TLS", Math.min(...bulk.map(({ ratios }) => median(ratios)))),
+    atMost(3, "p99 on the consensus channel during a bulk transfer: at most 3 times idle", beside),
+    atMost(2, "p99 of a good peer during an attack: at most 2 times idle", Math.max(...attacked)),
+    atMost(64 * 2 ** 20, "growth of a listener's RSS through an attack: at most 64 MiB", Math.max(...grown), mebibytes),
   ];
 }

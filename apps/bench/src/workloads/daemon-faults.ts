@@ -1,11 +1,11 @@
 import type { Scope } from "../scope.ts";
 import { distribution } from "../statistics.ts";
-import { markdownTable } from "../table.ts";
+import { markdownTable, words } from "../table.ts";
 import { measureFailover } from "./failover.ts";
 import { seconds } from "./suite.ts";
 
 const columns = [
-  { heading: "fault", words: true },
+  words("fault"),
   "rounds (leader)",
   "web server replaced, min / max s",
   "rounds in which the old one still answered",

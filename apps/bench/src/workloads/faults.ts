@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import type { Daemon, Fleet } from "@revoada/node/unstable/fleet";
 import type { Network } from "../chaos/network.ts";
-import { noteEnding } from "../leftovers.ts";
+import { attempt, noteEnding } from "../leftovers.ts";
 
 /** The machine to fail, and its cluster. */
 export interface Target {
@@ -28,16 +28,6 @@ function processTree(root: number): readonly number[] {
   return tree;
 }
 
-function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
-  for (const pid of pids) {
-    try {
-      process.kill(pid, signal);
-    } catch {
-      // A resumed supervisor kills its programs, possibly before they get this signal.
-    }
-  }
-}
-
 export const faults: Readonly<Record<FaultName, (target: Target) => Promise<InjectedFault>>> = {
   async "machine killed"({ victim, fleet }) {
     return { atMs: await victim.cutPower(), heal: () => fleet.restart(victim) };
@@ -53,7 +43,8 @@ export const faults: Readonly<Record<FaultName, (target: Target) => Promise<Inje
     if (!(supervisorPid > 1)) throw new Error(`invalid supervisor pid ${supervisorPid}`);
     const pids = processTree(supervisorPid);
     const send = (signal: NodeJS.Signals): void => {
-      signalAll(pids, signal);
+      // A resumed supervisor kills its programs, possibly before they get this signal.
+      for (const pid of pids) attempt(() => process.kill(pid, signal));
       victim.signal(signal);
     };
     const forget = noteEnding(() => send("SIGCONT"));

@@ -1,7 +1,7 @@
 import { missing } from "../chaos/host.ts";
 import type { Scope } from "../scope.ts";
 import { distribution, median } from "../statistics.ts";
-import { figure, markdownTable, ratio } from "../table.ts";
+import { figure, markdownTable, ratio, words } from "../table.ts";
 import { measureIdle, measureScheduling } from "./density.ts";
 import { type FailoverSample, measureFailover } from "./failover.ts";
 import type { FaultName } from "./faults.ts";
@@ -14,7 +14,7 @@ const losses: ReadonlyMap<FaultName, number> = new Map([
 ]);
 
 const failoverColumns = [
-  { heading: "fault", words: true },
+  words("fault"),
   "rounds (leader)",
   "replacement answers, p50 / p99 s",
   "p50 to a plain start",
@@ -50,12 +50,9 @@ async function densityTable(): Promise<string> {
   const rows: string[][] = [];
   if (process.platform === "linux") {
     const { supervisorKiB, programKiB, cpuMicroseconds } = await measureIdle(100);
+    const toSleep = `${ratio(supervisorKiB / programKiB)} a \`sleep\``;
     rows.push(
-      [
-        "supervisor memory per idle pod",
-        `${figure(supervisorKiB)} KiB`,
-        `${ratio(supervisorKiB / programKiB)} a \`sleep\``,
-      ],
+      ["supervisor memory per idle pod", `${figure(supervisorKiB)} KiB`, toSleep],
       ["CPU per idle pod", `${figure(cpuMicroseconds, 1)} µs/s`, ""],
     );
   }
@@ -66,7 +63,7 @@ async function densityTable(): Promise<string> {
     `${seconds(thousandMs)} s`,
     `${ratio(thousandMs / hundredMs)} 100 pods`,
   ]);
-  return markdownTable([{ heading: "measure", words: true }, "result", "ratio"], rows);
+  return markdownTable([words("measure"), "result", "ratio"], rows);
 }
 
 /** The cost of pods, and failover after the loss of one of five machines with the strategy `homelab`. A full run takes half an hour. */
