@@ -4,8 +4,9 @@ import { availableParallelism } from "node:os";
 import { findBug } from "./cli/find-bug.ts";
 import { Flags, UsageError } from "./cli/flags.ts";
 import { runInPool } from "./cli/pool.ts";
-import type { Outcome, Run, Simulator } from "./cli/simulator.ts";
+import type { Run, Simulator } from "./cli/simulator.ts";
 import { simulatorNamed, simulators } from "./cli/simulators.ts";
+import type { Outcome } from "./outcome.ts";
 import { addCounts, type Counts, zeroCounts } from "./totals.ts";
 
 const maxSeedsPerBug = 5000;

@@ -1,4 +1,4 @@
-import { FabricError } from "@revoada/fabric";
+import { type ChainVerdict, FabricError } from "@revoada/fabric";
 
 /** A violated invariant. The seed reproduces it. */
 export class InvariantViolation extends FabricError {
@@ -13,4 +13,11 @@ export class InvariantViolation extends FabricError {
 /** Throws {@link InvariantViolation} unless `holds`. */
 export function require(holds: boolean, invariant: string, message: () => string): void {
   if (!holds) throw new InvariantViolation(invariant, message());
+}
+
+/** Throws {@link InvariantViolation} for a chain that does not verify. */
+export function requireVerified(verdict: ChainVerdict): void {
+  if (verdict.ok) return;
+  const { reason, height, message } = verdict.fault;
+  throw new InvariantViolation("chain-verifies", `${reason} at ${height}: ${message}`);
 }

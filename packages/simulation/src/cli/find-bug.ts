@@ -1,6 +1,7 @@
+import type { Outcome } from "../outcome.ts";
 import type { PlantedBug } from "../planted-bug.ts";
 import { runInPool } from "./pool.ts";
-import type { Outcome, Run, Simulator } from "./simulator.ts";
+import type { Run, Simulator } from "./simulator.ts";
 
 /** Returns the first run that violates one of the bug's invariants with the bug planted, and passes without it. */
 export async function findBug(

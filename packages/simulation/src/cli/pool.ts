@@ -1,5 +1,6 @@
 import { fork } from "node:child_process";
-import type { Outcome, Run, Simulator } from "./simulator.ts";
+import type { Outcome } from "../outcome.ts";
+import type { Run, Simulator } from "./simulator.ts";
 
 interface PoolOptions<O> {
   readonly workers: number;

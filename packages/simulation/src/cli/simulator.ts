@@ -1,20 +1,10 @@
+import type { Outcome } from "../outcome.ts";
 import type { PlantedBug } from "../planted-bug.ts";
 import type { Flags } from "./flags.ts";
 
 /** The input of one run. Simulators add their own options. */
 export interface Run {
   readonly seed: number;
-}
-
-/** The part of a result that all simulators report. */
-export interface Outcome {
-  readonly seed: number;
-  readonly totals: Readonly<Record<string, number>>;
-  readonly traceHash: string;
-  readonly virtualMs: number;
-  readonly violation?:
-    | { readonly invariant?: string; readonly message: string; readonly latest: readonly string[] }
-    | undefined;
 }
 
 /** A simulator's interface to the command line and the worker pool. */

@@ -1,28 +1,18 @@
 import { spanOf } from "@revoada/attest-blake3";
 import type { ArchiveSink } from "@revoada/fabric";
-import type { SeededRandom, VirtualClock } from "@revoada/fabric/memory";
-import type { SimulatedNode } from "./node.ts";
-import type { Totals } from "./totals.ts";
+import type { ActorOptions, SimulatedNode } from "./node.ts";
 import { require } from "../violation.ts";
-
-export interface ArchivesOptions {
-  readonly clock: VirtualClock;
-  readonly random: SeededRandom;
-  readonly nodes: readonly SimulatedNode[];
-  readonly totals: Totals;
-  readonly note: (node: string, event: string) => void;
-}
 
 /** Archive attempts during the fault phase. */
 const attempts = 6;
 
 /** Archives sealed blocks from random nodes into a shared, reliable sink. */
 export class Archives {
-  readonly #options: ArchivesOptions;
+  readonly #options: ActorOptions;
   readonly #files = new Map<string, Uint8Array>();
   #underWay = 0;
 
-  constructor(options: ArchivesOptions) {
+  constructor(options: ActorOptions) {
     this.#options = options;
   }
 
@@ -67,16 +57,13 @@ export class Archives {
       get: async (name) => this.#files.get(name) ?? new Uint8Array(0),
     };
     this.#underWay += 1;
-    await node.whileUp(
-      async () => {
-        const { signal } = new AbortController();
-        const segment = await node.cluster().archive({ sink, keepBlocks, partial: true }, { signal });
-        if (segment === undefined) return;
-        totals.archives += 1;
-        note(node.id, `put blocks ${segment.first} to ${segment.last} away`);
-      },
-      () => undefined,
-    );
+    await node.whileUp(async () => {
+      const { signal } = new AbortController();
+      const segment = await node.cluster().archive({ sink, keepBlocks, partial: true }, { signal });
+      if (segment === undefined) return;
+      totals.archives += 1;
+      note(node.id, `put blocks ${segment.first} to ${segment.last} away`);
+    });
     this.#underWay -= 1;
   }
 }

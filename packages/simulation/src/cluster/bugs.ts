@@ -1,10 +1,7 @@
 import type { PlantedBug } from "../planted-bug.ts";
 
-/** A bug patched into one layer, which the cluster simulator must detect. */
-export type ClusterBug = PlantedBug;
-
 /** The bugs that the cluster world must find, beyond those of the log and of the reactor. */
-export const clusterBugs: readonly ClusterBug[] = [
+export const clusterBugs: readonly PlantedBug[] = [
   {
     number: 1,
     title: "a write is taken whatever its fence says",

@@ -33,8 +33,6 @@ interface NodeHistory {
   baseIndex: number;
   durableTerm: number;
   durableVote: string | undefined;
-  /** The process incarnation. Commit and applied indexes reset with it. */
-  life: number;
 }
 
 /** Watches every replica of a run and throws at the first broken invariant. */
@@ -67,7 +65,6 @@ export class Monitor {
 
   started(node: NodeId): void {
     const history = this.#history(node);
-    history.life += 1;
     history.commitIndex = 0;
     history.appliedIndex = 0;
   }
@@ -289,7 +286,6 @@ export class Monitor {
         baseIndex: 0,
         durableTerm: 0,
         durableVote: undefined,
-        life: 0,
       };
       this.#nodes.set(node, history);
     }

@@ -17,6 +17,7 @@ import {
   type Attestor,
   type Catalog,
   type Consensus,
+  type ConsensusStatus,
   type Duty,
   type Generation,
   type Genesis,
@@ -46,6 +47,7 @@ import type { Monitor } from "./monitor.ts";
 import { observedLog } from "./observed-log.ts";
 import { observedMachine } from "./observed-machine.ts";
 import type { Trace } from "../trace.ts";
+import type { Totals } from "./totals.ts";
 
 /** State shared by the nodes of one run. */
 export interface SimulatedWorld {
@@ -58,6 +60,17 @@ export interface SimulatedWorld {
   /** Additional duties for masters. */
   readonly duties: (node: SimulatedNode) => readonly Duty[];
   readonly logger?: (node: string) => Logger;
+}
+
+/** What clients, operators and archivers act on. Each has a random stream of its own. */
+export interface ActorOptions {
+  readonly clock: VirtualClock;
+  readonly random: SeededRandom;
+  readonly totals: Totals;
+  /** Nodes by slot. A replacement takes the slot of a removed machine. */
+  readonly nodes: SimulatedNode[];
+  readonly note: (node: string, event: string) => void;
+  readonly onViolation: (error: unknown) => void;
 }
 
 /** The contents of a node's data directory, apart from the log. */
@@ -149,6 +162,10 @@ export class SimulatedNode {
     return this.#cluster;
   }
 
+  status(): ConsensusStatus {
+    return this.cluster().running().consensus.status();
+  }
+
   catalog(): Catalog {
     return this.cluster().running().catalog;
   }
@@ -164,16 +181,13 @@ export class SimulatedNode {
   }
 
   /** Runs `body`, and calls `failed` if the process dies first. */
-  async whileUp(body: () => Promise<void>, failed: (error: unknown) => void): Promise<void> {
-    let end: (error: unknown) => void = () => undefined;
-    const died = new Promise<never>((_resolve, reject) => {
-      end = reject;
-    });
+  async whileUp(body: () => Promise<void>, failed?: (error: unknown) => void): Promise<void> {
+    const { promise: died, reject: end } = Promise.withResolvers<never>();
     this.#ends.add(end);
     try {
       await Promise.race([body(), died]);
     } catch (error) {
-      failed(error);
+      failed?.(error);
     } finally {
       this.#ends.delete(end);
     }

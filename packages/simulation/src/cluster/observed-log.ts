@@ -1,10 +1,11 @@
-import type { LogBase, LogBatch, LogStore, NodeId } from "@revoada/fabric";
+import type { LogBase, LogBatch, NodeId } from "@revoada/fabric";
 import type { WalLogStore } from "@revoada/consensus-raft";
+import { override } from "../override.ts";
 import type { Monitor } from "./monitor.ts";
 
 /** Wraps a log store to report writes to the monitor as they become durable. */
 export function observedLog(inner: WalLogStore, node: NodeId, monitor: Monitor): WalLogStore {
-  const observed: Pick<LogStore, "open" | "append" | "reset"> = {
+  return override(inner, {
     async open() {
       const recovered = await inner.open();
       const terms: (readonly [number, number])[] = [];
@@ -24,12 +25,6 @@ export function observedLog(inner: WalLogStore, node: NodeId, monitor: Monitor):
       await inner.reset(base, hardState);
       monitor.hardStateDurable(node, hardState);
       monitor.logReset(node, base.index);
-    },
-  };
-  return new Proxy(inner, {
-    get(target, name) {
-      const value: unknown = Reflect.get(Object.hasOwn(observed, name) ? observed : target, name, target);
-      return typeof value === "function" ? value.bind(target) : value;
     },
   });
 }

@@ -1,5 +1,6 @@
 import type { AppliedEntry, Consensus, MachineStore, NodeId, ResultDetail, StateMachine } from "@revoada/fabric";
 import type { ClusterMachine } from "@revoada/formation";
+import { override } from "../override.ts";
 import { hashEveryEntries, type Monitor } from "./monitor.ts";
 
 /** Trees that are not replicated. */
@@ -16,16 +17,7 @@ export function observedMachine(
   inner: Consensus<Uint8Array, Uint8Array>,
   watch: Watch,
 ): Consensus<Uint8Array, Uint8Array> {
-  return new Proxy(inner, {
-    get(target, name) {
-      const value: unknown = Reflect.get(target, name, target);
-      if (name === "start") {
-        return (machine: StateMachine<Uint8Array, Uint8Array>) =>
-          target.start(observed(machine as ClusterMachine, target, watch));
-      }
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
+  return override(inner, { start: (machine) => inner.start(observed(machine as ClusterMachine, inner, watch)) });
 }
 
 function observed(

@@ -1,20 +1,11 @@
 import { isFabricError, type JoinToken, type LimitedRole, type NodeId } from "@revoada/fabric";
-import type { SeededRandom, VirtualClock } from "@revoada/fabric/memory";
 import { sleep } from "@revoada/fabric/util";
-import type { SimulatedNode } from "./node.ts";
-import type { Totals } from "./totals.ts";
+import type { ActorOptions, SimulatedNode } from "./node.ts";
 
-export interface OperatorsOptions {
-  readonly clock: VirtualClock;
-  readonly random: SeededRandom;
-  readonly totals: Totals;
-  /** Nodes by slot. A replacement takes the slot of a removed machine. */
-  readonly nodes: SimulatedNode[];
+export interface OperatorsOptions extends ActorOptions {
   /** Creates a replacement machine for a slot. */
   readonly replace: (index: number) => SimulatedNode;
-  readonly note: (node: string, event: string) => void;
   readonly restart: (node: SimulatedNode) => void;
-  readonly onFailure: (error: unknown) => void;
 }
 
 /** How long an operator waits for one command, and before the next attempt. */
@@ -65,13 +56,10 @@ export class Operators {
     if (up.length === 0) return undefined;
     const node = random.pick(up);
     let token: JoinToken | undefined;
-    await node.whileUp(
-      async () => {
-        const limit = limitedTo === undefined ? {} : { limitedTo };
-        token = await node.cluster().createToken({ ttlMs: tokenLifeMs, uses: 2, ...limit });
-      },
-      () => undefined,
-    );
+    await node.whileUp(async () => {
+      const limit = limitedTo === undefined ? {} : { limitedTo };
+      token = await node.cluster().createToken({ ttlMs: tokenLifeMs, uses: 2, ...limit });
+    });
     return token;
   }
 
@@ -97,7 +85,7 @@ export class Operators {
     if (this.#busy.has(node.index)) return;
     this.#busy.add(node.index);
     work(node)
-      .catch(this.#options.onFailure)
+      .catch(this.#options.onViolation)
       .finally(() => this.#busy.delete(node.index));
   }
 
@@ -113,17 +101,13 @@ export class Operators {
     if (!node.isUp()) restart(node);
   }
 
-  /** Returns true once the rotation has succeeded or was refused. */
+  /** Returns true once the rotation has succeeded or was refused. If the process dies, its successor is asked again. */
   async #tryToRotate(node: SimulatedNode, before: NodeId): Promise<boolean> {
     let isOver = false;
     if (node.isUp())
-      await node.whileUp(
-        async () => {
-          isOver = await node.rotate({ timeoutMs: commandTimeoutMs });
-        },
-        // The process died. Retry on its successor.
-        () => undefined,
-      );
+      await node.whileUp(async () => {
+        isOver = await node.rotate({ timeoutMs: commandTimeoutMs });
+      });
     return isOver || node.id !== before;
   }
 

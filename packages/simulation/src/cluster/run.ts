@@ -9,6 +9,7 @@ import {
   type VirtualClock,
 } from "@revoada/fabric/memory";
 import { cluster3mnw } from "@revoada/topology";
+import { type Outcome, violationOf } from "../outcome.ts";
 import { DutyWorkload } from "./duty-workload.ts";
 import { describeFault, scheduleFaults, type Fault } from "./faults.ts";
 import { checkFencedWrites } from "./fenced-writes.ts";
@@ -19,7 +20,7 @@ import { Archives } from "./archives.ts";
 import { Operators } from "./operators.ts";
 import { emptyTotals, type Totals } from "./totals.ts";
 import { Trace } from "../trace.ts";
-import { InvariantViolation, require } from "../violation.ts";
+import { require, requireVerified } from "../violation.ts";
 import { badWeather, cutAll } from "./weather.ts";
 import { Workload } from "./workload.ts";
 
@@ -31,15 +32,9 @@ export interface RunOptions {
   readonly chaosMs?: number;
 }
 
-export interface RunResult {
-  readonly seed: number;
-  readonly traceHash: string;
-  readonly totals: Totals;
-  readonly virtualMs: number;
+export interface RunResult extends Outcome<Totals> {
   readonly comparedStates: number;
   readonly committedEntries: number;
-  /** The violated invariant, if any. */
-  readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
 /** Deadline for a healed cluster to recover. */
@@ -61,21 +56,8 @@ function strategyOf(random: SeededRandom): FabricStrategy {
  * Runs one seed: forms a cluster, injects faults under load, heals, and checks that nothing was lost. Violations are
  * returned, not thrown.
  */
-export async function runSeed(options: RunOptions): Promise<RunResult> {
-  const run = new Run(options);
-  try {
-    await run.play();
-    return run.result();
-  } catch (error) {
-    const invariant = error instanceof InvariantViolation ? error.invariant : "no-crash";
-    const message =
-      error instanceof Error
-        ? error instanceof InvariantViolation
-          ? error.message
-          : (error.stack ?? error.message)
-        : String(error);
-    return { ...run.result(), violation: { invariant, message, latest: run.latest() } };
-  }
+export function runSeed(options: RunOptions): Promise<RunResult> {
+  return new Run(options).play();
 }
 
 function asError(error: unknown): Error {
@@ -135,41 +117,38 @@ class Run {
     this.#introduce();
     // A worker-only machine must not be needed as a voter.
     this.#limited = nodes >= 5 && this.#random.fork("limits").chance(0.5) ? nodes - 1 : undefined;
-    this.#archives = new Archives({
+    const shared = {
       clock: this.#clock,
-      random: this.#random.fork("archives"),
       nodes: this.#nodes,
       totals: this.#totals,
-      note: (node, event) => this.#note(node, event),
-    });
+      note: (node: string, event: string) => this.#note(node, event),
+      onViolation,
+    };
+    this.#archives = new Archives({ ...shared, random: this.#random.fork("archives") });
     this.#operators = new Operators({
-      clock: this.#clock,
+      ...shared,
       random: this.#random.fork("operators"),
-      totals: this.#totals,
-      nodes: this.#nodes,
       replace: (index) => new SimulatedNode(index, this.#world, (this.#machines += 1)),
-      note: (node, event) => this.#note(node, event),
       restart: (node) => {
         this.#introduce();
         this.#revive(node);
       },
-      onFailure: onViolation,
     });
-    this.#workload = new Workload(this.#clock, this.#nodes, this.#random.fork("workload"), this.#totals, {
-      clients: 6,
-      keys: 8,
-      thinkMs: 120,
-      onViolation,
-    });
+    this.#workload = new Workload({ ...shared, random: this.#random.fork("workload") });
   }
 
-  async play(): Promise<void> {
-    await this.#form();
-    this.#workload.start();
-    await this.#chaos();
-    await this.#heal();
-    await this.#judge();
-    if (this.#random.fork("ruin").chance(0.35)) await this.#loseMajority();
+  async play(): Promise<RunResult> {
+    try {
+      await this.#form();
+      this.#workload.start();
+      await this.#chaos();
+      await this.#heal();
+      await this.#judge();
+      if (this.#random.fork("ruin").chance(0.35)) await this.#loseMajority();
+      return this.#result();
+    } catch (error) {
+      return { ...this.#result(), violation: violationOf(error, this.#trace.latest(60)) };
+    }
   }
 
   /** Gives all nodes each other's current keys and addresses. */
@@ -177,7 +156,7 @@ class Run {
     for (const node of this.#nodes) node.knowPeers(this.#nodes.map(({ id }) => id));
   }
 
-  result(): RunResult {
+  #result(): RunResult {
     const compared = this.#monitor.compared();
     return {
       seed: this.#seed,
@@ -187,10 +166,6 @@ class Run {
       comparedStates: compared.states,
       committedEntries: compared.entries,
     };
-  }
-
-  latest(): readonly string[] {
-    return this.#trace.latest(60);
   }
 
   async #form(): Promise<void> {
@@ -222,7 +197,7 @@ class Run {
   #strike(fault: Fault): void {
     this.#note(
       "world",
-      describeFault(fault, (index) => (this.#nodes[index] as SimulatedNode).id),
+      describeFault(fault, (index) => this.#node(index).id),
     );
     switch (fault.kind) {
       case "crash":
@@ -367,12 +342,8 @@ class Run {
     const { clusterId } = leader.cluster().running().origin.genesis;
     const kept = leader.cluster().exportChain();
     const files = this.#archives.upTo(leader.cluster().running().machine.formation.state?.base.height ?? 0);
-    for (const verdict of [
-      leader.attestor.verifyChain(kept, clusterId),
-      verifySequenceWith([...files, kept], clusterId, ed25519Verifier()),
-    ])
-      require(verdict.ok, "chain-verifies", () =>
-        verdict.ok ? "" : `${verdict.fault.reason} at ${verdict.fault.height}: ${verdict.fault.message}`);
+    requireVerified(leader.attestor.verifyChain(kept, clusterId));
+    requireVerified(verifySequenceWith([...files, kept], clusterId, ed25519Verifier()));
     return revision;
   }
 
@@ -398,22 +369,12 @@ class Run {
 
   /** Fails a run with too few operations. */
   #requireSubstance(): void {
-    const {
-      operations,
-      membershipChanges,
-      crashes,
-      partitions,
-      oneWayCuts,
-      droppedMessages,
-      stalls,
-      clockJumps,
-      syncFailures,
-    } = this.#totals;
+    const { operations, membershipChanges } = this.#totals;
     require(operations >= 1000, "not-vacuous", () => `only ${operations} operations were tried`);
     require(membershipChanges >= 2, "not-vacuous", () => "the voters never changed");
-    const seen = [crashes, partitions, oneWayCuts, droppedMessages, stalls, clockJumps, syncFailures].filter(
-      (count) => count > 0,
-    ).length;
+    const { crashes, partitions, oneWayCuts, droppedMessages, stalls, clockJumps, syncFailures } = this.#totals;
+    const faults = [crashes, partitions, oneWayCuts, droppedMessages, stalls, clockJumps, syncFailures];
+    const seen = faults.filter((count) => count > 0).length;
     require(seen >= 5, "not-vacuous", () => `only ${seen} kinds of fault were seen`);
   }
 
@@ -498,19 +459,15 @@ class Run {
   }
 
   #leader(): SimulatedNode {
-    const leaders = this.#nodes.filter(
-      (node) => node.isUp() && node.cluster().running().consensus.status().role === "leader",
-    );
-    const newest = leaders.toSorted(
-      (a, b) => b.cluster().running().consensus.status().term - a.cluster().running().consensus.status().term,
-    )[0];
+    const leaders = this.#nodes.filter((node) => node.isUp() && node.status().role === "leader");
+    const newest = leaders.toSorted((a, b) => b.status().term - a.status().term)[0];
     return newest ?? this.#node(0);
   }
 
   #isWhole(): boolean {
     const up = this.#nodes.filter((node) => node.isUp());
     if (up.length < this.#nodes.length) return false;
-    const leader = up.find((node) => node.cluster().running().consensus.status().role === "leader");
+    const leader = up.find((node) => node.status().role === "leader");
     const state = leader?.cluster().running().machine.formation.state;
     if (state === undefined) return false;
     const records = [...state.formation.nodes.values()];
@@ -544,7 +501,7 @@ class Run {
   #isLevel(): boolean {
     const formation = this.#leader().cluster().formation();
     const replicas = this.#nodes.filter((node) => formation.nodes.get(node.id)?.replica !== "none");
-    const statuses = replicas.map((node) => node.cluster().running().consensus.status());
+    const statuses = replicas.map((node) => node.status());
     return statuses.every(
       (status) => status.appliedIndex === statuses[0]?.appliedIndex && status.lastIndex === status.appliedIndex,
     );
@@ -564,11 +521,7 @@ class Run {
 
   #observeAll(): void {
     if (this.#failure !== undefined) throw this.#failure;
-    for (const node of this.#nodes) {
-      if (!node.isUp()) continue;
-      const status = node.cluster().running().consensus.status();
-      this.#monitor.observe(node.id, status);
-    }
+    for (const node of this.#nodes) if (node.isUp()) this.#monitor.observe(node.id, node.status());
   }
 
   #note(node: string, event: string): void {

@@ -1,8 +1,6 @@
 import { isFabricError, resourceKey, type Revision } from "@revoada/fabric";
-import type { SeededRandom, VirtualClock } from "@revoada/fabric/memory";
 import type { WriteRecord } from "./history.ts";
-import type { SimulatedNode } from "./node.ts";
-import type { Totals } from "./totals.ts";
+import type { ActorOptions, SimulatedNode } from "./node.ts";
 import { require } from "../violation.ts";
 
 /** Errors that guarantee the write was not appended. */
@@ -18,41 +16,23 @@ const definite = [
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export interface WorkloadOptions {
-  readonly clients: number;
-  readonly keys: number;
-  readonly thinkMs: number;
-  /** Called when a client observes a violation. */
-  readonly onViolation: (error: unknown) => void;
-}
+const clients = 6;
+const keys = 8;
+const thinkMs = 120;
 
 /** Closed-loop clients that write unique values through random nodes. */
 export class Workload {
   readonly writes: WriteRecord[] = [];
-  readonly #clock: VirtualClock;
-  readonly #nodes: readonly SimulatedNode[];
-  readonly #random: SeededRandom;
-  readonly #totals: Totals;
-  readonly #options: WorkloadOptions;
+  readonly #options: ActorOptions;
   #stopped = false;
   #nextValue = 0;
 
-  constructor(
-    clock: VirtualClock,
-    nodes: readonly SimulatedNode[],
-    random: SeededRandom,
-    totals: Totals,
-    options: WorkloadOptions,
-  ) {
-    this.#clock = clock;
-    this.#nodes = nodes;
-    this.#random = random;
-    this.#totals = totals;
+  constructor(options: ActorOptions) {
     this.#options = options;
   }
 
   start(): void {
-    for (let client = 0; client < this.#options.clients; client += 1) this.#again(client);
+    for (let client = 0; client < clients; client += 1) this.#again(client);
   }
 
   stop(): void {
@@ -66,24 +46,25 @@ export class Workload {
 
   #again(client: number): void {
     if (this.#stopped) return;
-    this.#clock.schedule(this.#options.thinkMs * (0.5 + this.#random.float()), () => {
-      const node = this.#random.pick(this.#nodes);
+    this.#options.clock.schedule(thinkMs * (0.5 + this.#options.random.float()), () => {
+      const node = this.#options.random.pick(this.#options.nodes);
       if (node.isUp()) void this.#operate(node).finally(() => this.#again(client));
       else this.#again(client);
     });
   }
 
   async #operate(node: SimulatedNode): Promise<void> {
-    this.#totals.operations += 1;
-    if (this.#random.chance(0.3)) return this.#read(node);
-    if (this.#random.chance(0.75)) return this.#write(node, { isConditional: this.#random.chance(0.3) });
+    this.#options.totals.operations += 1;
+    if (this.#options.random.chance(0.3)) return this.#read(node);
+    if (this.#options.random.chance(0.75))
+      return this.#write(node, { isConditional: this.#options.random.chance(0.3) });
     // Conditional puts of one turn share a command.
-    this.#totals.operations += 1;
+    this.#options.totals.operations += 1;
     await Promise.all([this.#write(node, { isConditional: true }), this.#write(node, { isConditional: true })]);
   }
 
   async #write(node: SimulatedNode, { isConditional }: { readonly isConditional: boolean }): Promise<void> {
-    const name = `key-${this.#random.below(this.#options.keys)}`;
+    const name = `key-${this.#options.random.below(keys)}`;
     const write: WriteRecord = { key: name, value: `${name}=${(this.#nextValue += 1)}`, outcome: "pending" };
     this.writes.push(write);
     const key = keyOf(name);
@@ -102,7 +83,7 @@ export class Workload {
         );
         write.outcome = succeeded ? "acknowledged" : "refused";
         if (succeeded) write.revision = revision;
-        this.#totals[write.outcome] += 1;
+        this.#options.totals[write.outcome] += 1;
       },
       (error) => this.#refused(write, error),
     );
@@ -111,12 +92,12 @@ export class Workload {
   #refused(write: WriteRecord, error: unknown): void {
     const isDefinite = isFabricError(error, ...definite);
     write.outcome = isDefinite ? "refused" : "unknown";
-    this.#totals[isDefinite ? "refused" : "unknown"] += 1;
+    this.#options.totals[isDefinite ? "refused" : "unknown"] += 1;
   }
 
   /** A linearizable read sees everything that was acknowledged before it began, and nothing older. */
   async #read(node: SimulatedNode): Promise<void> {
-    const key = `key-${this.#random.below(this.#options.keys)}`;
+    const key = `key-${this.#options.random.below(keys)}`;
     const atLeast = this.#newestAcknowledged(key);
     await node.whileUp(
       async () => {

@@ -1,27 +1,16 @@
 import type { NodeId } from "@revoada/fabric";
-import type { FramePassport, FrameVerdict, MemoryNetwork, SeededRandom, VirtualClock } from "@revoada/fabric/memory";
+import type { FramePassport, FrameVerdict, SeededRandom } from "@revoada/fabric/memory";
 import type { Clients } from "./clients.ts";
 import type { Fault } from "./faults.ts";
-import type { ConsensusMonitor } from "./monitor.ts";
 import type { Operator } from "./operator.ts";
-import type { SimulatedReplica } from "./replica.ts";
-import type { Setup } from "./setup.ts";
-import type { ConsensusTotals } from "./totals.ts";
+import type { SimulatedReplica, Surroundings } from "./replica.ts";
 
 /** Replicas repeat their run claim every 20 election timeouts, and wait four for the answer. */
 export const claimWithin = 24;
 
-export interface ChaosDependencies {
-  readonly clock: VirtualClock;
-  readonly network: MemoryNetwork;
-  readonly monitor: ConsensusMonitor;
-  readonly totals: ConsensusTotals;
-  readonly setup: Setup;
-  readonly random: SeededRandom;
-  readonly replicas: readonly SimulatedReplica[];
+export interface ChaosDependencies extends Surroundings {
   readonly operator: Operator;
   readonly clients: Clients;
-  leader(): SimulatedReplica | undefined;
 }
 
 const postponedMs = 100;
@@ -31,22 +20,22 @@ const plentyOfRoom = 2 ** 40;
 
 /** Injects faults and reverts those still active at the end. */
 export class Chaos {
-  readonly #dependencies: ChaosDependencies;
+  readonly #world: ChaosDependencies;
   readonly #lasting = new Set<() => void>();
   #over = false;
   #elections = 0;
   #reigns: { readonly share: number; readonly downMs: number } | undefined;
 
-  constructor(dependencies: ChaosDependencies) {
-    this.#dependencies = dependencies;
+  constructor(world: ChaosDependencies) {
+    this.#world = world;
   }
 
   strike(fault: Fault): void {
-    const random = this.#dependencies.random.fork(fault.label);
+    const random = this.#world.random.fork(fault.label);
     const target = this.#target(fault);
     if (this.#over) return;
     // No replica is running; retry later.
-    if (target === undefined) return void this.#dependencies.clock.schedule(postponedMs, () => this.strike(fault));
+    if (target === undefined) return void this.#world.clock.schedule(postponedMs, () => this.strike(fault));
     switch (fault.kind) {
       case "kill":
       case "power-cut":
@@ -64,35 +53,35 @@ export class Chaos {
       case "freeze-leader":
         return this.#strikeNetwork(fault, target, random);
       case "stall":
-        this.#dependencies.totals.stalls += 1;
+        this.#world.totals.stalls += 1;
         return target.life.host.stall(fault.forMs);
       case "clock-jump":
-        this.#dependencies.totals.clockJumps += 1;
+        this.#world.totals.clockJumps += 1;
         return target.life.host.jumpWall((random.chance(0.5) ? 1 : -1) * (200 + random.below(3_600_000)));
       case "last-word":
         return this.#lastWord(target, fault.forMs, random);
       case "short-reigns":
         // Depose the leader to force an election.
-        this.#last(fault.forMs, this.shortenReigns(0.8, this.#dependencies.setup.electionTimeoutMs / 2));
+        this.#last(fault.forMs, this.shortenReigns(0.8, this.#world.setup.electionTimeoutMs / 2));
         return this.#crash(target, "nothing-lost", random.float() * fault.forMs);
       case "reconfigure":
-        return this.#dependencies.operator.reconfigure(random);
+        return this.#world.operator.reconfigure(random);
       case "transfer":
-        return this.#dependencies.operator.transfer(random);
+        return this.#world.operator.transfer(random);
       default:
         return this.#strikeDisk(fault, target, random);
     }
   }
 
   #target(fault: Fault): SimulatedReplica | undefined {
-    const leader = fault.leader || leadersOnly.includes(fault.kind) ? this.#dependencies.leader() : undefined;
+    const leader = fault.leader || leadersOnly.includes(fault.kind) ? this.#world.leader() : undefined;
     if (leader !== undefined) return leader;
-    const running = this.#dependencies.replicas.filter((replica) => replica.isRunning);
+    const running = this.#world.replicas.filter((replica) => replica.isRunning);
     return running[Math.floor(fault.at * running.length)];
   }
 
   #others(than: SimulatedReplica): readonly NodeId[] {
-    return this.#dependencies.replicas.filter((replica) => replica !== than).map(({ id }) => id);
+    return this.#world.replicas.filter((replica) => replica !== than).map(({ id }) => id);
   }
 
   /** Calls `end` after `forMs`, or when everything is healed. */
@@ -101,11 +90,11 @@ export class Chaos {
       if (this.#lasting.delete(once)) end();
     };
     this.#lasting.add(once);
-    this.#dependencies.clock.schedule(forMs, once);
+    this.#world.clock.schedule(forMs, once);
   }
 
   #strikeProcess(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
-    const { totals, clock } = this.#dependencies;
+    const { totals, clock } = this.#world;
     switch (fault.kind) {
       case "kill":
         totals.crashes += 1;
@@ -114,7 +103,7 @@ export class Chaos {
         return this.#cutPower(target, fault.forMs, random);
       case "blackout":
         totals.blackouts += 1;
-        for (const replica of this.#dependencies.replicas) {
+        for (const replica of this.#world.replicas) {
           if (replica.isUp)
             this.#crash(replica, random.chance(0.5) ? "random" : "unsynced-lost", random.float() * fault.forMs);
         }
@@ -127,7 +116,7 @@ export class Chaos {
         if (!this.#mayDamage(target)) return;
         this.#crash(target, "nothing-lost", fault.forMs + 1);
         target.damage = "flipped";
-        this.#dependencies.operator.suspect(target);
+        this.#world.operator.suspect(target);
         if (random.chance(0.15)) void this.#corruptRunFile(target, fault.forMs, random);
         else void this.#flipBits(target, random);
         return;
@@ -141,39 +130,39 @@ export class Chaos {
 
   #crash(target: SimulatedReplica, outcome: Parameters<SimulatedReplica["crash"]>[0], downMs: number): void {
     target.crash(outcome);
-    this.#dependencies.clock.schedule(downMs, () => this.#revive(target));
+    this.#world.clock.schedule(downMs, () => this.#revive(target));
   }
 
   /** Until this time, a peer may report a replica as outdated that was cloned or has lost its run file. */
   #claimsDoneMs = 0;
 
   #suspendDamage(afterMs: number): void {
-    const { setup, clock } = this.#dependencies;
+    const { setup, clock } = this.#world;
     this.#claimsDoneMs = clock.monotonicMs() + afterMs + claimWithin * setup.electionTimeoutMs;
   }
 
   #mayDamage(target: SimulatedReplica): boolean {
-    const { operator, clock } = this.#dependencies;
+    const { operator, clock } = this.#world;
     return clock.monotonicMs() >= this.#claimsDoneMs && operator.mayDamage(target);
   }
 
   /** Starts a clone of a voter and forces elections while both run. */
   #copy(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
-    const { setup, clock, operator } = this.#dependencies;
+    const { setup, clock, operator } = this.#world;
     if (!this.#mayDamage(target)) return;
     this.#suspendDamage(forMs);
     operator.suspect(target);
     this.#last(forMs, target.startCopy());
     this.#last(forMs, this.shortenReigns(0.6, setup.electionTimeoutMs));
     clock.schedule(random.float() * 0.3 * forMs, () => {
-      const leader = this.#dependencies.leader();
+      const leader = this.#world.leader();
       if (leader !== undefined && leader !== target) this.#crash(leader, "nothing-lost", random.float() * forMs * 0.2);
     });
   }
 
   /** To tear a write, waits a bounded time for one to be in flight. */
   #cutPower(target: SimulatedReplica, downMs: number, random: SeededRandom): void {
-    const { clock, totals } = this.#dependencies;
+    const { clock, totals } = this.#world;
     const outcome = random.chance(0.7) ? "random" : "unsynced-lost";
     const { life } = target;
     const strike = (): void => {
@@ -198,7 +187,7 @@ export class Chaos {
     if (!(await disk.list("wal")).includes("runs")) return;
     // A flip in the leading checksum has the same effect as one in the record.
     disk.corrupt("wal/runs", random.below(8), 1 << random.below(8));
-    this.#dependencies.totals.corruptRunFiles += 1;
+    this.#world.totals.corruptRunFiles += 1;
   }
 
   /** Flips bits in the stored log. */
@@ -221,12 +210,12 @@ export class Chaos {
       while (offset > 0 && bytes[offset] === 0) offset -= 1;
       if (offset < bytes.length) disk.corrupt(path, offset, 1 << random.below(8));
     }
-    this.#dependencies.totals.bitFlips += flips;
-    this.#dependencies.monitor.flipped(target.id);
+    this.#world.totals.bitFlips += flips;
+    this.#world.monitor.flipped(target.id);
   }
 
   #strikeNetwork(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
-    const { network, totals, replicas } = this.#dependencies;
+    const { network, totals, replicas } = this.#world;
     if (replicas.length < 2) return;
     switch (fault.kind) {
       case "partition": {
@@ -252,7 +241,7 @@ export class Chaos {
 
   /** Cuts a node's inbound or outbound traffic, or one direction of one link. */
   #cutOneWay(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
-    const { network } = this.#dependencies;
+    const { network } = this.#world;
     const others = this.#others(target);
     const affected = random.chance(0.6) ? others : [random.pick(others)];
     const deaf = random.chance(0.5);
@@ -263,7 +252,7 @@ export class Chaos {
   }
 
   #weather(forMs: number, random: SeededRandom): void {
-    const { network, totals, setup } = this.#dependencies;
+    const { network, totals, setup } = this.#world;
     const [drop, duplicate, unordered] = [random.float() * 0.3, random.float() * 0.2, random.float() * 0.4];
     const mostMs = random.float() * setup.electionTimeoutMs * random.pick([0.1, 0.5, 2]);
     network.shape((frame: FramePassport): FrameVerdict => {
@@ -288,7 +277,7 @@ export class Chaos {
    * before it hears from peers.
    */
   #freeze(target: SimulatedReplica, forMs: number, random: SeededRandom): void {
-    const { network, totals, clock, clients, setup } = this.#dependencies;
+    const { network, totals, clock, clients, setup } = this.#world;
     const { life } = target;
     const T = setup.electionTimeoutMs;
     network.partition([target.id], this.#others(target));
@@ -325,9 +314,9 @@ export class Chaos {
 
   /** Writes through `target`, or through the current leader. */
   #press(target: SimulatedReplica | undefined, afterMs: number, random: SeededRandom): void {
-    const { clock, clients } = this.#dependencies;
+    const { clock, clients } = this.#world;
     clock.schedule(afterMs, () => {
-      const through = target ?? this.#dependencies.leader();
+      const through = target ?? this.#world.leader();
       if (!this.#over && through?.isRunning === true) clients.write(through, random);
     });
   }
@@ -335,9 +324,9 @@ export class Chaos {
   /** Kills the leader as it acknowledges a write, so that only the client knows of the commit. */
   #lastWord(target: SimulatedReplica, downMs: number, random: SeededRandom): void {
     const { life } = target;
-    this.#dependencies.clients.write(target, random, () => {
+    this.#world.clients.write(target, random, () => {
       if (!target.isUp || target.life !== life || !target.leads) return;
-      this.#dependencies.totals.lastWords += 1;
+      this.#world.totals.lastWords += 1;
       this.#crash(target, "nothing-lost", downMs);
     });
   }
@@ -353,7 +342,7 @@ export class Chaos {
 
   /** Called in the step in which `replica` wins an election, before any peer learns of it. */
   elected(replica: SimulatedReplica): void {
-    const { random: all, clock, clients, operator, setup, totals } = this.#dependencies;
+    const { random: all, clock, clients, operator, setup, totals } = this.#world;
     this.#elections += 1;
     const random = all.fork(`election-${this.#elections}`);
     if (this.#reigns !== undefined && random.chance(this.#reigns.share)) {
@@ -372,7 +361,7 @@ export class Chaos {
   }
 
   #strikeDisk(fault: Fault, target: SimulatedReplica, random: SeededRandom): void {
-    const { totals, setup, replicas } = this.#dependencies;
+    const { totals, setup, replicas } = this.#world;
     const { disk } = target;
     switch (fault.kind) {
       case "failing-sync":
@@ -401,7 +390,7 @@ export class Chaos {
 
   /** A failed write leaves partial data, which counts as damage. */
   #failWrite(target: SimulatedReplica, forMs: number): void {
-    const { monitor, totals } = this.#dependencies;
+    const { monitor, totals } = this.#world;
     if (!this.#mayDamage(target)) return;
     totals.writeFailures += 1;
     target.damage = "flipped";
@@ -420,8 +409,8 @@ export class Chaos {
   end(): void {
     this.#over = true;
     for (const once of this.#lasting) once();
-    this.#dependencies.network.heal();
-    this.#dependencies.network.shape(undefined);
-    for (const replica of this.#dependencies.replicas) replica.disk.failSyncs(0);
+    this.#world.network.heal();
+    this.#world.network.shape(undefined);
+    for (const replica of this.#world.replicas) replica.disk.failSyncs(0);
   }
 }

@@ -1,12 +1,11 @@
 import { isFabricError, type Committed } from "@revoada/fabric";
-import type { SeededRandom, VirtualClock } from "@revoada/fabric/memory";
+import type { SeededRandom } from "@revoada/fabric/memory";
 import type { Call, Operation } from "../linearizability/operation.ts";
-import type { ConsensusMonitor } from "./monitor.ts";
+import { stackOf } from "../outcome.ts";
 import type { RegisterCommand } from "./register-machine.ts";
-import { ProcessDiedError, type SimulatedReplica } from "./replica.ts";
+import { ProcessDiedError, type SimulatedReplica, type Surroundings } from "./replica.ts";
 import type { Setup } from "./setup.ts";
 import { NeverProposedError, SessionClients } from "./session-clients.ts";
-import type { ConsensusTotals } from "./totals.ts";
 
 /** Errors that guarantee the write was not appended. */
 const definite: readonly string[] = [
@@ -60,21 +59,10 @@ export interface CallRecord {
   index: number | undefined;
 }
 
-export interface ClientDependencies {
-  readonly clock: VirtualClock;
-  readonly setup: Setup;
-  readonly totals: ConsensusTotals;
-  readonly monitor: ConsensusMonitor;
-  readonly random: SeededRandom;
-  readonly replicas: readonly SimulatedReplica[];
-  entered(replica: SimulatedReplica): void;
-  leader(): SimulatedReplica | undefined;
-}
-
 /** Clients that put, compare-and-swap, append and read through random replicas, and record the results. */
 export class Clients {
   readonly records: CallRecord[] = [];
-  readonly #dependencies: ClientDependencies;
+  readonly #world: Surroundings;
   /** The last value observed for each key, used as the expected value of a compare-and-swap. */
   readonly #told = new Map<string, string>();
   /** Keys that were changed last, the newest one last. */
@@ -84,9 +72,9 @@ export class Clients {
   #pending = 0;
   #nextId = firstUnplanned;
 
-  constructor(dependencies: ClientDependencies) {
-    this.#dependencies = dependencies;
-    this.#sessions = new SessionClients(dependencies);
+  constructor(world: Surroundings) {
+    this.#world = world;
+    this.#sessions = new SessionClients(world);
   }
 
   /** Operations pending on live processes. */
@@ -95,7 +83,7 @@ export class Clients {
   }
 
   start(batch: Batch): void {
-    const { clock, random } = this.#dependencies;
+    const { clock, random } = this.#world;
     for (let number = 0; number < batch.count; number += 1) {
       const id = batch.firstId + number;
       const own = random.fork(`operation-${id}`);
@@ -129,22 +117,18 @@ export class Clients {
   }
 
   #key(random: SeededRandom): string {
-    return `k${random.below(this.#dependencies.setup.keys)}`;
+    return `k${random.below(this.#world.setup.keys)}`;
   }
 
   #operate(id: number, random: SeededRandom): void {
-    const { setup, totals, replicas } = this.#dependencies;
+    const { setup, totals, replicas } = this.#world;
     const running = replicas.filter((replica) => replica.isRunning);
-    const leader = random.chance(setup.leaderBias) ? this.#dependencies.leader() : undefined;
+    const leader = random.chance(setup.leaderBias) ? this.#world.leader() : undefined;
     const replica = leader ?? (running.length > 0 ? random.pick(running) : undefined);
     const key = this.#key(random);
-    if (random.chance(setup.readShare)) {
-      if (replica !== undefined) this.#call(id, replica, key, { kind: "get" }, true);
-      else totals.operations += 1;
-      return;
-    }
-    const call = this.#write(id, random, key);
-    if (replica !== undefined) this.#call(id, replica, key, call, false);
+    const isRead = random.chance(setup.readShare);
+    const call: Call = isRead ? { kind: "get" } : this.#write(id, random, key);
+    if (replica !== undefined) this.#call(id, replica, key, call, isRead);
     else totals.operations += 1;
   }
 
@@ -170,7 +154,7 @@ export class Clients {
     mayBeLocal: boolean,
     acknowledged?: () => void,
   ): CallRecord {
-    const { totals } = this.#dependencies;
+    const { totals } = this.#world;
     const local = mayBeLocal && call.kind === "get";
     this.#moment += 1;
     const record: CallRecord = {
@@ -187,7 +171,7 @@ export class Clients {
     this.records.push(record);
     totals.operations += 1;
     this.#pending += 1;
-    this.#dependencies.entered(replica);
+    this.#world.entered(replica);
     (local ? this.#readLocally(replica, record) : this.#propose(replica, record)).then(
       () => {
         this.#acknowledged(record);
@@ -202,7 +186,7 @@ export class Clients {
     const { machine, consensus } = replica.life;
     await replica.whileUp(consensus.readBarrier());
     record.answer = machine.registers.get(record.key);
-    this.#dependencies.totals.readIndexReads += 1;
+    this.#world.totals.readIndexReads += 1;
   }
 
   async #propose(replica: SimulatedReplica, record: CallRecord): Promise<void> {
@@ -223,7 +207,7 @@ export class Clients {
     record.respondedAt = this.#moment;
     record.outcome = "acknowledged";
     this.#pending -= 1;
-    this.#dependencies.totals.acknowledged += 1;
+    this.#world.totals.acknowledged += 1;
     const { call, answer } = record;
     if (call.kind === "get" || call.kind === "append") this.#told.set(record.key, answer ?? "");
     else if (answer === "true") this.#told.set(record.key, call.value);
@@ -235,15 +219,10 @@ export class Clients {
     this.#pending -= 1;
     const cause = error instanceof NeverProposedError ? error.cause : error;
     const isKnown = isFabricError(cause) || cause instanceof ProcessDiedError;
-    this.#dependencies.monitor.check(
-      isKnown,
-      "typed-outcomes",
-      () =>
-        `operation ${record.id} failed with ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
-    );
+    this.#world.monitor.check(isKnown, "typed-outcomes", () => `operation ${record.id} failed with ${stackOf(error)}`);
     const isRefused = isFabricError(error, ...definite) || error instanceof NeverProposedError;
     record.outcome = isRefused ? "refused" : "unknown";
-    this.#dependencies.totals[record.outcome] += 1;
+    this.#world.totals[record.outcome] += 1;
   }
 
   /** The client-visible history, without refused calls and failed reads. */

@@ -1,28 +1,12 @@
 import type { Configuration, ConsensusStatus, NodeId } from "@revoada/fabric";
-import type { MemoryNetwork, SeededRandom, VirtualClock } from "@revoada/fabric/memory";
-import type { Trace } from "../trace.ts";
 import { require } from "../violation.ts";
-import { type Chaos, claimWithin } from "./chaos.ts";
-import type { CallRecord, Clients } from "./clients.ts";
-import { describeConfiguration, type ConsensusMonitor } from "./monitor.ts";
-import type { Operator } from "./operator.ts";
+import { type Chaos, type ChaosDependencies, claimWithin } from "./chaos.ts";
+import type { CallRecord } from "./clients.ts";
+import { describeConfiguration } from "./monitor.ts";
 import type { SimulatedReplica } from "./replica.ts";
-import type { Setup } from "./setup.ts";
-import type { ConsensusTotals } from "./totals.ts";
 
-export interface HealingDependencies {
-  readonly clock: VirtualClock;
-  readonly network: MemoryNetwork;
-  readonly monitor: ConsensusMonitor;
-  readonly trace: Trace;
-  readonly setup: Setup;
-  readonly random: SeededRandom;
-  readonly replicas: readonly SimulatedReplica[];
-  readonly clients: Clients;
-  readonly operator: Operator;
+export interface HealingDependencies extends ChaosDependencies {
   readonly chaos: Chaos;
-  readonly totals: ConsensusTotals;
-  leader(): SimulatedReplica | undefined;
   readonly until: (condition: () => boolean, withinMs: number) => Promise<boolean>;
 }
 
@@ -36,16 +20,16 @@ const silences: readonly Silence[] = ["deaf", "mute", "gone", "cut off", "half h
 
 /** Heals a group in two steps: first a majority, then all replicas. */
 export class Healing {
-  readonly #dependencies: HealingDependencies;
+  readonly #world: HealingDependencies;
 
-  constructor(dependencies: HealingDependencies) {
-    this.#dependencies = dependencies;
+  constructor(world: HealingDependencies) {
+    this.#world = world;
   }
 
   async heal(): Promise<void> {
     await this.#startAll();
     await this.#awaitClaims();
-    const { healsFrom } = this.#dependencies.setup;
+    const { healsFrom } = this.#world.setup;
     if (healsFrom === "unsettled-leaders") await this.#healFromUnsettledLeaders();
     else await this.#healFromSilence(healsFrom === "half-heard-leader");
     await this.#converge();
@@ -57,19 +41,16 @@ export class Healing {
    * replica its last batch or its run file. Until then the replica looks intact, and excluding another voter could leave no majority.
    */
   async #awaitClaims(): Promise<void> {
-    const { totals, setup, until } = this.#dependencies;
+    const { totals, setup, until } = this.#world;
     if (totals.copies + totals.bitFlips + totals.corruptRunFiles > 0)
       await until(() => false, claimWithin * setup.electionTimeoutMs);
   }
 
   async #healFromSilence(halfHeard: boolean): Promise<void> {
-    await this.#dependencies.until(
-      () => this.#dependencies.leader() !== undefined,
-      10 * this.#dependencies.setup.electionTimeoutMs,
-    );
+    await this.#world.until(() => this.#world.leader() !== undefined, 10 * this.#world.setup.electionTimeoutMs);
     const excluded = this.#excludable();
     if (excluded === undefined) return;
-    await this.#serveWithout(excluded, halfHeard ? "half heard" : this.#dependencies.random.pick(silences), undefined);
+    await this.#serveWithout(excluded, halfHeard ? "half heard" : this.#world.random.pick(silences), undefined);
   }
 
   /**
@@ -77,10 +58,10 @@ export class Healing {
    * one of them down.
    */
   async #healFromUnsettledLeaders(): Promise<void> {
-    const { clients, network, replicas, random, setup, until, chaos, totals } = this.#dependencies;
+    const { clients, network, replicas, random, setup, until, chaos, totals } = this.#world;
     const T = setup.electionTimeoutMs;
-    await until(() => this.#dependencies.leader() !== undefined, 10 * T);
-    const leader = this.#dependencies.leader();
+    await until(() => this.#world.leader() !== undefined, 10 * T);
+    const leader = this.#world.leader();
     const excluded = this.#excludable(leader);
     if (leader === undefined || excluded === undefined || !this.#canSpare([leader]))
       return this.#healFromSilence(false);
@@ -107,13 +88,13 @@ export class Healing {
   /** Cuts the power of all processes at once and restarts them. */
   async restartAll(): Promise<void> {
     this.#note("stops and starts everything");
-    for (const replica of this.#dependencies.replicas) replica.crash("unsynced-lost");
+    for (const replica of this.#world.replicas) replica.crash("unsynced-lost");
     await this.#startAll();
     await this.#converge();
   }
 
   async #startAll(): Promise<void> {
-    const { replicas, until, setup } = this.#dependencies;
+    const { replicas, until, setup } = this.#world;
     for (const replica of replicas) if (!replica.isUp) replica.start();
     const all = await until(() => replicas.every((replica) => replica.isRunning), this.#bound(convergeWithin));
     require(all, "starts-again", () =>
@@ -124,7 +105,7 @@ export class Healing {
   }
 
   #bound(timeouts: number): number {
-    const { electionTimeoutMs, limits } = this.#dependencies.setup;
+    const { electionTimeoutMs, limits } = this.#world.setup;
     // Allow time for writes to a hung disk and interrupted transfers to time out.
     return (
       timeouts * electionTimeoutMs + 2 * (limits["storageStallMs"] ?? 0) + 2 * (limits["snapshotStallMs"] ?? 0) + 5000
@@ -135,7 +116,7 @@ export class Healing {
    * Waits with a deadline that restarts while the initial backlog makes progress, since tiny limits drain it slowly.
    */
   async #within(timeouts: number, condition: () => boolean): Promise<boolean> {
-    const { replicas, until } = this.#dependencies;
+    const { replicas, until } = this.#world;
     const statuses = (): readonly ConsensusStatus[] =>
       replicas.filter(({ isRunning }) => isRunning).map(({ life }) => life.consensus.status());
     const backlogEnd = Math.max(0, ...statuses().map(({ lastIndex }) => lastIndex));
@@ -153,21 +134,21 @@ export class Healing {
   }
 
   #note(what: string): void {
-    this.#dependencies.trace.record(this.#dependencies.clock.monotonicMs(), "world", what);
+    this.#world.trace.record(this.#world.clock.monotonicMs(), "world", what);
   }
 
   /** A replica, preferably the leader, without which every known or requested configuration keeps a quorum. */
   #excludable(needed?: SimulatedReplica): SimulatedReplica | undefined {
-    const { replicas, random } = this.#dependencies;
+    const { replicas, random } = this.#world;
     if (replicas.some(({ damage, life }) => damage !== undefined || life.consensus.status().storage !== "ok"))
       return undefined;
-    const leader = this.#dependencies.leader();
+    const leader = this.#world.leader();
     const order = leader === undefined ? random.shuffle(replicas) : [leader, ...random.shuffle(replicas)];
     return order.find((replica) => replica !== needed && this.#canSpare([replica]));
   }
 
   #canSpare(gone: readonly SimulatedReplica[]): boolean {
-    const { replicas, operator } = this.#dependencies;
+    const { replicas, operator } = this.#world;
     const ids = gone.map(({ id }) => id);
     if (operator.requested !== undefined && !canSpare(operator.requested, ids)) return false;
     return replicas.every(
@@ -178,7 +159,7 @@ export class Healing {
   /** Further replicas to exclude so that a bare majority remains. */
   #superfluous(excluded: SimulatedReplica, needed: SimulatedReplica | undefined): readonly SimulatedReplica[] {
     const gone: SimulatedReplica[] = [];
-    for (const replica of this.#dependencies.random.shuffle(this.#dependencies.replicas)) {
+    for (const replica of this.#world.random.shuffle(this.#world.replicas)) {
       if (replica === excluded || replica === needed) continue;
       if (this.#canSpare([excluded, ...gone, replica])) gone.push(replica);
     }
@@ -187,7 +168,7 @@ export class Healing {
 
   /** Checks that a connected majority serves despite one isolated replica. */
   async #serveWithout(excluded: SimulatedReplica, way: Silence, needed: SimulatedReplica | undefined): Promise<void> {
-    const { random, replicas, network, totals } = this.#dependencies;
+    const { random, replicas, network, totals } = this.#world;
     const gone =
       way === "half heard" || needed !== undefined || random.chance(0.5) ? this.#superfluous(excluded, needed) : [];
     const others = replicas.filter((replica) => replica !== excluded && !gone.includes(replica));
@@ -211,7 +192,7 @@ export class Healing {
 
   /** Writes through each of `replicas` in turn. Returns whether a write was acknowledged. */
   #probe(replicas: readonly SimulatedReplica[]): () => boolean {
-    const { random, clients, clock, setup } = this.#dependencies;
+    const { random, clients, clock, setup } = this.#world;
     const writes: CallRecord[] = [];
     let nextMs = 0;
     return () => {
@@ -232,9 +213,9 @@ export class Healing {
   }
 
   #isWhole(): boolean {
-    const { replicas, clients } = this.#dependencies;
+    const { replicas, clients } = this.#world;
     if (clients.pending > 0) return false;
-    const leader = this.#dependencies.leader();
+    const leader = this.#world.leader();
     if (leader === undefined || replicas.some(({ damage }) => damage !== undefined)) return false;
     const { configuration, configurationIndex, commitIndex, lastIndex } = leader.life.consensus.status();
     if (configuration.outgoing !== undefined || configurationIndex > commitIndex || lastIndex !== commitIndex)
@@ -250,7 +231,7 @@ export class Healing {
 
   /** Every member answers a write and a linearizable read of every key. */
   async #serveEverywhere(): Promise<void> {
-    const { clients, random, monitor, replicas, setup } = this.#dependencies;
+    const { clients, random, monitor, replicas, setup } = this.#world;
     const { voters = [], learners = [] } = monitor.committedConfiguration ?? {};
     const members = replicas.filter(({ id }) => [...voters, ...learners].some((member) => member.id === id));
     const asked: CallRecord[] = [];
@@ -266,14 +247,14 @@ export class Healing {
   }
 
   #describe(): string {
-    const { replicas } = this.#dependencies;
+    const { replicas } = this.#world;
     const lines = replicas.map((replica) => {
       if (!replica.isRunning) return `${replica.name} is ${replica.isUp ? "starting" : "down"}`;
       const { role, term, commitIndex, appliedIndex, lastIndex, storage, configuration } =
         replica.life.consensus.status();
       return `${replica.name} ${role} term ${term} last ${lastIndex} commit ${commitIndex} applied ${appliedIndex} storage ${storage} damage ${replica.damage} (${describeConfiguration(configuration)})`;
     });
-    return `pending ${this.#dependencies.clients.pending}; ${lines.join("; ")}`;
+    return `pending ${this.#world.clients.pending}; ${lines.join("; ")}`;
   }
 }
 

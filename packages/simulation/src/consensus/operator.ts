@@ -1,16 +1,6 @@
 import type { Configuration, ConsensusStatus, Generation, ReplicaId } from "@revoada/fabric";
 import type { SeededRandom } from "@revoada/fabric/memory";
-import type { ConsensusMonitor } from "./monitor.ts";
-import type { SimulatedReplica } from "./replica.ts";
-import type { ConsensusTotals } from "./totals.ts";
-
-export interface OperatorDependencies {
-  readonly monitor: ConsensusMonitor;
-  readonly totals: ConsensusTotals;
-  readonly replicas: readonly SimulatedReplica[];
-  entered(replica: SimulatedReplica): void;
-  leader(): SimulatedReplica | undefined;
-}
+import type { SimulatedReplica, Surroundings } from "./replica.ts";
 
 function same(left: ReplicaId, right: ReplicaId): boolean {
   return left.id === right.id && left.storeId === right.storeId;
@@ -18,13 +8,13 @@ function same(left: ReplicaId, right: ReplicaId): boolean {
 
 /** Changes voters, transfers leadership and replaces lost disks. */
 export class Operator {
-  readonly #dependencies: OperatorDependencies;
+  readonly #world: Surroundings;
   #generation = 0;
   #requested: Configuration | undefined;
   readonly #unchecked = new Set<ReplicaId["id"]>();
 
-  constructor(dependencies: OperatorDependencies) {
-    this.#dependencies = dependencies;
+  constructor(world: Surroundings) {
+    this.#world = world;
   }
 
   /** The target of the change in progress. The leader may not have appended it yet. */
@@ -34,7 +24,7 @@ export class Operator {
 
   /** The current configuration, if no change is in progress. */
   settled(): Configuration | undefined {
-    const { monitor, replicas } = this.#dependencies;
+    const { monitor, replicas } = this.#world;
     const configuration = monitor.committedConfiguration;
     if (configuration === undefined || configuration.outgoing !== undefined || this.#requested !== undefined)
       return undefined;
@@ -49,7 +39,7 @@ export class Operator {
 
   /** True if this replica's disk may be lost: enough others hold everything, and nothing else is broken. */
   mayDamage(replica: SimulatedReplica): boolean {
-    if (this.#dependencies.replicas.some((each) => each.damage !== undefined)) return false;
+    if (this.#world.replicas.some((each) => each.damage !== undefined)) return false;
     const configuration = this.settled();
     if (configuration === undefined) return false;
     const isVoter = configuration.voters.some(({ id }) => id === replica.id);
@@ -63,11 +53,11 @@ export class Operator {
 
   /** Asks the leader for another set of voters and learners. */
   reconfigure(random: SeededRandom): void {
-    const leader = this.#dependencies.leader();
+    const leader = this.#world.leader();
     if (
       leader === undefined ||
       this.#requested !== undefined ||
-      this.#dependencies.replicas.some(({ damage }) => damage !== undefined)
+      this.#world.replicas.some(({ damage }) => damage !== undefined)
     )
       return;
     const { configuration } = leader.life.consensus.status();
@@ -85,7 +75,7 @@ export class Operator {
     random: SeededRandom,
   ): Pick<Configuration, "voters" | "learners"> | undefined {
     const self = voters.find(({ id }) => id === leader.id);
-    const outside = this.#dependencies.replicas
+    const outside = this.#world.replicas
       .filter((replica) => replica.isRunning && replica.storeId !== undefined)
       .map((replica): ReplicaId => ({ id: replica.id, storeId: replica.storeId as ReplicaId["storeId"] }))
       .filter((replica) => ![...voters, ...learners].some(({ id }) => id === replica.id));
@@ -144,12 +134,12 @@ export class Operator {
 
   /** Replaces stores that were lost, one at a time: in one step, or as a learner first. */
   mend(random: SeededRandom): void {
-    for (const replica of this.#dependencies.replicas) if (replica.damage === "wiped") this.#mend(replica, random);
-    for (const replica of this.#dependencies.replicas) if (replica.damage === "flipped") this.#discard(replica);
+    for (const replica of this.#world.replicas) if (replica.damage === "wiped") this.#mend(replica, random);
+    for (const replica of this.#world.replicas) if (replica.damage === "flipped") this.#discard(replica);
   }
 
   #mend(replica: SimulatedReplica, random: SeededRandom): void {
-    const { monitor, totals } = this.#dependencies;
+    const { monitor, totals } = this.#world;
     const { storeId } = replica;
     const lost = ({ id, storeId: other }: ReplicaId): boolean => id === replica.id && other !== storeId;
     const committed = monitor.committedConfiguration;
@@ -159,7 +149,7 @@ export class Operator {
       totals.rejoins += 1;
       return;
     }
-    const leader = this.#dependencies.leader();
+    const leader = this.#world.leader();
     if (leader === undefined || this.#requested !== undefined) return;
     const { configuration } = leader.life.consensus.status();
     if (configuration.outgoing !== undefined) return;
@@ -177,13 +167,13 @@ export class Operator {
   }
 
   #change(leader: SimulatedReplica, target: Pick<Configuration, "voters" | "learners">): void {
-    const { monitor } = this.#dependencies;
+    const { monitor } = this.#world;
     this.#generation += 1;
     const generation = this.#generation as Generation;
     const change = { voters: target.voters, learners: target.learners, generation };
     monitor.proposed(change);
     this.#requested = change;
-    this.#dependencies.entered(leader);
+    this.#world.entered(leader);
     const over = (): void => {
       this.#requested = undefined;
     };
@@ -192,15 +182,15 @@ export class Operator {
 
   /** Hands leadership to some other voter. */
   transfer(random: SeededRandom): void {
-    const leader = this.#dependencies.leader();
+    const leader = this.#world.leader();
     if (leader === undefined) return;
     const status: ConsensusStatus = leader.life.consensus.status();
     const others = status.configuration.voters.filter(({ id }) => id !== leader.id);
     if (others.length === 0) return;
-    this.#dependencies.entered(leader);
+    this.#world.entered(leader);
     leader.whileUp(leader.life.consensus.transferLeadership(random.pick(others).id)).then(
       () => {
-        this.#dependencies.totals.transfers += 1;
+        this.#world.totals.transfers += 1;
       },
       () => undefined,
     );

@@ -24,6 +24,8 @@ import {
   type VirtualClock,
   type VirtualHost,
 } from "@revoada/fabric/memory";
+import { sleep } from "@revoada/fabric/util";
+import { stackOf } from "../outcome.ts";
 import type { Trace } from "../trace.ts";
 import type { ConsensusMonitor } from "./monitor.ts";
 import {
@@ -37,8 +39,8 @@ import type { Setup } from "./setup.ts";
 import type { ConsensusTotals } from "./totals.ts";
 import { watchedLog } from "./watched-log.ts";
 
-/** State shared by the replicas of one run. */
-export interface ReplicaWorld {
+/** What the parts of one run share. Each has a random stream of its own. */
+export interface Surroundings {
   readonly clock: VirtualClock;
   readonly network: MemoryNetwork;
   readonly monitor: ConsensusMonitor;
@@ -46,6 +48,7 @@ export interface ReplicaWorld {
   readonly totals: ConsensusTotals;
   readonly setup: Setup;
   readonly random: SeededRandom;
+  readonly replicas: readonly SimulatedReplica[];
   /** Called before a replica or its clone runs, to attribute the following steps to it. */
   entered(replica: SimulatedReplica | "copy"): void;
   /** The replica that leads in the latest term. */
@@ -103,7 +106,7 @@ interface Life {
 export class SimulatedReplica {
   readonly index: number;
   readonly id: NodeId;
-  readonly #world: ReplicaWorld;
+  readonly #world: Surroundings;
   readonly #random: SeededRandom;
   readonly #latency: SeededRandom;
   #disk!: MemoryDisk;
@@ -125,7 +128,7 @@ export class SimulatedReplica {
   /** Set while the replica is wiped, corrupted or cloned, and so cannot be relied on. */
   damage: "wiped" | "flipped" | "copied" | undefined;
 
-  constructor(index: number, world: ReplicaWorld) {
+  constructor(index: number, world: Surroundings) {
     this.index = index;
     this.#world = world;
     this.#random = world.random.fork(`replica-${index}`);
@@ -181,14 +184,13 @@ export class SimulatedReplica {
   }
 
   #beforeOperation({ kind }: DiskOperation): void | Promise<void> {
-    if (kind === "write" || kind === "datasync") {
-      const strike = this.#atNextWrite;
-      if (strike !== undefined && kind === "datasync") {
-        this.#atNextWrite = undefined;
-        strike();
-        return;
-      }
-    } else if (kind !== "syncDirectory" && kind !== "rename") return;
+    if (kind !== "write" && kind !== "datasync" && kind !== "syncDirectory" && kind !== "rename") return;
+    const strike = this.#atNextWrite;
+    if (strike !== undefined && kind === "datasync") {
+      this.#atNextWrite = undefined;
+      strike();
+      return;
+    }
     const host = this.#life?.host;
     if (host === undefined) return;
     const hanging = this.#hanging;
@@ -200,9 +202,7 @@ export class SimulatedReplica {
     if (kind !== "datasync") return;
     const { syncMs } = this.#world.setup;
     const delayMs = syncMs * (0.3 + this.#latency.float()) + this.#slowMs * this.#latency.float();
-    return new Promise((resolve) => {
-      host.schedule(delayMs, resolve);
-    });
+    return sleep(delayMs, { clock: host });
   }
 
   /** Calls `strike` just before the next sync, while writes are not yet durable. */
@@ -300,17 +300,15 @@ export class SimulatedReplica {
   #startFailed(life: Life, error: unknown): void {
     if (this.#life !== life) return;
     this.#note(`does not start: ${String(error)}`);
-    if (isFabricError(error, ...supervised)) {
-      this.crash("nothing-lost");
-      this.#world.clock.schedule(retryMs, () => {
-        if (!this.isUp) this.start();
-      });
-      return;
-    }
+    const isTransient = isFabricError(error, ...supervised);
     const isDamaged = this.damage !== undefined && isFabricError(error, ...beyondRepair);
-    this.#world.monitor.check(isDamaged, "starts-again", () => `${this.name} does not start: ${describe(error)}`);
+    this.#world.monitor.check(
+      isTransient || isDamaged,
+      "starts-again",
+      () => `${this.name} does not start: ${stackOf(error)}`,
+    );
     this.crash("nothing-lost");
-    this.wipe();
+    if (!isTransient) this.wipe();
     this.#world.clock.schedule(retryMs, () => {
       if (!this.isUp) this.start();
     });
@@ -329,10 +327,7 @@ export class SimulatedReplica {
         return delays.float() * (setup.electionTimeoutMs / 4);
       },
       chunkDelayMs: () => (setup.slowSnapshots ? delays.float() * (setup.electionTimeoutMs / 10) : undefined),
-      wait: (delayMs) =>
-        new Promise((resolve) => {
-          host.schedule(delayMs, resolve);
-        }),
+      wait: (delayMs) => sleep(delayMs, { clock: host }),
       onGap: (index, position) => monitor.applicationGap(this.id, index, position),
       onApplied: (entry, hash) => {
         if (entry.kind === "configuration") monitor.configurationApplied(this.id, entry.index, entry.configuration);
@@ -369,7 +364,7 @@ export class SimulatedReplica {
       logger: {
         ...silentLogger,
         error: (message, fields) => {
-          this.#cause = `${message} ${describe(fields?.["error"])}`;
+          this.#cause = `${message} ${stackOf(fields?.["error"])}`;
           this.#note(`error: ${this.#cause.split("\n", 1)[0]}`);
         },
         warn: (message, fields) => {
@@ -462,25 +457,6 @@ export class SimulatedReplica {
     this.#world.network.down(this.id);
     this.#disk.crash(outcome);
     this.#machineDisk?.crash(outcome === "nothing-lost" || (outcome === "random" && this.#latency.chance(0.5)));
-    this.#ended();
-  }
-
-  /** Stops the process gracefully. */
-  async stop(): Promise<void> {
-    const life = this.#life;
-    if (life === undefined || !this.#running) return;
-    this.#running = false;
-    this.#stopping = life;
-    await life.consensus.shutdown();
-    if (this.#life !== life) return;
-    life.host.stop();
-    this.#world.network.down(this.id);
-    this.#disk.crash("nothing-lost");
-    this.#machineDisk?.crash(true);
-    this.#ended();
-  }
-
-  #ended(): void {
     this.#lastConfigurationIndex = this.life.consensus.status().configurationIndex;
     this.#life = undefined;
     this.#running = false;
@@ -490,6 +466,16 @@ export class SimulatedReplica {
     const ends = this.#ends;
     this.#ends = new Set();
     for (const end of ends) end(new ProcessDiedError("the process died"));
+  }
+
+  /** Stops the process gracefully. */
+  async stop(): Promise<void> {
+    const life = this.#life;
+    if (life === undefined || !this.#running) return;
+    this.#running = false;
+    this.#stopping = life;
+    await life.consensus.shutdown();
+    if (this.#life === life) this.crash("nothing-lost");
   }
 
   /** Replaces the disk of a process that is down by an empty one. */
@@ -508,17 +494,7 @@ export class SimulatedReplica {
       // A power cut at the next write can strike between two microtasks of the caller.
       if (this.isUp) this.#ends.add(end);
       else end(new ProcessDiedError("the process died"));
-      const forget = (): void => void this.#ends.delete(end);
-      work.then(
-        (value) => {
-          forget();
-          resolve(value);
-        },
-        (error: unknown) => {
-          forget();
-          reject(error);
-        },
-      );
+      void work.then(resolve, reject).then(() => this.#ends.delete(end));
     });
   }
 
@@ -593,8 +569,4 @@ export class SimulatedReplica {
   #note(what: string): void {
     this.#world.trace.record(this.#world.clock.monotonicMs(), this.name, what);
   }
-}
-
-function describe(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -2,18 +2,10 @@ import type { Session } from "@revoada/consensus-raft";
 import type { Committed } from "@revoada/fabric";
 import type { SeededRandom } from "@revoada/fabric/memory";
 import type { RegisterCommand } from "./register-machine.ts";
-import { ProcessDiedError, type SimulatedReplica } from "./replica.ts";
-import type { Setup } from "./setup.ts";
-import type { ConsensusTotals } from "./totals.ts";
+import { ProcessDiedError, type SimulatedReplica, type Surroundings } from "./replica.ts";
 
 /** No session could be opened, so that the command was never sent. */
 export class NeverProposedError extends Error {}
-
-export interface SessionDependencies {
-  readonly setup: Setup;
-  readonly totals: ConsensusTotals;
-  readonly random: SeededRandom;
-}
 
 type OpenSession = Promise<Session<RegisterCommand, string>>;
 
@@ -28,17 +20,17 @@ function processDied(): ProcessDiedError {
 
 /** Clients that propose through sessions. A retried command must take effect once. */
 export class SessionClients {
-  readonly #dependencies: SessionDependencies;
+  readonly #world: Surroundings;
   /** A session ends with the process that opened it. */
   readonly #open = new WeakMap<SimulatedReplica["life"], (OpenSession | undefined)[]>();
 
-  constructor(dependencies: SessionDependencies) {
-    this.#dependencies = dependencies;
+  constructor(world: Surroundings) {
+    this.#world = world;
   }
 
   /** Undefined if this command goes without a session. */
   propose(replica: SimulatedReplica, command: RegisterCommand): Promise<Committed<string>> | undefined {
-    const { setup, random } = this.#dependencies;
+    const { setup, random } = this.#world;
     if (setup.sessions === undefined) return undefined;
     const own = random.fork(`session-${command.id}`);
     return own.chance(0.6) ? this.#propose(replica, command, own) : undefined;
@@ -51,7 +43,7 @@ export class SessionClients {
   ): Promise<Committed<string>> {
     const client = random.below(clientsEach);
     const session = await this.#sessionOf(replica, client);
-    const timeoutMs = patience * this.#dependencies.setup.electionTimeoutMs;
+    const timeoutMs = patience * this.#world.setup.electionTimeoutMs;
     const committed = await replica.whileUp(session.propose(command, { timeoutMs }));
     if (random.chance(0.03)) this.#close(replica, client, session);
     return committed;
@@ -77,7 +69,7 @@ export class SessionClients {
     const isAlive = replica.isUp && replica.life === life;
     try {
       const session = await (isAlive ? replica.whileUp(sessions.openSession()) : Promise.reject(processDied()));
-      this.#dependencies.totals.sessionsOpened += 1;
+      this.#world.totals.sessionsOpened += 1;
       return session;
     } catch (error) {
       throw new NeverProposedError("no session", { cause: error });
@@ -89,7 +81,7 @@ export class SessionClients {
     if (open !== undefined) open[client] = undefined;
     replica.whileUp(session.close()).then(
       () => {
-        this.#dependencies.totals.sessionsClosed += 1;
+        this.#world.totals.sessionsClosed += 1;
       },
       () => undefined,
     );

@@ -1,10 +1,11 @@
 import type { LogBase, LogBatch, LogIndex, HardState, NodeId } from "@revoada/fabric";
 import type { WalLogStore } from "@revoada/consensus-raft";
+import { override } from "../override.ts";
 import type { ConsensusMonitor } from "./monitor.ts";
 
 /** Wraps a log store to report writes to the monitor as they become durable. */
 export function watchedLog(inner: WalLogStore, node: NodeId, monitor: ConsensusMonitor): WalLogStore {
-  const watched: Partial<WalLogStore> = {
+  return override(inner, {
     async open() {
       const found = await inner.open();
       monitor.logOpened(node, found, (index) => inner.term(index as LogIndex));
@@ -27,14 +28,6 @@ export function watchedLog(inner: WalLogStore, node: NodeId, monitor: ConsensusM
     async markRefilled() {
       await inner.markRefilled();
       monitor.refilled(node);
-    },
-  };
-  return new Proxy(inner, {
-    get(target, name) {
-      const own = Reflect.get(watched, name) as unknown;
-      if (own !== undefined) return own;
-      const value = Reflect.get(target, name, target) as unknown;
-      return typeof value === "function" ? (value as (...args: unknown[]) => unknown).bind(target) : value;
     },
   });
 }

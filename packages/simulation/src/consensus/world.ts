@@ -1,6 +1,7 @@
 import { memoryNetwork, seededRandom, virtualClock, type SeededRandom } from "@revoada/fabric/memory";
 import type { Configuration, Generation } from "@revoada/fabric";
 import { checkLinearizable } from "../linearizability/checker.ts";
+import { type Outcome, stackOf, violationOf } from "../outcome.ts";
 import { Trace } from "../trace.ts";
 import { InvariantViolation } from "../violation.ts";
 import { Chaos } from "./chaos.ts";
@@ -11,7 +12,7 @@ import { Healing } from "./healing.ts";
 import { ConsensusMonitor } from "./monitor.ts";
 import { Operator } from "./operator.ts";
 import type { RegisterCommand } from "./register-machine.ts";
-import { SimulatedReplica } from "./replica.ts";
+import { SimulatedReplica, type Surroundings } from "./replica.ts";
 import { drawSetup, leastFaultKinds, type Setup } from "./setup.ts";
 import { faultKindsSeen, noTotals, type ConsensusTotals } from "./totals.ts";
 
@@ -25,16 +26,10 @@ export interface ConsensusRunOptions {
   readonly only?: readonly number[];
 }
 
-export interface ConsensusRunResult {
-  readonly seed: number;
-  readonly traceHash: string;
-  readonly totals: ConsensusTotals;
-  readonly virtualMs: number;
+export interface ConsensusRunResult extends Outcome<ConsensusTotals> {
   readonly faultKinds: number;
   /** One line per planned event, indexed by event number. */
   readonly plan: readonly string[];
-  /** The violated invariant, if any. */
-  readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
 /** Runs one seed: injects faults under load, heals, and checks the results. Violations are returned, not thrown. */
@@ -61,11 +56,11 @@ class ConsensusWorld {
   readonly #totals = noTotals();
   readonly #trace = new Trace();
   readonly #monitor: ConsensusMonitor;
-  readonly #network;
-  readonly #replicas: readonly SimulatedReplica[];
+  readonly #replicas: SimulatedReplica[] = [];
   readonly #clients: Clients;
   readonly #operator: Operator;
   readonly #chaos: Chaos;
+  readonly #healing: Healing;
   readonly #faults: readonly TimedFault[];
   readonly #batches: readonly Batch[];
   /** The log position of each operation. */
@@ -84,41 +79,31 @@ class ConsensusWorld {
     this.#monitor = new ConsensusMonitor(this.#totals, this.#trace, () => this.#clock.monotonicMs());
     this.#monitor.mayApplyUnsynced = setup.durableMachines && "applyUnsyncedAfterMs" in setup.limits;
     const links = random.fork("links");
-    this.#network = memoryNetwork({
+    const network = memoryNetwork({
       clock: this.#clock,
       random: random.fork("bindings"),
       latencyMs: () => setup.latencyMs * (0.5 + links.float()),
     });
-    const shared = {
+    const shared: Surroundings = {
       clock: this.#clock,
-      network: this.#network,
+      network,
       monitor: this.#monitor,
       trace: this.#trace,
       totals: this.#totals,
       setup,
-      entered: (replica: SimulatedReplica | "copy"): void => {
-        this.#current = replica;
-      },
+      random,
+      replicas: this.#replicas,
+      entered: (replica) => void (this.#current = replica),
       leader: () => this.#leader(),
+      applied: (replica, at, command) => this.#applied(replica, at, command),
     };
-    this.#replicas = Array.from(
-      { length: setup.nodes },
-      (_, index) =>
-        new SimulatedReplica(index, {
-          ...shared,
-          random,
-          applied: (replica, at, command) => this.#applied(replica, at, command),
-        }),
-    );
-    const dependencies = { ...shared, replicas: this.#replicas };
-    this.#clients = new Clients({ ...dependencies, random: random.fork("clients") });
-    this.#operator = new Operator(dependencies);
-    this.#chaos = new Chaos({
-      ...dependencies,
-      random: random.fork("chaos"),
-      operator: this.#operator,
-      clients: this.#clients,
-    });
+    for (let index = 0; index < setup.nodes; index += 1) this.#replicas.push(new SimulatedReplica(index, shared));
+    this.#clients = new Clients({ ...shared, random: random.fork("clients") });
+    this.#operator = new Operator(shared);
+    const actors = { ...shared, operator: this.#operator, clients: this.#clients };
+    this.#chaos = new Chaos({ ...actors, random: random.fork("chaos") });
+    const until = this.#until.bind(this);
+    this.#healing = new Healing({ ...actors, random: random.fork("healing"), chaos: this.#chaos, until });
     this.#faults = planFaults(setup, random.fork("faults"));
     this.#batches = planBatches(setup, random.fork("batches"));
   }
@@ -168,24 +153,9 @@ class ConsensusWorld {
     this.#chaos.end();
     this.#trace.record(this.#clock.monotonicMs(), "world", "heals");
     if (this.#setup.durableMachines) this.#totals.durableMachines += 1;
-    const healing = new Healing({
-      clock: this.#clock,
-      network: this.#network,
-      monitor: this.#monitor,
-      trace: this.#trace,
-      setup: this.#setup,
-      random: this.#random.fork("healing"),
-      replicas: this.#replicas,
-      clients: this.#clients,
-      operator: this.#operator,
-      chaos: this.#chaos,
-      totals: this.#totals,
-      leader: () => this.#leader(),
-      until: (condition, withinMs) => this.#until(condition, withinMs),
-    });
-    await healing.heal();
+    await this.#healing.heal();
     this.#judgeWrites();
-    await healing.restartAll();
+    await this.#healing.restartAll();
     await this.#until(() => false, (this.#options.minutes ?? 1) * 60_000 + 1 - this.#clock.monotonicMs());
     this.#judgeWrites();
     this.#judgeHistory();
@@ -341,20 +311,12 @@ class ConsensusWorld {
       virtualMs: this.#clock.monotonicMs(),
       faultKinds: faultKindsSeen(this.#totals),
       plan: [...this.#faults.map(describeFault), ...batches],
-      ...(violation === undefined
-        ? {}
-        : {
-            violation: {
-              invariant: violation.invariant,
-              message: violation.message,
-              latest: this.#trace.latest(80),
-            },
-          }),
+      violation: violation && violationOf(violation, this.#trace.latest(80)),
     };
   }
 }
 
 function asViolation(error: unknown): InvariantViolation {
   if (error instanceof InvariantViolation) return error;
-  return new InvariantViolation("no-crash", error instanceof Error ? (error.stack ?? error.message) : String(error));
+  return new InvariantViolation("no-crash", stackOf(error));
 }

@@ -1,20 +1,17 @@
 import type { PlantedBug } from "../planted-bug.ts";
 
-/** A source patch that the simulator must detect. */
-export type FormationBug = PlantedBug;
-
 function bug(
   title: string,
   breaks: readonly string[],
   file: string,
   text: string,
   replacement: string,
-): Omit<FormationBug, "number"> {
+): Omit<PlantedBug, "number"> {
   return { title, breaks, patches: [{ file, text, replacement }] };
 }
 
 /** The bugs that the formation world must find. */
-export const formationBugs: readonly FormationBug[] = [
+export const formationBugs: readonly PlantedBug[] = [
   bug(
     "a vote is given to whoever has just come",
     ["stable-first"],

@@ -1,10 +1,10 @@
-import type { ChainVerdict } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
 import { BrokenPromiseError } from "@revoada/topology/testing";
+import { type Outcome, violationOf } from "../outcome.ts";
 import { Chaos } from "./chaos.ts";
 import { noFormationTotals, type FormationTotals } from "./totals.ts";
 import { FormationWorld } from "./world.ts";
-import { InvariantViolation, require } from "../violation.ts";
+import { requireVerified } from "../violation.ts";
 
 export interface FormationRunOptions {
   readonly seed: number;
@@ -12,15 +12,9 @@ export interface FormationRunOptions {
   readonly chaosMs?: number;
 }
 
-export interface FormationRunResult {
-  readonly seed: number;
+export interface FormationRunResult extends Outcome<FormationTotals> {
   /** The topology, how many nodes, and how many voters are asked for. */
   readonly scenario: string;
-  readonly traceHash: string;
-  readonly totals: FormationTotals;
-  readonly virtualMs: number;
-  /** The violated invariant, if any. */
-  readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
 }
 
 /**
@@ -44,23 +38,12 @@ export function runFormationSeed({ seed, chaosMs = 60_000 }: FormationRunOptions
     world.chaos(chaosMs, () => chaos.strike());
     chaos.end();
     world.heal();
-    verify(world.verifyChain());
+    requireVerified(world.verifyChain());
     totals.chainsVerified += 1;
     return result();
   } catch (error) {
-    const invariant = brokenPromise(error);
-    const isKnown = error instanceof Error && invariant !== undefined;
-    const message = error instanceof Error ? (isKnown ? error.message : (error.stack ?? error.message)) : String(error);
-    return { ...result(), violation: { invariant: invariant ?? "no-crash", message, latest: world.trace.latest(40) } };
+    const latest = world.trace.latest(40);
+    if (!(error instanceof BrokenPromiseError)) return { ...result(), violation: violationOf(error, latest) };
+    return { ...result(), violation: { invariant: error.promise, message: error.message, latest } };
   }
-}
-
-function brokenPromise(error: unknown): string | undefined {
-  if (error instanceof InvariantViolation) return error.invariant;
-  return error instanceof BrokenPromiseError ? error.promise : undefined;
-}
-
-function verify(verdict: ChainVerdict): void {
-  require(verdict.ok, "chain-verifies", () =>
-    verdict.ok ? "" : `${verdict.fault.reason} at ${verdict.fault.height}: ${verdict.fault.message}`);
 }

@@ -14,7 +14,7 @@ import {
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { Trace } from "../trace.ts";
 import { require } from "../violation.ts";
-import { Judge } from "./judge.ts";
+import { checkAlways, checkSettled } from "./judge.ts";
 import { LeaderLoop } from "./leader-loop.ts";
 import { SimulatedMachine, type Detection } from "./machine.ts";
 import { scenarioOf, type Scenario } from "./scenario.ts";
@@ -49,7 +49,6 @@ export class FormationWorld {
   /** A separate random stream for switches, which only some seeds have. */
   readonly #switching: SeededRandom | undefined;
   readonly #switches: Switches;
-  readonly #judge: Judge;
   readonly #loop: LeaderLoop;
   readonly #detection: Detection;
   nowMs: number = 0;
@@ -87,7 +86,6 @@ export class FormationWorld {
     const switching = random.fork("switching");
     this.#switching = switching.chance(0.5) ? switching.fork("moments") : undefined;
     this.#switches = new Switches(declaration, switching.fork("shapes"), totals);
-    this.#judge = new Judge(() => this.#inForce().topology);
     const { failureDetectorTimeoutMs, suspicionMs } = strategy.membership;
     this.#detection = { suspectAfterMs: failureDetectorTimeoutMs, suspicionMs, closedAfterMs: 400 };
     this.#loop = new LeaderLoop({
@@ -138,7 +136,7 @@ export class FormationWorld {
       seen = formation;
     }
     const { leader } = this;
-    if (leader !== undefined) this.#judge.settled(this.#loop.observation(leader, this.nowMs));
+    if (leader !== undefined) checkSettled(this.#inForce().topology, this.#loop.observation(leader, this.nowMs));
   }
 
   /** Verifies the chain offline, with and without the archived segments. */
@@ -253,7 +251,7 @@ export class FormationWorld {
     this.#loop.tick(leader, this.nowMs);
     if (this.#archiving.chance(0.02) && this.log.archive(16 + this.#archiving.below(24))) this.totals.archives += 1;
     const { formation } = this.log.state;
-    this.#judge.observed(formation, this.#switches.mostVoters(formation));
+    checkAlways(this.#inForce().topology, formation, this.#switches.mostVoters(formation));
   }
 
   #holdElection(): void {

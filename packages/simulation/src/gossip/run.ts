@@ -1,4 +1,5 @@
 import { limits } from "@revoada/membership-gossip/unstable/core";
+import { type Outcome, violationOf } from "../outcome.ts";
 import { InvariantViolation, require } from "../violation.ts";
 import { idealSpread } from "./ideal.ts";
 import type { GossipTotals } from "./totals.ts";
@@ -32,18 +33,13 @@ export interface GossipIdle {
   readonly stateBytes: number;
 }
 
-export interface GossipRunResult {
-  readonly seed: number;
+export interface GossipRunResult extends Outcome<GossipTotals> {
   readonly nodes: number;
   readonly spreads: readonly Spread[];
   readonly idle: GossipIdle;
   /** Time until all live nodes detected a failure, after a kill and after the start of a silence. */
   readonly closedMs: number | undefined;
   readonly silentMs: number | undefined;
-  readonly totals: GossipTotals;
-  readonly virtualMs: number;
-  readonly traceHash: string;
-  readonly violation: { readonly message: string; readonly latest: readonly string[] } | undefined;
 }
 
 /** The allowed ratio of mean rounds to the ideal. */
@@ -164,13 +160,18 @@ function stallSome(world: GossipWorld): void {
   require(world.until(() => world.isWhole, 20_000) !== undefined, "a stall heals", () => "somebody is not alive");
 }
 
-/** Kills some nodes, waits until all others detect it from closed connections, then restarts them. */
-function killSome(world: GossipWorld): number {
-  const victims = world.random
+/** Up to five nodes, never the one that the others start from. */
+function pickFew(world: GossipWorld): readonly number[] {
+  return world.random
     .shuffle(world.nodes)
     .filter(({ number }) => number !== 0)
     .slice(0, Math.max(1, Math.min(5, Math.floor(world.nodes.length / 10))))
     .map(({ number }) => number);
+}
+
+/** Kills some nodes, waits until all others detect it from closed connections, then restarts them. */
+function killSome(world: GossipWorld): number {
+  const victims = pickFew(world);
   for (const victim of victims) world.kill(victim);
   const tookMs = world.until(() => world.allSee(victims, "dead"), 10_000);
   require(tookMs !== undefined, "the killed are known dead everywhere", () => `${victims.join(", ")} are not`);
@@ -222,11 +223,7 @@ function cutSomeOff(world: GossipWorld): void {
 
 /** Some nodes leave without being declared dead, then rejoin with a new generation. */
 function letSomeLeave(world: GossipWorld): void {
-  const leavers = world.random
-    .shuffle(world.nodes)
-    .filter(({ number }) => number !== 0)
-    .slice(0, Math.max(1, Math.min(5, Math.floor(world.nodes.length / 10))))
-    .map(({ number }) => number);
+  const leavers = pickFew(world);
   world.sightings.length = 0;
   for (const leaver of leavers) world.leave(leaver);
   const leftMs = world.until(() => world.allSee(leavers, "left"), 10_000);
@@ -268,7 +265,7 @@ export function runGossipSeed(options: GossipRunOptions): GossipRunResult {
       JSON.stringify([...world.refusals]));
   } catch (error) {
     if (!(error instanceof InvariantViolation)) throw error;
-    violation = { message: error.message, latest: world.trace.latest(20) };
+    violation = violationOf(error, world.trace.latest(20));
   }
   const { totals, trace, calendar } = world;
   const measured = { idle, closedMs, silentMs, spreads };

@@ -1,11 +1,8 @@
 import type { PlantedBug } from "../planted-bug.ts";
 
-/** A source patch that the simulator must detect. */
-export type WorkloadBug = PlantedBug;
-
 const twice = ["never-twice"];
 
-const bugs: readonly Omit<WorkloadBug, "number">[] = [
+const bugs: readonly Omit<PlantedBug, "number">[] = [
   {
     title: "a replacement does not wait for the end of the former pod",
     breaks: twice,
@@ -151,4 +148,4 @@ const bugs: readonly Omit<WorkloadBug, "number">[] = [
 ];
 
 /** The planted bugs of the workload simulator. */
-export const workloadBugs: readonly WorkloadBug[] = bugs.map((bug, index) => ({ number: index + 1, ...bug }));
+export const workloadBugs: readonly PlantedBug[] = bugs.map((bug, index) => ({ number: index + 1, ...bug }));

@@ -24,62 +24,53 @@ export interface DutyHolderOptions {
   readonly onStart: () => void;
 }
 
-/** Acquires the workloads duty and runs it while its lease is valid by the local clock. */
-export class DutyHolder {
-  readonly #options: DutyHolderOptions;
-
-  constructor(options: DutyHolderOptions) {
-    this.#options = options;
-  }
-
-  /** Runs until the process dies. */
-  async live(): Promise<void> {
-    const { catalog, duty, id, logger } = this.#options;
-    for (;;) {
-      await sleep(pollMs, { clock: this.#options.clock });
-      if (catalog.leases.duties().some((held) => held.duty === duty.name)) continue;
-      try {
-        const beforeMs = this.#options.clock.monotonicMs();
-        const lease = await catalog.leases.grant({ ttlMs, duty: duty.name, holder: id }, { timeoutMs: renewMs });
-        await this.#hold(lease.id, lease.token, beforeMs);
-      } catch (error) {
-        logger.debug("the duty was not granted", { error: String(error) });
-      }
+/** Acquires the workloads duty and runs it while its lease is valid by the local clock, until the process dies. */
+export async function holdDuty(holder: DutyHolderOptions): Promise<void> {
+  const { catalog, duty, id, logger } = holder;
+  for (;;) {
+    await sleep(pollMs, holder);
+    if (catalog.leases.duties().some((held) => held.duty === duty.name)) continue;
+    try {
+      const beforeMs = holder.clock.monotonicMs();
+      const lease = await catalog.leases.grant({ ttlMs, duty: duty.name, holder: id }, { timeoutMs: renewMs });
+      await hold(holder, lease.id, lease.token, beforeMs);
+    } catch (error) {
+      logger.debug("the duty was not granted", { error: String(error) });
     }
   }
+}
 
-  async #hold(lease: LeaseId, token: FencingToken, grantedMs: number): Promise<void> {
-    const { catalog, clock, duty, id, logger, onStart } = this.#options;
-    const over = new AbortController();
-    let untilMs = grantedMs + ttlMs;
-    const fence = { duty: duty.name, token };
-    const fenced: DutyCatalog = {
-      revision: () => catalog.revision(),
-      compactedRevision: () => catalog.compactedRevision(),
-      counts: () => catalog.counts(),
-      get: (...input) => catalog.get(...input),
-      range: (...input) => catalog.range(...input),
-      watch: (...input) => catalog.watch(...input),
-      txn: (transaction, options) => catalog.txn({ ...transaction, fence }, options),
-      compact: async () => undefined,
-    };
-    onStart();
-    const running = await duty.start({
-      ...{ duty: duty.name, node: id, token, catalog: fenced, clock, logger, metrics: silentMetrics },
-      signal: over.signal,
-      isHeld: () => clock.monotonicMs() < untilMs,
-    });
-    while (clock.monotonicMs() < untilMs) {
-      await sleep(renewMs, { clock: this.#options.clock });
-      const beforeMs = clock.monotonicMs();
-      try {
-        const renewed = await catalog.leases.keepAlive(lease, { timeoutMs: renewMs });
-        untilMs = beforeMs + renewed.ttlMs;
-      } catch (error) {
-        logger.debug("the duty was not renewed", { error: String(error) });
-      }
+async function hold(holder: DutyHolderOptions, lease: LeaseId, token: FencingToken, grantedMs: number): Promise<void> {
+  const { catalog, clock, duty, id, logger, onStart } = holder;
+  const over = new AbortController();
+  let untilMs = grantedMs + ttlMs;
+  const fence = { duty: duty.name, token };
+  const fenced: DutyCatalog = {
+    revision: () => catalog.revision(),
+    compactedRevision: () => catalog.compactedRevision(),
+    counts: () => catalog.counts(),
+    get: (...input) => catalog.get(...input),
+    range: (...input) => catalog.range(...input),
+    watch: (...input) => catalog.watch(...input),
+    txn: (transaction, options) => catalog.txn({ ...transaction, fence }, options),
+    compact: async () => undefined,
+  };
+  onStart();
+  const running = await duty.start({
+    ...{ duty: duty.name, node: id, token, catalog: fenced, clock, logger, metrics: silentMetrics },
+    signal: over.signal,
+    isHeld: () => clock.monotonicMs() < untilMs,
+  });
+  while (clock.monotonicMs() < untilMs) {
+    await sleep(renewMs, holder);
+    const beforeMs = clock.monotonicMs();
+    try {
+      const renewed = await catalog.leases.keepAlive(lease, { timeoutMs: renewMs });
+      untilMs = beforeMs + renewed.ttlMs;
+    } catch (error) {
+      logger.debug("the duty was not renewed", { error: String(error) });
     }
-    over.abort();
-    await running[Symbol.asyncDispose]();
   }
+  over.abort();
+  await running[Symbol.asyncDispose]();
 }

@@ -12,7 +12,7 @@ import type { WitnessAnswer } from "@revoada/fabric/runtime";
 import { WitnessedNodes, workloadDuty, workloadKeys } from "@revoada/workload";
 import { nodeAgent, type NodeAgent } from "@revoada/workload/agent";
 import type { StartRun } from "@revoada/workload/testing";
-import { DutyHolder } from "./duty-holder.ts";
+import { holdDuty } from "./duty-holder.ts";
 import { LocalRuntime } from "./local-runtime.ts";
 import { MachineClock } from "./machine-clock.ts";
 import type { Monitor } from "./monitor.ts";
@@ -173,7 +173,7 @@ export class Machine {
         leases: catalog.leases,
       });
       const onStart = (): void => void (totals.dutyStarts += 1);
-      void new DutyHolder({ id: this.id, clock, catalog, duty, logger, onStart }).live();
+      void holdDuty({ id: this.id, clock, catalog, duty, logger, onStart });
     }
     this.#daemon = { host, agent, leader };
   }

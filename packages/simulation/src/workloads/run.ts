@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Logger } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { InvariantViolation } from "../violation.ts";
+import { type Outcome, violationOf } from "../outcome.ts";
 import { injectFaults } from "./chaos.ts";
 import { injectShortFaults } from "./short-faults.ts";
 import { noWorkloadTotals, type WorkloadTotals } from "./totals.ts";
@@ -17,14 +17,7 @@ export interface WorkloadRunOptions {
   readonly logger?: Logger;
 }
 
-export interface WorkloadRunResult {
-  readonly seed: number;
-  readonly traceHash: string;
-  readonly totals: WorkloadTotals;
-  readonly virtualMs: number;
-  /** The violated invariant, if any. */
-  readonly violation?: { readonly invariant: string; readonly message: string; readonly latest: readonly string[] };
-}
+export type WorkloadRunResult = Outcome<WorkloadTotals>;
 
 /** Runs one seed: starts workloads, injects faults, heals, checks recovery, then injects short faults. Violations are returned, not thrown. */
 export async function runWorkloadSeed({
@@ -56,10 +49,7 @@ export async function runWorkloadSeed({
     await injectShortFaults(world);
     return result();
   } catch (error) {
-    const invariant = error instanceof InvariantViolation ? error.invariant : "no-crash";
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    const message = error instanceof InvariantViolation ? error.message : text;
-    return { ...result(), violation: { invariant, message, latest: world.trace.latest(60) } };
+    return { ...result(), violation: violationOf(error, world.trace.latest(60)) };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
