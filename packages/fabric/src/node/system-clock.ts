@@ -26,8 +26,7 @@ export function systemClock(): Clock {
 /** Node drops fractions of a millisecond and may fire early by the monotonic clock; this never does. */
 function scheduleNear(delayMs: number, callback: () => void): () => void {
   const dueMs = performance.now() + delayMs;
-  // Waking early means waking twice. A millisecond more avoids that where it does not matter.
-  let timer = setTimeout(check, Math.max(0, Math.ceil(delayMs)) + (delayMs >= 50 ? 1 : 0));
+  let timer = setTimeout(check, Math.max(0, Math.ceil(delayMs)));
   function check(): void {
     const leftMs = dueMs - performance.now();
     if (leftMs > 0) timer = setTimeout(check, Math.ceil(leftMs));
