@@ -1,5 +1,4 @@
 import {
-  InvalidValueError,
   isFabricError,
   type AgentFrame,
   type AgentStream,
@@ -215,13 +214,13 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
   return {
     face: client,
     control: client,
-    status: () => ask<NodeStatus>("status"),
-    health: () => ask<HealthReport>("health"),
-    formation: () => ask<FormationReport>("formation"),
-    identity: () => ask<NodeIdentity>("identity"),
-    stateHash: () => ask<{ readonly appliedIndex: number; readonly hash: string }>("stateHash"),
-    chainShow: () => ask<ChainReport>("chain.show"),
-    explain: (node) => ask<ExplainReport>("formation.explain", { node }),
+    status: () => ask("status"),
+    health: () => ask("health"),
+    formation: () => ask("formation"),
+    identity: () => ask("identity"),
+    stateHash: () => ask("stateHash"),
+    chainShow: () => ask("chain.show"),
+    explain: (node) => ask("formation.explain", { node }),
     async chainExport(options = {}): Promise<Uint8Array> {
       const pieces: Uint8Array[] = [];
       const stream = client.stream("chain.export", { ...options }, interruptible);
@@ -237,12 +236,12 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     kubeconfig: async (options = {}) =>
       (await ask<{ readonly kubeconfig: string }>("kubeconfig", toPlain(options))).kubeconfig,
     tokens: async () => (await ask<{ readonly tokens: readonly TokenLine[] }>("token.list")).tokens,
-    revokeToken: (id) => ask<{ readonly revoked: string }>("token.revoke", { id }),
-    propose: (order) => ask<ShiftReport>("formation.propose", { ...order }),
-    switchTo: (wanted) => ask<SwitchReport>("formation.switch", toPlain(wanted)),
-    progress: (after) => ask<ProgressReport>("formation.progress", { after }),
-    declaration: () => ask<DeclarationReport>("declaration"),
-    reload: () => ask<ReloadReport>("reload"),
+    revokeToken: (id) => ask("token.revoke", { id }),
+    propose: (order) => ask("formation.propose", { ...order }),
+    switchTo: (wanted) => ask("formation.switch", toPlain(wanted)),
+    progress: (after) => ask("formation.progress", { after }),
+    declaration: () => ask("declaration"),
+    reload: () => ask("reload"),
     pending: async () => readPending(await ask<PendingReport>("chain.pending")),
     async approve(statement, { operator, signature }): Promise<number> {
       const bytes = (await approvalCodec()).encodeApproval(statement);
@@ -256,16 +255,16 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     async cosign(cosignature): Promise<undefined> {
       await ask("chain.cosign", { cosignature });
     },
-    archive: (order) => ask<ArchiveReport>("chain.archive", { ...order }),
-    operators: () => ask<OperatorReport>("operator.list"),
+    archive: (order) => ask("chain.archive", { ...order }),
+    operators: () => ask("operator.list"),
     async orderKey(verb, key): Promise<void> {
       await ask("operator.order", { verb, key });
     },
     removeNode: (id, { timeoutMs = defaultLeaveTimeoutMs } = {}) =>
-      ask<{ readonly removed: string }>("node.remove", { node: id, timeoutMs }, timeoutMs + leaveMarginMs),
-    restrictNodes: (nodes) => ask<{ readonly restricted: readonly string[] }>("node.restrict", toPlain({ nodes })),
+      ask("node.remove", { node: id, timeoutMs }, timeoutMs + leaveMarginMs),
+    restrictNodes: (nodes) => ask("node.restrict", toPlain({ nodes })),
     rotateKey: ({ timeoutMs = defaultLeaveTimeoutMs } = {}) =>
-      ask<{ readonly from: string; readonly to: string }>("key.rotate", { timeoutMs }, timeoutMs + leaveMarginMs),
+      ask("key.rotate", { timeoutMs }, timeoutMs + leaveMarginMs),
     async leave({ timeoutMs = defaultLeaveTimeoutMs } = {}): Promise<void> {
       await ask("leave", { timeoutMs }, timeoutMs + leaveMarginMs);
     },
@@ -298,7 +297,5 @@ async function openPod(
 function frameOf(value: PlainValue): AgentFrame {
   const fields = new FieldReader(value, "frame");
   const channel = fields.oneOf("channel", ["stdin", "stdout", "stderr", "resize", "exit"]);
-  const bytes = fields.take("bytes");
-  if (bytes instanceof Uint8Array) return { channel, bytes };
-  throw new InvalidValueError(fields.at("bytes"), bytes, "bytes");
+  return { channel, bytes: fields.bytes("bytes") };
 }

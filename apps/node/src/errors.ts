@@ -3,6 +3,13 @@ import { FabricError, shortId, type NodeId } from "@revoada/fabric";
 /** Invalid command-line usage. */
 export class CliUsageError extends FabricError {}
 
+/** A flag or an argument whose value cannot be used. */
+export class CliValueError extends CliUsageError {
+  constructor(message: string) {
+    super("CLI_INVALID_VALUE", message);
+  }
+}
+
 /** A setting is wrong; the message begins with where it was made: a flag, a variable, or file, line and column. */
 export class ConfigInvalidError extends FabricError {
   constructor(source: string, message: string) {

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { prescribedHomelab, prescribedSolo, type NodeId } from "@revoada/fabric";
 import { toPlain, type NodeStatus } from "@revoada/host/client";
 import { describe, expect, test } from "vitest";
+import type { Paint } from "../src/cli/output.ts";
 import { checkDeclaration, committedDeclaration, declare } from "../src/daemon/declare.ts";
 import { knownTopologies } from "../src/daemon/topologies.ts";
-import type { Paint } from "../src/cli/commands/common.ts";
 import { renderStatus } from "../src/cli/commands/status.ts";
 import { temporaryDirectory } from "./helpers.ts";
 

@@ -50,13 +50,13 @@ export interface CommandSpec {
   readonly summary: string;
   /** Further lines of help. */
   readonly details?: readonly string[];
-  readonly arguments: readonly ArgumentSpec[];
+  readonly arguments?: readonly ArgumentSpec[];
   readonly flags: readonly FlagSpec[];
   /** Everything but the long forms of `flags` is an argument, for commands that wrap another program. */
   readonly passesUnknownFlags?: boolean;
   readonly examples: readonly ExampleSpec[];
-  /** Resolves with the exit code. */
-  readonly run: (invocation: Invocation) => Promise<number>;
+  /** Resolves with the exit code, or with nothing for success. */
+  readonly run: (invocation: Invocation) => Promise<number | void>;
 }
 
 /** The name of a command as it is typed. */

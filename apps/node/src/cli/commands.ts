@@ -7,30 +7,18 @@ import { chainShowCommand } from "./commands/chain.ts";
 import { chainCheckpointCommand, chainProveCommand } from "./commands/chain-prove.ts";
 import { chainVerifyCommand } from "./commands/chain-verify.ts";
 import { chainCosignCommand, chainPendingCommand } from "./commands/cosign.ts";
-import { configSchemaCommand, configShowCommand, configValidateCommand } from "./commands/config.ts";
+import { configCommands } from "./commands/config.ts";
 import { dutyListCommand } from "./commands/duties.ts";
 import { formationExplainCommand, formationProposeCommand, formationSwitchCommand } from "./commands/formation.ts";
 import { keyCreateCommand, keyRotateCommand } from "./commands/key.ts";
 import { identityCommand, versionCommand } from "./commands/local.ts";
-import {
-  leaseGrantCommand,
-  leaseKeepAliveCommand,
-  leaseListCommand,
-  leaseRevokeCommand,
-  leaseTimeToLiveCommand,
-} from "./commands/leases.ts";
+import { leaseCommands } from "./commands/leases.ts";
 import { contentCommands } from "./commands/content.ts";
 import { credentialCommands } from "./commands/credentials.ts";
 import { imageCommands } from "./commands/image.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
 import { leaveCommand, nodeRemoveCommand, nodeRestrictCommand } from "./commands/node.ts";
-import {
-  operatorCreateCommand,
-  operatorEnrolCommand,
-  operatorListCommand,
-  operatorRevokeCommand,
-  operatorRotateCommand,
-} from "./commands/operator.ts";
+import { operatorCommands } from "./commands/operator.ts";
 import { recoverCommand } from "./commands/recover.ts";
 import { deleteCommand } from "./commands/delete.ts";
 import { describeCommand } from "./commands/describe.ts";
@@ -46,9 +34,9 @@ import { resetCommand } from "./commands/reset.ts";
 import { formationCommand, healthCommand, statusCommand } from "./commands/status.ts";
 import { strategyApplyCommand, strategyShowCommand } from "./commands/strategy.ts";
 import { systemctlCommand } from "./commands/systemctl.ts";
-import { tokenCreateCommand, tokenListCommand, tokenRevokeCommand } from "./commands/tokens.ts";
+import { tokenCommands } from "./commands/tokens.ts";
 import { upCommand } from "./commands/up.ts";
-import { walInspectCommand, walRepairCommand, walVerifyCommand } from "./commands/wal.ts";
+import { walCommands } from "./commands/wal.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { formatNames } from "./file-formats.ts";
 import { kindNames } from "./kinds.ts";
@@ -100,11 +88,7 @@ export const commands: readonly CommandSpec[] = [
   watchCommand,
   ...contentCommands,
   ...imageCommands,
-  leaseGrantCommand,
-  leaseRevokeCommand,
-  leaseKeepAliveCommand,
-  leaseTimeToLiveCommand,
-  leaseListCommand,
+  ...leaseCommands,
   snapshotSaveCommand,
   snapshotRestoreCommand,
   ...encryptionCommands,
@@ -117,17 +101,11 @@ export const commands: readonly CommandSpec[] = [
   chainCheckpointCommand,
   chainPendingCommand,
   chainCosignCommand,
-  operatorCreateCommand,
-  operatorListCommand,
-  operatorEnrolCommand,
-  operatorRotateCommand,
-  operatorRevokeCommand,
+  ...operatorCommands,
   kubeconfigCommand,
   ...credentialCommands,
   systemctlCommand,
-  tokenCreateCommand,
-  tokenListCommand,
-  tokenRevokeCommand,
+  ...tokenCommands,
   nodeRemoveCommand,
   nodeRestrictCommand,
   resetCommand,
@@ -135,15 +113,11 @@ export const commands: readonly CommandSpec[] = [
   reloadCommand,
   serviceInstallCommand,
   serviceRemoveCommand,
-  configShowCommand,
-  configValidateCommand,
-  configSchemaCommand,
+  ...configCommands,
   keyCreateCommand,
   keyRotateCommand,
   identityCommand,
-  walInspectCommand,
-  walVerifyCommand,
-  walRepairCommand,
+  ...walCommands,
   recoverCommand,
   completionCommand,
   versionCommand,

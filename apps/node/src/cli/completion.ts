@@ -79,8 +79,8 @@ function renderBash(commands: readonly CommandSpec[], kinds: readonly string[]):
     if (flag.short !== undefined) valued.set(`-${flag.short}`, flag);
   }
   const words = commands.map((command) => {
-    const choices = command.arguments.flatMap(bashWords);
-    const files = command.arguments.some(namesFile) ? ' files="-f"' : "";
+    const choices = command.arguments?.flatMap(bashWords) ?? [];
+    const files = command.arguments?.some(namesFile) ? ' files="-f"' : "";
     return `    "${command.path.join(" ")}") words="${[flagWords(command), ...choices].join(" ")}"${files} ;;`;
   });
   const lines = [
@@ -136,7 +136,7 @@ function renderFish(commands: readonly CommandSpec[], kinds: readonly string[]):
     }
     const seen = command.path.map((word) => `__fish_seen_subcommand_from ${word}`).join("; and ");
     for (const flag of flagsOf(command)) lines.push(fishFlag(seen, flag));
-    for (const argument of command.arguments) {
+    for (const argument of command.arguments ?? []) {
       if (argument.choices !== undefined)
         lines.push(`complete -c revoada -n ${quoted(seen)} -a ${quoted(argument.choices.join(" "))}`);
       const { completes } = argument;

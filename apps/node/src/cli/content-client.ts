@@ -5,9 +5,8 @@ import { resolve } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { CliFileError, toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../client.ts";
-import type { Invocation } from "./command.ts";
-import { withNode } from "./commands/common.ts";
-import { exitCodes } from "./exit-codes.ts";
+import type { CommandSpec, Invocation } from "./command.ts";
+import { onNode } from "./commands/common.ts";
 import type { CliIo } from "./io.ts";
 import { ProgressBar } from "./progress.ts";
 
@@ -18,11 +17,8 @@ const chunkBytes = 524_288;
 /** Makes the `run` of a command that talks to the content service. */
 export function withContent(
   work: (client: ContentClient, invocation: Invocation) => Promise<void>,
-): (invocation: Invocation) => Promise<number> {
-  return async (invocation) => {
-    await withNode(invocation, (node) => work(new ContentClient(node, invocation.io), invocation));
-    return exitCodes.ok;
-  };
+): CommandSpec["run"] {
+  return onNode((invocation, node) => work(new ContentClient(node, invocation.io), invocation));
 }
 
 export class ContentClient {

@@ -1,5 +1,4 @@
 /** The file formats of `apply` and `delete`. The parsers of faces are imported only for their files. */
-import { resolve } from "node:path";
 import {
   describeValue,
   type FaceFile,
@@ -11,9 +10,9 @@ import {
   type ResourceFormat,
 } from "@revoada/fabric";
 import { decodeText, defaultFormats, FormatInvalidError, isEmptyBody, maxDocumentBytes } from "@revoada/format";
-import { readBounded } from "@revoada/host/client";
-import { CliUsageError } from "../errors.ts";
+import { CliValueError } from "../errors.ts";
 import type { Invocation } from "./command.ts";
+import { readInput } from "./files.ts";
 
 const manifestFormats = ["yaml", "json", "native"] as const;
 const manifestPatterns = { yaml: /\.ya?ml$/i, json: /\.json$/i, native: /\.rvd$/i };
@@ -57,7 +56,7 @@ export class FileFormats {
     this.#asked = manifestFormats.find((name) => name === asked) ?? this.#ofFaces.find(({ name }) => name === asked);
     if (asked === undefined || this.#asked !== undefined) return;
     const names = formatNames(plugins).join(", ");
-    throw new CliUsageError("CLI_INVALID_VALUE", `--format: expected one of ${names}, got ${describeValue(asked)}`);
+    throw new CliValueError(`--format: expected one of ${names}, got ${describeValue(asked)}`);
   }
 
   ofPath(path: string): FileFormat | undefined {
@@ -159,12 +158,11 @@ function lossyText({ bytes, source }: InputFile): string {
 async function readVariables(invocation: Invocation): ReturnType<FaceFile["variables"]> {
   const pairs = invocation.values("var").map((pair) => {
     const equals = pair.indexOf("=");
-    if (equals < 1)
-      throw new CliUsageError("CLI_INVALID_VALUE", `--var: expected NAME=VALUE, got ${JSON.stringify(pair)}`);
+    if (equals < 1) throw new CliValueError(`--var: expected NAME=VALUE, got ${JSON.stringify(pair)}`);
     return [pair.slice(0, equals), pair.slice(equals + 1)] as const;
   });
   const files = invocation.values("var-file").map(async (source) => {
-    const bytes = await readBounded(resolve(invocation.io.workingDirectory, source), maxDocumentBytes, source);
+    const bytes = await readInput(invocation, source, maxDocumentBytes);
     return { source, text: decodeText(bytes, source) };
   });
   return { values: Object.fromEntries(pairs), files: await Promise.all(files) };

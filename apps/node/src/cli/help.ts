@@ -43,7 +43,7 @@ function flagMeaning(flag: FlagSpec): string {
 }
 
 function usageOf(command: CommandSpec): string {
-  const argumentsText = command.arguments
+  const argumentsText = (command.arguments ?? [])
     .map(({ name, required, repeatable }) => {
       const shown = repeatable === true ? `${name}…` : name;
       return required ? ` ${shown}` : ` [${shown}]`;

@@ -1,13 +1,13 @@
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { formatResourceRef, type ResourceReader } from "@revoada/fabric";
-import { collectChunks } from "@revoada/fabric/util";
 import { maxDocumentBytes, maxDocuments } from "@revoada/format";
-import { CliFileError, CliFileTooLargeError, readBounded } from "@revoada/host/client";
+import { CliFileError } from "@revoada/host/client";
 import { builtinFaces } from "../builtins.ts";
 import { CliUsageError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { FileFormats, formatNames, type InputFile, type Manifest } from "./file-formats.ts";
+import { readInput, readStdin } from "./files.ts";
 import { pluginsOf } from "./plugins.ts";
 
 const maxFiles = 10_000;
@@ -77,9 +77,10 @@ async function* filesOf(invocation: Invocation, formats: FileFormats, given: str
   const read = async (source: string): Promise<InputFile> => ({
     source,
     path: locate(source),
-    bytes: await readBounded(locate(source), maxDocumentBytes, source),
+    bytes: await readInput(invocation, source, maxDocumentBytes),
   });
-  if (given === "-") return yield { source: "stdin", path: locate("stdin"), bytes: await readStdin(invocation) };
+  if (given === "-")
+    return yield { source: "stdin", path: locate("stdin"), bytes: await readStdin(invocation, maxDocumentBytes) };
   const names = await listDirectory(formats, locate(given), invocation.has("recursive")).catch((error: unknown) => {
     throw new CliFileError("read", given, error);
   });
@@ -130,9 +131,4 @@ function withoutRepeated(manifests: readonly Manifest[]): readonly Manifest[] {
       ({ ref }) => one.chooseNames !== undefined || sources.get(formatResourceRef(ref)) === one.source,
     ),
   }));
-}
-
-async function readStdin(invocation: Invocation): Promise<Uint8Array> {
-  const tooLarge = (bytes: number): Error => new CliFileTooLargeError("stdin", bytes, maxDocumentBytes);
-  return Buffer.concat(await collectChunks(invocation.io.stdin, maxDocumentBytes, tooLarge));
 }

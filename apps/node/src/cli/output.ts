@@ -19,6 +19,8 @@ export const outputFlag: FlagSpec = {
 
 export type Style = "bold" | "dim" | "red" | "green" | "yellow" | "cyan";
 
+export type Paint = (style: Style, text: string) => string;
+
 const styleCodes: Readonly<Record<Style, readonly [number, number]>> = {
   bold: [1, 22],
   dim: [2, 22],
@@ -29,7 +31,7 @@ const styleCodes: Readonly<Record<Style, readonly [number, number]>> = {
 };
 
 /** Colours for one output. Only terminals get any, and none if `NO_COLOR` is set (https://no-color.org). */
-export function painter(output: CliOutput, environment: CliIo["environment"]): (style: Style, text: string) => string {
+export function painter(output: CliOutput, environment: CliIo["environment"]): Paint {
   const refused = (environment["NO_COLOR"] ?? "") !== "" || environment["TERM"] === "dumb";
   if (!output.isTerminal || refused) return (_style, text) => text;
   return (style, text) => {
@@ -73,11 +75,7 @@ export function ageOf(time: string | null | undefined, nowMs: number): string {
 }
 
 /** Renders a table with two spaces between columns and no trailing whitespace. */
-export function renderTable(
-  headings: readonly string[],
-  rows: readonly (readonly Cell[])[],
-  paint: (style: Style, text: string) => string,
-): string {
+export function renderTable(headings: readonly string[], rows: readonly (readonly Cell[])[], paint: Paint): string {
   return [...tableLines(headings, rows, paint)].join("");
 }
 
@@ -85,7 +83,7 @@ export function renderTable(
 export function* tableLines(
   headings: readonly string[],
   rows: readonly (readonly Cell[])[],
-  paint: (style: Style, text: string) => string,
+  paint: Paint,
 ): Generator<string, void, undefined> {
   const widths = headings.map((heading, column) =>
     rows.reduce((width, row) => Math.max(width, cellText(row[column] ?? "").length), heading.length),
@@ -105,10 +103,7 @@ export function* tableLines(
 }
 
 /** Lines of `label  value`. */
-export function renderFacts(
-  facts: readonly (readonly [string, Cell])[],
-  paint: (style: Style, text: string) => string,
-): string {
+export function renderFacts(facts: readonly (readonly [string, Cell])[], paint: Paint): string {
   const width = Math.max(...facts.map(([label]) => label.length));
   const lines = facts.map(([label, cell]) => {
     const text = cellText(cell);

@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { describeValue } from "@revoada/fabric";
 import { hint } from "@revoada/fabric/util";
-import { CliUsageError } from "../errors.ts";
+import { CliUsageError, CliValueError } from "../errors.ts";
 import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
 
 /** Flags that every command takes. */
@@ -29,7 +29,7 @@ export function parseCommandLine(words: readonly string[], commands: readonly Co
   if (first.startsWith("-")) {
     throw new CliUsageError(
       "CLI_UNKNOWN_FLAG",
-      `unknown flag ${printable(first)}: flags go after the command (try revoada --help)`,
+      `unknown flag ${describeValue(first)}: flags go after the command (try revoada --help)`,
     );
   }
   const command = findCommand(words, commands);
@@ -54,26 +54,26 @@ function explainGroup(words: readonly string[], commands: readonly CommandSpec[]
   const group = commands.filter(({ path }) => path.length > 1 && path[0] === first);
   if (group.length === 0) {
     const taking = commands.find(
-      (command) => command.path.length > 1 && command.arguments[0]?.choices?.includes(first),
+      (command) => command.path.length > 1 && command.arguments?.[0]?.choices?.includes(first),
     );
     if (taking !== undefined) {
-      const rest = taking.arguments.slice(1).map(({ name }) => ` ${name}`);
+      const rest = (taking.arguments ?? []).slice(1).map(({ name }) => ` ${name}`);
       throw new CliUsageError(
         "CLI_UNKNOWN_COMMAND",
-        `unknown command ${printable(first)} (did you mean ${commandName(taking)} ${first}${rest.join("")}?)`,
+        `unknown command ${describeValue(first)} (did you mean ${commandName(taking)} ${first}${rest.join("")}?)`,
       );
     }
     const known = [...new Set(commands.map(({ path }) => path[0] ?? ""))];
     throw new CliUsageError(
       "CLI_UNKNOWN_COMMAND",
-      `unknown command ${printable(first)}${hint(first, known)}, see revoada --help`,
+      `unknown command ${describeValue(first)}${hint(first, known)}, see revoada --help`,
     );
   }
   if (second === undefined || second === "--help" || second === "-h") return { type: "help", group: [first] };
   const known = group.map(({ path }) => path[1] ?? "");
   throw new CliUsageError(
     "CLI_UNKNOWN_COMMAND",
-    `unknown command ${printable(`${first} ${second}`)}${hint(second, known, `${first} `)}, known: ${known.join(", ")}`,
+    `unknown command ${describeValue(`${first} ${second}`)}${hint(second, known, `${first} `)}, known: ${known.join(", ")}`,
   );
 }
 
@@ -124,7 +124,7 @@ function unknownFlag(command: CommandSpec, rawName: string, specs: readonly Flag
   const meant = rawName.startsWith("--") ? hint(rawName.slice(2), known, "--") : "";
   return new CliUsageError(
     "CLI_UNKNOWN_FLAG",
-    `unknown flag ${printable(rawName)} for ${commandName(command)}${meant}, see revoada ${commandName(command)} --help`,
+    `unknown flag ${describeValue(rawName)} for ${commandName(command)}${meant}, see revoada ${commandName(command)} --help`,
   );
 }
 
@@ -134,42 +134,33 @@ function flagValue(
 ): string {
   const { value, rawName } = token;
   if (spec.value === undefined) {
-    if (value !== undefined)
-      throw new CliUsageError("CLI_INVALID_VALUE", `${rawName} takes no value, got ${describeValue(value)}`);
+    if (value !== undefined) throw new CliValueError(`${rawName} takes no value, got ${describeValue(value)}`);
     return "true";
   }
   const swallowed = token.inlineValue !== true && value !== undefined && value.startsWith("-") && value !== "-";
   if (value === undefined || value === "" || swallowed) {
     throw new CliUsageError("CLI_MISSING_VALUE", `${rawName} needs a value: ${spec.value}`);
   }
-  if (spec.choices !== undefined && !spec.hasMoreChoices && !spec.choices.includes(value)) {
-    throw new CliUsageError(
-      "CLI_INVALID_VALUE",
-      `${rawName}: expected one of ${spec.choices.join(", ")}, got ${describeValue(value)}`,
-    );
-  }
+  if (!spec.hasMoreChoices) checkChoice(rawName, spec.choices, value);
   return value;
 }
 
 function checkArguments(command: CommandSpec, given: readonly string[]): void {
   const name = commandName(command);
-  const missing = command.arguments.find((argument, index) => argument.required && given[index] === undefined);
+  const { arguments: specs = [] } = command;
+  const missing = specs.find((argument, index) => argument.required && given[index] === undefined);
   if (missing !== undefined)
     throw new CliUsageError("CLI_MISSING_ARGUMENT", `${name} needs ${missing.name}, see revoada ${name} --help`);
   for (const [index, value] of given.entries()) {
-    const last = command.arguments.at(-1);
-    const argument = command.arguments[index] ?? (last?.repeatable === true ? last : undefined);
+    const last = specs.at(-1);
+    const argument = specs[index] ?? (last?.repeatable === true ? last : undefined);
     if (argument === undefined)
-      throw new CliUsageError("CLI_UNEXPECTED_ARGUMENT", `${name} does not take ${printable(value)}`);
-    if (argument.choices !== undefined && !argument.choices.includes(value)) {
-      throw new CliUsageError(
-        "CLI_INVALID_VALUE",
-        `${argument.name}: expected one of ${argument.choices.join(", ")}, got ${describeValue(value)}`,
-      );
-    }
+      throw new CliUsageError("CLI_UNEXPECTED_ARGUMENT", `${name} does not take ${describeValue(value)}`);
+    checkChoice(argument.name, argument.choices, value);
   }
 }
 
-function printable(text: string): string {
-  return describeValue(text);
+function checkChoice(name: string, choices: readonly string[] | undefined, value: string): void {
+  if (choices?.includes(value) === false)
+    throw new CliValueError(`${name}: expected one of ${choices.join(", ")}, got ${describeValue(value)}`);
 }

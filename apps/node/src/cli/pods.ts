@@ -1,7 +1,7 @@
 import { isFabricError, type AgentCall, type AgentStream } from "@revoada/fabric";
 import { matchesLabels, objectOf, type Container, type LabelSelector, type Pod } from "@revoada/workload";
 import type { NodeClient } from "../client.ts";
-import { CliUsageError } from "../errors.ts";
+import { CliUsageError, CliValueError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";
 import { atItsPlace, targetsOf } from "./resource-access.ts";
 import { listAll, valueOf } from "./stored-resources.ts";
@@ -36,7 +36,7 @@ async function findPod(invocation: Invocation, node: NodeClient): Promise<Pod> {
     const pods = items.filter(({ metadata }) => matchesLabels(spec?.selector, metadata.labels));
     const pod = pods.find(({ status }) => status?.phase === "Running") ?? pods[0];
     if (spec?.selector !== undefined && pod !== undefined) return pod;
-    throw new CliUsageError("CLI_INVALID_VALUE", `${word} has no pods`);
+    throw new CliValueError(`${word} has no pods`);
   });
 }
 
@@ -47,7 +47,7 @@ function containerOf(invocation: Invocation, { metadata, spec }: Pod): string {
   const asked = invocation.value("container");
   if (asked !== undefined) {
     if (all.includes(asked)) return asked;
-    throw new CliUsageError("CLI_INVALID_VALUE", `--container: ${metadata.name} has ${all.join(", ")}, got ${asked}`);
+    throw new CliValueError(`--container: ${metadata.name} has ${all.join(", ")}, got ${asked}`);
   }
   const preferred = metadata.annotations?.[defaultContainerAnnotation];
   const [first = ""] = main;

@@ -7,7 +7,7 @@ import {
   type ResourceSelector,
 } from "@revoada/fabric";
 import type { NodeClient } from "../client.ts";
-import { CliUsageError } from "../errors.ts";
+import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { defaultNamespace } from "./commands/common.ts";
 import { findKind, type KnownKind } from "./kinds.ts";
@@ -36,7 +36,7 @@ export function targetsOf(words: readonly string[]): readonly Target[] {
   return words.map((word) => {
     const [kind = "", name = "", more] = word.split("/");
     if (kind !== "" && name !== "" && more === undefined) return { kind, name };
-    throw new CliUsageError("CLI_INVALID_VALUE", `expected KIND/NAME, got ${JSON.stringify(word.slice(0, 100))}`);
+    throw new CliValueError(`expected KIND/NAME, got ${JSON.stringify(word.slice(0, 100))}`);
   });
 }
 
@@ -64,10 +64,15 @@ export async function atItsPlace<T>(
   ask: (ref: ResourceRef, known: KnownKind) => Promise<T>,
 ): Promise<T> {
   const known = await findKind(invocation, node.face, target.kind);
+  return firstFound(placesOf(invocation, known, target.name ?? ""), (ref) => ask(ref, known));
+}
+
+/** The result of `ask` for the first of the references that exists. */
+export async function firstFound<T>(places: readonly ResourceRef[], ask: (ref: ResourceRef) => Promise<T>): Promise<T> {
   let missing: unknown;
-  for (const ref of placesOf(invocation, known, target.name ?? "")) {
+  for (const ref of places) {
     try {
-      return await ask(ref, known);
+      return await ask(ref);
     } catch (error) {
       if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
       missing ??= error;

@@ -70,11 +70,12 @@ export function resourceReader(face: Pick<Face, "get" | "list">, given: FaceRead
     ({ ref: one.ref, revision: one.revision, value: valueOf(one) ?? {} }) as CatalogObject;
   return async (selector, name) => {
     if (name === undefined) return (await listAll(face, selector, options, objectOf)).items;
-    try {
-      return [objectOf(await face.get(parseResourceRef({ ...selector, name }), options))];
-    } catch (error) {
-      if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return [];
-      throw error;
-    }
+    const found = await face.get(parseResourceRef({ ...selector, name }), options).catch(ignoreNotFound);
+    return found === undefined ? [] : [objectOf(found)];
   };
+}
+
+/** Rethrows every error but `FACE_RESOURCE_NOT_FOUND`. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
 }

@@ -9,7 +9,6 @@ import {
   type InvalidValueError,
   type NodeId,
 } from "@revoada/fabric";
-import type { FindTopology } from "@revoada/host";
 import { hint } from "@revoada/fabric/util";
 import type { FileValue, NodeConfig } from "../config/node-config.ts";
 import { looksLikeFile } from "../config/settings.ts";
@@ -35,14 +34,6 @@ export async function declare(asked: Asked): Promise<ClusterDeclaration> {
   const find = await knownTopologies(asked.topology, asked.topologyPackages);
   const topology = find(asked.topology ?? defaultTopology(strategy), minNodesOf(asked));
   return ClusterDeclaration.create(strategy, rawFace, topology);
-}
-
-/** Resolves a committed declaration, using `find` for its topology. */
-export function committedDeclaration(
-  { declaration }: { readonly declaration: Uint8Array },
-  find: FindTopology,
-): ClusterDeclaration {
-  return ClusterDeclaration.decode(declaration, find);
 }
 
 /** Compares the given settings with the committed declaration. Rejects with `CLUSTER_DECLARATION_MISMATCH`. */

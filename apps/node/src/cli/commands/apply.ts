@@ -2,7 +2,6 @@ import { catalogLimits } from "@revoada/catalog";
 import { maxLargeValueBytes, mayBeLarge } from "@revoada/content-p2p/large-values";
 import {
   formatResourceRef,
-  isFabricError,
   resourceKey,
   type AppliedResource,
   type ObjectValue,
@@ -12,15 +11,14 @@ import {
 } from "@revoada/fabric";
 import { defaultFormats, encodeStored, inNamespace } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import type { Manifest } from "../file-formats.ts";
 import { firstKind } from "../kinds.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { oneLine, renderTable, type Style } from "../output.ts";
 import { pluginsOf } from "../plugins.ts";
-import { resourceReader, valueOf } from "../stored-resources.ts";
+import { ignoreNotFound, resourceReader, valueOf } from "../stored-resources.ts";
 import { facesByGroup, type FacesOf, type Findings, reviewManifests } from "../review.ts";
 import {
   clientFlags,
@@ -40,13 +38,7 @@ const outcomeStyles: Readonly<Record<AppliedResource["outcome"], Style>> = {
 };
 
 async function exists(node: NodeClient, ref: ResourceRef, signal: AbortSignal): Promise<boolean> {
-  try {
-    await node.face.get(ref, { signal });
-    return true;
-  } catch (error) {
-    if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return false;
-    throw error;
-  }
+  return (await node.face.get(ref, { signal }).catch(ignoreNotFound)) !== undefined;
 }
 
 /** Returns a test for a resource that an early release stored without a namespace, and that has no copy in the default one. */
@@ -77,7 +69,7 @@ async function withNamespaces(
     const { ref } = document;
     const name = `${source}: ${formatResourceRef(ref)}`;
     if (asked !== undefined && ref.namespace !== undefined && ref.namespace !== asked)
-      throw new CliUsageError("CLI_INVALID_VALUE", `${name} belongs to another namespace than --namespace ${asked}`);
+      throw new CliValueError(`${name} belongs to another namespace than --namespace ${asked}`);
     if (ref.namespace !== undefined) return document;
     const faces = await facesOf(document);
     const known = await firstKind(faces, ({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
@@ -114,13 +106,9 @@ function report(invocation: Invocation, { errors, warnings }: Findings): void {
 async function withStoredFields(node: NodeClient, manifest: Manifest, signal: AbortSignal): Promise<Manifest> {
   const documents: ResourceDocument[] = [];
   for (const document of manifest.documents) {
-    try {
-      const stored = valueOf(await node.face.get(document.ref, { signal })) as ObjectValue;
-      documents.push({ ...document, value: { ...stored, spec: (document.value as ObjectValue)["spec"] ?? null } });
-    } catch (error) {
-      if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
-      documents.push(document);
-    }
+    const stored = await node.face.get(document.ref, { signal }).catch(ignoreNotFound);
+    const spec = (document.value as ObjectValue)["spec"] ?? null;
+    documents.push(stored ? { ...document, value: { ...(valueOf(stored) as ObjectValue), spec } } : document);
   }
   return { ...manifest, documents };
 }
@@ -144,10 +132,7 @@ function checkSizes(manifests: readonly Manifest[]): void {
 function bodiesOf(manifests: readonly Manifest[]): { readonly format: ResourceFormat; readonly body: Uint8Array }[] {
   const formats = new Set(manifests.map(({ format }) => format));
   if (formats.has("native") && formats.size > 1)
-    throw new CliUsageError(
-      "CLI_INVALID_VALUE",
-      "files in the native format cannot be applied together with other formats",
-    );
+    throw new CliValueError("files in the native format cannot be applied together with other formats");
   const [only = "yaml"] = formats;
   const format = formats.size === 1 ? only : "yaml";
   const all = manifests.flatMap(({ documents }) => documents);
@@ -155,7 +140,7 @@ function bodiesOf(manifests: readonly Manifest[]): { readonly format: ResourceFo
   return Array.from(batches.values(), (batch) => ({ format, body: defaultFormats().get(format).encode(batch) }));
 }
 
-async function apply(invocation: Invocation): Promise<number> {
+async function apply(invocation: Invocation): Promise<void> {
   if (!invocation.has("file")) throw new CliUsageError("CLI_MISSING_FLAG", "apply needs -f FILE, -f DIRECTORY or -f -");
   const [lease, fence] = [invocation.value("lease"), fenceOf(invocation)];
   const terms = { ...(lease === undefined ? {} : { lease: parseLease(lease, "--lease") }), ...fence };
@@ -184,7 +169,6 @@ async function apply(invocation: Invocation): Promise<number> {
       // If a later transaction fails, the user needs to know what the earlier ones wrote.
       if (applied.length > 0) showApplied(invocation, applied);
     }
-    return exitCodes.ok;
   });
 }
 
@@ -211,7 +195,6 @@ export const applyCommand: CommandSpec = {
     `All files are checked before anything is written. Up to ${catalogLimits.operations} resources are applied in one transaction.`,
     `Resources of Kubernetes that name no namespace go to --namespace, or to "${defaultNamespace}".`,
   ],
-  arguments: [],
   flags: [
     ...manifestFlags,
     { ...namespaceFlag, summary: "the namespace of resources that name none" },

@@ -2,13 +2,12 @@ import { resolve } from "node:path";
 import type { ArchivedSegment } from "@revoada/fabric";
 import type { ArchiveReport } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, numberFlag, show, withNode } from "./common.ts";
 
 /** An upper bound that guarantees termination. */
 const maxSegments = 1_000_000;
 
-async function archive(invocation: Invocation): Promise<number> {
+async function archive(invocation: Invocation): Promise<void> {
   const directory = invocation.value("to");
   const keep = numberFlag(invocation, "keep", { least: 16, most: 1e9 });
   const dryRun = invocation.has("dry-run");
@@ -27,7 +26,6 @@ async function archive(invocation: Invocation): Promise<number> {
     }
     const { segment: _, ...facts } = report;
     show(invocation, { ...facts, dryRun, segments }, () => told(facts, segments, dryRun));
-    return exitCodes.ok;
   });
 }
 
@@ -54,7 +52,6 @@ function told(facts: Omit<ArchiveReport, "segment">, segments: readonly Archived
 export const chainArchiveCommand: CommandSpec = {
   path: ["chain", "archive"],
   summary: "move old sealed blocks to files and drop them on every replica",
-  arguments: [],
   details: [
     "The daemon writes and verifies the files before any block is dropped. The formation, tokens and tombstones are not affected.",
     "Keep the files: they are the only copy of that history. If operator signatures are required, only signed blocks are archived.",

@@ -1,11 +1,8 @@
-import { resolve } from "node:path";
 import { exportForm, exportFromJson, exportToJson } from "@revoada/attest-blake3";
-import { writeDurably } from "@revoada/fabric/node";
-import { CliFileError } from "@revoada/host/client";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { writeOutput } from "../files.ts";
 import { readEvidence } from "./chain-verify.ts";
 import { numberFlag, withNode } from "./common.ts";
 
@@ -30,13 +27,9 @@ function encoded(bytes: Uint8Array, format: ExportFormat): Uint8Array {
   return format === "json" ? new TextEncoder().encode(exportToJson(bytes)) : bytes;
 }
 
-async function write({ io }: Invocation, file: string, bytes: Uint8Array): Promise<void> {
-  try {
-    await writeDurably(resolve(io.workingDirectory, file), [bytes], { mode: 0o644 });
-  } catch (error) {
-    throw new CliFileError("write", file, error);
-  }
-  io.stdout.write(`${bytes.length} bytes written to ${file}\n`);
+async function write(invocation: Invocation, file: string, bytes: Uint8Array): Promise<void> {
+  await writeOutput(invocation, file, bytes);
+  invocation.io.stdout.write(`${bytes.length} bytes written to ${file}\n`);
 }
 
 /** The output file: `-o FILE`, or the positional argument at index `place`. */
@@ -45,14 +38,11 @@ function outputFile(invocation: Invocation, place: number): string {
   const [file] = given;
   if (file === undefined) throw new CliUsageError("CLI_MISSING_FLAG", "-o FILE says where to write the export");
   if (given.length > 1)
-    throw new CliUsageError(
-      "CLI_INVALID_VALUE",
-      `--output: the export is written to one file, got ${given.join(" and ")}`,
-    );
+    throw new CliValueError(`--output: the export is written to one file, got ${given.join(" and ")}`);
   return file;
 }
 
-async function exportChain(invocation: Invocation): Promise<number> {
+async function exportChain(invocation: Invocation): Promise<void> {
   const file = outputFile(invocation, 0);
   const format = (invocation.value("format") ?? "cbor") as ExportFormat;
   const heights = { least: 1, most: Number.MAX_SAFE_INTEGER };
@@ -64,7 +54,6 @@ async function exportChain(invocation: Invocation): Promise<number> {
     const { cluster } = await node.identity();
     const rest = (from ?? 1) > 1 ? "--from CHECKPOINT, or --trust KEY" : `--cluster ${cluster}`;
     invocation.io.stdout.write(`verify with: revoada chain verify ${file} ${rest}\n`);
-    return exitCodes.ok;
   });
 }
 
@@ -118,12 +107,10 @@ export const chainConvertCommand: CommandSpec = {
     if (format === undefined) throw new CliUsageError("CLI_MISSING_FLAG", "chain convert needs --format cbor or json");
     const bytes = await readEvidence(invocation, file);
     const form = exportForm(bytes);
-    if (form === undefined)
-      throw new CliUsageError("CLI_INVALID_VALUE", `${file} is not a signed export, see revoada chain export`);
+    if (form === undefined) throw new CliValueError(`${file} is not a signed export, see revoada chain export`);
     const cbor = form === "json" ? exportFromJson(bytes) : bytes;
     // Converts in both directions, so that an invalid file is refused instead of copied.
     const json = exportToJson(cbor);
     await write(invocation, target, format === "json" ? new TextEncoder().encode(json) : cbor);
-    return exitCodes.ok;
   },
 };

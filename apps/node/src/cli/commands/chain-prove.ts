@@ -1,12 +1,10 @@
-import { resolve } from "node:path";
 import { checkpointOf, ed25519Verifier, joinChain, proveNode, verifyProofWith } from "@revoada/attest-blake3";
 import { parseClusterId, parseNodeId, type ClusterId, type NodeId } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { CliFileError } from "@revoada/host/client";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { writeOutput } from "../files.ts";
 import { withNode } from "./common.ts";
 import { borderlineNote, checkpointFlag, readEvidence } from "./chain-verify.ts";
 
@@ -56,30 +54,19 @@ function nodeOf(given: string, known: readonly string[] | undefined): NodeId {
   // A full id that is not in the chain yields a proof of absence.
   if (matching.length === 0 && given.length === 64) return parseNodeId(given, "--node");
   const problem = matching.length === 0 ? "no node of the chain begins" : `${matching.length} nodes of the chain begin`;
-  throw new CliUsageError("CLI_INVALID_VALUE", `--node: ${problem} with ${JSON.stringify(given)}`);
+  throw new CliValueError(`--node: ${problem} with ${JSON.stringify(given)}`);
 }
 
 function timeOf(text: string): number {
   const timeMs = /^\d{4}-\d{2}-\d{2}/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
-  throw new CliUsageError(
-    "CLI_INVALID_VALUE",
-    `--at: expected a time such as 2026-05-01T12:00:00Z, got ${JSON.stringify(text)}`,
-  );
+  throw new CliValueError(`--at: expected a time such as 2026-05-01T12:00:00Z, got ${JSON.stringify(text)}`);
 }
 
 function required(invocation: Invocation, flag: string): string {
   const value = invocation.value(flag);
   if (value === undefined) throw new CliUsageError("CLI_MISSING_FLAG", `chain prove needs --${flag}`);
   return value;
-}
-
-async function write({ io }: Invocation, file: string, bytes: Uint8Array): Promise<void> {
-  try {
-    await writeDurably(resolve(io.workingDirectory, file), [bytes], { mode: 0o644 });
-  } catch (error) {
-    throw new CliFileError("write", file, error);
-  }
 }
 
 async function prove(invocation: Invocation): Promise<number> {
@@ -98,7 +85,7 @@ async function prove(invocation: Invocation): Promise<number> {
     return exitCodes.failed;
   }
   const file = invocation.value("output") ?? `${node.slice(0, 12)}-${atMs}.proof`;
-  await write(invocation, file, proof);
+  await writeOutput(invocation, file, proof);
   const rest = from === undefined ? `--cluster ${clusterId}` : `--from ${invocation.value("from") ?? ""}`;
   stdout.write(`${proof.length} bytes written to ${file}\nverify with: revoada chain verify ${file} ${rest}\n`);
   if (verdict.untilMs === undefined)
@@ -111,7 +98,6 @@ async function prove(invocation: Invocation): Promise<number> {
 export const chainProveCommand: CommandSpec = {
   path: ["chain", "prove"],
   summary: "write a self-contained proof of a node's role at a given time",
-  arguments: [],
   details: [
     "The time is committed time: the median of the voters' clocks, to within six seconds. With --from the proof begins at a checkpoint that",
     "the verifier has, and stays small however often voters were replaced since genesis.",
@@ -148,10 +134,9 @@ export const chainCheckpointCommand: CommandSpec = {
     const [file = ""] = invocation.arguments;
     const { chain, clusterId } = await sourceOf(invocation);
     const bytes = checkpointOf(chain, clusterId, ed25519Verifier());
-    await write(invocation, file, bytes);
+    await writeOutput(invocation, file, bytes);
     invocation.io.stdout.write(
       `${bytes.length} bytes written to ${file}\nverify what follows with: revoada chain verify CHAIN --from ${file}\n`,
     );
-    return exitCodes.ok;
   },
 };

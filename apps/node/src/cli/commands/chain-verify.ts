@@ -1,5 +1,4 @@
 import { availableParallelism } from "node:os";
-import { resolve } from "node:path";
 import {
   checkpointVerdict,
   claimedCluster,
@@ -23,10 +22,10 @@ import {
   type ChainVerdict,
   type ClusterId,
 } from "@revoada/fabric";
-import { readBounded } from "@revoada/host/client";
-import { CliUsageError } from "../../errors.ts";
+import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { readInput } from "../files.ts";
 import { outputFlag, renderFacts, type Cell } from "../output.ts";
 import { numberFlag, show } from "./common.ts";
 
@@ -45,8 +44,8 @@ function jobsFor(bytes: number): number {
 type Facts = readonly (readonly [string, Cell])[];
 
 /** Reads an input file, up to the size limit. */
-export function readEvidence({ io }: Invocation, file: string, most: number = maxChainBytes): Promise<Uint8Array> {
-  return readBounded(resolve(io.workingDirectory, file), most, file);
+export function readEvidence(invocation: Invocation, file: string, most: number = maxChainBytes): Promise<Uint8Array> {
+  return readInput(invocation, file, most);
 }
 
 /** The checkpoint that `--from` names; undefined where it was not given. */
@@ -55,7 +54,7 @@ export async function checkpointFlag(invocation: Invocation): Promise<Uint8Array
   if (file === undefined) return undefined;
   const bytes = await readEvidence(invocation, file, maxCheckpointBytes);
   if (evidenceKind(bytes) !== "checkpoint")
-    throw new CliUsageError("CLI_INVALID_VALUE", `--from: ${file} is not a checkpoint, see revoada chain checkpoint`);
+    throw new CliValueError(`--from: ${file} is not a checkpoint, see revoada chain checkpoint`);
   return bytes;
 }
 
@@ -91,7 +90,7 @@ async function verify(invocation: Invocation): Promise<number> {
   const asked = numberFlag(invocation, "jobs", { least: 1, most: maxJobs });
   if (invocation.arguments.length > 1) {
     if (asked !== undefined && asked > 1)
-      throw new CliUsageError("CLI_INVALID_VALUE", "--jobs goes with one file: several are verified on one thread");
+      throw new CliValueError("--jobs goes with one file: several are verified on one thread");
     return verifyAll(invocation, bytes, clusterId, options);
   }
   const kind = evidenceKind(bytes);

@@ -1,8 +1,7 @@
 import { shortId } from "@revoada/fabric";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";
-import { clientFlags, show, withNode } from "./common.ts";
+import { clientFlags, onNode, show } from "./common.ts";
 import { operatorCell, operatorHeading, placeOf } from "./place.ts";
 
 /** Mentions archived blocks, if there are any. */
@@ -23,27 +22,24 @@ function sealCell(
 export const chainShowCommand: CommandSpec = {
   path: ["chain", "show"],
   summary: "verify the chain and list every role change",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada chain show", meaning: "each change with its time and reason" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const report = await node.chainShow();
-      show(invocation, report, (paint) => {
-        const rows = report.blocks.map((block): readonly Cell[] => [
-          String(block.height),
-          block.verb === "recover" ? { text: block.verb, style: "red" } : block.verb,
-          shortId(block.node),
-          placeOf(block),
-          `${block.term}/${block.index}`,
-          new Date(block.timeMs).toISOString(),
-          sealCell(block, report.sealedHeight),
-          ...operatorCell(block),
-          block.reason,
-        ]);
-        const head = `cluster ${report.cluster}, founded by ${shortId(report.founder)}, sealed up to ${report.sealedHeight}${archivedText(report.archivedHeight)}`;
-        return `${paint("dim", head)}\n${renderTable(["HEIGHT", "SHIFT", "NODE", "PLACE", "TERM/INDEX", "TIME", "SEAL", ...operatorHeading(report.blocks), "REASON"], rows, paint)}`;
-      });
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const report = await node.chainShow();
+    show(invocation, report, (paint) => {
+      const rows = report.blocks.map((block): readonly Cell[] => [
+        String(block.height),
+        block.verb === "recover" ? { text: block.verb, style: "red" } : block.verb,
+        shortId(block.node),
+        placeOf(block),
+        `${block.term}/${block.index}`,
+        new Date(block.timeMs).toISOString(),
+        sealCell(block, report.sealedHeight),
+        ...operatorCell(block),
+        block.reason,
+      ]);
+      const head = `cluster ${report.cluster}, founded by ${shortId(report.founder)}, sealed up to ${report.sealedHeight}${archivedText(report.archivedHeight)}`;
+      return `${paint("dim", head)}\n${renderTable(["HEIGHT", "SHIFT", "NODE", "PLACE", "TERM/INDEX", "TIME", "SEAL", ...operatorHeading(report.blocks), "REASON"], rows, paint)}`;
+    });
+  }),
 };

@@ -2,11 +2,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type LeaseId } from "@revoada/fabric";
 import { toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
-import { dataDirectoryOf } from "../../config/config.ts";
+import { type ConfigSources, dataDirectoryOf } from "../../config/config.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../errors.ts";
-import type { ArgumentSpec, FlagSpec, Invocation } from "../command.ts";
-import { outputFlag, painter, renderValue, type OutputFormat, type Style } from "../output.ts";
+import { CliValueError } from "../../errors.ts";
+import type { ArgumentSpec, CommandSpec, FlagSpec, Invocation } from "../command.ts";
+import { outputFlag, type OutputFormat, type Paint, painter, renderValue } from "../output.ts";
 
 /** Flags of all commands that call the daemon. */
 export const clientFlags: readonly FlagSpec[] = [dataDirectoryFlag, outputFlag];
@@ -23,14 +23,20 @@ export const defaultNamespace = "default";
 
 export const kindArgument: ArgumentSpec = { name: "KIND[.GROUP]", required: true, completes: "kind" };
 
-/** The data directory selected by flags and environment. */
-export function directoryOf(invocation: Invocation): string {
+/** Where the settings of this invocation come from. */
+export function sourcesOf(invocation: Invocation): ConfigSources {
   const { io } = invocation;
-  return dataDirectoryOf({
+  return {
     flag: (name) => invocation.value(name),
+    flags: (name) => invocation.values(name),
     environment: io.environment,
     workingDirectory: io.workingDirectory,
-  });
+  };
+}
+
+/** The data directory selected by flags and environment. */
+export function directoryOf(invocation: Invocation): string {
+  return dataDirectoryOf(sourcesOf(invocation));
 }
 
 /** Connects to the daemon, runs the callback and closes the connection. */
@@ -43,6 +49,11 @@ export async function withNode<T>(invocation: Invocation, work: (node: NodeClien
   } finally {
     await node[Symbol.asyncDispose]();
   }
+}
+
+/** Makes the `run` of a command that needs the daemon from its beginning. */
+export function onNode(work: (invocation: Invocation, node: NodeClient) => Promise<number | void>): CommandSpec["run"] {
+  return (invocation) => withNode(invocation, (node) => work(invocation, node));
 }
 
 /** Adds the likely cause and a remedy to an error. */
@@ -67,8 +78,6 @@ export function outputOf(invocation: Invocation): OutputFormat | undefined {
   return invocation.has("json") ? "json" : (invocation.value("output") as OutputFormat | undefined);
 }
 
-export type Paint = (style: Style, text: string) => string;
-
 /** Prints a value in the `--output` format, or as text. */
 export function show(invocation: Invocation, value: unknown, forPeople: (paint: Paint) => string): void {
   const format = outputOf(invocation);
@@ -86,8 +95,7 @@ export function numberFlag(
   if (text === undefined) return undefined;
   const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= bounds.least && value <= bounds.most) return value;
-  throw new CliUsageError(
-    "CLI_INVALID_VALUE",
+  throw new CliValueError(
     `--${flag}: expected a whole number from ${bounds.least} to ${bounds.most}, got ${JSON.stringify(text)}`,
   );
 }
@@ -99,10 +107,7 @@ export function parseDuration(text: string, name: string): number {
   const [, count, unit] = /^(\d{1,9})(ms|s|m|h|d)$/.exec(text) ?? [];
   const milliseconds = Number(count) * (unitMs[unit ?? ""] ?? Number.NaN);
   if (milliseconds >= 1) return milliseconds;
-  throw new CliUsageError(
-    "CLI_INVALID_VALUE",
-    `${name}: expected a duration such as 90s, 24h or 7d, got ${JSON.stringify(text)}`,
-  );
+  throw new CliValueError(`${name}: expected a duration such as 90s, 24h or 7d, got ${JSON.stringify(text)}`);
 }
 
 /** A duration out of a flag. Throws `CLI_INVALID_VALUE`. */
@@ -116,7 +121,7 @@ export function parseLease(text: string, name: string): LeaseId {
   const id = /^[1-9]\d{0,15}$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isSafeInteger(id)) return parseLeaseId(id);
   const expected = "the id of a lease, as lease list shows it";
-  throw new CliUsageError("CLI_INVALID_VALUE", `${name}: expected ${expected}, got ${JSON.stringify(text)}`);
+  throw new CliValueError(`${name}: expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
 /** The condition of a write. */
@@ -136,7 +141,7 @@ export function fenceOf(invocation: Invocation): { readonly fence?: Fence } {
   } catch (error) {
     if (!isFabricError(error)) throw error;
     const expected = "a duty and its token, such as reports=3/1042";
-    throw new CliUsageError("CLI_INVALID_VALUE", `--fence: expected ${expected}, got ${JSON.stringify(text)}`);
+    throw new CliValueError(`--fence: expected ${expected}, got ${JSON.stringify(text)}`);
   }
 }
 

@@ -9,9 +9,8 @@ import { declare, foundingOperators } from "../../daemon/declare.ts";
 import { ConfigInvalidError, FaceDoesNotListenError } from "../../errors.ts";
 import { facePlugin } from "../../face-packages.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { outputFlag, renderTable, type Cell } from "../output.ts";
-import { show } from "./common.ts";
+import { show, sourcesOf } from "./common.ts";
 
 /** The flag that names the file of settings. */
 const configFlag: FlagSpec = {
@@ -27,17 +26,6 @@ export const settingFlags: readonly FlagSpec[] = [
   configFlag,
 ];
 
-/** Where the settings of this invocation come from. */
-export function sourcesOf(invocation: Invocation): ConfigSources {
-  const { io } = invocation;
-  return {
-    flag: (name) => invocation.value(name),
-    flags: (name) => invocation.values(name),
-    environment: io.environment,
-    workingDirectory: io.workingDirectory,
-  };
-}
-
 function shown(value: unknown): string {
   if (value === undefined) return "-";
   return typeof value === "string" ? value : JSON.stringify(value);
@@ -50,14 +38,12 @@ function rowOf(setting: ExplainedSetting, withOrigin: boolean): readonly Cell[] 
   return [...row, { text: setting.source ?? setting.layer, style }];
 }
 
-/** `revoada config show`. */
-export const configShowCommand: CommandSpec = {
+const showCommand: CommandSpec = {
   path: ["config", "show"],
   summary: "show the effective settings",
   details: [
     "Flags override REVOADA_… variables, which override the file, which overrides defaults. Join tokens are redacted.",
   ],
-  arguments: [],
   flags: [{ name: "origin", summary: "also show the source of each value" }, ...settingFlags, outputFlag],
   examples: [
     { command: "revoada config show --origin --config revoada.yaml", meaning: "which layer set each value" },
@@ -77,7 +63,6 @@ export const configShowCommand: CommandSpec = {
         paint,
       ),
     );
-    return exitCodes.ok;
   },
 };
 
@@ -125,14 +110,12 @@ async function checkStart({ io }: Invocation, config: NodeConfig, declared: Clus
   }
 }
 
-/** `revoada config validate`. */
-export const configValidateCommand: CommandSpec = {
+const validateCommand: CommandSpec = {
   path: ["config", "validate"],
   summary: "check the settings; exits with 2 if one is invalid",
   details: [
     "A topology and a strategy are checked together, and each face checks its own settings. Mistakes are reported with file, line and column.",
   ],
-  arguments: [],
   flags: [...settingFlags, outputFlag],
   examples: [{ command: "revoada config validate --config revoada.yaml", meaning: "before it is rolled out" }],
   run: async (invocation) => {
@@ -142,19 +125,18 @@ export const configValidateCommand: CommandSpec = {
     await checkStart(invocation, await loadConfig(sources), declared);
     const declaration = declared.id();
     show(invocation, { ok: true, declaration }, () => `valid; a founder would declare ${declaration}\n`);
-    return exitCodes.ok;
   },
 };
 
-/** `revoada config schema`. */
-export const configSchemaCommand: CommandSpec = {
+const schemaCommand: CommandSpec = {
   path: ["config", "schema"],
   summary: "print the JSON Schema of revoada.yaml, for editors",
-  arguments: [],
   flags: [],
   examples: [{ command: "revoada config schema", meaning: "the same as the schema file that the package ships" }],
   run: async ({ io }) => {
     io.stdout.write(`${JSON.stringify(configSchema(), undefined, 2)}\n`);
-    return exitCodes.ok;
   },
 };
+
+/** The commands of `revoada config`. */
+export const configCommands: readonly CommandSpec[] = [showCommand, validateCommand, schemaCommand];

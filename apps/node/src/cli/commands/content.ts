@@ -89,7 +89,6 @@ const get: CommandSpec = {
 const list: CommandSpec = {
   path: ["content", "ls"],
   summary: "list the cluster's files and this node's pinned blobs",
-  arguments: [],
   flags: [
     { name: "all", short: "a", summary: "also this node's other blobs: layers, values, cached copies" },
     ...clientFlags,
@@ -199,7 +198,6 @@ const collect: CommandSpec = {
   path: ["content", "gc"],
   summary: "delete the blobs that this node does not have to keep",
   details: ["Blobs that are pinned, in use, or one of the cluster's required copies always stay."],
-  arguments: [],
   flags: [
     { name: "all", short: "a", summary: "also those used within the strategy's content.gcRetentionMs" },
     ...clientFlags,

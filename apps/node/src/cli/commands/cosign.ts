@@ -1,9 +1,7 @@
 import { resolve } from "node:path";
 import { type ApprovalAttestor, type ClusterId, parseClusterId, shortId, type Transition } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { CliFileError, readBounded } from "@revoada/host/client";
 import type { DroppedLine } from "../../client.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliUsageError, CliValueError } from "../../errors.ts";
 import { operatorAttestor } from "../../operator/keys.ts";
 import {
   decodeAnswer,
@@ -21,8 +19,9 @@ import {
 import { fetchRequest, signOff, submitAnswer, type SignedOutcome } from "../../operator/sign-off.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { counted, renderTable, type Cell } from "../output.ts";
-import { clientFlags, show, withNode, type Paint } from "./common.ts";
+import { readInput, writeOutput } from "../files.ts";
+import { type Cell, counted, type Paint, renderTable } from "../output.ts";
+import { clientFlags, onNode, show, withNode } from "./common.ts";
 
 const clusterFlag: FlagSpec = { name: "cluster", value: "ID", summary: "the expected cluster id" };
 
@@ -130,18 +129,6 @@ function renderPending(reviewed: ReviewedRequest, paint: Paint): string {
   return `${lines.join("\n")}\n`;
 }
 
-async function write(invocation: Invocation, file: string, bytes: Uint8Array): Promise<void> {
-  await writeDurably(resolve(invocation.io.workingDirectory, file), [bytes], { mode: 0o644 }).catch(
-    (error: unknown) => {
-      throw new CliFileError("write", file, error);
-    },
-  );
-}
-
-function read(invocation: Invocation, file: string, limitBytes: number): Promise<Uint8Array> {
-  return readBounded(resolve(invocation.io.workingDirectory, file), limitBytes, file);
-}
-
 /** `revoada chain pending`. */
 export const chainPendingCommand: CommandSpec = {
   path: ["chain", "pending"],
@@ -150,7 +137,6 @@ export const chainPendingCommand: CommandSpec = {
     "The chain is verified first. With --out, a signing request is also written, which you can review and sign",
     "offline with revoada chain cosign --request FILE.",
   ],
-  arguments: [],
   flags: [
     { name: "out", value: "FILE", summary: "write the request for a signature to a file", completes: "file" },
     clusterFlag,
@@ -160,20 +146,17 @@ export const chainPendingCommand: CommandSpec = {
     { command: "revoada chain pending", meaning: "before chain cosign" },
     { command: "revoada chain pending --out request", meaning: "to sign it elsewhere" },
   ],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const { request, reviewed, dropped } = await fetchRequest(node, expectedCluster(invocation));
-      const out = invocation.value("out");
-      if (out !== undefined) await write(invocation, out, encodeRequest(request));
-      const written =
-        out === undefined ? "" : `written to ${out}: sign it with revoada chain cosign --request ${out}\n`;
-      show(
-        invocation,
-        reportOf(reviewed, dropped),
-        (paint) => renderPending(reviewed, paint) + renderDropped(dropped, paint) + written,
-      );
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const { request, reviewed, dropped } = await fetchRequest(node, expectedCluster(invocation));
+    const out = invocation.value("out");
+    if (out !== undefined) await writeOutput(invocation, out, encodeRequest(request));
+    const written = out === undefined ? "" : `written to ${out}: sign it with revoada chain cosign --request ${out}\n`;
+    show(
+      invocation,
+      reportOf(reviewed, dropped),
+      (paint) => renderPending(reviewed, paint) + renderDropped(dropped, paint) + written,
+    );
+  }),
 };
 
 /** The changes selected for approval. Throws `CLI_INVALID_VALUE` for an unknown id. */
@@ -182,7 +165,7 @@ function chosen(invocation: Invocation, { waiting }: ReviewedRequest): readonly 
   const ids = invocation.values("shift");
   for (const id of ids)
     if (!waiting.some(({ statement }) => shiftId(statement) === id))
-      throw new CliUsageError("CLI_INVALID_VALUE", `--shift: no shift ${JSON.stringify(id)} waits`);
+      throw new CliValueError(`--shift: no shift ${JSON.stringify(id)} waits`);
   return ids.length === 0 ? waiting : waiting.filter(({ statement }) => ids.includes(shiftId(statement)));
 }
 
@@ -204,10 +187,10 @@ async function signFile(
   file: string,
   out: string,
 ): Promise<number> {
-  const request = decodeRequest(await read(invocation, file, maxRequestBytes), file);
+  const request = decodeRequest(await readInput(invocation, file, maxRequestBytes), file);
   const reviewed = reviewRequest(request, expectedCluster(invocation));
   const answer = signRequest(reviewed, attestor, chosen(invocation, reviewed));
-  await write(invocation, out, encodeAnswer(answer));
+  await writeOutput(invocation, out, encodeAnswer(answer));
   const signed = { head: answer.cosignature !== undefined, shifts: answer.approvals.length, file: out };
   show(
     invocation,
@@ -222,8 +205,8 @@ async function cosign(invocation: Invocation): Promise<number> {
   const [key, request, out, given] = ["key", "request", "out", "in"].map((flag) => invocation.value(flag));
   if (given !== undefined) {
     if (key !== undefined || request !== undefined || out !== undefined)
-      throw new CliUsageError("CLI_INVALID_VALUE", "--in cannot be combined with --key, --request or --out");
-    const answer = decodeAnswer(await read(invocation, given, maxAnswerBytes), given);
+      throw new CliValueError("--in cannot be combined with --key, --request or --out");
+    const answer = decodeAnswer(await readInput(invocation, given, maxAnswerBytes), given);
     return withNode(invocation, async (node) => showOutcomes(invocation, await submitAnswer(node, answer)));
   }
   if (key === undefined)
@@ -250,7 +233,6 @@ export const chainCosignCommand: CommandSpec = {
     "submit the signatures with --in. An approval is valid for one chain head: if another change commits",
     "first, sign again. Review revoada chain pending before signing.",
   ],
-  arguments: [],
   flags: [
     { name: "key", value: "FILE", summary: "the operator's key", completes: "file" },
     { name: "shift", value: "ID", summary: "approve only this change; repeatable", repeatable: true },

@@ -1,13 +1,11 @@
-import { resolve } from "node:path";
 import { dayMs, keyKinds, type CredentialLine, type KeyReport, type RevocationReport } from "@revoada/access";
-import { collectChunks } from "@revoada/fabric/util";
-import { CliFileTooLargeError, readBounded, toPlain } from "@revoada/host/client";
+import { toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { type Cell, oneLine, renderFacts, renderTable } from "../output.ts";
-import { clientFlags, durationFlag, type Paint, show, withNode } from "./common.ts";
+import { readInput, readStdin } from "../files.ts";
+import { type Cell, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
+import { clientFlags, durationFlag, show, withNode } from "./common.ts";
 
 const defaultOverlapMs = 7 * dayMs;
 const maxFileBytes = 262_144;
@@ -24,13 +22,12 @@ function call<Result>(
   parameters: object,
   render: (result: Result, paint: Paint) => string,
   notes: (result: Result) => readonly string[] = () => [],
-): Promise<number> {
+): Promise<void> {
   return withNode(invocation, async (node) => {
     const options = { signal: invocation.io.signal, timeoutMs: timeouts[verb] ?? 30_000 };
     const result = (await node.control.call(`credential.${verb}`, toPlain(parameters), options)) as unknown as Result;
     show(invocation, result, (paint) => render(result, paint));
     for (const note of notes(result)) invocation.io.stderr.write(`${note}\n`);
-    return exitCodes.ok;
   });
 }
 
@@ -69,17 +66,15 @@ function rowOf({ id, type, user, groups, audiences, issuedMs, expiresMs, state }
   ];
 }
 
-async function readText({ io }: Invocation, file: string): Promise<string> {
-  if (file !== "-")
-    return Buffer.from(await readBounded(resolve(io.workingDirectory, file), maxFileBytes, file)).toString();
-  const tooLarge = (bytes: number): Error => new CliFileTooLargeError("stdin", bytes, maxFileBytes);
-  return Buffer.concat(await collectChunks(io.stdin, maxFileBytes, tooLarge)).toString();
+async function readText(invocation: Invocation, file: string): Promise<string> {
+  const bytes = await (file === "-" ? readStdin(invocation, maxFileBytes) : readInput(invocation, file, maxFileBytes));
+  return Buffer.from(bytes).toString();
 }
 
-async function revoke(invocation: Invocation): Promise<number> {
+async function revoke(invocation: Invocation): Promise<void> {
   const [ids, users, files] = [invocation.arguments, invocation.values("user"), invocation.values("file")];
   if (Math.min(ids.length, 1) + users.length + files.length !== 1)
-    throw new CliUsageError("CLI_INVALID_VALUE", "give either ids, or one --user, or one --file");
+    throw new CliValueError("give either ids, or one --user, or one --file");
   const [[user], [file]] = [users, files];
   const named = user === undefined ? { by: "ids", ids } : { by: "user", user };
   const order = file === undefined ? named : { by: "text", text: await readText(invocation, file) };
@@ -102,11 +97,11 @@ async function revoke(invocation: Invocation): Promise<number> {
   ]);
 }
 
-function rotate(invocation: Invocation): Promise<number> {
+function rotate(invocation: Invocation): Promise<void> {
   const [key] = invocation.arguments;
   const given = durationFlag(invocation, "overlap");
   if (invocation.has("now") && given !== undefined)
-    throw new CliUsageError("CLI_INVALID_VALUE", "--now means no overlap; leave out --overlap");
+    throw new CliValueError("--now means no overlap; leave out --overlap");
   const overlapMs = invocation.has("now") ? 0 : (given ?? defaultOverlapMs);
   const outdated = { authority: "client certificates", "token-key": "kubeconfigs and tokens" }[key ?? ""];
   const replace = `replace users' ${outdated ?? "kubeconfigs, tokens and client certificates"}`;
@@ -124,7 +119,6 @@ export const credentialCommands: readonly CommandSpec[] = [
     path: ["credential", "create"],
     summary: "print a new token for a user",
     details: ["Needs no face. Join tokens for nodes come from revoada token create."],
-    arguments: [],
     flags: [
       { name: "user", value: "NAME", summary: "the user name in the token (required)" },
       { name: "group", value: "NAME", summary: "a group of the user; repeatable", repeatable: true },
@@ -147,7 +141,6 @@ export const credentialCommands: readonly CommandSpec[] = [
     path: ["credential", "list"],
     summary: "list users' tokens and client certificates, without their secrets",
     details: ["Tokens of service accounts, and credentials from releases without this command, are not listed."],
-    arguments: [],
     flags: clientFlags,
     examples: [{ command: "revoada credential list", meaning: "ids, users and expiry" }],
     run: (invocation) =>
@@ -203,7 +196,6 @@ export const credentialCommands: readonly CommandSpec[] = [
     path: ["credential", "retire"],
     summary: "end the overlap of a rotation: refuse all that the previous keys signed",
     details: ["Run it on a master. revoada credential list shows the credentials that still depend on them."],
-    arguments: [],
     flags: clientFlags,
     examples: [{ command: "revoada credential retire", meaning: "once users have new kubeconfigs" }],
     run: (invocation) => call(invocation, "retire", {}, renderKeys),
@@ -211,7 +203,6 @@ export const credentialCommands: readonly CommandSpec[] = [
   {
     path: ["credential", "status"],
     summary: "show the certificate authority, the token key and their overlaps",
-    arguments: [],
     flags: clientFlags,
     examples: [{ command: "revoada credential status", meaning: "also names nodes that prevent a rotation" }],
     run: (invocation) => call(invocation, "status", {}, renderKeys),
@@ -219,7 +210,6 @@ export const credentialCommands: readonly CommandSpec[] = [
   {
     path: ["credential", "authority"],
     summary: "print the certificates by which clients verify the cluster's servers",
-    arguments: [],
     flags: clientFlags,
     examples: [{ command: "revoada credential authority > ca.crt", meaning: "during an overlap, old and new" }],
     run: (invocation) =>

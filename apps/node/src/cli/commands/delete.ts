@@ -5,7 +5,7 @@ import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { renderError } from "../output.ts";
-import { atItsPlace, targetsOf, type Target } from "../resource-access.ts";
+import { atItsPlace, firstFound, type Target, targetsOf } from "../resource-access.ts";
 import { resourceReader } from "../stored-resources.ts";
 import {
   clientFlags,
@@ -45,20 +45,6 @@ async function fromFiles(invocation: Invocation, node: NodeClient): Promise<read
       return isConverted ? [ref, { ...ref, namespace }] : [{ ...ref, namespace }, ref];
     }),
   );
-}
-
-/** Deletes the first of the references that exists. */
-async function firstFound(places: readonly ResourceRef[], remove: Delete): Promise<Deleted> {
-  let missing: unknown;
-  for (const ref of places) {
-    try {
-      return await remove(ref);
-    } catch (error) {
-      if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
-      missing ??= error;
-    }
-  }
-  throw missing;
 }
 
 async function deleteAll(invocation: Invocation, node: NodeClient): Promise<number> {

@@ -6,13 +6,12 @@ import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import type { KnownKind } from "../kinds.ts";
-import { ageOf, painter, renderFacts, renderTable, type Cell } from "../output.ts";
+import { ageOf, type Cell, type Paint, painter, renderFacts, renderTable } from "../output.ts";
 import { atItsPlace, targetsOf } from "../resource-access.ts";
 import { listAll, valueOf } from "../stored-resources.ts";
 import { textOf } from "../resource-table.ts";
-import { defaultNamespace, kindArgument, namespaceFlag, withNode, type Paint } from "./common.ts";
+import { defaultNamespace, kindArgument, namespaceFlag, onNode } from "./common.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -144,7 +143,7 @@ function section(title: string, headings: readonly string[], rows: readonly (rea
   return `\n${paint("bold", title)}\n${renderTable(headings, rows, paint)}`;
 }
 
-async function describe(invocation: Invocation, node: NodeClient): Promise<number> {
+async function describe(invocation: Invocation, node: NodeClient): Promise<void> {
   const { stdout, environment, signal } = invocation.io;
   const paint = painter(stdout, environment);
   for (const target of targetsOf(invocation.arguments)) {
@@ -167,7 +166,6 @@ async function describe(invocation: Invocation, node: NodeClient): Promise<numbe
     );
     stdout.write(section("Events", ["TYPE", "REASON", "AGE", "FROM", "MESSAGE"], events, paint) || "\nno events\n");
   }
-  return exitCodes.ok;
 }
 
 /** `revoada describe`. */
@@ -180,5 +178,5 @@ export const describeCommand: CommandSpec = {
     { command: "revoada describe pod web-0", meaning: "why it does not run" },
     { command: "revoada describe deployment/web -n shop", meaning: "the progress of a rollout" },
   ],
-  run: (invocation) => withNode(invocation, (node) => describe(invocation, node)),
+  run: onNode(describe),
 };

@@ -1,9 +1,8 @@
 import type { DutyReport } from "@revoada/formation";
 import { shortId } from "@revoada/fabric";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { renderTable, type Cell } from "../output.ts";
-import { clientFlags, show, withNode, type Paint } from "./common.ts";
+import { type Cell, type Paint, renderTable } from "../output.ts";
+import { clientFlags, onNode, show } from "./common.ts";
 
 const stateStyles: Readonly<Partial<Record<DutyReport["state"], "green" | "yellow" | "red">>> = {
   running: "green",
@@ -35,16 +34,13 @@ export const dutyListCommand: CommandSpec = {
     "A singleton duty's token increases with each new holder, and writes with an older token are refused. Duties that run on",
     "every master are listed as those nodes report them. HERE is the duty's state on this node.",
   ],
-  arguments: [],
   flags: clientFlags,
   examples: [
     { command: "revoada duty list", meaning: "duties and their holders" },
     { command: "revoada duty list -o json", meaning: "as JSON, with full ids" },
   ],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const { duties } = await node.status();
-      show(invocation, { duties }, (paint) => renderDuties(duties, paint));
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const { duties } = await node.status();
+    show(invocation, { duties }, (paint) => renderDuties(duties, paint));
+  }),
 };

@@ -1,10 +1,8 @@
-import { resolve } from "node:path";
 import type { EncryptionReport } from "@revoada/access";
 import type { PlainValue } from "@revoada/fabric";
-import { readBounded } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { readInput } from "../files.ts";
 import { clientFlags, show, withNode } from "./common.ts";
 
 const maxKeyFileBytes = 65_536;
@@ -31,7 +29,6 @@ function report(invocation: Invocation, method: string, parameters: PlainValue =
       timeoutMs,
     })) as unknown as EncryptionReport;
     show(invocation, result, () => render(result));
-    return exitCodes.ok;
   });
 }
 
@@ -56,7 +53,6 @@ export const encryptionCommands: readonly CommandSpec[] = [
     details: [
       "Each master keeps the keys in DATA_DIR/encryption.key. Back that file up: snapshots are restored elsewhere with it.",
     ],
-    arguments: [],
     flags: clientFlags,
     examples: [{ command: "revoada encryption status", meaning: "also lists Secrets that cannot be decrypted" }],
     run: (invocation) => report(invocation, "encryption.status"),
@@ -65,7 +61,6 @@ export const encryptionCommands: readonly CommandSpec[] = [
     path: ["encryption", "rotate"],
     summary: "create a new key and re-encrypt all Secrets with it",
     details: ["Run it on a master. Older keys are kept for older snapshots. Back up encryption.key again afterwards."],
-    arguments: [],
     flags: clientFlags,
     examples: [{ command: "revoada encryption rotate", meaning: "after an upgrade, or after retiring a master" }],
     run: (invocation) => report(invocation, "encryption.rotate"),
@@ -84,7 +79,7 @@ export const encryptionCommands: readonly CommandSpec[] = [
     ],
     async run(invocation) {
       const [file = ""] = invocation.arguments;
-      const bytes = await readBounded(resolve(invocation.io.workingDirectory, file), maxKeyFileBytes, file);
+      const bytes = await readInput(invocation, file, maxKeyFileBytes);
       const encoding = bytes[0] === 0xff ? "utf-16le" : "utf-8";
       return report(invocation, "encryption.import", new TextDecoder(encoding).decode(bytes));
     },

@@ -6,7 +6,7 @@ import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import type { CliIo } from "../io.ts";
 import { containerFlag, openPod, podArgument } from "../pods.ts";
-import { namespaceFlag, withNode } from "./common.ts";
+import { namespaceFlag, onNode } from "./common.ts";
 
 const encoder = new TextEncoder();
 
@@ -92,5 +92,5 @@ export const execCommand: CommandSpec = {
     { command: "revoada exec web-0 -- sh", meaning: "a shell" },
     { command: "revoada exec -i web-0 -- tar x < files.tar", meaning: "with input" },
   ],
-  run: (invocation) => withNode(invocation, (node) => exec(invocation, node)),
+  run: onNode(exec),
 };

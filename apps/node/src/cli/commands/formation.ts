@@ -2,10 +2,9 @@ import { type ApprovalAttestor, shortId } from "@revoada/fabric";
 import type { BlockLine, ShiftReport } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
-import { clientFlags, show, withNode } from "./common.ts";
+import { clientFlags, onNode, show, withNode } from "./common.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
 import { operatorCell, operatorHeading, placeOf } from "./place.ts";
 import { minNodesOf, strategyNamed } from "./strategy.ts";
@@ -61,7 +60,6 @@ export const formationProposeCommand: CommandSpec = {
           ? await client.propose({ ...asked, dryRun })
           : await proposeSigned(client, signer, asked);
       show(invocation, report, () => renderReport(report));
-      return exitCodes.ok;
     });
   },
 };
@@ -141,33 +139,31 @@ export const formationExplainCommand: CommandSpec = {
     { command: "revoada formation explain 4f1c9a20", meaning: "by id or id prefix" },
     { command: "revoada formation explain 4f1c9a20 -o json", meaning: "with all recorded inputs" },
   ],
-  run: (invocation) =>
-    withNode(invocation, async (client) => {
-      const report = await client.explain(invocation.arguments[0] ?? "");
-      show(invocation, report, (paint) => {
-        const rows = report.blocks.map((block): readonly Cell[] => [
-          String(block.height),
-          new Date(block.timeMs).toISOString(),
-          placeOf(block) === "-" ? block.verb : `${block.verb} ${placeOf(block)}`,
-          block.decision?.kind ?? "",
-          shortId(block.proposer),
-          ...operatorCell(block),
-          block.reason,
-          renderInputs(block),
-        ]);
-        const { archivedHeight } = report;
-        const earlier = archivedHeight === 0 ? "" : `shifts up to block ${archivedHeight} are archived`;
-        if (rows.length === 0)
-          return earlier === ""
-            ? `${shortId(report.node)} founded the cluster and was never shifted\n`
-            : `${shortId(report.node)} was not shifted since: ${earlier}\n`;
-        const table = renderTable(
-          ["HEIGHT", "TIME", "SHIFT", "DECISION", "BY", ...operatorHeading(report.blocks), "REASON", "FACTS"],
-          rows,
-          paint,
-        );
-        return earlier === "" ? table : `${paint("dim", earlier)}\n${table}`;
-      });
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, client) => {
+    const report = await client.explain(invocation.arguments[0] ?? "");
+    show(invocation, report, (paint) => {
+      const rows = report.blocks.map((block): readonly Cell[] => [
+        String(block.height),
+        new Date(block.timeMs).toISOString(),
+        placeOf(block) === "-" ? block.verb : `${block.verb} ${placeOf(block)}`,
+        block.decision?.kind ?? "",
+        shortId(block.proposer),
+        ...operatorCell(block),
+        block.reason,
+        renderInputs(block),
+      ]);
+      const { archivedHeight } = report;
+      const earlier = archivedHeight === 0 ? "" : `shifts up to block ${archivedHeight} are archived`;
+      if (rows.length === 0)
+        return earlier === ""
+          ? `${shortId(report.node)} founded the cluster and was never shifted\n`
+          : `${shortId(report.node)} was not shifted since: ${earlier}\n`;
+      const table = renderTable(
+        ["HEIGHT", "TIME", "SHIFT", "DECISION", "BY", ...operatorHeading(report.blocks), "REASON", "FACTS"],
+        rows,
+        paint,
+      );
+      return earlier === "" ? table : `${paint("dim", earlier)}\n${table}`;
+    });
+  }),
 };

@@ -1,9 +1,8 @@
 import { formatResourceRef, type ResourceFormat, type Revision, type StoredResource } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { findKind, isListed, type KnownKind } from "../kinds.ts";
 import { documentPrinter, type ListPrinter, namePrinter, nativePrinter, writePieces } from "../list-printers.ts";
 import {
@@ -18,7 +17,7 @@ import {
 } from "../resource-access.ts";
 import { listAll } from "../stored-resources.ts";
 import { ResourceTable } from "../resource-table.ts";
-import { kindArgument, namespaceFlag, withNode } from "./common.ts";
+import { kindArgument, namespaceFlag, onNode } from "./common.ts";
 
 const formats = ["yaml", "json", "native", "wide", "name"] as const;
 
@@ -122,15 +121,14 @@ async function watch(
   }
 }
 
-async function get(invocation: Invocation, node: NodeClient): Promise<number> {
+async function get(invocation: Invocation, node: NodeClient): Promise<void> {
   const targets = targetsOf(invocation.arguments);
   const named = targets.filter(({ name }) => name !== undefined);
   if (named.length > 0 && invocation.has("all-namespaces"))
-    throw new CliUsageError("CLI_INVALID_VALUE", "--all-namespaces: a resource that is named is in one namespace");
+    throw new CliValueError("--all-namespaces: a resource that is named is in one namespace");
   if (named.length > 0 && invocation.has("watch"))
-    throw new CliUsageError("CLI_INVALID_VALUE", "--watch: watches a kind, leave the name out");
+    throw new CliValueError("--watch: watches a kind, leave the name out");
   for (const target of targets) await (target.name === undefined ? getList : getOne)(invocation, node, target);
-  return exitCodes.ok;
 }
 
 /** `revoada get`. */
@@ -162,5 +160,5 @@ export const getCommand: CommandSpec = {
     { command: "revoada get deployment/web -n shop", meaning: "as it was applied" },
     { command: "revoada get configmap settings -o json", meaning: "as JSON" },
   ],
-  run: (invocation) => withNode(invocation, (node) => get(invocation, node)),
+  run: onNode(get),
 };

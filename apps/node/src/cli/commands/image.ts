@@ -1,11 +1,10 @@
 import type { ImageInfo, ImportedImage } from "@revoada/content-p2p/cluster";
+import { dayMs } from "@revoada/fabric/util";
 import type { CommandSpec } from "../command.ts";
 import { withContent } from "../content-client.ts";
 import { formatSpan, renderTable } from "../output.ts";
 import { formatBytes } from "../progress.ts";
 import { clientFlags, durationFlag, show } from "./common.ts";
-
-const dayMs = 86_400_000;
 
 const importImage: CommandSpec = {
   path: ["image", "import"],
@@ -32,7 +31,6 @@ const importImage: CommandSpec = {
 const list: CommandSpec = {
   path: ["image", "ls"],
   summary: "list the images that were pushed or imported",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada image ls", meaning: "by the names that pods use" }],
   run: withContent(async (client, invocation) => {
@@ -70,7 +68,6 @@ const prune: CommandSpec = {
   details: [
     "An image stays when its tag is moved, because pods may name it by digest. This does not check whether any do.",
   ],
-  arguments: [],
   flags: [
     { name: "older-than", value: "DURATION", summary: "only those pushed before (default: 24h)" },
     ...clientFlags,
@@ -88,7 +85,6 @@ const token: CommandSpec = {
   path: ["image", "token"],
   summary: "print a password for the registry of every node",
   details: ["Run it on a master, and log in with any user name. revoada credential revoke ends a token early."],
-  arguments: [],
   flags: [
     { name: "pull-only", summary: "do not allow pushing and deleting" },
     { name: "ttl", value: "DURATION", summary: "how long the token is valid (default: 24h)" },
@@ -113,7 +109,6 @@ const token: CommandSpec = {
 const registry: CommandSpec = {
   path: ["image", "registry"],
   summary: "print the URLs of this node's registry",
-  arguments: [],
   flags: [{ name: "ca", summary: "print the certificate authority of its HTTPS URLs instead" }, ...clientFlags],
   examples: [
     { command: "revoada image registry --ca > ca.crt", meaning: "for the certs.d directory of Docker or Podman" },

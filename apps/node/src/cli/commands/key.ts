@@ -5,7 +5,6 @@ import { DataDirectory } from "@revoada/host";
 import { NodeFailedError } from "@revoada/host/client";
 import { connectNode } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, directoryOf, durationFlag, show } from "./common.ts";
 
 /** `revoada key create`. */
@@ -13,7 +12,6 @@ export const keyCreateCommand: CommandSpec = {
   path: ["key", "create"],
   summary: "create the node's key, unless it exists, and print the node id",
   details: ["Nodes that found a cluster together, by up --bootstrap-expect, must know each other's ids beforehand."],
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada key create --data-dir /var/lib/revoada", meaning: "prints the node id" }],
   run: async (invocation) => {
@@ -21,7 +19,6 @@ export const keyCreateCommand: CommandSpec = {
     try {
       const { identity } = await loadOrCreateIdentity(data.paths.key);
       show(invocation, { node: identity.id }, () => `${identity.id}\n`);
-      return exitCodes.ok;
     } finally {
       await data[Symbol.asyncDispose]();
     }
@@ -73,7 +70,7 @@ async function hasTakenPlace(directory: string, { from, to }: Rotation, signal: 
   }
 }
 
-async function rotate(invocation: Invocation): Promise<number> {
+async function rotate(invocation: Invocation): Promise<void> {
   const timeoutMs = durationFlag(invocation, "timeout") ?? defaultTimeoutMs;
   let rotation = await rotateRunning(invocation, timeoutMs);
   const running = rotation !== undefined;
@@ -85,7 +82,6 @@ async function rotate(invocation: Invocation): Promise<number> {
   const { from, to } = rotation;
   const then = running ? "it has taken its place" : "start it";
   show(invocation, { from, to, running }, () => `node ${from}\nis now ${to}: ${then}\n`);
-  return exitCodes.ok;
 }
 
 /** `revoada key rotate`. */
@@ -97,7 +93,6 @@ export const keyRotateCommand: CommandSpec = {
     "Refused if the other voters have no quorum during the restart. To rotate the key of the only voter of a",
     "cluster, stop its daemon first.",
   ],
-  arguments: [],
   flags: [{ name: "timeout", value: "DURATION", summary: "how long to wait (default: 60s)" }, ...clientFlags],
   examples: [{ command: "revoada key rotate", meaning: "prints the old id and the new one" }],
   run: rotate,

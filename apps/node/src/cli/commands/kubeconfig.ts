@@ -1,6 +1,5 @@
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { clientFlags, durationFlag, show, withNode } from "./common.ts";
+import { clientFlags, durationFlag, onNode, show } from "./common.ts";
 
 /** `revoada kubeconfig`. */
 export const kubeconfigCommand: CommandSpec = {
@@ -11,7 +10,6 @@ export const kubeconfigCommand: CommandSpec = {
     "use. The file gives the rights of its user and groups: those of an administrator by default.",
     "revoada credential list shows its token, and revoada credential revoke ends it.",
   ],
-  arguments: [],
   flags: [
     { name: "user", value: "NAME", summary: "the user name in the token (default: admin)" },
     {
@@ -33,17 +31,15 @@ export const kubeconfigCommand: CommandSpec = {
       meaning: "limited by that user's RBAC roles",
     },
   ],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const [user, ttlMs] = [invocation.value("user"), durationFlag(invocation, "ttl")];
-      const given = invocation.values("group");
-      const groups = given.length > 0 || user !== undefined ? given : undefined;
-      const kubeconfig = await node.kubeconfig({
-        ...(user === undefined ? {} : { user }),
-        ...(groups === undefined ? {} : { groups }),
-        ...(ttlMs === undefined ? {} : { ttlMs }),
-      });
-      show(invocation, { kubeconfig }, () => kubeconfig);
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const [user, ttlMs] = [invocation.value("user"), durationFlag(invocation, "ttl")];
+    const given = invocation.values("group");
+    const groups = given.length > 0 || user !== undefined ? given : undefined;
+    const kubeconfig = await node.kubeconfig({
+      ...(user === undefined ? {} : { user }),
+      ...(groups === undefined ? {} : { groups }),
+      ...(ttlMs === undefined ? {} : { ttlMs }),
+    });
+    show(invocation, { kubeconfig }, () => kubeconfig);
+  }),
 };

@@ -1,10 +1,9 @@
 import { formatResourceRef, isFabricError, type Lease, type LeaseId, type ResourceRef } from "@revoada/fabric";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliValueError } from "../../errors.ts";
 import type { ArgumentSpec, CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";
-import { clientFlags, outputOf, parseDuration, parseLease, pause, show, withNode } from "./common.ts";
+import { clientFlags, onNode, outputOf, parseDuration, parseLease, pause, show, withNode } from "./common.ts";
 
 const leaseArgument: ArgumentSpec = { name: "LEASE", required: true };
 /** Renewals per TTL, so that two may be lost. */
@@ -26,8 +25,7 @@ function tokenOf({ token }: Lease): string {
   return `${token.term}/${token.index}`;
 }
 
-/** `revoada lease grant`. */
-export const leaseGrantCommand: CommandSpec = {
+const grantCommand: CommandSpec = {
   path: ["lease", "grant"],
   summary: "grant a lease; resources attached to it are deleted when it ends",
   details: [
@@ -59,13 +57,11 @@ export const leaseGrantCommand: CommandSpec = {
         const held = duty === undefined ? "" : `, holding ${duty} under ${tokenOf(lease)}`;
         return `lease ${lease.id} granted for ${seconds(lease.ttlMs)}${held}\n`;
       });
-      return exitCodes.ok;
     });
   },
 };
 
-/** `revoada lease revoke`. */
-export const leaseRevokeCommand: CommandSpec = {
+const revokeCommand: CommandSpec = {
   path: ["lease", "revoke"],
   summary: "revoke a lease and delete its resources in one revision",
   arguments: [leaseArgument],
@@ -76,7 +72,6 @@ export const leaseRevokeCommand: CommandSpec = {
     return withNode(invocation, async (node) => {
       const { revision } = await node.face.leases.revoke(lease, { signal: invocation.io.signal });
       show(invocation, { lease, revision }, () => `lease ${lease} revoked at revision ${revision}\n`);
-      return exitCodes.ok;
     });
   },
 };
@@ -118,8 +113,7 @@ async function keepAlive(invocation: Invocation, lease: LeaseId): Promise<void> 
   }
 }
 
-/** `revoada lease keep-alive`. */
-export const leaseKeepAliveCommand: CommandSpec = {
+const keepAliveCommand: CommandSpec = {
   path: ["lease", "keep-alive"],
   summary: "keep renewing a lease until Ctrl-C",
   details: [
@@ -134,18 +128,16 @@ export const leaseKeepAliveCommand: CommandSpec = {
   ],
   run: async (invocation) => {
     const lease = leaseOf(invocation);
-    if (outputOf(invocation) === "yaml")
-      throw new CliUsageError("CLI_INVALID_VALUE", "--output: keep-alive writes lines, expected json");
+    if (outputOf(invocation) === "yaml") throw new CliValueError("--output: keep-alive writes lines, expected json");
     if (invocation.has("once")) {
       await renew(invocation, lease);
-      return exitCodes.ok;
+      return;
     }
     try {
       await keepAlive(invocation, lease);
     } catch (error) {
       if (!invocation.io.signal.aborted) throw error;
     }
-    return exitCodes.ok;
   },
 };
 
@@ -160,8 +152,7 @@ async function resourcesOf(node: NodeClient, lease: LeaseId, signal: AbortSignal
   return all;
 }
 
-/** `revoada lease timetolive`. */
-export const leaseTimeToLiveCommand: CommandSpec = {
+const timeToLiveCommand: CommandSpec = {
   path: ["lease", "timetolive"],
   summary: "show the remaining TTL of a lease",
   arguments: [leaseArgument],
@@ -182,7 +173,6 @@ export const leaseTimeToLiveCommand: CommandSpec = {
         const head = `lease ${id} of ${seconds(ttlMs)}, ${seconds(remainingMs)} left, keys: ${keys}${held}\n`;
         return [head, ...(resources ?? []).map((ref) => `  ${formatResourceRef(ref)}\n`)].join("");
       });
-      return exitCodes.ok;
     });
   },
 };
@@ -192,28 +182,33 @@ function rowOf(lease: Lease): readonly Cell[] {
   return [String(id), seconds(ttlMs), String(keys), duty ?? "-", tokenOf(lease), holder ?? "-"];
 }
 
-/** `revoada lease list`. */
-export const leaseListCommand: CommandSpec = {
+const listCommand: CommandSpec = {
   path: ["lease", "list"],
   summary: "list all leases, including those of duties",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada lease list", meaning: "ids and holders" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const leases: Lease[] = [];
-      let after: LeaseId | undefined;
-      do {
-        const from = after === undefined ? {} : { after };
-        const page = await node.face.leases.list({ signal: invocation.io.signal, ...from });
-        leases.push(...page.leases);
-        after = page.next;
-      } while (after !== undefined);
-      show(invocation, { leases }, (paint) =>
-        leases.length === 0
-          ? "no leases: revoada lease grant makes one\n"
-          : renderTable(["LEASE", "TTL", "KEYS", "DUTY", "TOKEN", "HOLDER"], leases.map(rowOf), paint),
-      );
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const leases: Lease[] = [];
+    let after: LeaseId | undefined;
+    do {
+      const from = after === undefined ? {} : { after };
+      const page = await node.face.leases.list({ signal: invocation.io.signal, ...from });
+      leases.push(...page.leases);
+      after = page.next;
+    } while (after !== undefined);
+    show(invocation, { leases }, (paint) =>
+      leases.length === 0
+        ? "no leases: revoada lease grant makes one\n"
+        : renderTable(["LEASE", "TTL", "KEYS", "DUTY", "TOKEN", "HOLDER"], leases.map(rowOf), paint),
+    );
+  }),
 };
+
+/** The commands of `revoada lease`. */
+export const leaseCommands: readonly CommandSpec[] = [
+  grantCommand,
+  revokeCommand,
+  keepAliveCommand,
+  timeToLiveCommand,
+  listCommand,
+];

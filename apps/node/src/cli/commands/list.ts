@@ -10,15 +10,14 @@ import {
 import { writeJson } from "@revoada/format";
 import { toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import { CliUsageError } from "../../errors.ts";
+import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { findKind, isListed, type KnownKind } from "../kinds.ts";
 import { renderDocument, renderItem, writePieces } from "../list-printers.ts";
 import { oneLine, painter, tableLines, type Cell } from "../output.ts";
 import { readOptions, renderAge, staleFlag } from "../resource-access.ts";
 import { listAll, valueOf } from "../stored-resources.ts";
-import { clientFlags, kindArgument, namespaceFlag, numberFlag, outputOf, withNode } from "./common.ts";
+import { clientFlags, kindArgument, namespaceFlag, numberFlag, onNode, outputOf } from "./common.ts";
 
 const selectorFlag = { ...namespaceFlag, summary: 'only this namespace ("" for none)' };
 
@@ -36,7 +35,7 @@ function selectorOf(invocation: Invocation, { kind, group }: Partial<KnownKind>)
   });
 }
 
-async function list(invocation: Invocation, node: NodeClient): Promise<number> {
+async function list(invocation: Invocation, node: NodeClient): Promise<void> {
   const known = await kindOf(invocation, node);
   const selector = selectorOf(invocation, known);
   const options = { format: "json", ...readOptions(invocation) } as const;
@@ -51,14 +50,13 @@ async function list(invocation: Invocation, node: NodeClient): Promise<number> {
       known,
     );
     await writePieces(stdout, renderDocument({ ...fields, items: [] }, items, format));
-    return exitCodes.ok;
+    return;
   }
   const { ageMs, items: rows } = await listAll(node.face, selector, options, rowOf, known);
   const paint = painter(stdout, environment);
   const headings = ["KIND", "NAMESPACE", "NAME", "REVISION"];
   await writePieces(stdout, rows.length === 0 ? ["no resources\n"] : tableLines(headings, rows, paint));
   if (ageMs !== undefined) stdout.write(`${paint("dim", renderAge(ageMs))}\n`);
-  return exitCodes.ok;
 }
 
 function itemOf(resource: StoredResource): PlainValue {
@@ -85,7 +83,7 @@ export const listCommand: CommandSpec = {
     { command: "revoada list", meaning: "everything" },
     { command: "revoada list deployments -n shop -o json", meaning: "one kind in one namespace, as JSON" },
   ],
-  run: (invocation) => withNode(invocation, (node) => list(invocation, node)),
+  run: onNode(list),
 };
 
 function eventLine(event: ResourceWatchEvent): string {
@@ -99,9 +97,8 @@ function eventValue(event: ResourceWatchEvent): unknown {
   return { ...rest, value: valueOf({ ref: event.ref, format, body }) };
 }
 
-async function watch(invocation: Invocation, node: NodeClient): Promise<number> {
-  if (outputOf(invocation) === "yaml")
-    throw new CliUsageError("CLI_INVALID_VALUE", "--output: watch writes lines, expected json");
+async function watch(invocation: Invocation, node: NodeClient): Promise<void> {
+  if (outputOf(invocation) === "yaml") throw new CliValueError("--output: watch writes lines, expected json");
   const { io } = invocation;
   const fromRevision = numberFlag(invocation, "from-revision", { least: 0, most: Number.MAX_SAFE_INTEGER });
   const known = await kindOf(invocation, node);
@@ -120,7 +117,6 @@ async function watch(invocation: Invocation, node: NodeClient): Promise<number> 
   } catch (error) {
     if (!io.signal.aborted) throw error;
   }
-  return exitCodes.ok;
 }
 
 /** `revoada watch`. */
@@ -146,5 +142,5 @@ export const watchCommand: CommandSpec = {
     { command: "revoada watch", meaning: "everything that changes" },
     { command: "revoada watch deployments -o json", meaning: "one JSON object a line" },
   ],
-  run: (invocation) => withNode(invocation, (node) => watch(invocation, node)),
+  run: onNode(watch),
 };

@@ -1,10 +1,9 @@
 import { blake3Attestor, loadIdentity } from "@revoada/attest-blake3";
+import { ClusterDeclaration } from "@revoada/cluster";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError, version } from "@revoada/host/client";
-import { committedDeclaration } from "../../daemon/declare.ts";
 import { namedOnly } from "../../daemon/topologies.ts";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { outputFlag, renderFacts } from "../output.ts";
 import { clientFlags, directoryOf, show } from "./common.ts";
 
@@ -12,7 +11,6 @@ import { clientFlags, directoryOf, show } from "./common.ts";
 export const identityCommand: CommandSpec = {
   path: ["identity"],
   summary: "show the identity stored in a data directory; needs no daemon",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada identity -o json", meaning: "node id, cluster id and store id" }],
   run: async (invocation) => {
@@ -21,12 +19,8 @@ export const identityCommand: CommandSpec = {
     const file = await readNodeFile(paths);
     if (file === undefined) throw new NotInitialisedError(directory);
     const { identity } = await loadIdentity(paths.key);
-    const declaration = committedDeclaration(
-      file.declaration === undefined
-        ? blake3Attestor(identity).openGenesis(file.genesis)
-        : { declaration: file.declaration },
-      namedOnly,
-    ).id();
+    const bytes = file.declaration ?? blake3Attestor(identity).openGenesis(file.genesis).declaration;
+    const declaration = ClusterDeclaration.decode(bytes, namedOnly).id();
     const facts = {
       node: identity.id,
       cluster: file.cluster,
@@ -49,7 +43,6 @@ export const identityCommand: CommandSpec = {
         paint,
       ),
     );
-    return exitCodes.ok;
   },
 };
 
@@ -57,11 +50,9 @@ export const identityCommand: CommandSpec = {
 export const versionCommand: CommandSpec = {
   path: ["version"],
   summary: "show the version of this program",
-  arguments: [],
   flags: [outputFlag],
   examples: [{ command: "revoada version -o json", meaning: "with the version of Node" }],
   run: async (invocation) => {
     show(invocation, { version, node: process.version }, () => `revoada ${version}\n`);
-    return exitCodes.ok;
   },
 };

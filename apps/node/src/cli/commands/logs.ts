@@ -1,11 +1,10 @@
 import type { CommandSpec, Invocation } from "../command.ts";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { containerFlag, openPod, podArgument } from "../pods.ts";
-import { durationFlag, namespaceFlag, numberFlag, withNode } from "./common.ts";
+import { durationFlag, namespaceFlag, numberFlag, onNode } from "./common.ts";
 
-async function logs(invocation: Invocation, node: NodeClient): Promise<number> {
+async function logs(invocation: Invocation, node: NodeClient): Promise<void> {
   const tailLines = numberFlag(invocation, "tail", { least: 0, most: 1_000_000_000 });
   const sinceMs = durationFlag(invocation, "since");
   const { stdout } = invocation.io;
@@ -21,7 +20,6 @@ async function logs(invocation: Invocation, node: NodeClient): Promise<number> {
     if (channel !== "exit") stdout.write(bytes);
     await stdout.flushed();
   }
-  return exitCodes.ok;
 }
 
 /** `revoada logs`. */
@@ -43,5 +41,5 @@ export const logsCommand: CommandSpec = {
     { command: "revoada logs web-0 -f --tail 20", meaning: "the last 20 lines, then new ones" },
     { command: "revoada logs deployment/web -c proxy", meaning: "of one pod of a deployment" },
   ],
-  run: (invocation) => withNode(invocation, (node) => logs(invocation, node)),
+  run: onNode(logs),
 };

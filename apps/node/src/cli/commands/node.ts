@@ -1,9 +1,8 @@
 import type { FormationCommand } from "@revoada/fabric";
-import { CliUsageError } from "../../errors.ts";
+import { CliValueError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
-import { clientFlags, durationFlag, show, withNode } from "./common.ts";
+import { clientFlags, durationFlag, onNode, show, withNode } from "./common.ts";
 import { removalWarning } from "./credentials.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
 
@@ -12,21 +11,18 @@ export const leaveCommand: CommandSpec = {
   path: ["leave"],
   summary: "leave the cluster and stop the daemon",
   details: ["To stop a node temporarily, send its daemon SIGTERM instead."],
-  arguments: [],
   flags: [
     { name: "timeout", value: "DURATION", summary: "how long to wait for the cluster (default: 60s)" },
     ...clientFlags,
   ],
   examples: [{ command: "revoada leave", meaning: "returns once the node is no longer a member" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const timeoutMs = durationFlag(invocation, "timeout");
-      const warning = await removalWarning(invocation, node);
-      await node.leave(timeoutMs === undefined ? {} : { timeoutMs });
-      show(invocation, { left: true }, () => "the node has left its cluster and stops\n");
-      invocation.io.stderr.write(warning);
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const timeoutMs = durationFlag(invocation, "timeout");
+    const warning = await removalWarning(invocation, node);
+    await node.leave(timeoutMs === undefined ? {} : { timeoutMs });
+    show(invocation, { left: true }, () => "the node has left its cluster and stops\n");
+    invocation.io.stderr.write(warning);
+  }),
 };
 
 /** `revoada node remove`. */
@@ -65,7 +61,6 @@ export const nodeRemoveCommand: CommandSpec = {
         invocation.io.stderr.write(
           "warning: it does not answer and may still run programs: switch it off, or run revoada reset on it\n",
         );
-      return exitCodes.ok;
     });
   },
 };
@@ -88,12 +83,11 @@ export const nodeRestrictCommand: CommandSpec = {
   run: (invocation) => {
     const isAll = invocation.has("all");
     if (isAll === invocation.arguments.length > 0)
-      throw new CliUsageError("CLI_INVALID_VALUE", "name the nodes to restrict, or give --all instead");
+      throw new CliValueError("name the nodes to restrict, or give --all instead");
     return withNode(invocation, async (node) => {
       const { restricted } = await node.restrictNodes(isAll ? "all" : invocation.arguments);
       const lines = restricted.map((name) => `node ${name} is restricted\n`).join("");
       show(invocation, { restricted }, () => lines || "no node joined with a worker or observer token\n");
-      return exitCodes.ok;
     });
   },
 };

@@ -1,19 +1,16 @@
 import { resolve } from "node:path";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { isFabricError, shortId, type NodeId, type Transition } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
-import { CliFileError } from "@revoada/host/client";
 import { CliUsageError } from "../../errors.ts";
 import { givenOperatorKey, operatorAttestor, publicFileOf } from "../../operator/keys.ts";
 import { approveTransitions } from "../../operator/sign-off.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
+import { writeOutput } from "../files.ts";
 import { counted, outputFlag, renderTable } from "../output.ts";
-import { clientFlags, show, withNode } from "./common.ts";
+import { clientFlags, onNode, show, withNode } from "./common.ts";
 import { keyFlag } from "./operator-key.ts";
 
-/** `revoada operator create`. */
-export const operatorCreateCommand: CommandSpec = {
+const createCommand: CommandSpec = {
   path: ["operator", "create"],
   summary: "create an operator key and its public key file, unless the key exists",
   details: [
@@ -24,40 +21,28 @@ export const operatorCreateCommand: CommandSpec = {
   flags: [outputFlag],
   examples: [{ command: "revoada operator create operator.key", meaning: "operator.key and operator.key.pub" }],
   run: async (invocation) => {
-    const {
-      io,
-      arguments: [file = ""],
-    } = invocation;
-    const path = resolve(io.workingDirectory, file);
-    const { identity, created } = await loadOrCreateIdentity(path);
-    const line = Buffer.from(`${identity.id}\n`);
-    await writeDurably(publicFileOf(path), [line], { mode: 0o644 }).catch((error: unknown) => {
-      throw new CliFileError("write", publicFileOf(file), error);
-    });
+    const [file = ""] = invocation.arguments;
+    const { identity, created } = await loadOrCreateIdentity(resolve(invocation.io.workingDirectory, file));
+    await writeOutput(invocation, publicFileOf(file), Buffer.from(`${identity.id}\n`));
     show(invocation, { key: identity.id, created, file, publicFile: publicFileOf(file) }, () => `${identity.id}\n`);
-    return exitCodes.ok;
   },
 };
 
-/** `revoada operator list`. */
-export const operatorListCommand: CommandSpec = {
+const listCommand: CommandSpec = {
   path: ["operator", "list"],
   summary: "list the active operator keys and how much of the chain they have signed",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada operator list", meaning: "the active keys" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const report = await node.operators();
-      show(invocation, report, (paint) => {
-        if (report.keys.length === 0) return "the cluster was founded without operator keys\n";
-        const { sealedHeight, signedHeight } = report;
-        const rows = report.keys.map(({ key, since }) => [key, since === 0 ? "genesis" : `height ${since}`]);
-        const head = `sealed by voters up to ${sealedHeight}, signed by an operator up to ${Math.min(signedHeight, sealedHeight)}`;
-        return `${paint("dim", head)}\n${renderTable(["KEY", "SINCE"], rows, paint)}`;
-      });
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const report = await node.operators();
+    show(invocation, report, (paint) => {
+      if (report.keys.length === 0) return "the cluster was founded without operator keys\n";
+      const { sealedHeight, signedHeight } = report;
+      const rows = report.keys.map(({ key, since }) => [key, since === 0 ? "genesis" : `height ${since}`]);
+      const head = `sealed by voters up to ${sealedHeight}, signed by an operator up to ${Math.min(signedHeight, sealedHeight)}`;
+      return `${paint("dim", head)}\n${renderTable(["KEY", "SINCE"], rows, paint)}`;
+    });
+  }),
 };
 
 const keyArgument = { name: "KEY|FILE", required: true, completes: "file" } as const;
@@ -68,14 +53,17 @@ async function change(
   verb: "enrol" | "revoke",
   key: NodeId,
   transitions: readonly Transition[],
-): Promise<number> {
+): Promise<void> {
   const { io } = invocation;
   const signer = invocation.value("key");
   return withNode(invocation, async (node) => {
     if (signer === undefined) {
-      await orderOnly(() => node.orderKey(verb, key));
+      // A pending order counts as success.
+      await node.orderKey(verb, key).catch((error: unknown) => {
+        if (!isFabricError(error, "CLUSTER_AWAITS_OPERATOR")) throw error;
+      });
       show(invocation, { key, waits: true }, () => `${verb} ${shortId(key)}: it waits for revoada chain cosign\n`);
-      return exitCodes.ok;
+      return;
     }
     const attestor = await operatorAttestor(resolve(io.workingDirectory, signer));
     const what = transitions.map((step) => `${step.verb} ${shortId(step.node)}`).join(", ");
@@ -85,17 +73,7 @@ async function change(
         done.vouchedFor === 0 ? "" : `; it vouches, too, for ${counted(done.vouchedFor, "block")} not signed before`;
       return `${what}: the formation is at generation ${done.generation}${more}\n`;
     });
-    return exitCodes.ok;
   });
-}
-
-/** Submits without approving; a pending order counts as success. */
-async function orderOnly(order: () => Promise<void>): Promise<void> {
-  try {
-    await order();
-  } catch (error) {
-    if (!isFabricError(error, "CLUSTER_AWAITS_OPERATOR")) throw error;
-  }
 }
 
 function changeCommand(verb: "enrol" | "revoke", summary: string, details: readonly string[]): CommandSpec {
@@ -115,20 +93,17 @@ function changeCommand(verb: "enrol" | "revoke", summary: string, details: reado
   };
 }
 
-/** `revoada operator enrol`. */
-export const operatorEnrolCommand: CommandSpec = changeCommand("enrol", "add an operator key", [
+const enrolCommand: CommandSpec = changeCommand("enrol", "add an operator key", [
   "Give the public key as 64 hex characters or as a file. If you give a private key file, only its public key is used.",
 ]);
 
-/** `revoada operator revoke`. */
-export const operatorRevokeCommand: CommandSpec = changeCommand(
+const revokeCommand: CommandSpec = changeCommand(
   "revoke",
   "revoke an operator key permanently; the last key cannot be revoked",
   ["Its earlier signatures stay valid. It cannot be enrolled again."],
 );
 
-/** `revoada operator rotate`. */
-export const operatorRotateCommand: CommandSpec = {
+const rotateCommand: CommandSpec = {
   path: ["operator", "rotate"],
   summary: "replace an operator key in one step",
   arguments: [keyArgument],
@@ -150,3 +125,12 @@ export const operatorRotateCommand: CommandSpec = {
     ]);
   },
 };
+
+/** The commands of `revoada operator`. */
+export const operatorCommands: readonly CommandSpec[] = [
+  createCommand,
+  listCommand,
+  enrolCommand,
+  rotateCommand,
+  revokeCommand,
+];

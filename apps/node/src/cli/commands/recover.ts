@@ -2,11 +2,9 @@ import { rotationAdvice } from "@revoada/access";
 import { shortId } from "@revoada/fabric";
 import { CliUsageError } from "../../errors.ts";
 import type { RecoveryReport } from "../../offline/recovery.ts";
-import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { outputFlag } from "../output.ts";
-import { directoryOf, show } from "./common.ts";
+import { clientFlags, directoryOf, show } from "./common.ts";
 
 async function recover(invocation: Invocation): Promise<number> {
   if (!invocation.has("lost-majority")) throw new CliUsageError("CLI_MISSING_FLAG", "recover needs --lost-majority");
@@ -71,7 +69,6 @@ export const recoverCommand: CommandSpec = {
     "nodes return with their disks there may be two clusters. All other nodes are removed permanently: run revoada reset on",
     "them and join them with a new token. The recovery is signed and recorded in the chain. Nothing changes without --accept-data-loss.",
   ],
-  arguments: [],
   flags: [
     {
       name: "lost-majority",
@@ -83,8 +80,7 @@ export const recoverCommand: CommandSpec = {
       name: "even-if-a-majority-lives",
       summary: "recover even though a quorum responds; those nodes must be stopped and reset",
     },
-    dataDirectoryFlag,
-    outputFlag,
+    ...clientFlags,
   ],
   examples: [
     {

@@ -1,7 +1,6 @@
 import type { ReloadReport } from "../../daemon/reload.ts";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { clientFlags, show, withNode } from "./common.ts";
+import { clientFlags, onNode, show } from "./common.ts";
 
 function said(value: unknown): string {
   if (value === undefined) return "nothing";
@@ -24,13 +23,10 @@ export const reloadCommand: CommandSpec = {
     "The daemon rereads its configuration file; flags and variables are kept. Log level, seeds, discovery and topology",
     "packages apply immediately, other settings after a restart. If any setting is invalid, none is applied.",
   ],
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada reload", meaning: "after revoada.yaml was edited" }],
-  run: (invocation) =>
-    withNode(invocation, async (client) => {
-      const report = await client.reload();
-      show(invocation, report, () => renderReload(report));
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, client) => {
+    const report = await client.reload();
+    show(invocation, report, () => renderReload(report));
+  }),
 };

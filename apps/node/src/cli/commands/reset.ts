@@ -1,13 +1,10 @@
-import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { ResetEntry, ResetReport } from "../../offline/reset.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { outputFlag } from "../output.ts";
-import { directoryOf, durationFlag, show } from "./common.ts";
+import { clientFlags, directoryOf, durationFlag, show } from "./common.ts";
 
 const defaultGraceMs = 30_000;
 
-async function reset(invocation: Invocation): Promise<number> {
+async function reset(invocation: Invocation): Promise<void> {
   const directory = directoryOf(invocation);
   const graceMs = durationFlag(invocation, "grace-period") ?? defaultGraceMs;
   // Imported lazily to keep other commands fast.
@@ -19,7 +16,6 @@ async function reset(invocation: Invocation): Promise<number> {
     graceMs,
   });
   show(invocation, report, () => `${sentences(report, directory).join("\n")}\n`);
-  return exitCodes.ok;
 }
 
 function section(title: string, entries: readonly ResetEntry[]): readonly string[] {
@@ -53,14 +49,12 @@ export const resetCommand: CommandSpec = {
     "static manifests and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
     "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
   ],
-  arguments: [],
   flags: [
     { name: "dry-run", summary: "show what would be removed and kept, and change nothing" },
     { name: "delete-volumes", summary: "also delete the data of all claims, and the node's name" },
     { name: "grace-period", value: "DURATION", summary: "how long programs may take to stop (default: 30s)" },
     { name: "force", summary: "go on if the container runtime or the supervisor does not answer" },
-    dataDirectoryFlag,
-    outputFlag,
+    ...clientFlags,
   ],
   examples: [
     { command: "revoada reset --dry-run", meaning: "lists what goes and what stays" },

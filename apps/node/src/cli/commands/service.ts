@@ -3,8 +3,7 @@ import { fileURLToPath } from "node:url";
 import { loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { sourcesOf } from "./config.ts";
+import { sourcesOf } from "./common.ts";
 
 const defaultConfig = "/etc/revoada.yaml";
 
@@ -54,7 +53,6 @@ export const serviceInstallCommand: CommandSpec = {
     "Writes, enables and starts revoada.service. It runs as a dynamic user, or as root if the settings enable a pod runtime.",
     "Run it again if the revoada executable moves.",
   ],
-  arguments: [],
   flags,
   examples: [
     { command: "revoada service install --config /etc/revoada.yaml", meaning: "systemctl status revoada shows it" },
@@ -66,7 +64,6 @@ export const serviceInstallCommand: CommandSpec = {
     invocation.io.stdout.write(
       `${done.unit} is installed, ${done.isStarted ? "and runs" : "and starts with the host"}${done.isRoot ? " as root" : ""}\n`,
     );
-    return exitCodes.ok;
   },
 };
 
@@ -75,7 +72,6 @@ export const serviceRemoveCommand: CommandSpec = {
   path: ["service", "remove"],
   summary: "stop the node and its pods, and remove the systemd service",
   details: ["The node stays a member of its cluster. To remove it permanently, run revoada leave first."],
-  arguments: [],
   flags: [...flags, { name: "purge", summary: "also delete the data directory, with the volumes in it" }],
   examples: [{ command: "revoada service remove --purge", meaning: "keeps only the configuration file" }],
   run: async (invocation) => {
@@ -84,6 +80,5 @@ export const serviceRemoveCommand: CommandSpec = {
     const purge = invocation.has("purge");
     const { unit } = await removeService(config, hostOf(invocation), { purge });
     invocation.io.stdout.write(`${unit} is removed; ${config.dataDir} is ${purge ? "deleted" : "left as it is"}\n`);
-    return exitCodes.ok;
   },
 };

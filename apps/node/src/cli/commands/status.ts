@@ -3,9 +3,18 @@ import type { FormationReport, HealthReport, NodeStatus } from "@revoada/host/cl
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { counted, formatSpan, painter, renderError, renderFacts, renderTable, type Cell } from "../output.ts";
+import {
+  type Cell,
+  counted,
+  formatSpan,
+  type Paint,
+  painter,
+  renderError,
+  renderFacts,
+  renderTable,
+} from "../output.ts";
 import { archivedText } from "./chain.ts";
-import { clientFlags, outputOf, type Paint, pause, show, withNode } from "./common.ts";
+import { clientFlags, onNode, outputOf, pause, show } from "./common.ts";
 
 const watchEveryMs = 1000;
 
@@ -274,49 +283,42 @@ async function watchStatus(invocation: Invocation, node: NodeClient): Promise<nu
 export const statusCommand: CommandSpec = {
   path: ["status"],
   summary: "show the status of the node and its cluster",
-  arguments: [],
   flags: [...clientFlags, { name: "watch", short: "w", summary: "refresh every second" }],
   examples: [
     { command: "revoada status", meaning: "once, for people" },
     { command: "revoada status -o json", meaning: "as JSON, with addresses and full ids" },
     { command: "revoada status --watch", meaning: "until Ctrl-C" },
   ],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      if (invocation.has("watch")) return watchStatus(invocation, node);
-      const status = await node.status();
-      show(invocation, status, (paint) => renderStatus(status, paint));
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    if (invocation.has("watch")) return watchStatus(invocation, node);
+    const status = await node.status();
+    show(invocation, status, (paint) => renderStatus(status, paint));
+    return exitCodes.ok;
+  }),
 };
 
 /** `revoada formation`. */
 export const formationCommand: CommandSpec = {
   path: ["formation"],
   summary: "show the committed formation",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada formation", meaning: "every node's state, role and replica" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const report = await node.formation();
-      show(invocation, report, (paint) => renderFormation(report, paint));
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const report = await node.formation();
+    show(invocation, report, (paint) => renderFormation(report, paint));
+  }),
 };
 
 /** `revoada health`. */
 export const healthCommand: CommandSpec = {
   path: ["health"],
   summary: "check the cluster's health; exits with 1 if unhealthy, 5 without a quorum",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada health && deploy", meaning: "continue only if healthy" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const report = await node.health();
-      show(invocation, report, (paint) => renderHealth(report, paint));
-      if (report.ok) return exitCodes.ok;
-      return report.condition === "no-quorum" ? exitCodes.noQuorum : exitCodes.failed;
-    }),
+  run: onNode(async (invocation, node) => {
+    const report = await node.health();
+    show(invocation, report, (paint) => renderHealth(report, paint));
+    if (report.ok) return exitCodes.ok;
+    return report.condition === "no-quorum" ? exitCodes.noQuorum : exitCodes.failed;
+  }),
 };

@@ -1,12 +1,12 @@
 import { resolve } from "node:path";
 import { prescribedStrategies, type FabricStrategy } from "@revoada/fabric";
 import type { DeclarationReport } from "@revoada/host/client";
+import { looksLikeFile } from "../../config/parsers.ts";
 import { askedStrategy, strategyInFile } from "../../daemon/declare.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
-import { renderFacts, type Cell } from "../output.ts";
-import { clientFlags, numberFlag, show, withNode, type Paint } from "./common.ts";
+import { type Cell, type Paint, renderFacts } from "../output.ts";
+import { clientFlags, numberFlag, show, withNode } from "./common.ts";
 import { runSwitch, switchFlags } from "./switching.ts";
 
 const topologyFlags: readonly FlagSpec[] = [
@@ -22,7 +22,7 @@ export function minNodesOf(invocation: Invocation): { readonly minNodes?: number
 
 /** Loads and validates a strategy by name, or from a file relative to the working directory. */
 export function strategyNamed({ io }: Invocation, asked: string): Promise<FabricStrategy> {
-  const isName = Object.hasOwn(prescribedStrategies, asked) || !/[/\\]|\.(ya?ml|json)$/i.test(asked);
+  const isName = Object.hasOwn(prescribedStrategies, asked) || !looksLikeFile(asked);
   return isName ? askedStrategy(asked) : strategyInFile(asked, resolve(io.workingDirectory, asked));
 }
 
@@ -89,10 +89,9 @@ function renderDeclaration(report: DeclarationReport, paint: Paint): string {
   return renderFacts(facts, paint);
 }
 
-async function showNamed(invocation: Invocation, name: string): Promise<number> {
+async function showNamed(invocation: Invocation, name: string): Promise<void> {
   const strategy = await strategyNamed(invocation, name);
   show(invocation, strategy, (paint) => renderFacts(flat(strategy, ""), paint));
-  return exitCodes.ok;
 }
 
 /** `revoada strategy show`. */
@@ -115,7 +114,6 @@ export const strategyShowCommand: CommandSpec = {
     return withNode(invocation, async (client) => {
       const report = await client.declaration();
       show(invocation, report, (paint) => renderDeclaration(report, paint));
-      return exitCodes.ok;
     });
   },
 };

@@ -3,7 +3,6 @@ import type { ProgressReport, ShiftLine, SwitchReport } from "@revoada/host/clie
 import type { NodeClient } from "../../client.ts";
 import { SwitchUndoneError, SwitchUnfinishedError } from "../../errors.ts";
 import type { FlagSpec, Invocation } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
 import { clientFlags, durationFlag, outputOf, pause, show, withNode } from "./common.ts";
@@ -32,7 +31,7 @@ export const switchFlags: readonly FlagSpec[] = [
 export async function runSwitch(
   invocation: Invocation,
   wanted: Pick<Parameters<NodeClient["switchTo"]>[0], "topology" | "minNodes" | "strategy">,
-): Promise<number> {
+): Promise<void> {
   const withinMs = durationFlag(invocation, "within");
   const dryRun = invocation.has("dry-run");
   const signer = await signerOf(invocation);
@@ -45,7 +44,7 @@ export async function runSwitch(
     if (isPerson) invocation.io.stdout.write(renderReport(report));
     if (dryRun || !report.changes || invocation.has("no-wait")) {
       if (!isPerson) show(invocation, report, () => "");
-      return exitCodes.ok;
+      return;
     }
     const shifts = await untilOver(invocation, client, report, (shift) => {
       if (isPerson) invocation.io.stdout.write(renderShift(shift));
@@ -53,7 +52,6 @@ export async function runSwitch(
     if (!isPerson) show(invocation, { ...report, shifts }, () => "");
     const end = shifts.findLast(({ verb }) => verb === "confirm" || verb === "revert");
     if (end?.verb === "revert") throw new SwitchUndoneError(end.reason);
-    return exitCodes.ok;
   });
 }
 

@@ -1,18 +1,15 @@
 import type { TokenLine } from "@revoada/host/client";
 import type { CommandSpec } from "../command.ts";
-import { exitCodes } from "../exit-codes.ts";
 import { renderTable, type Cell } from "../output.ts";
-import { clientFlags, durationFlag, numberFlag, show, withNode } from "./common.ts";
+import { clientFlags, durationFlag, numberFlag, onNode, show } from "./common.ts";
 
-/** `revoada token create`. */
-export const tokenCreateCommand: CommandSpec = {
+const createCommand: CommandSpec = {
   path: ["token", "create"],
   summary: "create a join token",
   details: [
     "The secret is shown once; the cluster stores only its public key. A node that joins with a worker or observer token",
     "never votes and never becomes a master. It is restricted: it changes only its own Node and the status of its own pods.",
   ],
-  arguments: [],
   flags: [
     { name: "ttl", value: "DURATION", summary: "how long it is valid (default: 24h)" },
     { name: "uses", value: "N", summary: "how many nodes may join with it (default: 64)" },
@@ -34,22 +31,20 @@ export const tokenCreateCommand: CommandSpec = {
     },
     { command: "revoada token create --label rack-7", meaning: "with a label" },
   ],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const ttlMs = durationFlag(invocation, "ttl");
-      const uses = numberFlag(invocation, "uses", { least: 1, most: 1_000_000 });
-      const [label, role] = [invocation.value("label"), invocation.value("role")];
-      const token = await node.createToken({
-        ...(ttlMs === undefined ? {} : { ttlMs }),
-        ...(uses === undefined ? {} : { uses }),
-        ...(label === undefined ? {} : { label }),
-        ...(role === undefined ? {} : { role }),
-        ...(invocation.has("full-rights") ? { fullRights: true } : {}),
-        onWarning: (warning) => invocation.io.stderr.write(`warning: ${warning}\n`),
-      });
-      show(invocation, { token }, () => `${token}\n`);
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const ttlMs = durationFlag(invocation, "ttl");
+    const uses = numberFlag(invocation, "uses", { least: 1, most: 1_000_000 });
+    const [label, role] = [invocation.value("label"), invocation.value("role")];
+    const token = await node.createToken({
+      ...(ttlMs === undefined ? {} : { ttlMs }),
+      ...(uses === undefined ? {} : { uses }),
+      ...(label === undefined ? {} : { label }),
+      ...(role === undefined ? {} : { role }),
+      ...(invocation.has("full-rights") ? { fullRights: true } : {}),
+      onWarning: (warning) => invocation.io.stderr.write(`warning: ${warning}\n`),
+    });
+    show(invocation, { token }, () => `${token}\n`);
+  }),
 };
 
 function rowOf(token: TokenLine): readonly Cell[] {
@@ -63,37 +58,33 @@ function rowOf(token: TokenLine): readonly Cell[] {
   ];
 }
 
-/** `revoada token list`. */
-export const tokenListCommand: CommandSpec = {
+const listCommand: CommandSpec = {
   path: ["token", "list"],
   summary: "list join tokens, without their secrets",
-  arguments: [],
   flags: clientFlags,
   examples: [{ command: "revoada token list", meaning: "ids, remaining uses and labels" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const tokens = await node.tokens();
-      show(invocation, { tokens }, (paint) =>
-        tokens.length === 0
-          ? "no tokens: revoada token create makes one\n"
-          : renderTable(["ID", "STATE", "USES LEFT", "EXPIRES", "ROLE", "LABEL"], tokens.map(rowOf), paint),
-      );
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const tokens = await node.tokens();
+    show(invocation, { tokens }, (paint) =>
+      tokens.length === 0
+        ? "no tokens: revoada token create makes one\n"
+        : renderTable(["ID", "STATE", "USES LEFT", "EXPIRES", "ROLE", "LABEL"], tokens.map(rowOf), paint),
+    );
+  }),
 };
 
-/** `revoada token revoke`. */
-export const tokenRevokeCommand: CommandSpec = {
+const revokeCommand: CommandSpec = {
   path: ["token", "revoke"],
   summary: "revoke a join token; nodes that joined with it stay",
   arguments: [{ name: "ID", required: true }],
   flags: clientFlags,
   examples: [{ command: "revoada token revoke 4f1c9a20", meaning: "by id or unique id prefix" }],
-  run: (invocation) =>
-    withNode(invocation, async (node) => {
-      const [id = ""] = invocation.arguments;
-      const { revoked } = await node.revokeToken(id);
-      show(invocation, { revoked }, () => `token ${revoked} is revoked\n`);
-      return exitCodes.ok;
-    }),
+  run: onNode(async (invocation, node) => {
+    const [id = ""] = invocation.arguments;
+    const { revoked } = await node.revokeToken(id);
+    show(invocation, { revoked }, () => `token ${revoked} is revoked\n`);
+  }),
 };
+
+/** The commands of `revoada token`. */
+export const tokenCommands: readonly CommandSpec[] = [createCommand, listCommand, revokeCommand];

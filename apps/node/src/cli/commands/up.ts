@@ -6,7 +6,8 @@ import { loadConfig } from "../../config/config.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodeOf, exitCodes } from "../exit-codes.ts";
 import { renderError } from "../output.ts";
-import { settingFlags, sourcesOf } from "./config.ts";
+import { sourcesOf } from "./common.ts";
+import { settingFlags } from "./config.ts";
 
 type StartNode = typeof StartNodeFunction;
 
@@ -76,7 +77,6 @@ export const upCommand: CommandSpec = {
     "Flags override REVOADA_… variables, which override the --config file. A restart needs neither --bootstrap nor --join.",
     "SIGHUP reloads the settings. SIGTERM and SIGINT transfer leadership and stop the node, which stays a member; a second signal stops it immediately.",
   ],
-  arguments: [],
   flags: settingFlags,
   examples: [
     { command: "revoada up --bootstrap --topology solo --strategy solo", meaning: "a cluster of one" },

@@ -9,13 +9,12 @@ import {
 } from "@revoada/consensus-raft";
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
+import { toHex } from "@revoada/fabric/util";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError } from "@revoada/host/client";
-import { dataDirectoryFlag } from "../../config/settings.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { outputFlag } from "../output.ts";
-import { directoryOf, show } from "./common.ts";
+import { clientFlags, directoryOf, show } from "./common.ts";
 
 /** The log of a stopped node. */
 interface StoppedLog {
@@ -38,15 +37,11 @@ async function withLog(invocation: Invocation, body: (log: StoppedLog) => Promis
   }
 }
 
-const walFlags = [dataDirectoryFlag, outputFlag];
-
-/** `revoada wal inspect`. */
-export const walInspectCommand: CommandSpec = {
+const inspectCommand: CommandSpec = {
   path: ["wal", "inspect"],
   summary: "describe the write-ahead log of a stopped node",
   details: ["Shows segments, batches, term, vote, base, the current members, and the first and last entry."],
-  arguments: [],
-  flags: walFlags,
+  flags: clientFlags,
   examples: [
     { command: "revoada wal inspect", meaning: "segments, entries, term and vote" },
     { command: "revoada wal inspect -o json", meaning: "as JSON" },
@@ -61,13 +56,11 @@ export const walInspectCommand: CommandSpec = {
     }),
 };
 
-/** `revoada wal verify`. */
-export const walVerifyCommand: CommandSpec = {
+const verifyCommand: CommandSpec = {
   path: ["wal", "verify"],
   summary: "verify the write-ahead log of a stopped node; exits with 1 if entries may be lost",
   details: ["Read-only. Reports the offset and effect of each corruption. A torn final batch is normal after a crash."],
-  arguments: [],
-  flags: walFlags,
+  flags: clientFlags,
   examples: [
     { command: "revoada wal verify", meaning: "changes nothing" },
     { command: "revoada wal verify --data-dir /mnt/copy -o json", meaning: "on a copy, as JSON" },
@@ -82,19 +75,21 @@ export const walVerifyCommand: CommandSpec = {
 
 /** Converts binary group ids for JSON. */
 function printable(report: WalReport): Record<string, unknown> {
-  const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
   return {
     ...report,
-    ...(report.groupId === undefined ? {} : { groupId: hex(report.groupId) }),
-    groups: report.groups.map((group) => ({ ...group, groupId: hex(group.groupId), firstIndex: group.base.index + 1 })),
+    ...(report.groupId === undefined ? {} : { groupId: toHex(report.groupId) }),
+    groups: report.groups.map((group) => ({
+      ...group,
+      groupId: toHex(group.groupId),
+      firstIndex: group.base.index + 1,
+    })),
   };
 }
 
 /** Whether a repair is needed and allowed. */
 type Judgement = "nothing to do" | "others can refill it" | "nothing can be read" | "may be repaired";
 
-/** `revoada wal repair`. */
-export const walRepairCommand: CommandSpec = {
+const repairCommand: CommandSpec = {
   path: ["wal", "repair"],
   summary: "truncate the corrupt log of a cluster's only voter to its readable entries",
   details: [
@@ -102,9 +97,8 @@ export const walRepairCommand: CommandSpec = {
     "start the node, and the leader refills it. Without --accept-data-loss nothing is changed.",
     "The files are copied to wal.before-repair-<time> first; delete that directory once you are sure.",
   ],
-  arguments: [],
   flags: [
-    ...walFlags,
+    ...clientFlags,
     { name: "dry-run", summary: "show what would be done, and change nothing" },
     { name: "accept-data-loss", summary: "repair the log even though acknowledged writes may be lost" },
   ],
@@ -119,7 +113,7 @@ export const walRepairCommand: CommandSpec = {
       const does = judgement === "may be repaired" && invocation.has("accept-data-loss") && !invocation.has("dry-run");
       const aside = `wal.before-repair-${Math.floor(systemClock().wallMs())}`;
       const repair = does ? await repairWal(log.disk, { random: systemRandom(), aside }) : plan;
-      const groups = plan.groups.map((group) => ({ ...group, groupId: Buffer.from(group.groupId).toString("hex") }));
+      const groups = plan.groups.map((group) => ({ ...group, groupId: toHex(group.groupId) }));
       const facts = { judgement, repaired: does, groups, aside: repair.aside ?? null, report: printable(plan.report) };
       show(
         invocation,
@@ -175,3 +169,6 @@ const undone = [
 function done(repair: WalRepair): readonly string[] {
   return ["the log continues from there", `the files as they were are in ${repair.aside}`];
 }
+
+/** The commands of `revoada wal`. */
+export const walCommands: readonly CommandSpec[] = [inspectCommand, verifyCommand, repairCommand];

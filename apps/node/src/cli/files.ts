@@ -1,0 +1,25 @@
+/** Reads and writes the files that a command line names. Paths are relative to its working directory. */
+import { resolve } from "node:path";
+import { collectChunks } from "@revoada/fabric/util";
+import { CliFileError, CliFileTooLargeError, readBounded } from "@revoada/host/client";
+import type { Invocation } from "./command.ts";
+
+/** Rejects with `CLI_FILE_UNAVAILABLE` or `CLI_FILE_TOO_LARGE`. */
+export function readInput({ io }: Invocation, file: string, maxBytes: number): Promise<Uint8Array> {
+  return readBounded(resolve(io.workingDirectory, file), maxBytes, file);
+}
+
+/** Rejects with `CLI_FILE_TOO_LARGE`. */
+export async function readStdin({ io }: Invocation, maxBytes: number): Promise<Uint8Array> {
+  const tooLarge = (bytes: number): Error => new CliFileTooLargeError("stdin", bytes, maxBytes);
+  return Buffer.concat(await collectChunks(io.stdin, maxBytes, tooLarge));
+}
+
+/** Replaces a file atomically; everyone may read it. Rejects with `CLI_FILE_UNAVAILABLE`. */
+export async function writeOutput({ io }: Invocation, file: string, bytes: Uint8Array): Promise<void> {
+  // Commands that only read files start faster without it.
+  const { writeDurably } = await import("@revoada/fabric/node");
+  await writeDurably(resolve(io.workingDirectory, file), [bytes], { mode: 0o644 }).catch((error: unknown) => {
+    throw new CliFileError("write", file, error);
+  });
+}
