@@ -20,7 +20,5 @@ export function requirePackage(name: string, user: string): void {
   }
 }
 
-/** True for a DNS label. */
-export function isNodeName(value: string): boolean {
-  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);
-}
+/** A DNS label. */
+export const nodeNamePattern: RegExp = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;

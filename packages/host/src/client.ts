@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { isNodeName, refuseUnknown } from "./checks.ts";
+export { nodeNamePattern, refuseUnknown } from "./checks.ts";
 export type { BlobLine, ProviderLine, Removal } from "./content/blob-verbs.ts";
 export type { OperatorReport, PendingReport } from "./control/approval-control.ts";
 export type { BlockLine, ChainReport, ExplainReport } from "./control/chain-report.ts";

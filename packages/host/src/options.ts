@@ -11,7 +11,7 @@ import {
 import { nodeDisk } from "@revoada/fabric/node";
 import { fileArchive, type ChainLimits, type ClusterDeclaration, type HistoryLimits } from "@revoada/formation";
 import { topologyByName, type Policy } from "@revoada/topology";
-import { isNodeName, refuseUnknown } from "./checks.ts";
+import { nodeNamePattern, refuseUnknown } from "./checks.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
 import type { NodeService } from "./service.ts";
 import type { AskedExpectation } from "./start/expect/together.ts";
@@ -88,7 +88,7 @@ export function checkOptions(options: NodeOptions): void {
   refuseUnknown("node", options, optionNames);
   const { directory, name, services = [], stateCheckMs = 1, faceMemoryBytes = 2 ** 30 } = options;
   if (typeof directory !== "string" || directory === "") throw new InvalidValueError("directory", directory, "a path");
-  if (name !== undefined && !isNodeName(name)) throw new InvalidValueError("name", name, "a DNS label");
+  if (name !== undefined && !nodeNamePattern.test(name)) throw new InvalidValueError("name", name, "a DNS label");
   for (const place of ["zone", "rack"] as const)
     if (!/^.{1,64}$/.test(options[place] ?? "default"))
       throw new InvalidValueError(place, options[place], "1 to 64 characters");

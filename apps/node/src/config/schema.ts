@@ -1,9 +1,6 @@
 import { autopilotNumbers, autopilotSwitches, prescribedStrategies, sessionSettings } from "@revoada/fabric";
 import { topologyNames } from "@revoada/topology";
-import { podNetworkModes, processModes } from "./node-config.ts";
-import { type SettingName, settings } from "./settings.ts";
-
-type Schema = Readonly<Record<string, unknown>>;
+import { type Schema, type SettingName, settings } from "./settings.ts";
 
 const integer = (minimum: number, description: string): Schema => ({ type: "integer", minimum, description });
 
@@ -91,40 +88,9 @@ const strategySchema: Schema = object(
   ["autopilot", "sessions"],
 );
 
-const address: Schema = { type: "string", pattern: String.raw`^(\[[0-9a-fA-F:.]+(%[\w.-]+)?\]|[\w.-]+):\d{1,5}$` };
-const size: Schema = { anyOf: [{ type: "string" }, { type: "integer", minimum: 2 ** 20 }], examples: ["20Gi"] };
-const path: Schema = { type: "string", minLength: 1, maxLength: 4096 };
-
-/** A list, or a comma-separated string. */
-function texts(description: string): Schema {
-  const text: Schema = { type: "string", minLength: 1, maxLength: 400 };
-  return { description, oneOf: [text, { type: "array", maxItems: 64, items: text }] };
-}
-
-/** A name may be written as a number. */
-const nameLike = (pattern: string): Schema => ({
-  oneOf: [
-    { type: "string", pattern },
-    { type: "number", minimum: 0 },
-  ],
-});
-const placeName = nameLike("^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$");
-
-const shapes: Readonly<Record<SettingName, Schema>> = {
-  dataDir: path,
-  bootstrap: { type: "boolean" },
-  join: { type: "string", minLength: 1, maxLength: 16_384 },
-  bootstrapExpect: { type: "integer", minimum: 1, maximum: 64 },
-  seeds: texts("host:port, or a node id, @ and host:port"),
-  discover: texts("mdns, dns:name:port or dns:_service._tcp.name"),
-  libp2pListen: address,
-  libp2pPeers: texts("host:port or a multiaddr"),
-  expectPeers: path,
-  expectSecret: path,
-  operatorKeys: texts("files with operators' public keys"),
+/** The settings whose schema does not follow from a common type of value. */
+const shapes: Readonly<Partial<Record<SettingName, Schema>>> = {
   topology: { type: "string", minLength: 1, maxLength: 214, examples: topologyNames },
-  topologyPackages: texts("names of packages"),
-  minNodes: { type: "integer", minimum: 1, maximum: 1024 },
   strategy: {
     anyOf: [
       { type: "string", minLength: 1, maxLength: 214, examples: Object.keys(prescribedStrategies) },
@@ -132,11 +98,6 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
     ],
   },
   autopilot: { oneOf: [{ type: "string", minLength: 1, maxLength: 512 }, autopilotSchema] },
-  listen: address,
-  advertise: address,
-  faceListen: address,
-  adminListen: address,
-  name: nameLike("^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$"),
   faces: {
     type: "array",
     maxItems: 16,
@@ -151,30 +112,7 @@ const shapes: Readonly<Record<SettingName, Schema>> = {
       ],
     },
   },
-  zone: placeName,
-  rack: placeName,
-  processes: { enum: [...processModes, true, false] },
   processIds: { anyOf: [{ type: "string" }, { type: "integer" }, { type: "array", examples: [[33, "100-999"]] }] },
-  containers: { anyOf: [path, { const: false }] },
-  podNetwork: { enum: [...podNetworkModes, false] },
-  podRange: { type: "string", examples: ["10.244.0.0/16"] },
-  cniConfigDir: path,
-  resolvConf: path,
-  registry: texts("host:port"),
-  registryMirrors: texts("HOST or HOST=URL"),
-  contentQuota: size,
-  contentUploadLimit: size,
-  diskReserve: { anyOf: [size, { const: 0 }] },
-  faceMemory: size,
-  memoryReserve: { anyOf: [size, { const: 0 }] },
-  upgradeVersion: { type: "string", minLength: 1, maxLength: 64, examples: ["1.10.2"] },
-  historyRevisions: { type: "integer", minimum: 1, maximum: 1_000_000_000 },
-  stateCheckSeconds: { type: "integer", minimum: 1, maximum: 604_800 },
-  historySeconds: { type: "integer", minimum: 1, maximum: 31_536_000 },
-  leaseReads: { type: "boolean" },
-  chainArchiveDir: path,
-  chainKeepBlocks: { type: "integer", minimum: 16, maximum: 1_000_000_000 },
-  logLevel: { enum: settings.logLevel.flag.choices },
 };
 
 /** The JSON Schema (2020-12) of `revoada.yaml`, for editors. */
@@ -182,7 +120,7 @@ export function configSchema(): Schema {
   const properties = Object.fromEntries(
     (Object.keys(settings) as SettingName[]).map((name) => [
       name,
-      { description: settings[name].flag.summary, ...shapes[name] },
+      { description: settings[name].flag.summary, ...settings[name].schema, ...shapes[name] },
     ]),
   );
   return {

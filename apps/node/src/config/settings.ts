@@ -1,6 +1,6 @@
 import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation/defaults";
 import { parseSeed } from "@revoada/discovery";
-import { defaultListen, defaultStateCheckSeconds, isNodeName } from "@revoada/host/client";
+import { defaultListen, defaultStateCheckSeconds, nodeNamePattern } from "@revoada/host/client";
 import type { FlagSpec } from "../cli/command.ts";
 import { parseFaces } from "./face-setting.ts";
 import { logLevels, type NodeConfig, podNetworkModes, processModes } from "./node-config.ts";
@@ -28,25 +28,23 @@ import {
 export { looksLikeFile } from "./parsers.ts";
 export { UnfitSetting } from "./unfit-setting.ts";
 
-/** A setting's flag and parser. */
+/** A JSON Schema. */
+export type Schema = Readonly<Record<string, unknown>>;
+
+/** A setting's flag, parser and schema. */
 export interface Setting<T> {
   readonly flag: FlagSpec;
   /** Throws {@link UnfitSetting}. Texts come from flags and variables, anything from files. */
   readonly parse: (value: unknown) => T;
   /** Paths in a configuration file are relative to that file. */
   readonly isPath?: boolean;
+  /** Empty for the few settings that `schema.ts` describes. */
+  readonly schema?: Schema;
 }
 
 export const defaultAdminListen = "127.0.0.1:0";
 export const defaultDataDirectory = "./revoada-data";
 export const dataDirectoryVariable = "REVOADA_DATA_DIR";
-
-export const dataDirectoryFlag: FlagSpec = {
-  name: "data-dir",
-  value: "DIR",
-  summary: `the node's directory (default: $${dataDirectoryVariable}, else ${defaultDataDirectory})`,
-  completes: "directory",
-};
 
 /** Every setting of a daemon, by the name that it has in files. */
 export type Settings = {
@@ -55,389 +53,267 @@ export type Settings = {
   >;
 };
 
-const parsePlace = text("1 to 64 of letters, digits, '.', '_' and '-'", (value) =>
-  /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(value),
+/** What all settings with one type of value have in common. */
+type ValueType<T> = Omit<FlagSpec, "name" | "summary"> & Omit<Setting<T>, "flag">;
+
+function setting<T>(flagName: string, type: ValueType<T>, summary: string): Setting<T> {
+  const { parse, isPath = false, schema = {}, ...flag } = type;
+  return { flag: { name: flagName, summary, ...flag }, parse, isPath, schema };
+}
+
+function count(minimum: number, maximum: number): ValueType<number> {
+  return { value: "N", parse: integer(minimum, maximum), schema: { type: "integer", minimum, maximum } };
+}
+
+/** `booleans` are those that YAML makes of a bare `on` or `off` among the choices. */
+function choice<T extends string>(value: string, choices: readonly T[], booleans: boolean[] = []): ValueType<T> {
+  return { value, choices, parse: oneOf(choices), schema: { enum: [...choices, ...booleans] } };
+}
+
+/** A list, or a comma-separated string. Errors say `expected`, and editors `description`. */
+function repeated(value: string, expected: string, check: (item: string) => void, description = expected) {
+  const item = { type: "string", minLength: 1, maxLength: 400 };
+  const schema = { description, oneOf: [item, { type: "array", maxItems: 64, items: item }] };
+  return { value, repeatable: true, parse: list(expected, check), schema };
+}
+
+/** A name may be written as a number. */
+function nameLike(expected: string, pattern: RegExp): ValueType<string> {
+  const asText = { type: "string", pattern: pattern.source };
+  const schema = { oneOf: [asText, { type: "number", minimum: 0 }] };
+  return { value: "NAME", parse: text(expected, (value) => pattern.test(value)), schema };
+}
+
+const toggle = { parse: parseSwitch, schema: { type: "boolean" } };
+const pathSchema = { type: "string", minLength: 1, maxLength: 4096 };
+const file: ValueType<string> = { value: "FILE", completes: "file", parse: somePath, isPath: true, schema: pathSchema };
+const directory: ValueType<string> = { ...file, value: "DIR", completes: "directory" };
+const keyFiles = { ...file, ...repeated("FILE", "a path", somePath, "files with operators' public keys") };
+const packageNames = repeated("PACKAGE", "the name of a package", name, "names of packages");
+const libp2pPeers = repeated(
+  "MULTIADDR",
+  "host:port or a multiaddr such as /ip4/10.0.0.1/tcp/7401",
+  requirePeer,
+  "host:port or a multiaddr",
 );
+const place = nameLike("1 to 64 of letters, digits, '.', '_' and '-'", /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/);
+const nodeName = nameLike("1 to 63 of a-z, 0-9 and '-', a letter or digit at both ends", nodeNamePattern);
+const hostPort = {
+  value: "ADDRESS",
+  parse: address,
+  schema: { type: "string", pattern: String.raw`^(\[[0-9a-fA-F:.]+(%[\w.-]+)?\]|[\w.-]+):\d{1,5}$` },
+};
+const size = {
+  value: "SIZE",
+  parse: parseSize,
+  schema: { anyOf: [{ type: "string" }, { type: "integer", minimum: 2 ** 20 }], examples: ["20Gi"] },
+};
+const sizeOrZero: ValueType<number> = {
+  value: "SIZE",
+  parse: (value) => (value === 0 || value === "0" ? 0 : parseSize(value)),
+  schema: { anyOf: [size.schema, { const: 0 }] },
+};
+const tokenOrFile: ValueType<string> = {
+  value: "TOKEN|FILE",
+  completes: "file",
+  parse: text("a join token or a path", (value) => value.length > 0 && value.length <= 16_384 && !value.includes("\0")),
+  schema: { type: "string", minLength: 1, maxLength: 16_384 },
+};
+const version = {
+  value: "VERSION",
+  parse: text(
+    "a version such as 1.10.2, at most 64 characters",
+    (value) => /^v?\d{1,9}(?:\.\d{1,9}){0,3}(?:[-+][\w.+-]*)?$/.test(value) && value.length <= 64,
+  ),
+  schema: { type: "string", minLength: 1, maxLength: 64, examples: ["1.10.2"] },
+};
 
 export const settings: Settings = {
-  dataDir: { flag: dataDirectoryFlag, parse: somePath, isPath: true },
-  bootstrap: { flag: { name: "bootstrap", summary: "create a new cluster with this node" }, parse: parseSwitch },
-  join: {
-    flag: {
-      name: "join",
-      value: "TOKEN|FILE",
-      summary: "join a cluster with a token, or a file that contains one",
-      completes: "file",
-    },
-    parse: text(
-      "a join token or a path",
-      (value) => value.length > 0 && value.length <= 16_384 && !value.includes("\0"),
-    ),
-  },
-  bootstrapExpect: {
-    flag: {
-      name: "bootstrap-expect",
-      value: "N",
-      summary: "create a cluster once N nodes, including this one, are up",
-    },
-    parse: integer(1, 64),
-  },
-  seeds: {
-    flag: {
-      name: "seed",
-      value: "[ID@]HOST:PORT",
-      summary: "a node to contact at startup; repeatable",
-      repeatable: true,
-    },
-    parse: list("host:port, or a node id, @ and host:port", (value) => void parseSeed(value)),
-  },
-  discover: {
-    flag: {
-      name: "discover",
-      value: "SOURCE",
-      summary: "look for other nodes: mdns, dns:NAME:PORT or dns:_SERVICE._tcp.NAME; repeatable",
-      repeatable: true,
-    },
-    parse: list("mdns, dns:name:port or dns:_service._tcp.name", requireSource),
-  },
-  libp2pListen: {
-    flag: {
-      name: "libp2p-listen",
-      value: "ADDRESS",
-      summary: "enable DHT discovery, with libp2p listening on this address",
-    },
-    parse: address,
-  },
-  libp2pPeers: {
-    flag: {
-      name: "libp2p-peer",
-      value: "MULTIADDR",
-      summary: "a bootstrap peer of the DHT; repeatable",
-      repeatable: true,
-    },
-    parse: list("host:port or a multiaddr such as /ip4/10.0.0.1/tcp/7401", requirePeer),
-  },
-  expectPeers: {
-    flag: {
-      name: "expect-peers",
-      value: "FILE",
-      summary: "with --bootstrap-expect: the N nodes, a line each: node id and, unless they find each other, host:port",
-      completes: "file",
-    },
-    parse: somePath,
-    isPath: true,
-  },
-  expectSecret: {
-    flag: {
-      name: "expect-secret",
-      value: "FILE",
-      summary: "with --bootstrap-expect: a file with the same secret on all of them, 16 bytes or more",
-      completes: "file",
-    },
-    parse: somePath,
-    isPath: true,
-  },
-  operatorKeys: {
-    flag: {
-      name: "operator-key",
-      value: "FILE",
-      summary: "an operator's public key, for a new cluster that requires operator signatures; repeatable",
-      repeatable: true,
-      completes: "file",
-    },
-    parse: list("a path", (value) => void somePath(value)),
-    isPath: true,
-  },
-  topology: {
-    flag: {
-      name: "topology",
-      value: "NAME",
-      summary: "the topology of a new cluster, or its package (default: as many masters as the strategy has voters)",
-    },
-    parse: name,
-  },
-  topologyPackages: {
-    flag: {
-      name: "topology-package",
-      value: "PACKAGE",
-      summary: "a topology package that this node may load when the cluster switches to it; repeatable",
-      repeatable: true,
-    },
-    parse: list("the name of a package", (value) => void name(value)),
-  },
-  minNodes: {
-    flag: {
-      name: "min-nodes",
-      value: "N",
-      summary: "the minimum number of nodes, if the topology does not fix it",
-    },
-    parse: integer(1, 1024),
-  },
-  strategy: {
-    flag: {
-      name: "strategy",
-      value: "NAME|FILE",
-      summary: "timings and number of voters: homelab, solo, datacenter or a file (default: homelab)",
-      completes: "file",
-    },
-    parse: parseStrategySetting,
-  },
-  autopilot: {
-    flag: {
-      name: "autopilot",
-      value: "NAME=VALUE,…",
-      summary: "overrides of the strategy's autopilot, such as minQuorum=3,upgradeMigration=false",
-    },
-    parse: parseAutopilotSetting,
-  },
-  listen: {
-    flag: {
-      name: "listen",
-      value: "ADDRESS",
-      summary: `where peers connect (default: ${defaultListen}; port 0 for any)`,
-    },
-    parse: address,
-  },
-  advertise: {
-    flag: {
-      name: "advertise",
-      value: "ADDRESS",
-      summary: "the address that peers connect to (default: the listen address)",
-    },
-    parse: address,
-  },
-  faceListen: {
-    flag: {
-      name: "face-listen",
-      value: "ADDRESS",
-      summary: "where the face's own API listens, for faces that have one",
-    },
-    parse: address,
-  },
-  adminListen: {
-    flag: {
-      name: "admin-listen",
-      value: "ADDRESS",
-      summary: `where /metrics and /healthz are served (default: ${defaultAdminListen})`,
-    },
-    parse: address,
-  },
-  name: {
-    flag: {
-      name: "name",
-      value: "NAME",
-      summary: "the node's name, unique in the cluster and fixed once it has joined (default: host name and id prefix)",
-    },
-    parse: text("1 to 63 of a-z, 0-9 and '-', a letter or digit at both ends", isNodeName),
-  },
-  faces: {
-    flag: {
-      name: "face",
-      value: "PACKAGE[?SETTING=VALUE]",
-      summary: "an API to serve here, such as kubernetes?listen=127.0.0.1:6443; repeatable",
-      repeatable: true,
-    },
-    parse: parseFaces,
-  },
-  faceMemory: {
-    flag: {
-      name: "face-memory",
-      value: "SIZE",
-      summary:
-        "restart faces and controllers beyond this memory (default: a quarter of the machine's, from 256Mi to 4Gi)",
-    },
-    parse: parseFaceMemory,
-  },
-  processes: {
-    flag: {
-      name: "processes",
-      value: "MODE",
-      summary:
-        "let pods start programs that are installed here: on, as an unprivileged user; own-user, also as this node's (default: off)",
-      choices: processModes,
-    },
-    parse: oneOf(processModes),
-  },
-  processIds: {
-    flag: {
-      name: "process-ids",
-      value: "RANGE",
-      summary: "user and group ids below 1000 that programs may also run as, such as 33 or 100-999; repeatable",
-      repeatable: true,
-    },
-    parse: idRanges,
-  },
-  diskReserve: {
-    flag: {
-      name: "disk-reserve",
-      value: "SIZE",
-      summary:
-        "free disk space below which the node takes no pods and evicts those that fill it; 0 turns this off (default: 200Mi, at most a tenth of the disk)",
-    },
-    parse: (value) => (value === 0 || value === "0" ? 0 : parseSize(value)),
-  },
-  memoryReserve: {
-    flag: {
-      name: "memory-reserve",
-      value: "SIZE",
-      summary:
-        "available memory below which the node evicts pods that use more than they request; 0 turns this off (default: 100Mi, at most a tenth of the memory)",
-    },
-    parse: (value) => (value === 0 || value === "0" ? 0 : parseSize(value)),
-  },
-  containers: {
-    flag: {
-      name: "containers",
-      value: "MODE",
-      summary:
-        "container runtime: auto, off or the path of a CRI socket (default: auto, which looks for a socket when run as root on a non-loopback address)",
-    },
-    parse: parseContainers,
-  },
-  podNetwork: {
-    flag: {
-      name: "pod-network",
-      value: "MODE",
-      summary: "how pod traffic is routed between nodes (default: auto)",
-      choices: podNetworkModes,
-    },
-    parse: oneOf(podNetworkModes),
-  },
-  podRange: {
-    flag: { name: "pod-range", value: "CIDR", summary: "network for pod addresses (default: 10.244.0.0/16)" },
-    parse: parsePodRange,
-  },
-  cniConfigDir: {
-    flag: {
-      name: "cni-config-dir",
-      value: "DIR",
-      summary: "directory for the CNI configuration (default: the one that the runtime reports)",
-      completes: "directory",
-    },
-    parse: somePath,
-    isPath: true,
-  },
-  resolvConf: {
-    flag: {
-      name: "resolv-conf",
-      value: "FILE",
-      summary: "resolver configuration with the upstream servers of cluster DNS (default: the host's)",
-      completes: "file",
-    },
-    parse: somePath,
-    isPath: true,
-  },
-  registry: {
-    flag: {
-      name: "registry",
-      value: "ADDRESS",
-      summary: "serve the container registry here: HTTP on loopback, HTTPS elsewhere; repeatable",
-      repeatable: true,
-    },
-    parse: list("host:port", address),
-  },
-  registryMirrors: {
-    flag: {
-      name: "registry-mirror",
-      value: "HOST[=URL]",
-      summary: "an upstream registry to pull through; repeatable",
-      repeatable: true,
-    },
-    parse: list("HOST or HOST=URL", requireMirror),
-  },
-  contentQuota: {
-    flag: { name: "content-quota", value: "SIZE", summary: "disk space for blobs and images (default: 20Gi)" },
-    parse: parseSize,
-  },
-  contentUploadLimit: {
-    flag: {
-      name: "content-upload-limit",
-      value: "SIZE",
-      summary: "bytes per second that this node sends to fetching peers (default: no limit)",
-    },
-    parse: parseSize,
-  },
-  zone: {
-    flag: {
-      name: "zone",
-      value: "NAME",
-      summary: "the node's zone, for placement (default: the previous value, else default)",
-    },
-    parse: parsePlace,
-  },
-  rack: {
-    flag: {
-      name: "rack",
-      value: "NAME",
-      summary: "the node's rack, for rack-aware placement (default: the previous value, else none)",
-    },
-    parse: parsePlace,
-  },
-  upgradeVersion: {
-    flag: {
-      name: "upgrade-version",
-      value: "VERSION",
-      summary: "the version that upgrade migration compares (default: the version of revoada)",
-    },
-    parse: text(
-      "a version such as 1.10.2, at most 64 characters",
-      (value) => /^v?\d{1,9}(?:\.\d{1,9}){0,3}(?:[-+][\w.+-]*)?$/.test(value) && value.length <= 64,
-    ),
-  },
-  historyRevisions: {
-    flag: {
-      name: "history-revisions",
-      value: "N",
-      summary: `how many revisions of the catalog's history are kept at least (default: ${defaultHistoryLimits.keepRevisions})`,
-    },
-    parse: integer(1, 1e9),
-  },
-  historySeconds: {
-    flag: {
-      name: "history-seconds",
-      value: "N",
-      summary: `how long the catalog's history is kept at least (default: ${defaultHistoryLimits.keepMs / 1000})`,
-    },
-    parse: integer(1, 31_536_000),
-  },
-  stateCheckSeconds: {
-    flag: {
-      name: "state-check-seconds",
-      value: "N",
-      summary: `how often replicas compare state hashes while this node leads (default: ${defaultStateCheckSeconds})`,
-    },
-    parse: integer(1, 604_800),
-  },
-  leaseReads: {
-    flag: {
-      name: "lease-reads",
-      summary: "while this node leads, serve reads without a heartbeat round; relies on the clock rates of the masters",
-    },
-    parse: parseSwitch,
-  },
-  chainArchiveDir: {
-    flag: {
-      name: "chain-archive-dir",
-      value: "DIR",
-      summary: "archive old chain blocks here and drop them from the replicas (default: off)",
-      completes: "directory",
-    },
-    parse: somePath,
-    isPath: true,
-  },
-  chainKeepBlocks: {
-    flag: {
-      name: "chain-keep-blocks",
-      value: "N",
-      summary: `how many sealed blocks to keep when archiving (default: ${defaultKeepBlocks})`,
-    },
-    parse: integer(16, 1e9),
-  },
-  logLevel: {
-    flag: { name: "log-level", value: "LEVEL", summary: "the minimum level of log messages", choices: logLevels },
-    parse: oneOf(logLevels),
-  },
+  dataDir: setting(
+    "data-dir",
+    directory,
+    `the node's directory (default: $${dataDirectoryVariable}, else ${defaultDataDirectory})`,
+  ),
+  bootstrap: setting("bootstrap", toggle, "create a new cluster with this node"),
+  join: setting("join", tokenOrFile, "join a cluster with a token, or a file that contains one"),
+  bootstrapExpect: setting(
+    "bootstrap-expect",
+    count(1, 64),
+    "create a cluster once N nodes, including this one, are up",
+  ),
+  seeds: setting(
+    "seed",
+    repeated("[ID@]HOST:PORT", "host:port, or a node id, @ and host:port", parseSeed),
+    "a node to contact at startup; repeatable",
+  ),
+  discover: setting(
+    "discover",
+    repeated("SOURCE", "mdns, dns:name:port or dns:_service._tcp.name", requireSource),
+    "look for other nodes: mdns, dns:NAME:PORT or dns:_SERVICE._tcp.NAME; repeatable",
+  ),
+  libp2pListen: setting("libp2p-listen", hostPort, "enable DHT discovery, with libp2p listening on this address"),
+  libp2pPeers: setting("libp2p-peer", libp2pPeers, "a bootstrap peer of the DHT; repeatable"),
+  expectPeers: setting(
+    "expect-peers",
+    file,
+    "with --bootstrap-expect: the N nodes, a line each: node id and, unless they find each other, host:port",
+  ),
+  expectSecret: setting(
+    "expect-secret",
+    file,
+    "with --bootstrap-expect: a file with the same secret on all of them, 16 bytes or more",
+  ),
+  operatorKeys: setting(
+    "operator-key",
+    keyFiles,
+    "an operator's public key, for a new cluster that requires operator signatures; repeatable",
+  ),
+  topology: setting(
+    "topology",
+    { value: "NAME", parse: name },
+    "the topology of a new cluster, or its package (default: as many masters as the strategy has voters)",
+  ),
+  topologyPackages: setting(
+    "topology-package",
+    packageNames,
+    "a topology package that this node may load when the cluster switches to it; repeatable",
+  ),
+  minNodes: setting("min-nodes", count(1, 1024), "the minimum number of nodes, if the topology does not fix it"),
+  strategy: setting(
+    "strategy",
+    { value: "NAME|FILE", completes: "file", parse: parseStrategySetting },
+    "timings and number of voters: homelab, solo, datacenter or a file (default: homelab)",
+  ),
+  autopilot: setting(
+    "autopilot",
+    { value: "NAME=VALUE,…", parse: parseAutopilotSetting },
+    "overrides of the strategy's autopilot, such as minQuorum=3,upgradeMigration=false",
+  ),
+  listen: setting("listen", hostPort, `where peers connect (default: ${defaultListen}; port 0 for any)`),
+  advertise: setting("advertise", hostPort, "the address that peers connect to (default: the listen address)"),
+  faceListen: setting("face-listen", hostPort, "where the face's own API listens, for faces that have one"),
+  adminListen: setting(
+    "admin-listen",
+    hostPort,
+    `where /metrics and /healthz are served (default: ${defaultAdminListen})`,
+  ),
+  name: setting(
+    "name",
+    nodeName,
+    "the node's name, unique in the cluster and fixed once it has joined (default: host name and id prefix)",
+  ),
+  faces: setting(
+    "face",
+    { value: "PACKAGE[?SETTING=VALUE]", repeatable: true, parse: parseFaces },
+    "an API to serve here, such as kubernetes?listen=127.0.0.1:6443; repeatable",
+  ),
+  faceMemory: setting(
+    "face-memory",
+    { ...size, parse: parseFaceMemory },
+    "restart faces and controllers beyond this memory (default: a quarter of the machine's, from 256Mi to 4Gi)",
+  ),
+  processes: setting(
+    "processes",
+    choice("MODE", processModes, [true, false]),
+    "let pods start programs that are installed here: on, as an unprivileged user; own-user, also as this node's (default: off)",
+  ),
+  processIds: setting(
+    "process-ids",
+    { value: "RANGE", repeatable: true, parse: idRanges },
+    "user and group ids below 1000 that programs may also run as, such as 33 or 100-999; repeatable",
+  ),
+  diskReserve: setting(
+    "disk-reserve",
+    sizeOrZero,
+    "free disk space below which the node takes no pods and evicts those that fill it; 0 turns this off (default: 200Mi, at most a tenth of the disk)",
+  ),
+  memoryReserve: setting(
+    "memory-reserve",
+    sizeOrZero,
+    "available memory below which the node evicts pods that use more than they request; 0 turns this off (default: 100Mi, at most a tenth of the memory)",
+  ),
+  containers: setting(
+    "containers",
+    { value: "MODE", parse: parseContainers, schema: { anyOf: [pathSchema, { const: false }] } },
+    "container runtime: auto, off or the path of a CRI socket (default: auto, which looks for a socket when run as root on a non-loopback address)",
+  ),
+  podNetwork: setting(
+    "pod-network",
+    choice("MODE", podNetworkModes, [false]),
+    "how pod traffic is routed between nodes (default: auto)",
+  ),
+  podRange: setting(
+    "pod-range",
+    { value: "CIDR", parse: parsePodRange, schema: { type: "string", examples: ["10.244.0.0/16"] } },
+    "network for pod addresses (default: 10.244.0.0/16)",
+  ),
+  cniConfigDir: setting(
+    "cni-config-dir",
+    directory,
+    "directory for the CNI configuration (default: the one that the runtime reports)",
+  ),
+  resolvConf: setting(
+    "resolv-conf",
+    file,
+    "resolver configuration with the upstream servers of cluster DNS (default: the host's)",
+  ),
+  registry: setting(
+    "registry",
+    repeated("ADDRESS", "host:port", address),
+    "serve the container registry here: HTTP on loopback, HTTPS elsewhere; repeatable",
+  ),
+  registryMirrors: setting(
+    "registry-mirror",
+    repeated("HOST[=URL]", "HOST or HOST=URL", requireMirror),
+    "an upstream registry to pull through; repeatable",
+  ),
+  contentQuota: setting("content-quota", size, "disk space for blobs and images (default: 20Gi)"),
+  contentUploadLimit: setting(
+    "content-upload-limit",
+    size,
+    "bytes per second that this node sends to fetching peers (default: no limit)",
+  ),
+  zone: setting("zone", place, "the node's zone, for placement (default: the previous value, else default)"),
+  rack: setting("rack", place, "the node's rack, for rack-aware placement (default: the previous value, else none)"),
+  upgradeVersion: setting(
+    "upgrade-version",
+    version,
+    "the version that upgrade migration compares (default: the version of revoada)",
+  ),
+  historyRevisions: setting(
+    "history-revisions",
+    count(1, 1e9),
+    `how many revisions of the catalog's history are kept at least (default: ${defaultHistoryLimits.keepRevisions})`,
+  ),
+  historySeconds: setting(
+    "history-seconds",
+    count(1, 31_536_000),
+    `how long the catalog's history is kept at least (default: ${defaultHistoryLimits.keepMs / 1000})`,
+  ),
+  stateCheckSeconds: setting(
+    "state-check-seconds",
+    count(1, 604_800),
+    `how often replicas compare state hashes while this node leads (default: ${defaultStateCheckSeconds})`,
+  ),
+  leaseReads: setting(
+    "lease-reads",
+    toggle,
+    "while this node leads, serve reads without a heartbeat round; relies on the clock rates of the masters",
+  ),
+  chainArchiveDir: setting(
+    "chain-archive-dir",
+    directory,
+    "archive old chain blocks here and drop them from the replicas (default: off)",
+  ),
+  chainKeepBlocks: setting(
+    "chain-keep-blocks",
+    count(16, 1e9),
+    `how many sealed blocks to keep when archiving (default: ${defaultKeepBlocks})`,
+  ),
+  logLevel: setting("log-level", choice("LEVEL", logLevels), "the minimum level of log messages"),
 };
+
+export const dataDirectoryFlag: FlagSpec = settings.dataDir.flag;
 
 export type SettingName = keyof Settings;
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { isFabricError, parseNodeId, type NodeId } from "@revoada/fabric";
 import { lockDirectory, makeDirectories, replaceDurably, writeDurably, type DirectoryLock } from "@revoada/fabric/node";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
-import { isNodeName } from "../checks.ts";
+import { nodeNamePattern } from "../checks.ts";
 import { DataUnavailableError, ForeignDirectoryError, NodeFileCorruptError } from "../errors.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
 import { dataPaths, resetMark, type DataPaths } from "./paths.ts";
@@ -98,7 +98,7 @@ export class DataDirectory implements AsyncDisposable {
   /** The node's name. Undefined if it has not been stored, as in a directory of an older release. */
   async readName(): Promise<string | undefined> {
     const name = (await this.#read(this.paths.name))?.toString().trim();
-    if (name === undefined || isNodeName(name)) return name;
+    if (name === undefined || nodeNamePattern.test(name)) return name;
     throw new NodeFileCorruptError(this.paths.name, "it must hold the name of this node");
   }
 
