@@ -8,7 +8,7 @@ import {
   type Transport,
 } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
-import { CommandRefusedError } from "./errors.ts";
+import { refusedForNow } from "./errors.ts";
 
 /** How a node reaches the leader. */
 export interface LeaderLink {
@@ -37,7 +37,7 @@ export async function askLeader<T>(link: LeaderLink, request: LeaderRequest<T>):
   const { protocol, payload, decode, onLeader, signal, timeoutMs } = request;
   if (onLeader !== undefined && link.consensus.status().role === "leader") return onLeader();
   const leader = link.leader();
-  if (leader === undefined) throw new CommandRefusedError("RAFT_NO_QUORUM", "no leader is known", { retryable: true });
+  if (leader === undefined) throw refusedForNow("RAFT_NO_QUORUM", "no leader is known");
   const answer = await link.transport.request(leader, protocol, payload, {
     ...(signal === undefined ? {} : { signal }),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),

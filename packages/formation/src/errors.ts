@@ -113,6 +113,11 @@ export class JoinUnreachableError extends FabricError {
 /** A replicated command that was committed and refused by the machine; nothing changed. The code is the machine's. */
 export class CommandRefusedError extends FabricError {}
 
+/** A refusal that a later attempt, or another leader, may not repeat. */
+export function refusedForNow(code: string, message: string): CommandRefusedError {
+  return new CommandRefusedError(code, message, { retryable: true });
+}
+
 /** An archived segment that reads back differently or does not verify. No blocks were dropped. */
 export class ArchiveBrokenError extends FabricError {
   constructor(place: string, name: string, why: string) {

@@ -14,6 +14,7 @@ export { joinCluster, type Joined, type JoinOptions } from "./join/join.ts";
 export { nameKey, takeoverAfterMs } from "./join/name-rules.ts";
 export type { NodeNames } from "./join/node-names.ts";
 export type { NodeRights } from "./join/node-rights.ts";
+export type { TokenOptions } from "./join/tokens.ts";
 export type { FullRights, FullRightsReason } from "./machine/full-rights.ts";
 export type { Names } from "./machine/names.ts";
 export { defaultHistoryLimits, defaultKeepBlocks } from "./defaults.ts";

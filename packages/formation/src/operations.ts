@@ -13,7 +13,6 @@ import {
   type Formation,
   type FormationCommand,
   type JoinToken,
-  type LimitedRole,
   type Membership,
   type NodeId,
   type OperatorSignature,
@@ -28,8 +27,8 @@ import { unlessAborted } from "@revoada/fabric/util";
 import type { ActiveDeclaration } from "./active-declaration.ts";
 import type { FormationView } from "./chain/formation-view.ts";
 import { ClusterDeclaration } from "./declaration.ts";
-import { deadlineOf } from "./deadline.ts";
-import { CommandRefusedError } from "./errors.ts";
+import { withDeadline } from "./deadline.ts";
+import { refusedForNow } from "./errors.ts";
 import type { DutyReport } from "./duties/duties.ts";
 import {
   describeHealth,
@@ -40,7 +39,7 @@ import {
 } from "./health.ts";
 import type { NodeNames } from "./join/node-names.ts";
 import type { NodeRights } from "./join/node-rights.ts";
-import { createToken, readTokens, revokeToken } from "./join/tokens.ts";
+import { createToken, readTokens, revokeToken, type TokenOptions } from "./join/tokens.ts";
 import { decisionOf, type Decision } from "./machine/decision.ts";
 import { sealEnvelope } from "./machine/envelope.ts";
 import { chainParts, keptRecords } from "./machine/kept-chain.ts";
@@ -104,16 +103,16 @@ export abstract class ClusterOperations {
     return this.face().apply({ ...input, body: stored }, options);
   }
 
-  get(...input: Parameters<Face["get"]>): Promise<StoredResource> {
-    return this.#on((face) => face.get(...input));
+  async get(...input: Parameters<Face["get"]>): Promise<StoredResource> {
+    return this.face().get(...input);
   }
 
-  list(...input: Parameters<Face["list"]>): Promise<ResourceList> {
-    return this.#on((face) => face.list(...input));
+  async list(...input: Parameters<Face["list"]>): Promise<ResourceList> {
+    return this.face().list(...input);
   }
 
-  delete(...input: Parameters<Face["delete"]>): Promise<{ readonly revision: Revision }> {
-    return this.#on((face) => face.delete(...input));
+  async delete(...input: Parameters<Face["delete"]>): Promise<{ readonly revision: Revision }> {
+    return this.face().delete(...input);
   }
 
   watch(...input: Parameters<Face["watch"]>): AsyncIterable<ResourceWatchEvent> {
@@ -124,8 +123,8 @@ export abstract class ClusterOperations {
     return this.face().snapshot(...input);
   }
 
-  restore(...input: Parameters<Face["restore"]>): Promise<Revision> {
-    return this.#on((face) => face.restore(...input));
+  async restore(...input: Parameters<Face["restore"]>): Promise<Revision> {
+    return this.face().restore(...input);
   }
 
   /** The health of the cluster as this node sees it, and of this node. */
@@ -195,7 +194,7 @@ export abstract class ClusterOperations {
 
   /** Why a command of the chain was made, as far as this node keeps that: replicas do, for the last 4,096 generations. */
   decisionOf(command: Pick<FormationCommand, "baseGeneration" | "decisionHash">): Decision | undefined {
-    const { store } = this.#view();
+    const { store } = this.running();
     return decisionOf(store, command, (bytes) => this.#layers.attestor.hash(bytes));
   }
 
@@ -208,15 +207,9 @@ export abstract class ClusterOperations {
    * The parts of the chain. A node with a replica has everything that is committed; others have the sealed part, without cosignatures. Where blocks
    * were archived and dropped, hops and a checkpoint replace them.
    */
-  chainParts(): {
-    readonly genesis: Uint8Array;
-    readonly base?: { readonly hops: readonly Uint8Array[]; readonly checkpoint: Uint8Array };
-    readonly blocks: readonly Uint8Array[];
-    readonly seals: readonly Uint8Array[];
-    readonly cosignatures?: readonly Uint8Array[];
-  } {
-    const { machine, store, origin, formationView, holdsReplica } = this.#view();
-    return holdsReplica && machine.formation.state !== undefined
+  chainParts(): ReturnType<FormationView["parts"]> & { readonly cosignatures?: readonly Uint8Array[] } {
+    const { machine, store, origin, formationView } = this.running();
+    return this.replica().holdsReplica() && machine.formation.state !== undefined
       ? { genesis: origin.genesis.bytes, ...chainParts(store) }
       : formationView.parts();
   }
@@ -232,15 +225,7 @@ export abstract class ClusterOperations {
    * They are restricted by the layers' `nodePolicy`, unless `fullRights` is set.
    * `material`, 48 secret bytes, makes a token that others with the same bytes can make too; random by default.
    */
-  async createToken(options: {
-    readonly ttlMs: number;
-    readonly uses: number;
-    readonly label?: string;
-    readonly limitedTo?: LimitedRole;
-    readonly fullRights?: boolean;
-    readonly material?: Uint8Array;
-    readonly signal?: AbortSignal;
-  }): Promise<JoinToken> {
+  async createToken(options: TokenOptions): Promise<JoinToken> {
     return createToken(this.running(), this.#layers, options);
   }
 
@@ -403,12 +388,6 @@ export abstract class ClusterOperations {
     return formation.operators === undefined ? { head, sealed } : { head, sealed, operatorSigned };
   }
 
-  #view() {
-    const running = this.running();
-    const { machine, store, origin, formationView } = running;
-    return { machine, store, origin, formationView, holdsReplica: running.holdsReplica() };
-  }
-
   #healthInput(): HealthInput {
     const running = this.running();
     return {
@@ -440,20 +419,7 @@ export abstract class ClusterOperations {
     work: (signal: AbortSignal) => Promise<T>,
     late: { readonly code: string; readonly message: string } = { code: "RAFT_NO_QUORUM", message: "nobody decided" },
   ): Promise<T> {
-    const { signal, clear } = deadlineOf(
-      this.#layers.clock,
-      timeoutMs,
-      () => new CommandRefusedError(late.code, `${late.message} within ${timeoutMs} ms`, { retryable: true }),
-    );
-    try {
-      return await unlessAborted(work(signal), signal);
-    } finally {
-      clear();
-    }
-  }
-
-  /** Makes calls on a stopped cluster reject instead of throwing synchronously. */
-  async #on<T>(call: (face: Face) => Promise<T>): Promise<T> {
-    return call(this.face());
+    const timeout = () => refusedForNow(late.code, `${late.message} within ${timeoutMs} ms`);
+    return withDeadline(this.#layers.clock, timeoutMs, timeout, (signal) => unlessAborted(work(signal), signal));
   }
 }

@@ -28,7 +28,7 @@ import { DiskSpace } from "./disk-space.ts";
 import { Duties } from "./duties/duties.ts";
 import { LogLeadership } from "./duties/leadership.ts";
 import { apiDuty, storeDuty } from "./duties/own-duties.ts";
-import { CommandRefusedError, OperatorKeysError } from "./errors.ts";
+import { OperatorKeysError, refusedForNow } from "./errors.ts";
 import { FormationFollower } from "./formation-follower.ts";
 import { JoinServer } from "./join/join-server.ts";
 import { NodeNames } from "./join/node-names.ts";
@@ -45,7 +45,6 @@ import { ApprovalServer } from "./operator/approval-server.ts";
 import { DepartureServer } from "./operator/departure-server.ts";
 import { OrderServer } from "./operator/order-server.ts";
 import { SuccessionServer } from "./operator/succession-server.ts";
-import type { OperatorTools } from "./operator/tools.ts";
 import type { CatalogLayer, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
@@ -74,6 +73,16 @@ const minDutyLeaseMs = 3_000;
 const minRevocableLeaseMs = 10_000;
 /** A takeover needs one lease and a few writes. Health allows this many leases for it. */
 const takeoverLeases = 4;
+
+/** What the parts of a member have in common. Each part's options name those that it uses. */
+interface CommonParts
+  extends
+    Pick<ClusterLayers, "attestor" | "clock" | "random">,
+    Pick<RunningCluster, "transport" | "store" | "machine"> {
+  readonly self: NodeId;
+  readonly genesis: Genesis;
+  readonly logger: Logger;
+}
 
 /** The runtime state of a cluster. Layers are built in order and released in reverse. */
 export class RunningCluster {
@@ -112,7 +121,7 @@ export class RunningCluster {
   /** The declaration that the layers were built with. */
   readonly #started: ClusterDeclaration;
   readonly layers: ClusterLayers;
-  readonly #logger: Logger;
+  readonly #common: CommonParts;
   readonly #abort = new AbortController();
   #stalls: StallDetector | undefined;
   readonly #follower: FormationFollower;
@@ -136,13 +145,9 @@ export class RunningCluster {
   }
 
   private constructor(
-    parts: {
+    parts: Pick<RunningCluster, "layers" | "origin" | "store" | "transport"> & {
       readonly declaration: ClusterDeclaration;
-      readonly layers: ClusterLayers;
       readonly factory: FaceFactory;
-      readonly origin: ClusterOrigin;
-      readonly store: MachineStore;
-      readonly transport: Transport;
     },
     stack: ReleaseStack,
   ) {
@@ -153,16 +158,22 @@ export class RunningCluster {
     };
     this.#started = declaration;
     this.layers = layers;
-    this.#logger = layers.logger ?? silentLogger;
     this.origin = origin;
     this.store = store;
     this.transport = transport;
     const catalogLayer = layers.catalog();
-    const { attestor, clock } = layers;
+    const { attestor, clock, random, freeBytes, policies, logger = silentLogger, metrics = silentMetrics } = layers;
+    const { genesis } = origin;
+    const machine = new ClusterMachine({
+      store,
+      attestor,
+      clusterId: genesis.clusterId,
+      catalog: catalogLayer.machine,
+    });
+    this.machine = machine;
+    this.#common = { self: attestor.identity.id, attestor, genesis, transport, store, machine, clock, random, logger };
     this.activeDeclaration = this.#createActiveDeclaration();
     this.#follower = this.#createFollower();
-    const { genesis } = origin;
-    this.machine = new ClusterMachine({ store, attestor, clusterId: genesis.clusterId, catalog: catalogLayer.machine });
     this.consensus = layers.consensus({
       declaration,
       genesis,
@@ -175,30 +186,29 @@ export class RunningCluster {
     stack.defer(() => this.consensus.shutdown());
     this.formationView = stopped(this.#createFormationView());
     this.removal = stopped(this.#createRemovalNotice());
-    this.disk = this.#createDiskSpace();
+    this.disk = freeBytes && new DiskSpace({ freeBytes, clock, logger });
     stack.defer(() => this.disk?.stop());
     this.membership = this.#createMembership();
     stack.defer(() => this.membership.shutdown());
     this.sealer = stopped(this.#createSealer());
-    const { formationView } = this;
-    this.time = stopped(this.#createClockCheck());
-    this.loop = this.#createLoop();
-    const tools = this.#operatorTools();
-    const serverOptions = { ...tools, leader: () => this.#leader() };
-    this.names = stopped(new NodeNames({ ...serverOptions, formationView }));
-    const rights = new NodeRights({ ...tools, formationView, names: this.names, policy: layers.nodePolicy });
-    this.rights = rights;
-    stopped(new JoinServer({ ...tools, store, formationView, genesis, names: this.names, rights }));
-    this.orders = stopped(new OrderServer(serverOptions));
-    this.approvals = stopped(new ApprovalServer({ ...serverOptions, isRestricted: (id) => rights.isRestricted(id) }));
-    this.successions = stopped(new SuccessionServer({ ...serverOptions, formationView }));
-    this.departures = stopped(new DepartureServer({ ...serverOptions, formationView }));
+    const { consensus, membership, formationView, activeDeclaration, sealer } = this;
+    const shared = { ...this.#common, consensus, membership, formationView, activeDeclaration, sealer };
+    this.time = stopped(new ClockCheck({ ...shared, metrics }));
+    this.loop = new FormationLoop({ ...shared, time: this.time, policies });
+    const tools = { ...shared, loop: this.loop, leader: () => this.#leader() };
+    this.names = stopped(new NodeNames(tools));
+    this.rights = new NodeRights({ ...tools, names: this.names, policy: layers.nodePolicy });
+    stopped(new JoinServer({ ...tools, names: this.names, rights: this.rights }));
+    this.orders = stopped(new OrderServer(tools));
+    this.approvals = stopped(new ApprovalServer({ ...tools, isRestricted: (id) => this.rights.isRestricted(id) }));
+    this.successions = stopped(new SuccessionServer(tools));
+    this.departures = stopped(new DepartureServer(tools));
     this.archiver = this.#createArchiver();
     this.proofs = stopped(this.#createProofs());
     this.catalog = this.#createCatalog(catalogLayer, stack);
     this.sharedCatalog = this.#shareCatalog(stack);
     const [{ face }, { catalog }] = [declaration, this];
-    this.localFace = parts.factory.create({ face, catalog, formats: layers.formats, clock, logger: this.#logger });
+    this.localFace = parts.factory.create({ face, catalog, formats: layers.formats, clock, logger });
     stack.defer(() => this.localFace[Symbol.asyncDispose]());
     this.remoteFace = layers.remoteFace?.({ transport, replicas: () => this.#replicas() });
     this.duties = this.#createDuties();
@@ -207,12 +217,11 @@ export class RunningCluster {
   }
 
   #createActiveDeclaration(): ActiveDeclaration {
-    const { attestor, declarations, onDeclared } = this.layers;
+    const { declarations, onDeclared } = this.layers;
     return new ActiveDeclaration({
+      ...this.#common,
       declaration: this.#started,
       understand: declarations ?? understandBuiltIn,
-      attestor,
-      logger: this.#logger,
       onAdopted: () => {
         // A declaration resolved too late applies at the next start.
         if (this.#abort.signal.aborted) return;
@@ -224,14 +233,11 @@ export class RunningCluster {
   }
 
   #createFollower(): FormationFollower {
-    const { transport, activeDeclaration } = this;
     return new FormationFollower({
-      self: this.layers.attestor.identity.id,
-      transport,
-      activeDeclaration,
+      ...this.#common,
+      activeDeclaration: this.activeDeclaration,
       membership: () => this.membership,
       formationView: () => this.formationView,
-      logger: this.#logger,
       onChange: () => {
         this.removal.isRemoved();
         this.#replicaChanged();
@@ -260,19 +266,11 @@ export class RunningCluster {
   }
 
   #createFormationView(): FormationView {
-    const { attestor, clock, random } = this.layers;
-    const { transport, machine, store, origin } = this;
+    const { origin } = this;
     return new FormationView(
       {
-        attestor,
-        transport,
-        machine,
-        store,
-        genesis: origin.genesis,
+        ...this.#common,
         recoveries: origin.recoveries ?? [],
-        clock,
-        random,
-        logger: this.#logger,
         cadenceMs: () => this.activeDeclaration.current.strategy.reconciliationCadenceMs,
         isCurrent: () => this.#usesReplica() && this.consensus.status().quorum,
         onChange: () => this.#follower.follow(),
@@ -282,7 +280,7 @@ export class RunningCluster {
           this.removal
             .ask(member)
             .catch((error: unknown) =>
-              this.#logger.debug("a member did not say whether this node was removed", { error: String(error) }),
+              this.#common.logger.debug("a member did not say whether this node was removed", { error: String(error) }),
             );
         },
       },
@@ -291,17 +289,7 @@ export class RunningCluster {
   }
 
   #createRemovalNotice(): RemovalNotice {
-    return new RemovalNotice({
-      transport: this.transport,
-      self: this.layers.attestor.identity.id,
-      tombstones: () => this.formationView.formation().tombstones,
-      logger: this.#logger,
-    });
-  }
-
-  #createDiskSpace(): DiskSpace | undefined {
-    const { freeBytes, clock } = this.layers;
-    return freeBytes === undefined ? undefined : new DiskSpace({ freeBytes, clock, logger: this.#logger });
+    return new RemovalNotice({ ...this.#common, tombstones: () => this.formationView.formation().tombstones });
   }
 
   /** A node must be able to return to the previous release until the last node is upgraded. */
@@ -334,49 +322,11 @@ export class RunningCluster {
   }
 
   #createSealer(): Sealer {
-    const { attestor, clock } = this.layers;
-    const { transport, machine, store } = this;
     return new Sealer({
-      attestor,
-      transport,
-      machine,
-      store,
+      ...this.#common,
       propose: (command, options) => this.consensus.propose(command, options),
-      clock,
-      logger: this.#logger,
       signTimeoutMs: 4 * this.#started.strategy.consensus.electionTimeoutMs,
     });
-  }
-
-  #createClockCheck(): ClockCheck {
-    const { clock, metrics = silentMetrics } = this.layers;
-    const { transport, consensus } = this;
-    return new ClockCheck({ transport, consensus, clock, metrics, logger: this.#logger });
-  }
-
-  #createLoop(): FormationLoop {
-    const { attestor, clock, policies } = this.layers;
-    const { activeDeclaration, consensus, membership, machine, store, sealer, time } = this;
-    const layers = { attestor, consensus, membership, machine, store, sealer, clock, time };
-    const parts = { ...layers, activeDeclaration, logger: this.#logger };
-    return new FormationLoop({ ...parts, ...(policies === undefined ? {} : { policies }) });
-  }
-
-  #operatorTools(): OperatorTools & { readonly transport: Transport } {
-    const { attestor, clock } = this.layers;
-    const { transport, consensus, membership, machine, loop, sealer, activeDeclaration } = this;
-    return {
-      attestor,
-      transport,
-      consensus,
-      membership,
-      machine,
-      loop,
-      sealer,
-      activeDeclaration,
-      clock,
-      logger: this.#logger,
-    };
   }
 
   #leader(): NodeId | undefined {
@@ -384,9 +334,9 @@ export class RunningCluster {
   }
 
   #createArchiver(): ChainArchiver {
-    const { attestor, clock } = this.layers;
+    const { clock } = this.layers;
     return new ChainArchiver({
-      ...{ attestor, store: this.store, logger: this.#logger, machine: this.machine },
+      ...this.#common,
       propose: (command, options) => this.consensus.propose(command, options),
       holdsReplica: () => this.holdsReplica(),
       pause: () => sleep(1, { clock }),
@@ -394,20 +344,16 @@ export class RunningCluster {
   }
 
   #createProofs(): AdmissionProofs {
-    const { clock, random, attestor } = this.layers;
-    const { transport, formationView, origin } = this;
+    const { formationView } = this;
     return new AdmissionProofs({
-      transport,
+      ...this.#common,
       formationView,
-      clusterId: origin.genesis.clusterId,
-      clock,
-      random,
-      logger: this.#logger,
+      clusterId: formationView.clusterId,
       cadenceMs: () => this.activeDeclaration.current.strategy.reconciliationCadenceMs,
       unheard: () => {
         const { members } = this.membership.view();
         return [...formationView.formation().nodes.keys()].filter(
-          (id) => id !== attestor.identity.id && members.get(id)?.status !== "alive",
+          (id) => id !== this.#common.self && members.get(id)?.status !== "alive",
         );
       },
       shows: () => this.holdsReplica(),
@@ -422,7 +368,7 @@ export class RunningCluster {
     await transport.start();
     await membership.start();
     const holdsReplica = (): boolean => this.holdsReplica();
-    void followMembers({ membership, transport, holdsReplica, logger: this.#logger, signal: this.#abort.signal });
+    void followMembers({ ...this.#common, membership, holdsReplica, signal: this.#abort.signal });
     stack.defer(
       machine.onApplied(() => {
         this.#follower.follow();
@@ -431,14 +377,8 @@ export class RunningCluster {
     );
     stack.defer(consensus.onChange((status) => this.#consensusChanged(status)));
     await consensus.start(machine);
-    await proposeGenesis({
-      self: this.layers.attestor.identity.id,
-      origin: this.origin,
-      electionTimeoutMs: this.#started.strategy.consensus.electionTimeoutMs,
-      machine,
-      consensus,
-      logger: this.#logger,
-    });
+    const { electionTimeoutMs } = this.#started.strategy.consensus;
+    await proposeGenesis({ ...this.#common, origin: this.origin, electionTimeoutMs, consensus });
     loop.start();
     stack.defer(() => loop.stop());
     this.sealer.start(
@@ -446,9 +386,7 @@ export class RunningCluster {
       () => consensus.status().role === "leader",
     );
     // Peers that wait for the renewal of a lease get this reason, and retry on the next leader.
-    stack.defer(() =>
-      this.#abort.abort(new CommandRefusedError("RAFT_NOT_LEADER", "this node is shutting down", { retryable: true })),
-    );
+    stack.defer(() => this.#abort.abort(refusedForNow("RAFT_NOT_LEADER", "this node is shutting down")));
     await this.localFace.start();
     stack.defer(() => this.localFace.shutdown());
     await this.remoteFace?.start();
@@ -456,16 +394,14 @@ export class RunningCluster {
     if (withdraw !== undefined) stack.defer(withdraw);
     this.duties?.start();
     stack.defer(() => this.duties?.stop());
-    const { stateCheck, clock } = this.layers;
-    const check =
-      stateCheck && new StateCheck({ ...stateCheck, machine, consensus, membership, clock, logger: this.#logger });
+    const { stateCheck } = this.layers;
+    const check = stateCheck && new StateCheck({ ...this.#common, ...stateCheck, consensus, membership });
     stack.defer(() => check?.stop());
     this.#stalls = new StallDetector({
+      ...this.#common,
       consensus,
       hasOtherLeader: () => ![undefined, transport.localId].includes(this.#leader()),
       onChange: () => this.#replicaChanged(),
-      clock,
-      logger: this.#logger,
     });
     this.#stalls.start();
     stack.defer(() => this.#stalls?.stop());
@@ -505,9 +441,10 @@ export class RunningCluster {
 
   /** Undefined if the layers have no duties. */
   #createDuties(): Duties | undefined {
-    const { duties, attestor, clock, metrics } = this.layers;
+    const { duties, attestor, metrics } = this.layers;
     if (duties === undefined) return undefined;
     return new Duties({
+      ...this.#common,
       duties: [apiDuty(() => this.localFace), storeDuty(this.consensus), ...duties],
       node: attestor.identity.id,
       catalog: this.catalog,
@@ -515,8 +452,6 @@ export class RunningCluster {
       formation: () => this.formationView.formation(),
       holdsReplica: () => this.#usesReplica(),
       chain: this.archiver,
-      clock,
-      logger: this.#logger,
       metrics,
       leaseTtlMs: this.#dutyLeaseMs(),
       revocableLeaseTtlMs: Math.max(minRevocableLeaseMs, this.#dutyLeaseMs()),
@@ -535,14 +470,13 @@ export class RunningCluster {
         ? machine.formation.state?.formed === true && consensus.status().quorum
         : [...formationView.formation().nodes.values()].some(({ role }) => role === "master");
     return new HealthWatch({
+      ...this.#common,
       consensus,
       membership,
       formation: () => formationView.formation(),
       expectedDuties: () => (duties !== undefined && areDutiesDue() ? duties.names() : []),
       takeoverMs: takeoverLeases * this.#dutyLeaseMs(),
       forkedLog: this.layers.forkedLog,
-      clock: this.layers.clock,
-      logger: this.#logger,
     });
   }
 

@@ -13,8 +13,8 @@ import {
 } from "@revoada/fabric";
 import { unlessAborted } from "@revoada/fabric/util";
 import { encodeCanonical, openMessage } from "../codec.ts";
-import { deadlineOf } from "../deadline.ts";
-import { CommandRefusedError } from "../errors.ts";
+import { withDeadline } from "../deadline.ts";
+import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { encodeKnown, takeKnown, type FormationView } from "./formation-view.ts";
 import type { KnownUpTo } from "../machine/kept-chain.ts";
@@ -73,8 +73,7 @@ export class AdmissionProofs {
   /** Sends one node the chain. Resolves with the number of stretches that it took: 0 where it knew this node or wanted none. */
   async show(peer: NodeId): Promise<number> {
     const { transport, formationView, clusterId, clock } = this.#options;
-    const { signal, clear } = deadlineOf(clock, proofTimeoutMs, timedOut);
-    try {
+    return withDeadline(clock, proofTimeoutMs, timedOut, async (signal) => {
       const stream = await transport.open(peer, protocols.proof, { signal });
       return await this.#within(stream, signal, async () => {
         let shown = 0;
@@ -89,9 +88,7 @@ export class AdmissionProofs {
         await stream.close();
         return shown;
       });
-    } finally {
-      clear();
-    }
+    });
   }
 
   async #within<T>(stream: Duplex, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
@@ -113,17 +110,17 @@ export class AdmissionProofs {
       await stream.close();
       return;
     }
-    const { signal, clear } = deadlineOf(clock, proofTimeoutMs, timedOut);
     this.#receiving += 1;
     try {
-      await this.#within(stream, signal, () => this.#receive(stream));
+      await withDeadline(clock, proofTimeoutMs, timedOut, (signal) =>
+        this.#within(stream, signal, () => this.#receive(stream)),
+      );
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       const fields = { peer: shortId(stream.peer), reason };
       this.#lines.write("warn", "invalid admission proof", stream.peer, fields);
     } finally {
       this.#receiving -= 1;
-      clear();
     }
   }
 
@@ -172,9 +169,7 @@ export class AdmissionProofs {
 }
 
 function timedOut(): CommandRefusedError {
-  return new CommandRefusedError("CHAIN_PROOF_TIMEOUT", `an admission proof took more than ${proofTimeoutMs} ms`, {
-    retryable: true,
-  });
+  return refusedForNow("CHAIN_PROOF_TIMEOUT", `an admission proof took more than ${proofTimeoutMs} ms`);
 }
 
 function knownOf(message: Uint8Array): KnownUpTo {

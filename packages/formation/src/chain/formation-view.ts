@@ -132,7 +132,7 @@ export class FormationView {
     if (peer === undefined) return;
     const request = encodeKnown(this.#known());
     try {
-      this.#take(await transport.request(peer, protocols.chain, request, { timeoutMs: 2000 }));
+      this.takeShown(await transport.request(peer, protocols.chain, request, { timeoutMs: 2000 }));
     } catch (error) {
       if (isFabricError(error, "TRANSPORT_NOT_ADMITTED") && !this.#stopped) this.#options.onRefused(peer);
       throw error;
@@ -167,7 +167,10 @@ export class FormationView {
 
   /** Takes the next part of the sealed chain from an untrusted peer, continuing from {@link proven}. Throws `CHAIN_INVALID`. */
   takeShown(answer: Uint8Array): void {
-    this.#take(answer);
+    const records = decodeAnswer(answer);
+    if (records.length === 0 || this.#stopped) return;
+    this.#adopt(records);
+    this.#options.onChange();
   }
 
   /** Takes a piece of the sealed chain from this node's own store. True if there was one. */
@@ -284,13 +287,6 @@ export class FormationView {
     }
     condense();
     return hops;
-  }
-
-  #take(answer: Uint8Array): void {
-    const records = decodeAnswer(answer);
-    if (records.length === 0 || this.#stopped) return;
-    this.#adopt(records);
-    this.#options.onChange();
   }
 
   #adopt(records: readonly ChainRecord[]): void {

@@ -15,7 +15,7 @@ import {
 } from "@revoada/fabric";
 import { sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
-import { CommandRefusedError, SealIncompleteError } from "../errors.ts";
+import { CommandRefusedError, refusedForNow, SealIncompleteError } from "../errors.ts";
 import { sealEnvelope } from "../machine/envelope.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import type { ClusterMachine } from "../machine/machine.ts";
@@ -133,9 +133,7 @@ export class Sealer {
     const { voters } = state.sealing;
     const own = attestor.signHead(state.genesis.clusterId, state.head);
     if (!voters.includes(self)) {
-      throw new CommandRefusedError("CLUSTER_NOT_A_VOTER", "this node may not seal the head", {
-        retryable: true,
-      });
+      throw refusedForNow("CLUSTER_NOT_A_VOTER", "this node may not seal the head");
     }
     const signatures = [own];
     const needed = Math.floor(voters.length / 2) + 1;

@@ -3,7 +3,6 @@ import {
   isFabricError,
   type ArchiveOrder,
   type ArchiveSink,
-  type Clock,
   type Duty,
   type DutyChain,
   type DutyContext,
@@ -53,9 +52,9 @@ export function controllersDuty(limits: HistoryLimits = {}, chain?: ChainLimits)
     // A late compaction repeats what its successor would do, and the state machine checks every drop of blocks.
     revokeOnEviction: true,
     start: async (context) => {
-      const history = new HistoryController(context, keepRevisions, keepMs);
+      const history = compactHistory(context, keepRevisions, keepMs);
       if (chain === undefined || context.chain === undefined) return history;
-      const archive = new ChainController(context, context.chain, { sink: chain.sink, keepBlocks });
+      const archive = archiveChain(context, context.chain, { sink: chain.sink, keepBlocks });
       return {
         async [Symbol.asyncDispose](): Promise<void> {
           await Promise.all([history[Symbol.asyncDispose](), archive[Symbol.asyncDispose]()]);
@@ -65,111 +64,66 @@ export function controllersDuty(limits: HistoryLimits = {}, chain?: ChainLimits)
   };
 }
 
+/** Runs `step` after `firstMs`, and again after each pause that it resolves with. Disposal waits for a running step. */
+function repeat({ clock, signal }: DutyContext, firstMs: number, step: () => Promise<number>): AsyncDisposable {
+  let cancel: (() => void) | undefined;
+  let working: Promise<void> | undefined;
+  const schedule = (afterMs: number): void => {
+    if (!signal.aborted) cancel = clock.schedule(afterMs, () => void (working = step().then(schedule)));
+  };
+  schedule(firstMs);
+  return {
+    async [Symbol.asyncDispose]() {
+      cancel?.();
+      await working;
+    },
+  };
+}
+
 /** Puts one segment after another away, for as long as there are full ones. */
-class ChainController implements AsyncDisposable {
-  readonly #context: DutyContext;
-  readonly #chain: DutyChain;
-  readonly #order: ArchiveOrder;
-  #cancel: () => void = () => undefined;
-  #working: Promise<void> | undefined;
-
-  constructor(context: DutyContext, chain: DutyChain, order: ArchiveOrder) {
-    this.#context = context;
-    this.#chain = chain;
-    this.#order = order;
-    this.#schedule(chainLookMs);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#cancel();
-    await this.#working;
-  }
-
-  #schedule(afterMs: number): void {
-    const { signal, clock } = this.#context;
-    if (signal.aborted) return;
-    this.#cancel = clock.schedule(afterMs, () => {
-      this.#working = this.#archive()
-        .then((nextMs) => this.#schedule(nextMs))
-        .finally(() => {
-          this.#working = undefined;
-        });
-    });
-  }
-
-  /** Resolves with when to look again. */
-  async #archive(): Promise<number> {
-    const { signal, logger, metrics } = this.#context;
+function archiveChain(context: DutyContext, chain: DutyChain, order: ArchiveOrder): AsyncDisposable {
+  const { signal, logger, metrics } = context;
+  return repeat(context, chainLookMs, async () => {
     try {
-      const segment = await this.#chain.archive(this.#order, { signal });
+      const segment = await chain.archive(order, { signal });
       if (segment !== undefined)
         metrics.count("revoada_cluster_chain_archived_blocks_total", segment.last - segment.first + 1);
       return chainLookMs;
     } catch (error) {
       if (signal.aborted) return chainRetryMs;
       metrics.count("revoada_cluster_chain_archive_failures_total");
-      logger.warn("archiving failed, blocks are kept", { place: this.#order.sink.place, error: String(error) });
+      logger.warn("archiving failed, blocks are kept", { place: order.sink.place, error: String(error) });
       return chainRetryMs;
     }
-  }
+  });
 }
 
-class HistoryController implements AsyncDisposable {
-  readonly #context: DutyContext;
-  readonly #clock: Clock;
-  readonly #keepRevisions: number;
-  readonly #keepMs: number;
-  readonly #everyMs: number;
+function compactHistory(context: DutyContext, keepRevisions: number, keepMs: number): AsyncDisposable {
+  const { catalog, clock, signal } = context;
+  const everyMs = Math.min(maxLookMs, Math.max(minLookMs, Math.floor(keepMs / 10)));
   /** When which revision was the newest, oldest first. */
-  #seen: { readonly atMs: number; readonly revision: number }[] = [];
-  #cancel: () => void = () => undefined;
-  #working: Promise<void> | undefined;
+  let seen = [{ atMs: clock.monotonicMs(), revision: catalog.revision() }];
+  return repeat(context, everyMs, async () => {
+    if (signal.aborted) return everyMs;
+    const nowMs = clock.monotonicMs();
+    seen.push({ atMs: nowMs, revision: catalog.revision() });
+    const old = seen.findLastIndex(({ atMs }) => atMs <= nowMs - keepMs);
+    seen = seen.slice(Math.max(0, old));
+    const aged = old < 0 ? 0 : (seen[0]?.revision ?? 0);
+    const floor = Math.min(aged, catalog.revision() - keepRevisions);
+    if (floor > catalog.compactedRevision()) await compact(context, floor as Revision);
+    return everyMs;
+  });
+}
 
-  constructor(context: DutyContext, keepRevisions: number, keepMs: number) {
-    this.#context = context;
-    this.#clock = context.clock;
-    this.#keepRevisions = keepRevisions;
-    this.#keepMs = keepMs;
-    this.#everyMs = Math.min(maxLookMs, Math.max(minLookMs, Math.floor(keepMs / 10)));
-    this.#look();
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#cancel();
-    await this.#working;
-  }
-
-  #schedule(): void {
-    if (this.#context.signal.aborted) return;
-    this.#cancel = this.#clock.schedule(this.#everyMs, () => this.#look());
-  }
-
-  #look(): void {
-    const { catalog, signal } = this.#context;
+async function compact({ catalog, signal, logger, metrics }: DutyContext, floor: Revision): Promise<void> {
+  try {
+    await catalog.compact(floor, { signal });
+    metrics.count("revoada_cluster_compactions_total");
+    logger.info("compacted history", { revision: floor });
+  } catch (error) {
     if (signal.aborted) return;
-    const nowMs = this.#clock.monotonicMs();
-    this.#seen.push({ atMs: nowMs, revision: catalog.revision() });
-    const old = this.#seen.findLastIndex(({ atMs }) => atMs <= nowMs - this.#keepMs);
-    this.#seen = this.#seen.slice(Math.max(0, old));
-    const aged = old < 0 ? 0 : (this.#seen[0]?.revision ?? 0);
-    const floor = Math.min(aged, catalog.revision() - this.#keepRevisions);
-    if (floor <= catalog.compactedRevision()) return this.#schedule();
-    this.#working = this.#compact(floor as Revision).finally(() => {
-      this.#working = undefined;
-      this.#schedule();
-    });
-  }
-
-  async #compact(floor: Revision): Promise<void> {
-    const { catalog, signal, logger, metrics } = this.#context;
-    try {
-      await catalog.compact(floor, { signal });
-      metrics.count("revoada_cluster_compactions_total");
-      logger.info("compacted history", { revision: floor });
-    } catch (error) {
-      if (signal.aborted) return;
-      if (isFabricError(error, "CATALOG_FENCED", "DUTY_LOST")) logger.info("compaction skipped: lease lost", {});
-      else logger.warn("compaction failed", { revision: floor, error: String(error) });
-    }
+    if (isFabricError(error, "CATALOG_FENCED", "DUTY_LOST")) logger.info("compaction skipped: lease lost", {});
+    else logger.warn("compaction failed", { revision: floor, error: String(error) });
   }
 }

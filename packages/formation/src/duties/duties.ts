@@ -60,7 +60,7 @@ export class Duties {
   /** Throws `FABRIC_INVALID_VALUE` for names that are malformed or taken, `CATALOG_LEASES_UNSUPPORTED` for singletons without leases. */
   constructor(options: DutiesOptions) {
     this.#options = options;
-    const { duties, node, catalog, chain, clock, logger, leaseTtlMs, metrics = silentMetrics } = options;
+    const { duties, node, catalog, leaseTtlMs, metrics = silentMetrics } = options;
     const names = new Set<string>();
     for (const { name, kind } of duties) {
       if (names.has(parseDutyName(name))) throw new InvalidValueError("duty", name, "a name that no other duty has");
@@ -70,12 +70,8 @@ export class Duties {
     this.#runners = duties.map(
       (duty) =>
         new DutyRunner({
+          ...options,
           duty,
-          node,
-          catalog,
-          chain,
-          clock,
-          logger,
           metrics,
           leaseTtlMs: duty.revokeOnEviction === true ? (options.revocableLeaseTtlMs ?? leaseTtlMs) : leaseTtlMs,
           standing: () => (options.holdsReplica() ? dutyStanding(options.formation(), node) : "none"),

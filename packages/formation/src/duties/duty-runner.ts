@@ -22,7 +22,7 @@ export interface DutyRunnerOptions {
   readonly duty: Duty;
   readonly node: NodeId;
   readonly catalog: Catalog;
-  readonly chain: Pick<ChainArchiver, "archive"> | undefined;
+  readonly chain?: Pick<ChainArchiver, "archive"> | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;

@@ -7,7 +7,7 @@ import {
   type Term,
 } from "@revoada/fabric";
 import { askLeader, type LeaderLink } from "../ask-leader.ts";
-import { CommandRefusedError } from "../errors.ts";
+import { refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 
 export interface LogLeadershipOptions extends LeaderLink {
@@ -18,7 +18,7 @@ const defaultTimeoutMs = 5_000;
 
 /** This node is not the leader, or ceased to be during the confirmation. Retryable. */
 function notLeader(): FabricError {
-  return new CommandRefusedError("RAFT_NOT_LEADER", "this node does not lead", { retryable: true });
+  return refusedForNow("RAFT_NOT_LEADER", "this node does not lead");
 }
 
 /** Leadership information for leases, taken from consensus. */

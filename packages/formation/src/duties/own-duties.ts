@@ -1,5 +1,5 @@
 import type { Consensus, Duty, Face } from "@revoada/fabric";
-import { CommandRefusedError } from "../errors.ts";
+import { refusedForNow } from "../errors.ts";
 
 /** These duties only publish that another part of the node works, so there is nothing to stop. */
 const nothing: AsyncDisposable = { async [Symbol.asyncDispose]() {} };
@@ -14,10 +14,7 @@ export function apiDuty(face: () => Face): Duty {
     kind: "everywhere-on-masters",
     async start() {
       const { manifest } = face();
-      if (!face().isRunning())
-        throw new CommandRefusedError("FACE_NOT_RUNNING", `the face ${manifest.face.name} does not run`, {
-          retryable: true,
-        });
+      if (!face().isRunning()) throw refusedForNow("FACE_NOT_RUNNING", `the face ${manifest.face.name} does not run`);
       return nothing;
     },
   };

@@ -1,29 +1,20 @@
 import {
-  type Clock,
   type ClusterId,
-  type Consensus,
   type Duplex,
   type Genesis,
   InvalidValueError,
   isFabricError,
-  type Logger,
   type MachineStore,
-  type Membership,
-  type Messenger,
   RepeatedLines,
   shortId,
-  type TokenAttestor,
 } from "@revoada/fabric";
 import { askLeader } from "../ask-leader.ts";
-import type { FormationView } from "../chain/formation-view.ts";
-import type { Sealer } from "../chain/sealer.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
-import { deadlineOf } from "../deadline.ts";
+import { withDeadline } from "../deadline.ts";
 import { JoinRefusedError } from "../errors.ts";
-import type { FormationLoop } from "../loop/formation-loop.ts";
-import type { ClusterMachine } from "../machine/machine.ts";
 import { parseNodeName } from "../machine/names.ts";
 import { readToken, tokenFault } from "../machine/token-machine.ts";
+import type { LeaderTools } from "../operator/tools.ts";
 import { protocols } from "../protocols.ts";
 import {
   decodeJoinRequest,
@@ -35,21 +26,11 @@ import {
 import type { NodeNames } from "./node-names.ts";
 import type { NodeRights } from "./node-rights.ts";
 
-export interface JoinServerOptions {
-  readonly attestor: TokenAttestor;
-  readonly transport: Messenger;
-  readonly consensus: Consensus<Uint8Array, Uint8Array>;
-  readonly membership: Membership;
-  readonly machine: ClusterMachine;
+export interface JoinServerOptions extends LeaderTools {
   readonly store: MachineStore;
-  readonly formationView: FormationView;
   readonly names: NodeNames;
   readonly rights: NodeRights;
-  readonly loop: FormationLoop;
-  readonly sealer: Sealer;
   readonly genesis: Genesis;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** How long a newcomer's whole admission may take, its own words included. */
@@ -221,16 +202,8 @@ export class JoinServer {
   /** Seals the chain up to a height, retrying while voters are unavailable. */
   async #sealUpTo(height: number): Promise<void> {
     const { sealer, clock } = this.#options;
-    const { signal, clear } = deadlineOf(
-      clock,
-      sealTimeoutMs,
-      () => new JoinRefusedError("its admission is not sealed yet", { retryable: true }),
-    );
-    try {
-      await sealer.sealUpTo(height, { signal });
-    } finally {
-      clear();
-    }
+    const timeout = () => new JoinRefusedError("its admission is not sealed yet", { retryable: true });
+    await withDeadline(clock, sealTimeoutMs, timeout, (signal) => sealer.sealUpTo(height, { signal }));
   }
 
   #checkProof(request: JoinRequest, channelBinding: Uint8Array, clusterId: ClusterId): void {

@@ -71,8 +71,7 @@ export function encodeNamedRequest(request: Required<NamedRequest>): Uint8Array 
 
 export function decodeNamedRequest(bytes: Uint8Array): NamedRequest {
   const fields = new FieldReader(decodeCanonical(bytes, "join"), "join");
-  const message = fields.take("message");
-  if (!(message instanceof Uint8Array)) throw new InvalidValueError("join.message", message, "bytes");
+  const message = fields.bytes("message");
   const name = parseNodeName(fields.take("name"), "join.name");
   fields.finish();
   return { message, name };
@@ -119,9 +118,7 @@ export function decodeJoinAnswer(bytes: Uint8Array): JoinAnswer | JoinRefusal {
   const nameTaken = outer.take("nameTaken");
   if (typeof nameTaken === "string") return { nameTaken, retryable: outer.boolean("retryable") };
   const fields = new FieldReader(outer.take("answer"), "join answer");
-  const [genesis, chain, peers] = [fields.take("genesis"), fields.take("chain"), fields.take("peers")];
-  if (!(genesis instanceof Uint8Array)) throw new InvalidValueError("join answer.genesis", genesis, "bytes");
-  if (!(chain instanceof Uint8Array)) throw new InvalidValueError("join answer.chain", chain, "bytes");
+  const [genesis, chain, peers] = [fields.bytes("genesis"), fields.bytes("chain"), fields.take("peers")];
   if (!Array.isArray(peers) || peers.length > 4096) throw new InvalidValueError("join answer.peers", peers, "a list");
   return {
     genesis,

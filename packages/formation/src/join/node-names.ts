@@ -1,9 +1,8 @@
 import { InvalidValueError, isFabricError, parseNodeId, shortId, type LimitedRole, type NodeId } from "@revoada/fabric";
 import { askLeader, pause, retryWhileRetryable } from "../ask-leader.ts";
-import type { FormationView } from "../chain/formation-view.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { commandSupport } from "../command-support.ts";
-import { CommandRefusedError, NameTakenError } from "../errors.ts";
+import { CommandRefusedError, NameTakenError, refusedForNow } from "../errors.ts";
 import { replicasByPreference } from "../gossip-keys.ts";
 import { sealEnvelope } from "../machine/envelope.ts";
 import {
@@ -19,10 +18,6 @@ import type { LeaderTools } from "../operator/tools.ts";
 import { protocols } from "../protocols.ts";
 import { judgeMember, judgeNewcomer, nameKey, type NameFacts } from "./name-rules.ts";
 
-export interface NodeNamesOptions extends LeaderTools {
-  readonly formationView: FormationView;
-}
-
 const requestTimeoutMs = 10_000;
 /** Short, so that a request that an outage swallowed is soon repeated. */
 const peerTimeoutMs = 2_000;
@@ -35,7 +30,7 @@ const gossipWaitMs = 3_000;
  * Nothing is committed until every member runs a release that can apply it. Until then the names in gossip count.
  */
 export class NodeNames {
-  readonly #options: NodeNamesOptions;
+  readonly #options: LeaderTools;
   readonly #withdrawals: (() => void)[] = [];
   readonly #isSupported = commandSupport("name");
   /** On the leader: the names of admissions in progress. */
@@ -45,7 +40,7 @@ export class NodeNames {
   #fetched: Names = noNames;
   #fetches = 0;
 
-  constructor(options: NodeNamesOptions) {
+  constructor(options: LeaderTools) {
     this.#options = options;
     const { transport } = options;
     try {
@@ -194,8 +189,7 @@ export class NodeNames {
   async #claimHere(claim: Parameters<typeof judgeMember>[1]): Promise<void> {
     const { consensus } = this.#options;
     const { node, name } = claim;
-    if (consensus.status().role !== "leader")
-      throw new CommandRefusedError("RAFT_NOT_LEADER", "this node does not lead", { retryable: true });
+    if (consensus.status().role !== "leader") throw refusedForNow("RAFT_NOT_LEADER", "this node does not lead");
     await consensus.readBarrier({ timeoutMs: requestTimeoutMs });
     judgeMember(this.#facts(), claim);
     if (this.of(node) === undefined && this.#mayCommit()) await this.#commit({ node, name, replaces: [] });

@@ -80,7 +80,7 @@ export class ClockCheck {
   stop(): void {
     this.#abort.abort();
     this.#cancelCheck();
-    this.#release();
+    this.#checked.notify();
     for (const withdraw of this.#withdraw) withdraw();
   }
 
@@ -127,12 +127,8 @@ export class ClockCheck {
     this.#verdict = undefined;
     this.#cancelCheck();
     this.#measure();
-    this.#release();
-    if (leads) this.#check(term);
-  }
-
-  #release(): void {
     this.#checked.notify();
+    if (leads) this.#check(term);
   }
 
   #check(term: number): void {
@@ -184,7 +180,7 @@ export class ClockCheck {
     const { clock } = this.#options;
     const isNear = Math.abs(aheadMs) <= maxClockOffMs;
     this.#estimate = { atMs: clock.monotonicMs(), timeMs: clock.wallMs() - (isNear ? 0 : aheadMs) };
-    this.#release();
+    this.#checked.notify();
   }
 
   #judge(aheads: readonly number[]): void {

@@ -52,7 +52,7 @@ export interface FormationLoopOptions {
   readonly time: Pick<ClockCheck, "isReady" | "nowMs" | "ready" | "verdict">;
   readonly logger: Logger;
   /** How the reactor decides; its default policies if absent. */
-  readonly policies?: readonly Policy[];
+  readonly policies?: readonly Policy[] | undefined;
 }
 
 /** The reason recorded with a command. */
@@ -187,16 +187,17 @@ export class FormationLoop {
     const { clusterId } = state.genesis;
     const { term } = consensus.status();
     const timeMs = time.nowMs(state.timeMs);
-    await this.#proposeOrder(encodeKeepOrder(attestor, { clusterId, transitions, reason, term, timeMs }));
+    await this.#submit("order", encodeKeepOrder(attestor, { clusterId, transitions, reason, term, timeMs }));
     if (this.#waiting.mustWait(this.#state(), { transitions, reason }))
       throw new CommandRefusedError("TOPOLOGY_COMMAND_REFUSED", "the formation changed before the order was committed");
   }
 
-  async #proposeOrder(body: Uint8Array): Promise<void> {
-    const { consensus } = this.#options;
-    const timeoutMs = this.#commitTimeoutMs();
-    const { result } = await consensus.propose(sealEnvelope("order", body), { signal: this.#abort.signal, timeoutMs });
-    openResult(result);
+  async #submit(kind: "order" | "decided", body: Uint8Array): Promise<number> {
+    const { consensus, activeDeclaration } = this.#options;
+    const { electionTimeoutMs } = activeDeclaration.current.strategy.consensus;
+    const timeoutMs = Math.max(minCommitTimeoutMs, 20 * electionTimeoutMs);
+    const { result } = await consensus.propose(sealEnvelope(kind, body), { signal: this.#abort.signal, timeoutMs });
+    return openResult(result).generation;
   }
 
   /** Drops orders that can no longer be approved, and logs why. */
@@ -208,14 +209,9 @@ export class FormationLoop {
     // Orders expire only by a clock that the voters agree with.
     const expiryMs = time.verdict()?.trusted === true ? timeMs : undefined;
     for (const { id, reason, why } of this.#waiting.outdated(state, expiryMs)) {
-      await this.#proposeOrder(encodeDropOrder({ id, why, term, timeMs }));
+      await this.#submit("order", encodeDropOrder({ id, why, term, timeMs }));
       this.#options.logger.warn("dropped an order that awaited approval", { order: reason, why });
     }
-  }
-
-  #commitTimeoutMs(): number {
-    const { electionTimeoutMs } = this.#options.activeDeclaration.current.strategy.consensus;
-    return Math.max(minCommitTimeoutMs, 20 * electionTimeoutMs);
   }
 
   #state(): FormationState {
@@ -245,12 +241,7 @@ export class FormationLoop {
       term: consensus.status().term,
       ...(approval === undefined ? {} : { approval }),
     });
-    const timeoutMs = this.#commitTimeoutMs();
-    const { result } = await consensus.propose(sealEnvelope("decided", encodeDecided(command, decision)), {
-      signal: this.#abort.signal,
-      timeoutMs,
-    });
-    return openResult(result).generation;
+    return this.#submit("decided", encodeDecided(command, decision));
   }
 
   /**

@@ -12,8 +12,8 @@ import {
 } from "@revoada/fabric";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
-import { deadlineOf } from "../deadline.ts";
-import { CommandRefusedError } from "../errors.ts";
+import { withDeadline } from "../deadline.ts";
+import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import type { DroppedShift, WaitingShift } from "../loop/waiting-shifts.ts";
 import { protocols } from "../protocols.ts";
 import { commitOrder, formationOf, requireHeir, type LeaderTools } from "./tools.ts";
@@ -104,20 +104,14 @@ export class ApprovalServer {
   async #serve(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
     const request = decodeRequest(payload);
     if (this.#options.consensus.status().role !== "leader")
-      throw new CommandRefusedError("RAFT_NOT_LEADER", "this node does not lead", { retryable: true });
+      throw refusedForNow("RAFT_NOT_LEADER", "this node does not lead");
     // The only request that carries no signature and changes something.
     if (request.type === "keys" && this.#options.isRestricted(peer))
       throw new NodeRestrictedError("order a change of the operator keys");
-    const { signal, clear } = deadlineOf(
-      this.#options.clock,
-      serveTimeoutMs,
-      () => new CommandRefusedError("RAFT_NO_QUORUM", "the head is not sealed yet", { retryable: true }),
+    const timeout = () => refusedForNow("RAFT_NO_QUORUM", "the head is not sealed yet");
+    return withDeadline(this.#options.clock, serveTimeoutMs, timeout, (signal) =>
+      this.#carryOut(request, AbortSignal.any([signal, this.#abort.signal])),
     );
-    try {
-      return await this.#carryOut(request, AbortSignal.any([signal, this.#abort.signal]));
-    } finally {
-      clear();
-    }
   }
 
   async #carryOut(request: Request, signal: AbortSignal): Promise<Uint8Array> {
@@ -198,11 +192,7 @@ export class ApprovalServer {
     const [waiting, dropped] = [fields.take("waiting"), fields.take("dropped")];
     if (!Array.isArray(waiting)) throw new InvalidValueError("pending.waiting", waiting, "a list");
     if (!Array.isArray(dropped)) throw new InvalidValueError("pending.dropped", dropped, "a list");
-    const statementOf = (shift: FieldReader): ApprovalStatement => {
-      const statement = shift.take("statement");
-      if (!(statement instanceof Uint8Array)) throw new InvalidValueError(shift.at("statement"), statement, "bytes");
-      return this.#options.attestor.readApproval(statement);
-    };
+    const statementOf = (shift: FieldReader) => this.#options.attestor.readApproval(shift.bytes("statement"));
     return {
       head: headOf(head, "pending.head"),
       signed: headOf(signed, "pending.signed"),
@@ -234,15 +224,12 @@ function decodeRequest(payload: Uint8Array): Request {
     fields.finish();
     return { type, verb, key };
   }
-  const statement = fields.take("statement");
+  const statement = fields.bytes("statement");
   const signed = new FieldReader(fields.take("approval"), "approval.approval");
   fields.finish();
   const operator = parseNodeId(signed.take("operator"), "approval.approval.operator");
-  const signature = signed.take("signature");
+  const signature = signed.bytes("signature");
   signed.finish();
-  if (!(statement instanceof Uint8Array)) throw new InvalidValueError("approval.statement", statement, "bytes");
-  if (!(signature instanceof Uint8Array))
-    throw new InvalidValueError("approval.approval.signature", signature, "bytes");
   return { type, statement, approval: { operator, signature } };
 }
 

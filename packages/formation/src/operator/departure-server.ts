@@ -1,22 +1,17 @@
 import { isFabricError, parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
 import { unlessAborted } from "@revoada/fabric/util";
 import { askLeader, pause } from "../ask-leader.ts";
-import type { FormationView } from "../chain/formation-view.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { mayHoldSeat, type LeaderTools } from "./tools.ts";
 
-export interface DepartureOptions extends LeaderTools {
-  readonly formationView: FormationView;
-}
-
 /** Lets nodes leave: the leader commits the departure, and the node waits until it is out of the formation. */
 export class DepartureServer {
-  readonly #options: DepartureOptions;
+  readonly #options: LeaderTools;
   readonly #withdraw: () => void;
 
-  constructor(options: DepartureOptions) {
+  constructor(options: LeaderTools) {
     this.#options = options;
     this.#withdraw = options.transport.handle(protocols.depart, {
       onRequest: async (payload, { peer }) => {

@@ -9,8 +9,8 @@ import {
 } from "@revoada/fabric";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
-import { deadlineOf } from "../deadline.ts";
-import { CommandRefusedError } from "../errors.ts";
+import { withDeadline } from "../deadline.ts";
+import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { removeNode } from "./remove.ts";
 import { shiftNode, shiftRoles, shiftVerbs, type ShiftOrder, type ShiftOutcome } from "./shift.ts";
@@ -98,24 +98,12 @@ export class OrderServer {
       const voters = replicasOf(formation, "voter").map(shortId).join(", ");
       throw new CommandRefusedError("CLUSTER_NOT_A_VOTER", `${shortId(peer)} is no voter: ask one of ${voters}`);
     }
-    const { signal, clear } = deadlineOf(
-      this.#options.clock,
-      serveTimeoutMs,
-      () =>
-        new CommandRefusedError(
-          "CLUSTER_REMOVE_REFUSED",
-          `${shortId(order.node)} still has its seat: repeat the command`,
-          {
-            retryable: true,
-          },
-        ),
+    const timeout = () =>
+      refusedForNow("CLUSTER_REMOVE_REFUSED", `${shortId(order.node)} still has its seat: repeat the command`);
+    const { generation, transitions } = await withDeadline(this.#options.clock, serveTimeoutMs, timeout, (signal) =>
+      this.#carryOut(order, AbortSignal.any([signal, this.#abort.signal])),
     );
-    try {
-      const outcome = await this.#carryOut(order, AbortSignal.any([signal, this.#abort.signal]));
-      return encodeCanonical({ version: 1, generation: outcome.generation, transitions: outcome.transitions });
-    } finally {
-      clear();
-    }
+    return encodeCanonical({ version: 1, generation, transitions });
   }
 }
 
@@ -130,9 +118,8 @@ function decodeOrder(payload: Uint8Array): OperatorOrder {
   }
   const dryRun = fields.boolean("dryRun");
   if (verb === "declare") {
-    const [declaration, withinMs] = [fields.take("declaration"), fields.number("withinMs")];
+    const [declaration, withinMs] = [fields.bytes("declaration"), fields.number("withinMs")];
     fields.finish();
-    if (!(declaration instanceof Uint8Array)) throw new InvalidValueError("order.declaration", declaration, "bytes");
     return { verb, node, declaration, withinMs, dryRun };
   }
   const given = fields.take("role");

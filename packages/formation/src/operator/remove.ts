@@ -1,6 +1,6 @@
 import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
 import { pause } from "../ask-leader.ts";
-import { CommandRefusedError } from "../errors.ts";
+import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import { commitOrder, formationOf, requireHeir, type OperatorTools } from "./tools.ts";
 
@@ -43,9 +43,7 @@ async function relieve(tools: OperatorTools, node: NodeId, state: FormationState
       .filter(([id]) => state.formation.nodes.get(id)?.replica === "voter")
       .toSorted(([, a], [, b]) => b.matchIndex - a.matchIndex || a.silentMs - b.silentMs);
     if (heir !== undefined) await consensus.transferLeadership(heir[0]);
-    throw new CommandRefusedError("RAFT_NOT_LEADER", "this leader is being removed and transferred its leadership", {
-      retryable: true,
-    });
+    throw refusedForNow("RAFT_NOT_LEADER", "this leader is being removed and transferred its leadership");
   }
   // Not `depart`: a node that departs is forgotten as soon as it has no seat, and would leave no tombstone.
   const now = state.formation.nodes.get(node)?.state;

@@ -1,16 +1,11 @@
-import { InvalidValueError, parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
+import { parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
-import type { FormationView } from "../chain/formation-view.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
-import { deadlineOf } from "../deadline.ts";
-import { CommandRefusedError } from "../errors.ts";
+import { withDeadline } from "../deadline.ts";
+import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import { protocols } from "../protocols.ts";
 import { commitOrder, formationOf, livingOf, type LeaderTools } from "./tools.ts";
-
-export interface SuccessionOptions extends LeaderTools {
-  readonly formationView: FormationView;
-}
 
 /** How long a leader works on one request of another node. */
 const serveTimeoutMs = 20_000;
@@ -20,11 +15,11 @@ const serveTimeoutMs = 20_000;
  * and the new key takes the old one's place in one step. This class does the first half, the reactor the second.
  */
 export class SuccessionServer {
-  readonly #options: SuccessionOptions;
+  readonly #options: LeaderTools;
   readonly #withdraw: () => void;
   readonly #abort = new AbortController();
 
-  constructor(options: SuccessionOptions) {
+  constructor(options: LeaderTools) {
     this.#options = options;
     this.#withdraw = options.transport.handle(protocols.succeed, {
       onRequest: (payload, { peer }) => this.#serve(payload, peer),
@@ -50,10 +45,7 @@ export class SuccessionServer {
       if (isNamed()) return;
       await this.#ask(successor, signal);
       await formationView.refresh();
-      if (!isNamed())
-        throw new CommandRefusedError("RAFT_NO_QUORUM", "the next key is not in the sealed chain yet", {
-          retryable: true,
-        });
+      if (!isNamed()) throw refusedForNow("RAFT_NO_QUORUM", "the next key is not in the sealed chain yet");
     });
   }
 
@@ -73,21 +65,14 @@ export class SuccessionServer {
   async #serve(payload: Uint8Array, peer: NodeId): Promise<Uint8Array> {
     const fields = openMessage(payload, "succession");
     const successor = parseNodeId(fields.take("successor"), "succession.successor");
-    const signature = fields.take("signature");
+    const signature = fields.bytes("signature");
     fields.finish();
-    if (!(signature instanceof Uint8Array)) throw new InvalidValueError("succession.signature", signature, "bytes");
-    const { signal, clear } = deadlineOf(
-      this.#options.clock,
-      serveTimeoutMs,
-      () => new CommandRefusedError("RAFT_NO_QUORUM", "the next key is not sealed yet", { retryable: true }),
+    const timeout = () => refusedForNow("RAFT_NO_QUORUM", "the next key is not sealed yet");
+    // Only one's own place can be passed on: the peer is proven by its key, and the signature must be of the same one.
+    await withDeadline(this.#options.clock, serveTimeoutMs, timeout, (signal) =>
+      this.#commit(peer, successor, signature, AbortSignal.any([signal, this.#abort.signal])),
     );
-    try {
-      // Only one's own place can be passed on: the peer is proven by its key, and the signature must be of the same one.
-      await this.#commit(peer, successor, signature, AbortSignal.any([signal, this.#abort.signal]));
-      return encodeCanonical({ version: 1 });
-    } finally {
-      clear();
-    }
+    return encodeCanonical({ version: 1 });
   }
 
   async #commit(node: NodeId, successor: NodeId, signature: Uint8Array, signal: AbortSignal): Promise<void> {
@@ -96,9 +81,7 @@ export class SuccessionServer {
     if (state.formation.nodes.get(successor)?.succeeds !== node) {
       // The node is alive, so it will be readmitted soon; its key can be rotated then.
       if (state.formation.nodes.get(node)?.state === "failed")
-        throw new CommandRefusedError("CLUSTER_ROTATE_REFUSED", `${shortId(node)} is not readmitted yet`, {
-          retryable: true,
-        });
+        throw refusedForNow("CLUSTER_ROTATE_REFUSED", `${shortId(node)} is not readmitted yet`);
       this.#requireOthers(node, state);
       const transition = { verb: "succeed", node: successor, predecessor: node, signature } as const;
       const reason = `${shortId(node)} names ${shortId(successor)} as its next key`;

@@ -14,6 +14,7 @@ import {
   type Transport,
 } from "@revoada/fabric";
 import type { LeaderLink } from "../ask-leader.ts";
+import type { FormationView } from "../chain/formation-view.ts";
 import type { Sealer } from "../chain/sealer.ts";
 import { CommandRefusedError } from "../errors.ts";
 import type { ActiveDeclaration } from "../active-declaration.ts";
@@ -48,6 +49,7 @@ const passingCodes = [
 export interface LeaderTools extends OperatorTools, LeaderLink {
   readonly consensus: Consensus<Uint8Array, Uint8Array>;
   readonly transport: Transport;
+  readonly formationView: FormationView;
 }
 
 /** The committed formation. Throws `CLUSTER_NO_GENESIS`. */

@@ -40,9 +40,8 @@ export function registerPodControl(control: Control, services: PodServices): voi
       fields.string("id", { maxLength: maxNameLength }),
       fields.oneOf("channel", ["stdin", "resize"]),
     ];
-    const bytes = fields.take("bytes");
+    const bytes = fields.bytes("bytes");
     fields.finish();
-    if (!(bytes instanceof Uint8Array)) throw new InvalidValueError(fields.at("bytes"), bytes, "bytes");
     const call = calls.get(id);
     if (call === undefined) throw new PodCallEndedError();
     await call.send({ channel, bytes });

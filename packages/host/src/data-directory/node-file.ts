@@ -70,7 +70,7 @@ export function decodeNodeFile(bytes: Uint8Array, path: string): NodeFile {
 function readBody(body: Uint8Array, path: string): NodeFile {
   try {
     const fields = new FieldReader(decodeCanonical(new Uint8Array(body), { maxBytes: maxBodyBytes }), "node");
-    const [genesis, chain, listen] = [fields.take("genesis"), fields.take("chain"), fields.take("listen")];
+    const [genesis, chain, listen] = [fields.bytes("genesis"), fields.take("chain"), fields.take("listen")];
     const [zone, declaration] = [fields.take("zone"), fields.take("declaration")];
     if (zone !== undefined && typeof zone !== "string") throw new InvalidValueError("node.zone", zone, "a name");
     const rack = fields.take("rack");
@@ -82,7 +82,6 @@ function readBody(body: Uint8Array, path: string): NodeFile {
     const generation = fields.number("generation");
     if (!Number.isSafeInteger(generation) || generation < 0)
       throw new InvalidValueError("node.generation", generation, "a count");
-    if (!(genesis instanceof Uint8Array)) throw new InvalidValueError("node.genesis", genesis, "bytes");
     if (declaration !== undefined && !(declaration instanceof Uint8Array))
       throw new InvalidValueError("node.declaration", declaration, "bytes");
     if (chain !== undefined && !(chain instanceof Uint8Array))
