@@ -120,33 +120,23 @@ export class NodeFailedError extends FabricError {
   }
 }
 
+const reasons: Readonly<Record<string, string>> = {
+  ENOENT: "there is no such file or directory",
+  EACCES: "permission denied",
+  EPERM: "permission denied",
+  ENOTDIR: "it is not a directory",
+  EEXIST: "there is a file of that name",
+  EISDIR: "it is a directory",
+  ENOSPC: "no space is left on the device",
+  EROFS: "the file system is read-only",
+  EADDRINUSE: "the address is in use",
+  EADDRNOTAVAIL: "this host has no such address",
+};
+
 /** The short reason of a system error, for messages. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const { code } = error as NodeJS.ErrnoException;
-  switch (code) {
-    case "ENOENT":
-      return "there is no such file or directory";
-    case "EACCES":
-    case "EPERM":
-      return "permission denied";
-    case "ENOTDIR":
-      return "it is not a directory";
-    case "EEXIST":
-      return "there is a file of that name";
-    case "EISDIR":
-      return "it is a directory";
-    case "ENOSPC":
-      return "no space is left on the device";
-    case "EROFS":
-      return "the file system is read-only";
-    case "EADDRINUSE":
-      return "the address is in use";
-    case "EADDRNOTAVAIL":
-      return "this host has no such address";
-    default:
-      return error.message;
-  }
+  return reasons[(error as NodeJS.ErrnoException).code ?? ""] ?? error.message;
 }
 
 /** Invalid `--bootstrap-expect` settings. */

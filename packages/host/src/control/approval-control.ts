@@ -1,12 +1,5 @@
 import type { ClusterMember } from "@revoada/formation";
-import {
-  type ApprovalAttestor,
-  FieldReader,
-  InvalidValueError,
-  type NodeId,
-  type OperatorSignature,
-  parseNodeId,
-} from "@revoada/fabric";
+import { type ApprovalAttestor, FieldReader, type NodeId, type OperatorSignature, parseNodeId } from "@revoada/fabric";
 import type { Answer } from "./plain.ts";
 
 /** The result of `chain.pending`. Statements are canonical bytes. */
@@ -50,17 +43,17 @@ export function registerApprovalControl(answer: Answer, cluster: ClusterMember, 
   });
   answer("chain.approve", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "approval");
-    const statement = bytesOf(fields, "statement");
+    const statement = fields.bytes("statement");
     const approval: OperatorSignature = {
       operator: parseNodeId(fields.take("operator"), "approval.operator"),
-      signature: bytesOf(fields, "signature"),
+      signature: fields.bytes("signature"),
     };
     fields.finish();
     return { generation: await cluster.approve(attestor.readApproval(statement), approval, { timeoutMs }) };
   });
   answer("chain.cosign", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "cosignature");
-    const cosignature = bytesOf(fields, "cosignature");
+    const cosignature = fields.bytes("cosignature");
     fields.finish();
     await cluster.cosign(cosignature, { timeoutMs });
     return { signedHeight: cluster.chainHeads()?.operatorSigned?.height ?? 0 };
@@ -85,10 +78,4 @@ function describeOperators(cluster: ClusterMember): OperatorReport {
     sealedHeight: heads?.sealed.height ?? 0,
     signedHeight: heads?.operatorSigned?.height ?? 0,
   };
-}
-
-function bytesOf(fields: FieldReader, name: string): Uint8Array {
-  const value = fields.take(name);
-  if (value instanceof Uint8Array) return value;
-  throw new InvalidValueError(fields.at(name), value, "bytes");
 }

@@ -1,5 +1,5 @@
 import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
-import { declarationId, type Decision } from "@revoada/formation";
+import { type ClusterMember, type Decision, declarationId } from "@revoada/formation";
 import type { ClusterId, FormationCommand, NodeId, SealAttestor, Transition } from "@revoada/fabric";
 
 /** A row of `chain show`. */
@@ -42,24 +42,26 @@ export interface ChainReport {
   readonly blocks: readonly BlockLine[];
 }
 
+type ChainParts = ReturnType<ClusterMember["chainParts"]>;
+
+/** A verifier at the first block that has not been archived. */
+export function verifierAtBase(clusterId: ClusterId, { genesis, base }: ChainParts): ChainVerifier {
+  // The node has already accepted the recoveries in its own chain.
+  const verifier = new ChainVerifier({ genesis, clusterId, verifier: ed25519Verifier(), believes: () => true });
+  for (const hop of base?.hops ?? []) verifier.addHop(hop);
+  if (base !== undefined) verifier.addCheckpoint(base.checkpoint);
+  return verifier;
+}
+
 /** Reads a chain block by block and seal by seal. Throws `CHAIN_INVALID` where it does not verify. */
 export function describeChain(
   attestor: SealAttestor,
   clusterId: ClusterId,
-  parts: {
-    readonly genesis: Uint8Array;
-    readonly base?: { readonly hops: readonly Uint8Array[]; readonly checkpoint: Uint8Array };
-    readonly blocks: readonly Uint8Array[];
-    readonly seals: readonly Uint8Array[];
-  },
+  parts: ChainParts,
   decisionOf: (command: FormationCommand) => Decision | undefined = () => undefined,
   operatorSignedHeight = 0,
 ): ChainReport {
-  // The node has already accepted the recoveries in its own chain.
-  const believes = (): boolean => true;
-  const verifier = new ChainVerifier({ genesis: parts.genesis, clusterId, verifier: ed25519Verifier(), believes });
-  for (const hop of parts.base?.hops ?? []) verifier.addHop(hop);
-  if (parts.base !== undefined) verifier.addCheckpoint(parts.base.checkpoint);
+  const verifier = verifierAtBase(clusterId, parts);
   const archivedHeight = verifier.head().height;
   const { nodes, tombstones } = verifier.formation();
   const seals = new Map(parts.seals.map((bytes) => [attestor.readSeal(bytes).head.height, bytes]));

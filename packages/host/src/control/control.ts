@@ -24,7 +24,7 @@ import { registerApprovalControl } from "./approval-control.ts";
 import { describeChain, type BlockLine, type ChainReport, type ExplainReport } from "./chain-report.ts";
 import { membersOf, registerOperatorControl, requireUnlimited, resolveNode } from "./operator-control.ts";
 import type { NodeServices } from "../services.ts";
-import { answerOn } from "./plain.ts";
+import { answerOn, wholeNumber } from "./plain.ts";
 import { registerSwitchControl, type SwitchHost } from "./switch-control.ts";
 import { describeFormation, type NodeStatus } from "../monitoring/status.ts";
 
@@ -196,10 +196,9 @@ function identityOf(host: ControlHost): unknown {
 /** The chain as a plain file or as a signed export. */
 function exportedChain({ cluster, attestor, wallMs }: ControlHost, parameters: PlainValue): Uint8Array {
   const fields = new FieldReader(parameters ?? {}, "export");
-  const signed = fields.take("signed") ?? false;
+  const signed = fields.boolean("signed", false);
   const [from, to] = [heightOf(fields, "from"), heightOf(fields, "to")];
   fields.finish();
-  if (typeof signed !== "boolean") throw new InvalidValueError(fields.at("signed"), signed, "true or false");
   const chain = cluster.exportChain();
   if (!signed) return chain;
   const { clusterId } = cluster.origin().genesis;
@@ -217,10 +216,4 @@ function heightOf(fields: FieldReader, name: string): number | undefined {
 async function* pieces(bytes: Uint8Array): AsyncIterable<Uint8Array> {
   for (let offset = 0; offset < bytes.length; offset += chainPieceBytes)
     yield bytes.subarray(offset, offset + chainPieceBytes);
-}
-
-function wholeNumber(fields: FieldReader, name: string, fallback: number, most: number): number {
-  const value = fields.take(name) ?? fallback;
-  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 1 && value <= most) return value;
-  throw new InvalidValueError(fields.at(name), value, `a whole number from 1 to ${most}`);
 }

@@ -14,7 +14,7 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { objectOf, type Node } from "@revoada/workload";
 import { AmbiguousIdError, UnknownIdError } from "../errors.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
-import type { Answer } from "./plain.ts";
+import { type Answer, wholeNumber } from "./plain.ts";
 
 /** One join token as `token list` shows it. */
 export interface TokenLine {
@@ -107,10 +107,8 @@ export function registerOperatorControl(answer: Answer, cluster: ClusterMember, 
   answer("node.remove", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "node");
     const given = fields.take("node");
-    const timeoutMs = fields.take("timeoutMs") ?? defaultRemoveTimeoutMs;
+    const timeoutMs = wholeNumber(fields, "timeoutMs", defaultRemoveTimeoutMs, maxTimeoutMs);
     fields.finish();
-    if (typeof timeoutMs !== "number" || !Number.isSafeInteger(timeoutMs) || timeoutMs < 1 || timeoutMs > maxTimeoutMs)
-      throw new InvalidValueError("node.timeoutMs", timeoutMs, `a whole number from 1 to ${maxTimeoutMs}`);
     const { nodes, tombstones } = cluster.formation();
     const removed = resolveNode(given, new Set([...nodes.keys(), ...tombstones]), membersOf(cluster));
     const mayStillRun = await mayRunUnseen(cluster, removed);
@@ -161,15 +159,12 @@ async function propose(cluster: ClusterMember, parameters: PlainValue): Promise<
   const fields = new FieldReader(parameters ?? {}, "shift");
   const verb = fields.oneOf("verb", shiftVerbs);
   const given = fields.take("node");
-  const wanted = fields.take("role");
+  const role = fields.take("role") === undefined ? undefined : fields.oneOf("role", shiftRoles);
   const dryRun = fields.boolean("dryRun", false);
   fields.finish();
-  const role = shiftRoles.find((known) => known === wanted);
-  if (wanted !== undefined && role === undefined)
-    throw new InvalidValueError("shift.role", wanted, `one of ${shiftRoles.join(", ")}`);
   const takesRole = verb === "promote" || verb === "reassign";
   if (takesRole !== (role !== undefined))
-    throw new InvalidValueError("shift.role", wanted, takesRole ? `a role to ${verb} to` : `no role with ${verb}`);
+    throw new InvalidValueError("shift.role", role, takesRole ? `a role to ${verb} to` : `no role with ${verb}`);
   const node = resolveNode(given, cluster.formation().nodes.keys(), membersOf(cluster));
   const order = { verb, node, dryRun, ...(role === undefined ? {} : { role }) };
   return { node, dryRun, ...(await cluster.shift(order, { timeoutMs: shiftTimeoutMs })) };

@@ -9,7 +9,7 @@ import {
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
-import type { Answer } from "./plain.ts";
+import { type Answer, wholeNumber } from "./plain.ts";
 
 /** The result of a declaration switch, or of its dry run. */
 export interface SwitchReport {
@@ -111,15 +111,13 @@ function describeDeclaration(cluster: ClusterMember): DeclarationReport {
 async function switchTo({ cluster, findTopology }: SwitchHost, parameters: PlainValue): Promise<SwitchReport> {
   const fields = new FieldReader(parameters ?? {}, "switch");
   const [name, minNodes, given] = [fields.take("topology"), fields.take("minNodes"), fields.take("strategy")];
-  const withinMs = fields.take("withinMs") ?? defaultSwitchMs;
+  const withinMs = wholeNumber(fields, "withinMs", defaultSwitchMs, maxSwitchMs);
   const dryRun = fields.boolean("dryRun", false);
   fields.finish();
   if (name !== undefined && (typeof name !== "string" || name.length > maxTopologyName))
     throw new InvalidValueError("switch.topology", name, "a name");
   if (minNodes !== undefined && typeof minNodes !== "number")
     throw new InvalidValueError("switch.minNodes", minNodes, "a whole number");
-  if (typeof withinMs !== "number" || !Number.isSafeInteger(withinMs) || withinMs < 1 || withinMs > maxSwitchMs)
-    throw new InvalidValueError("switch.withinMs", withinMs, `a whole number from 1 to ${maxSwitchMs}`);
   const strategy = given === undefined ? undefined : parseStrategy(given, "switch.strategy");
   const topology =
     name === undefined ? undefined : await findTopology(name, minNodes === undefined ? {} : { minNodes });

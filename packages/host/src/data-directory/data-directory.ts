@@ -92,12 +92,12 @@ export class DataDirectory implements AsyncDisposable {
 
   /** What {@link writeExpect} wrote; undefined where nothing was. */
   readExpect(): Promise<Uint8Array | undefined> {
-    return this.#read(this.paths.expect);
+    return readIfPresent(this.paths.expect);
   }
 
   /** The node's name. Undefined if it has not been stored, as in a directory of an older release. */
   async readName(): Promise<string | undefined> {
-    const name = (await this.#read(this.paths.name))?.toString().trim();
+    const name = (await readIfPresent(this.paths.name))?.toString().trim();
     if (name === undefined || nodeNamePattern.test(name)) return name;
     throw new NodeFileCorruptError(this.paths.name, "it must hold the name of this node");
   }
@@ -110,7 +110,7 @@ export class DataDirectory implements AsyncDisposable {
 
   /** The ids that this node had before its last key rotations, oldest first. */
   async readFormerIds(): Promise<readonly NodeId[]> {
-    const text = (await this.#read(this.paths.formerIds))?.toString() ?? "";
+    const text = (await readIfPresent(this.paths.formerIds))?.toString() ?? "";
     return text.split("\n").flatMap((line) => (line === "" ? [] : [parseNodeId(line, this.paths.formerIds)]));
   }
 
@@ -146,15 +146,6 @@ export class DataDirectory implements AsyncDisposable {
     await this.#lock.release();
   }
 
-  async #read(path: string): Promise<Buffer | undefined> {
-    try {
-      return await readFile(path);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw new DataUnavailableError(path, "read", error);
-    }
-  }
-
   async #write(path: string, bytes: Uint8Array): Promise<void> {
     try {
       await writeDurably(path, [bytes], { mode: 0o600 });
@@ -166,11 +157,15 @@ export class DataDirectory implements AsyncDisposable {
 
 /** Reads a node file without holding the directory. Rejects as {@link decodeNodeFile} throws, or `NODE_DATA_UNAVAILABLE`. */
 export async function readNodeFile(paths: DataPaths): Promise<NodeFile | undefined> {
+  const bytes = await readIfPresent(paths.node);
+  return bytes && decodeNodeFile(bytes, paths.node);
+}
+
+async function readIfPresent(path: string): Promise<Buffer | undefined> {
   try {
-    return decodeNodeFile(await readFile(paths.node), paths.node);
+    return await readFile(path);
   } catch (error) {
-    if (isFabricError(error)) throw error;
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw new DataUnavailableError(paths.node, "read", error);
+    throw new DataUnavailableError(path, "read", error);
   }
 }

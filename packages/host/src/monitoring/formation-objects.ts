@@ -1,4 +1,4 @@
-import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
+import type { ChainVerifier } from "@revoada/attest-blake3";
 import { storedObjectCodec } from "@revoada/format";
 import type { ClusterMember } from "@revoada/formation";
 import {
@@ -15,6 +15,7 @@ import {
   type ResourceRef,
 } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
+import { verifierAtBase } from "../control/chain-report.ts";
 
 const group = "revoada.dev";
 const apiVersion = `${group}/v1`;
@@ -153,7 +154,8 @@ class FormationObjects implements AsyncDisposable {
   /** Reads the blocks appended since the previous call. The verifier needs the seals too: each change of voters must be sealed before the next. */
   async #readChain(): Promise<void> {
     const shifts = this.#verifier === undefined ? [] : [...this.#shifts];
-    const verifier = this.#verifier ?? this.#newVerifier();
+    const { cluster } = this.#parts;
+    const verifier = this.#verifier ?? verifierAtBase(cluster.origin().genesis.clusterId, cluster.chainParts());
     // After a failure, such as blocks that were archived meanwhile, the next call starts over.
     this.#verifier = undefined;
     const names = new Map(this.#parts.nodes.list().map(({ id, name }) => [id, name]));
@@ -166,17 +168,6 @@ class FormationObjects implements AsyncDisposable {
     }
     this.#verifier = verifier;
     this.#shifts = shifts.slice(-maxShifts);
-  }
-
-  /** A verifier at the first block that has not been archived. */
-  #newVerifier(): ChainVerifier {
-    const { cluster } = this.#parts;
-    const { genesis, base } = cluster.chainParts();
-    const { clusterId } = cluster.origin().genesis;
-    const verifier = new ChainVerifier({ genesis, clusterId, verifier: ed25519Verifier(), believes: () => true });
-    for (const hop of base?.hops ?? []) verifier.addHop(hop);
-    if (base !== undefined) verifier.addCheckpoint(base.checkpoint);
-    return verifier;
   }
 
   #formation(): ObjectValue {

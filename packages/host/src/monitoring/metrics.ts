@@ -9,12 +9,8 @@ export interface MetricsRegistry extends Required<Metrics> {
   render(): string;
 }
 
-interface Counter {
-  readonly type: "counter";
-  readonly series: Map<string, number>;
-}
-interface Gauge {
-  readonly type: "gauge";
+interface Scalar {
+  readonly type: "counter" | "gauge";
   readonly series: Map<string, number>;
 }
 interface HistogramSeries {
@@ -46,7 +42,7 @@ export function createMetrics(): MetricsRegistry {
 }
 
 class Registry implements MetricsRegistry {
-  readonly #metrics = new Map<string, Counter | Gauge | Histogram>();
+  readonly #metrics = new Map<string, Scalar | Histogram>();
   readonly #sources = new Set<(metrics: Metrics) => void>();
   #dropped = 0;
 
@@ -101,11 +97,11 @@ class Registry implements MetricsRegistry {
   }
 
   /** The metric of a name; undefined where the name is unfit or already of another type. */
-  #metric(name: string, type: "counter" | "gauge" | "histogram"): Counter | Gauge | Histogram | undefined {
+  #metric(name: string, type: "counter" | "gauge" | "histogram"): Scalar | Histogram | undefined {
     const known = this.#metrics.get(name);
     if (known !== undefined) return known.type === type ? known : undefined;
     if (!namePattern.test(name)) return undefined;
-    const made: Counter | Gauge | Histogram =
+    const made: Scalar | Histogram =
       type === "histogram"
         ? { type, bounds: boundsOf(name), series: new Map(), plain: undefined }
         : { type, series: new Map() };

@@ -124,6 +124,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     consensus.leader === undefined ? replica.likelyLeadership() : { leader: consensus.leader, term: consensus.term };
   const leader = leadership?.leader;
   const { refusal } = cluster.adoption();
+  const waitingShifts = cluster.waitingShifts();
   const record = formation.nodes.get(health.node);
   return {
     id: health.node,
@@ -164,7 +165,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     members: describeMembers(formation, cluster, leader),
     formation: { generation: formation.generation, nodes: formation.nodes.size },
     chain: health.chain,
-    ...waitingOf(cluster),
+    ...(waitingShifts === undefined ? {} : { waitingShifts }),
     condition: health.condition,
     ...(health.reason === undefined ? {} : { reason: health.reason }),
     mode: health.mode,
@@ -177,11 +178,6 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     resources: health.resources,
     uptimeMs: Math.round(facts.uptimeMs),
   };
-}
-
-function waitingOf(cluster: ClusterMember): { readonly waitingShifts?: number } {
-  const waitingShifts = cluster.waitingShifts();
-  return waitingShifts === undefined ? {} : { waitingShifts };
 }
 
 function describeMembers(

@@ -1,5 +1,5 @@
 import type { Address, Clock, Logger, Membership, NodeId } from "@revoada/fabric";
-import { loadPeers, savePeers } from "../data-directory/peers-file.ts";
+import { loadPeers, type Peers, savePeers } from "../data-directory/peers-file.ts";
 
 /** Batches updates into one write. */
 const saveDelayMs = 200;
@@ -14,12 +14,7 @@ export class PeerCache {
   #cancel: (() => void) | undefined;
   #saving: Promise<void> = Promise.resolve();
 
-  private constructor(
-    path: string,
-    clock: Clock,
-    logger: Logger,
-    peers: Iterable<readonly [NodeId, readonly Address[]]>,
-  ) {
+  private constructor(path: string, clock: Clock, logger: Logger, peers: Peers) {
     this.#path = path;
     this.#clock = clock;
     this.#logger = logger;

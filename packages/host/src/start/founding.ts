@@ -2,7 +2,6 @@ import { join } from "node:path";
 import type { Genesis } from "@revoada/fabric";
 import { OperatorKeysError, type ClusterDeclaration } from "@revoada/formation";
 import type { NodeFile } from "../data-directory/node-file.ts";
-import { OtherStoreError } from "../errors.ts";
 import { version } from "../version.ts";
 import type { Expectation } from "./expect/expectation.ts";
 import { awaitGenesis, expectedToken, expectTimeoutMs, proposeGenesis } from "./expect/together.ts";
@@ -12,11 +11,12 @@ import {
   finish,
   nextGeneration,
   openLog,
-  storeName,
-  zoneOf,
   type Parts,
   type PreparedNode,
   type PrepareOptions,
+  requireStore,
+  storeName,
+  zoneOf,
 } from "./prepared-node.ts";
 
 /** Creates genesis, alone or in agreement with the expected nodes. */
@@ -55,14 +55,7 @@ export async function found(
           await log.store.close();
           throw error;
         });
-  if (genesis.storeId !== log.recovered.storeId) {
-    await log.store.close();
-    throw new OtherStoreError(
-      join(data.paths.directory, data.paths.walName),
-      `store ${log.recovered.storeId}`,
-      genesis.storeId,
-    );
-  }
+  await requireStore(data, log, genesis.storeId);
   const file: NodeFile = {
     node: identity.identity.id,
     cluster: genesis.clusterId,

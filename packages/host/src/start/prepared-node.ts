@@ -1,8 +1,21 @@
+import { join } from "node:path";
 import type { StoredIdentity } from "@revoada/attest-blake3";
-import type { Address, Attestor, Clock, ClusterId, Disk, Genesis, JoinToken, NodeId, Transport } from "@revoada/fabric";
+import type {
+  Address,
+  Attestor,
+  Clock,
+  ClusterId,
+  Disk,
+  Genesis,
+  JoinToken,
+  NodeId,
+  StoreId,
+  Transport,
+} from "@revoada/fabric";
 import { ClusterDeclaration, DeclarationMismatchError, type ClusterOrigin } from "@revoada/formation";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
+import { OtherStoreError } from "../errors.ts";
 import type { NodeEnvironment, NodeLayers } from "../layers.ts";
 import type { NodeName } from "../node-name.ts";
 import { topologiesOf, type NodeOptions } from "../options.ts";
@@ -71,15 +84,17 @@ export async function openLog(options: PrepareOptions, cluster: ClusterId | unde
   return { store, recovered: await store.open() };
 }
 
+/** Closes the log and rejects with `NODE_OTHER_STORE` unless it is the expected one. */
+export async function requireStore({ paths }: DataDirectory, log: OpenedLog, expected: StoreId): Promise<void> {
+  if (log.recovered.storeId === expected) return;
+  await log.store.close();
+  throw new OtherStoreError(join(paths.directory, paths.walName), `store ${log.recovered.storeId}`, expected);
+}
+
 /** Writes the node file and returns the node's origin. */
 export async function finish(
   options: PrepareOptions,
-  parts: Parts & {
-    readonly declaration: ClusterDeclaration;
-    readonly genesis: Genesis;
-    readonly log: OpenedLog;
-    readonly file: NodeFile;
-  },
+  parts: Omit<PreparedNode, "origin"> & { readonly genesis: Genesis },
 ): Promise<PreparedNode> {
   const { config, data } = options;
   const { genesis, log, identity } = parts;

@@ -15,6 +15,7 @@ import {
   type Parts,
   type PreparedNode,
   type PrepareOptions,
+  requireStore,
 } from "./prepared-node.ts";
 
 /** Restarts an existing node. It neither founds nor joins. */
@@ -30,14 +31,7 @@ export async function restart(options: PrepareOptions, parts: Parts, file: NodeF
   if (parts.expectation !== undefined) answerAsMember(dependencies(options, parts, parts.expectation), file.genesis);
   await requireLog(data, file);
   const log = await openLog(options, file.cluster);
-  if (log.recovered.storeId !== file.store) {
-    await log.store.close();
-    throw new OtherStoreError(
-      join(data.paths.directory, data.paths.walName),
-      `store ${log.recovered.storeId}`,
-      file.store,
-    );
-  }
+  await requireStore(data, log, file.store);
   return finish(options, {
     ...parts,
     declaration,
