@@ -1,4 +1,4 @@
-import { FabricError, shortId, type NodeId } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
 
 /** Invalid command-line usage. */
 export class CliUsageError extends FabricError {}
@@ -42,30 +42,6 @@ export class FaceDoesNotListenError extends FabricError {
 export class OperatorFileError extends FabricError {
   constructor(file: string, why: string) {
     super("OPERATOR_FILE_INVALID", `${file}: ${why}`);
-  }
-}
-
-/** The key is not an active operator key. */
-export class OperatorKeyError extends FabricError {
-  constructor(key: NodeId, inForce: readonly NodeId[]) {
-    super(
-      "OPERATOR_KEY_UNKNOWN",
-      `${shortId(key)} is not an operator key in force (${inForce.map(shortId).join(", ") || "the cluster has none"})`,
-    );
-  }
-}
-
-/** The node was started programmatically and has no settings to reload. */
-export class NotReloadableError extends FabricError {
-  constructor() {
-    super("NODE_NOT_RELOADABLE", "the settings of this node cannot be read again: it was started by a program");
-  }
-}
-
-/** A declaration switch did not converge in time and was rolled back. */
-export class SwitchUndoneError extends FabricError {
-  constructor(reason: string) {
-    super("CLUSTER_SWITCH_UNDONE", `the switch was taken back: ${reason}`);
   }
 }
 

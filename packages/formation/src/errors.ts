@@ -152,16 +152,6 @@ export class SealIncompleteError extends FabricError {
   }
 }
 
-/** This replica's state differs from that of a majority of the voters at the same log index. */
-export class StateDivergedError extends FabricError {
-  constructor(index: number) {
-    super(
-      "CLUSTER_STATE_DIVERGED",
-      `this replica's state at index ${index} differs from that of a majority of the voters`,
-    );
-  }
-}
-
 /** A node may not have the name that it asks for. Retryable if it may later. */
 export class NameTakenError extends FabricError {
   constructor(why: string, retryable = false) {

@@ -1,6 +1,7 @@
 import {
   type Clock,
   type Consensus,
+  FabricError,
   type Logger,
   type Membership,
   type MembershipView,
@@ -8,7 +9,6 @@ import {
   shortId,
 } from "@revoada/fabric";
 import { memberKeys } from "@revoada/topology";
-import { StateDivergedError } from "./errors.ts";
 import { publishKey } from "./gossip-keys.ts";
 import { hashMarker } from "./machine/envelope.ts";
 import type { ClusterMachine } from "./machine/machine.ts";
@@ -107,7 +107,12 @@ export class StateCheck {
     const { index } = mismatch;
     if (mismatch.isOutvoted) {
       this.stop();
-      onDiverged(new StateDivergedError(index));
+      onDiverged(
+        new FabricError(
+          "CLUSTER_STATE_DIVERGED",
+          `this replica's state at index ${index} differs from that of a majority of the voters`,
+        ),
+      );
     } else if (index !== this.#warnedIndex) {
       this.#warnedIndex = index;
       logger.warn("state hash differs from other voters", {

@@ -38,24 +38,10 @@ export class OtherClusterError extends FabricError {
   }
 }
 
-/** A file of the data directory was written by a later release. */
-export class NewerFormatError extends FabricError {
-  constructor(path: string, found: number, known: number) {
-    super("NODE_NEWER_FORMAT", `${path} has format ${found}, this release knows formats up to ${known}`);
-  }
-}
-
 /** The node file fails its check. */
 export class NodeFileCorruptError extends FabricError {
   constructor(path: string, why: string) {
     super("NODE_FILE_CORRUPT", `${path} is corrupt: ${why}`);
-  }
-}
-
-/** The data directory's key is not the one that the node was made with. */
-export class WrongKeyError extends FabricError {
-  constructor(path: string, found: string, expected: string) {
-    super("NODE_WRONG_KEY", `${path} holds the key of ${found}, this directory belongs to ${expected}`);
   }
 }
 
@@ -85,16 +71,6 @@ export class OtherStoreError extends FabricError {
     super(
       "NODE_OTHER_STORE",
       `${directory} holds ${found}, this node votes from store ${expected}: a lost log cannot be replaced by another; run revoada reset, which keeps the volumes, and join again`,
-    );
-  }
-}
-
-/** The directory is not empty and is not a data directory. */
-export class ForeignDirectoryError extends FabricError {
-  constructor(directory: string, entry: string) {
-    super(
-      "NODE_FOREIGN_DIRECTORY",
-      `${directory} is no data directory and is not empty: it holds ${JSON.stringify(entry)}`,
     );
   }
 }
@@ -174,13 +150,6 @@ export class UnknownIdError extends FabricError {
   }
 }
 
-/** Several ids have this prefix. */
-export class AmbiguousIdError extends FabricError {
-  constructor(what: string, given: string, found: readonly string[]) {
-    super("NODE_AMBIGUOUS_ID", `${found.length} ${what}s have ids that begin with ${given}: use a longer prefix`);
-  }
-}
-
 /** A package that is named as a face cannot be used as one. */
 export class FacePackageError extends FabricError {
   constructor(name: string, why: string, cause?: unknown) {
@@ -193,19 +162,5 @@ export class NoKubernetesError extends FabricError {
   /** `reason` says why this node does not, if it is configured to. */
   constructor(reason = "start one with --face kubernetes", retryable = false) {
     super("FACE_NO_KUBERNETES", `no node serves the Kubernetes API: ${reason}`, { retryable });
-  }
-}
-
-/** Input for a command in a pod that has ended. */
-export class PodCallEndedError extends FabricError {
-  constructor() {
-    super("AGENT_NOT_RUNNING", "the command has ended");
-  }
-}
-
-/** The node is waiting for other bootstrap nodes. */
-export class NodeFormingError extends FabricError {
-  constructor(awaits: string) {
-    super("NODE_FORMING", `still forming: ${awaits}`, { retryable: true });
   }
 }

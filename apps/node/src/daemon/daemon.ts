@@ -1,11 +1,11 @@
 import { existsSync } from "node:fs";
 import { createNode, type CreateNodeOptions, type Node } from "@revoada/cluster";
-import type { Logger } from "@revoada/fabric";
+import { FabricError, type Logger } from "@revoada/fabric";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revoada/host/client";
 import type { NodeService } from "@revoada/host/plugins";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
-import { FaceDoesNotListenError, NotReloadableError } from "../errors.ts";
+import { FaceDoesNotListenError } from "../errors.ts";
 import { facePlugins } from "../face-packages.ts";
 import { withFastResolution } from "../tuning/module-resolution.ts";
 import { checkDeclaration, checkOperators, foundingOperators, rawFace } from "./declare.ts";
@@ -75,7 +75,11 @@ async function reloadNode(
   adopt: (config: NodeConfig) => void,
 ): Promise<ReloadReport> {
   const { config, reread, setLogLevel, logger } = options;
-  if (reread === undefined) throw new NotReloadableError();
+  if (reread === undefined)
+    throw new FabricError(
+      "NODE_NOT_RELOADABLE",
+      "the settings of this node cannot be read again: it was started by a program",
+    );
   const next = await reread();
   if (next.name !== undefined && next.name !== node.name) throw new NameChangedError(node.name, next.name);
   const { taken, report } = await compareSettings(config, next, node.cluster.declaration);

@@ -12,12 +12,14 @@ import {
   type ApprovalStatement,
   type ChainHead,
   type ClusterId,
+  FabricError,
   type NodeId,
   type OperatorSignature,
   parseClusterId,
   parseNodeId,
+  shortId,
 } from "@revoada/fabric";
-import { OperatorFileError, OperatorKeyError } from "../errors.ts";
+import { OperatorFileError } from "../errors.ts";
 import { unsignedAttestor } from "./keys.ts";
 
 /** A shift that waits for an operator's approval. */
@@ -182,7 +184,11 @@ export function shiftId(statement: ApprovalStatement, attestor: ApprovalAttestor
 
 /** Throws `OPERATOR_KEY_UNKNOWN` where the key is not in force in the chain that was reviewed. */
 export function requireInForce({ operators }: Pick<ReviewedRequest, "operators">, key: NodeId): void {
-  if (!operators.includes(key)) throw new OperatorKeyError(key, operators);
+  if (!operators.includes(key))
+    throw new FabricError(
+      "OPERATOR_KEY_UNKNOWN",
+      `${shortId(key)} is not an operator key in force (${operators.map(shortId).join(", ") || "the cluster has none"})`,
+    );
 }
 
 /** Signs the sealed head, where blocks await that, and these shifts. Throws `OPERATOR_KEY_UNKNOWN`. */

@@ -1,6 +1,5 @@
-import type { Logger } from "@revoada/fabric";
+import { FabricError, type Logger } from "@revoada/fabric";
 import { controlRegistry, controlServer, type ControlServer } from "@revoada/face-pure-raft";
-import { NodeFormingError } from "../errors.ts";
 
 /** The methods that client commands call first. */
 const methods = ["status", "health", "formation", "identity"] as const;
@@ -13,7 +12,7 @@ export async function startFormingControl(options: {
 }): Promise<ControlServer> {
   const { path, logger, awaits } = options;
   const refuse = (): never => {
-    throw new NodeFormingError(awaits());
+    throw new FabricError("NODE_FORMING", `still forming: ${awaits()}`, { retryable: true });
   };
   const control = controlRegistry();
   for (const method of methods) control.register(method, async () => refuse());

@@ -1,18 +1,19 @@
 import { shiftRoles, shiftVerbs, type ClusterMember } from "@revoada/formation";
 import {
+  type ClusterNode,
+  FabricError,
   FieldReader,
   InvalidValueError,
+  type NodeId,
   NodeRestrictedError,
   objectCatalog,
-  type ClusterNode,
-  type NodeId,
   type PlainValue,
   type TokenRecord,
   type Transition,
 } from "@revoada/fabric";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { objectOf, type Node } from "@revoada/workload";
-import { AmbiguousIdError, UnknownIdError } from "../errors.ts";
+import { UnknownIdError } from "../errors.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
 import { type Answer, wholeNumber } from "./plain.ts";
 
@@ -51,7 +52,11 @@ function resolveId(what: string, given: unknown, ids: Iterable<string>): string 
   const found = [...ids].filter((id) => id.startsWith(given));
   const [only] = found;
   if (only === undefined) throw new UnknownIdError(what, given);
-  if (found.length > 1) throw new AmbiguousIdError(what, given, found);
+  if (found.length > 1)
+    throw new FabricError(
+      "NODE_AMBIGUOUS_ID",
+      `${found.length} ${what}s have ids that begin with ${given}: use a longer prefix`,
+    );
   return only;
 }
 

@@ -1,16 +1,17 @@
 import { randomUUID } from "node:crypto";
 import {
-  FieldReader,
-  InvalidValueError,
   type AgentCall,
   type AgentStream,
   type Control,
+  FabricError,
   type FaceUser,
+  FieldReader,
+  InvalidValueError,
   type PlainValue,
   type PodName,
   type ServedFaceContext,
 } from "@revoada/fabric";
-import { PodCallEndedError, UnknownIdError } from "../errors.ts";
+import { UnknownIdError } from "../errors.ts";
 import { answerOn } from "./plain.ts";
 
 /** Access to the control socket grants administrator rights. */
@@ -43,7 +44,7 @@ export function registerPodControl(control: Control, services: PodServices): voi
     const bytes = fields.bytes("bytes");
     fields.finish();
     const call = calls.get(id);
-    if (call === undefined) throw new PodCallEndedError();
+    if (call === undefined) throw new FabricError("AGENT_NOT_RUNNING", "the command has ended");
     await call.send({ channel, bytes });
   });
 }

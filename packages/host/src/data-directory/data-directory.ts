@@ -1,11 +1,11 @@
 import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isFabricError, parseNodeId, type NodeId } from "@revoada/fabric";
+import { FabricError, isFabricError, type NodeId, parseNodeId } from "@revoada/fabric";
 import { lockDirectory, makeDirectories, replaceDurably, writeDurably, type DirectoryLock } from "@revoada/fabric/node";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
 import { nodeNamePattern } from "../checks.ts";
-import { DataUnavailableError, ForeignDirectoryError, NodeFileCorruptError } from "../errors.ts";
+import { DataUnavailableError, NodeFileCorruptError } from "../errors.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
 import { dataPaths, resetMark, type DataPaths } from "./paths.ts";
 
@@ -58,7 +58,11 @@ export class DataDirectory implements AsyncDisposable {
       const foreign = names.find((name) => !ownNames.has(name) && !ownPatterns.some((pattern) => pattern.test(name)));
       // Unknown files are tolerated in a directory that is initialized, or was until a reset.
       const isOwn = names.includes("node.rvd") || names.includes(resetMark);
-      if (foreign !== undefined && !isOwn) throw new ForeignDirectoryError(directory, foreign);
+      if (foreign !== undefined && !isOwn)
+        throw new FabricError(
+          "NODE_FOREIGN_DIRECTORY",
+          `${directory} is no data directory and is not empty: it holds ${JSON.stringify(foreign)}`,
+        );
       if (process.platform !== "win32" && ((await stat(directory)).mode & 0o077) !== 0) await chmod(directory, 0o700);
       return new DataDirectory(dataPaths(directory), await lockDirectory(directory));
     } catch (error) {

@@ -1,5 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { NewerFormatError, NodeFileCorruptError } from "../errors.ts";
+import { FabricError } from "@revoada/fabric";
+import { NodeFileCorruptError } from "../errors.ts";
 
 /** A file format's header. */
 export interface FileFormat {
@@ -36,7 +37,11 @@ export function openFile({ magic, version: known }: FileFormat, bytes: Uint8Arra
   if (!file.subarray(0, magicLength).equals(magic)) throw new NodeFileCorruptError(path, "it does not begin as one");
   if (file.length < headerLength) throw new NodeFileCorruptError(path, `it ends after ${file.length} bytes`);
   const version = file.readUInt16BE(magicLength);
-  if (version > known) throw new NewerFormatError(path, version, known);
+  if (version > known)
+    throw new FabricError(
+      "NODE_NEWER_FORMAT",
+      `${path} has format ${version}, this release knows formats up to ${known}`,
+    );
   if (version !== known) throw new NodeFileCorruptError(path, `there is no format ${version}`);
   const length = file.readUInt32BE(magicLength + 2);
   const end = headerLength + length;

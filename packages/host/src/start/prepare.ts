@@ -8,11 +8,11 @@ import {
   type StoredIdentity,
 } from "@revoada/attest-blake3";
 import type { ClusterDeclaration } from "@revoada/formation";
-import { shortId, type Address, type JoinToken, type NodeId, type Transport } from "@revoada/fabric";
+import { type Address, FabricError, type JoinToken, type NodeId, shortId, type Transport } from "@revoada/fabric";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { defaultListen } from "../defaults.ts";
-import { ExpectInvalidError, NodeLeftError, NotInitialisedError, OtherClusterError, WrongKeyError } from "../errors.ts";
+import { ExpectInvalidError, NodeLeftError, NotInitialisedError, OtherClusterError } from "../errors.ts";
 import { chooseName } from "../node-name.ts";
 import { Expectation } from "./expect/expectation.ts";
 import { PeerDiscovery } from "../peers/peer-discovery.ts";
@@ -119,7 +119,10 @@ export async function openIdentity(data: DataDirectory, file: NodeFile | undefin
       return next;
     }
   }
-  throw new WrongKeyError(key, shortId(identity.identity.id), shortId(file.node));
+  throw new FabricError(
+    "NODE_WRONG_KEY",
+    `${key} holds the key of ${shortId(identity.identity.id)}, this directory belongs to ${shortId(file.node)}`,
+  );
 }
 
 function makeDiscovery(

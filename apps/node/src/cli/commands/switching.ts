@@ -1,7 +1,7 @@
-import { type ApprovalAttestor, shortId } from "@revoada/fabric";
+import { type ApprovalAttestor, FabricError, shortId } from "@revoada/fabric";
 import type { ProgressReport, ShiftLine, SwitchReport } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
-import { SwitchUndoneError, SwitchUnfinishedError } from "../../errors.ts";
+import { SwitchUnfinishedError } from "../../errors.ts";
 import type { FlagSpec, Invocation } from "../command.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
@@ -51,7 +51,8 @@ export async function runSwitch(
     });
     if (!isPerson) show(invocation, { ...report, shifts }, () => "");
     const end = shifts.findLast(({ verb }) => verb === "confirm" || verb === "revert");
-    if (end?.verb === "revert") throw new SwitchUndoneError(end.reason);
+    if (end?.verb === "revert")
+      throw new FabricError("CLUSTER_SWITCH_UNDONE", `the switch was taken back: ${end.reason}`);
   });
 }
 
