@@ -1,3 +1,4 @@
+import type { DroppedShift, WaitingShift } from "@revoada/cluster";
 import {
   isFabricError,
   type AgentFrame,
@@ -12,14 +13,14 @@ import {
 import { FieldReader } from "@revoada/fabric/util";
 import { controlClient, type ControlClient } from "@revoada/face-pure-raft/client";
 import {
-  findSocket,
-  toPlain,
   type ArchiveReport,
   type ChainReport,
   type DeclarationReport,
   type ExplainReport,
+  findSocket,
   type FormationReport,
   type HealthReport,
+  type NodeStatus,
   type OperatorReport,
   type PendingReport,
   type PodOrder,
@@ -27,11 +28,11 @@ import {
   type ShiftReport,
   type SwitchReport,
   type TokenLine,
-  type NodeStatus,
+  toPlain,
+  type UserOrder,
 } from "@revoada/host/client";
 import type { ReloadReport } from "./daemon/reload.ts";
 import { NodeUnreachableError } from "./errors.ts";
-import type { WaitingLine } from "./operator/request.ts";
 
 const connectTimeoutMs = 5_000;
 /** Default timeout of a call. */
@@ -48,14 +49,6 @@ export interface NodeIdentity {
   readonly storeId: string;
   readonly generation: number;
   readonly dataDir: string;
-}
-
-/** An order that waited for an operator and was dropped. */
-export interface DroppedLine {
-  readonly statement: ApprovalStatement;
-  readonly sinceMs: number;
-  readonly droppedMs: number;
-  readonly why: string;
 }
 
 /** A client of a daemon's control socket. Calls reject with the daemon's error codes. */
@@ -97,11 +90,7 @@ export interface NodeClient extends AsyncDisposable {
    * A kubeconfig with a new token, by default for an administrator. Rejects with `FACE_NO_KUBERNETES` if no node serves
    * that API, after waiting up to ten seconds for this node's to start.
    */
-  kubeconfig(options?: {
-    readonly user?: string;
-    readonly groups?: readonly string[];
-    readonly ttlMs?: number;
-  }): Promise<string>;
+  kubeconfig(options?: Partial<UserOrder>): Promise<string>;
   /** The join tokens that the cluster keeps, without their secrets. */
   tokens(): Promise<readonly TokenLine[]>;
   /** Revokes a token, given by id or unique id prefix. */
@@ -130,8 +119,8 @@ export interface NodeClient extends AsyncDisposable {
   /** Orders that await an operator's approval. Rejects with `CLUSTER_NO_OPERATORS`. */
   pending(): Promise<{
     readonly cluster: string;
-    readonly waiting: readonly WaitingLine[];
-    readonly dropped: readonly DroppedLine[];
+    readonly waiting: readonly WaitingShift[];
+    readonly dropped: readonly DroppedShift[];
   }>;
   /** Commits an approved shift and returns the new generation. */
   approve(statement: ApprovalStatement, approval: OperatorSignature): Promise<number>;

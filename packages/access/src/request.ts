@@ -1,3 +1,4 @@
+import { KeyObject } from "node:crypto";
 import { Pkcs10CertificateRequestGenerator } from "./x509.ts";
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
@@ -6,10 +7,6 @@ const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as con
 export async function createRequest(): Promise<{ readonly privateKey: string; readonly request: string }> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm: algorithm });
-  const der = Buffer.from(await crypto.subtle.exportKey("pkcs8", keys.privateKey)).toString("base64");
-  const lines = der.match(/.{1,64}/g) ?? [];
-  return {
-    privateKey: ["-----BEGIN PRIVATE KEY-----", ...lines, "-----END PRIVATE KEY-----", ""].join("\n"),
-    request: request.toString("pem"),
-  };
+  const privateKey = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  return { privateKey, request: request.toString("pem") };
 }

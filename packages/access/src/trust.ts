@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { CatalogEntry, Clock, Logger, PrivateCatalog, Revision, WatchBatch } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { decodeJson } from "./json-entry.ts";
 import {
   type Credential,
@@ -144,24 +145,21 @@ export class Trust {
     this.#replace(revision, entries);
     if (this.#isFollowing) return;
     this.#isFollowing = true;
-    void this.#follow(false);
+    void this.#follow();
   }
 
-  async #follow(isRetry: boolean): Promise<void> {
+  async #follow(): Promise<void> {
     const { catalog, clock, logger, signal } = this.#options;
-    try {
-      if (isRetry) await this.#load();
-      const fromRevision = (this.#revision + 1) as Revision;
-      for await (const batch of catalog.watch({ ...watched, fromRevision, signal })) this.#apply(batch);
-    } catch (error) {
-      if (!signal.aborted) logger.debug("failed to follow keys and revocations", { error: String(error) });
+    for (let isRetry = false; !signal.aborted; isRetry = true) {
+      try {
+        if (isRetry) await this.#load();
+        const fromRevision = (this.#revision + 1) as Revision;
+        for await (const batch of catalog.watch({ ...watched, fromRevision, signal })) this.#apply(batch);
+      } catch (error) {
+        if (!signal.aborted) logger.debug("failed to follow keys and revocations", { error: String(error) });
+      }
+      await sleep(retryMs, { clock, signal });
     }
-    if (signal.aborted) return;
-    const cancel = clock.schedule(retryMs, () => {
-      signal.removeEventListener("abort", cancel);
-      void this.#follow(true);
-    });
-    signal.addEventListener("abort", cancel);
   }
 
   #apply(batch: WatchBatch): void {

@@ -1,5 +1,5 @@
 import type { Declared, Logger, Signer, TopologyStrategy } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes, messageOf } from "@revoada/fabric/util";
 import { shapedTopology, topologyByName } from "@revoada/topology";
 import { ClusterDeclaration } from "./declaration.ts";
 
@@ -116,7 +116,7 @@ export class ActiveDeclaration {
       understood = await this.understand(bytes);
     } catch (error) {
       if (this.#wanted !== bytes) return;
-      this.#refusal = error instanceof Error ? error.message : String(error);
+      this.#refusal = messageOf(error);
       logger.error("cannot follow the active declaration", {
         declaration: declarationId(bytes),
         error: this.#refusal,

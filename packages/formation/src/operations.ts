@@ -39,13 +39,14 @@ import {
 } from "./health.ts";
 import type { NodeNames } from "./join/node-names.ts";
 import type { NodeRights } from "./join/node-rights.ts";
-import { createToken, readTokens, revokeToken, type TokenOptions } from "./join/tokens.ts";
+import { commitToken, createToken, type TokenOptions } from "./join/tokens.ts";
 import { decisionOf, type Decision } from "./machine/decision.ts";
 import { sealEnvelope } from "./machine/envelope.ts";
 import { chainParts, keptRecords } from "./machine/kept-chain.ts";
 import type { ClusterMachine, StateHash } from "./machine/machine.ts";
 import type { CommittedShift } from "./machine/recent-shifts.ts";
 import { openResult } from "./machine/result.ts";
+import { listTokens } from "./machine/token-machine.ts";
 import type { PendingApprovals } from "./operator/approval-server.ts";
 import type { ShiftOrder, ShiftOutcome } from "./operator/shift.ts";
 import type { ClusterLayers, ClusterOrigin } from "./parts.ts";
@@ -231,12 +232,14 @@ export abstract class ClusterOperations {
 
   /** The tokens that are kept, as of now: public halves, expiry, uses left. Needs a replica here. */
   async tokens(options: { readonly signal?: AbortSignal } = {}): Promise<readonly TokenRecord[]> {
-    return readTokens(this.running(), options);
+    const { consensus, store } = this.running();
+    await consensus.readBarrier(options);
+    return listTokens(store);
   }
 
   /** Revokes a token, effective from the commit. Rejects with `TOKEN_REFUSED` if the id is unknown. */
   async revokeToken(tokenId: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
-    await revokeToken(this.running(), tokenId, options.signal);
+    await commitToken(this.running(), { version: 1, type: "revoke", tokenId }, options.signal);
   }
 
   /**

@@ -8,6 +8,7 @@ export type { BlobLine, ProviderLine, Removal } from "./content/blob-verbs.ts";
 export type { OperatorReport, PendingReport } from "./control/approval-control.ts";
 export type { BlockLine, ChainReport, ExplainReport } from "./control/chain-report.ts";
 export type { ArchiveReport, HealthReport } from "./control/control.ts";
+export type { UserOrder } from "./control/credential-control.ts";
 export type { ShiftReport, TokenLine } from "./control/operator-control.ts";
 export { toPlain } from "./control/plain.ts";
 export type { PodOrder } from "./control/pod-control.ts";

@@ -7,6 +7,7 @@ import { isFabricError, shortId, type FabricError, type NodeId } from "@revoada/
 import { sleep } from "@revoada/workload";
 import { issueKubeconfig } from "./control/access-control.ts";
 import { registerControl } from "./control/control.ts";
+import type { UserOrder } from "./control/credential-control.ts";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import type { NodeFile } from "./data-directory/node-file.ts";
 import { tokenDefaults } from "./defaults.ts";
@@ -52,11 +53,7 @@ export interface HostedNode {
    */
   rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId>;
   /** A kubeconfig for all live API servers, by default an administrator's for a year. Rejects with `FACE_NO_KUBERNETES`. */
-  kubeconfig(order?: {
-    readonly user?: string;
-    readonly groups?: readonly string[];
-    readonly ttlMs?: number;
-  }): Promise<string>;
+  kubeconfig(order?: Partial<UserOrder>): Promise<string>;
   /** A token for the option `join` of other nodes. By default it admits 64 nodes within a day. */
   joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
   /** Replaces the discovery sources. If one cannot start, keeps the previous ones and rejects. */

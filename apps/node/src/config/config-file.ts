@@ -1,4 +1,4 @@
-import { hint } from "@revoada/fabric/util";
+import { hint, messageOf } from "@revoada/fabric/util";
 import { decodeText } from "@revoada/format";
 import { readBounded } from "@revoada/host/client";
 import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document, type Node } from "yaml";
@@ -70,7 +70,7 @@ function plainOf(document: Document, node: Node | null, source: string): unknown
   try {
     return node.toJS(document, { maxAliasCount: 100 });
   } catch (error) {
-    throw new ConfigInvalidError(source, error instanceof Error ? error.message : String(error));
+    throw new ConfigInvalidError(source, messageOf(error));
   }
 }
 

@@ -7,7 +7,7 @@ import type { Fleet, Observed } from "./fleet.ts";
 import { applyManifests, readBack } from "./manifests.ts";
 import { nameLogBook, Programs } from "./machine-loss.ts";
 import type { Daemon } from "./process.ts";
-import type { DemonstrationResult, Progress } from "./report.ts";
+import { type DemonstrationResult, type Progress, round } from "./report.ts";
 import { until } from "./waiting.ts";
 import { readEntries, Writers } from "./writers.ts";
 
@@ -64,10 +64,6 @@ export async function demonstrate(fleet: Fleet, directory: string, progress: Pro
     ok,
   };
   return { result, chainFile, cluster };
-}
-
-function round(milliseconds: number): number {
-  return Math.round(milliseconds * 10) / 10;
 }
 
 async function form(
@@ -136,8 +132,10 @@ async function killLeaderUnderLoad(fleet: Fleet, progress: Progress): Promise<Ki
     `${writerCount} writers write through ${[victim, ...others.slice(0, 2)].map(({ name }) => name).join(", ")}`,
   );
   writers.start(writerCount);
-  await until(`${writesBeforeKill} writes`, withinMs, async () =>
-    writers.acknowledged.length >= writesBeforeKill ? true : undefined,
+  await until(
+    `${writesBeforeKill} writes`,
+    withinMs,
+    async () => writers.acknowledged.length >= writesBeforeKill || undefined,
   );
   progress.step(`killing the leader, ${victim.name} (pid ${victim.pid}), with SIGKILL while they write`);
   const killedMs = performance.now();
@@ -152,9 +150,7 @@ async function killLeaderUnderLoad(fleet: Fleet, progress: Progress): Promise<Ki
     `writes resumed after ${Math.round(writeBackMs)} ms; ${fleet.byId(promoted).name} was promoted and the formation whole after ${Math.round(reformedMs)} ms`,
   );
   const victimCaughtUpMs = await catchUp(fleet, victim, progress);
-  await until(`${writesInAll} writes`, withinMs, async () =>
-    writers.acknowledged.length >= writesInAll ? true : undefined,
-  );
+  await until(`${writesInAll} writes`, withinMs, async () => writers.acknowledged.length >= writesInAll || undefined);
   await writers.stop();
   progress.done(
     `${writers.acknowledged.length} writes acknowledged, ${writers.refused} refused, ${writers.unknown.length} of unknown outcome`,

@@ -3,7 +3,7 @@ import type { Pod } from "@revoada/workload";
 import { DemonstrationError } from "./failure.ts";
 import type { Daemon, Fleet } from "./fleet.ts";
 import { PodWatch } from "./pod-watch.ts";
-import type { DemonstrationResult, Progress } from "./report.ts";
+import { type DemonstrationResult, type Progress, round } from "./report.ts";
 import { Visitors } from "./visitors.ts";
 import { until } from "./waiting.ts";
 
@@ -156,8 +156,4 @@ function describePod({ metadata, status }: Pod): string {
 
 function isNamed(pod: Pod, name: string): boolean {
   return pod.metadata.labels?.["app.kubernetes.io/name"] === name;
-}
-
-function round(milliseconds: number): number {
-  return Math.round(milliseconds * 10) / 10;
 }

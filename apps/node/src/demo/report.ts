@@ -119,3 +119,8 @@ export function summarize(result: DemonstrationResult, timeline: Timeline): stri
   for (const [name, value] of facts) lines.push(`  ${name.padEnd(42)} ${value}`);
   return `${lines.join("\n")}\n`;
 }
+
+/** To a tenth of a millisecond. */
+export function round(milliseconds: number): number {
+  return Math.round(milliseconds * 10) / 10;
+}

@@ -38,7 +38,7 @@ export class Writers {
   refused = 0;
   readonly #daemons: readonly Daemon[];
   readonly #running: Promise<void>[] = [];
-  readonly #waitingForWrite: ((atMs: number) => void)[] = [];
+  #waitingForWrite: ((atMs: number) => void)[] = [];
   #stopped = false;
   #next = 0;
 
@@ -77,11 +77,7 @@ export class Writers {
         this.acknowledged.push({ name, value, revision });
         const atMs = performance.now();
         for (const resolve of waiting) resolve(atMs);
-        this.#waitingForWrite.splice(
-          0,
-          this.#waitingForWrite.length,
-          ...this.#waitingForWrite.filter((one) => !waiting.includes(one)),
-        );
+        this.#waitingForWrite = this.#waitingForWrite.filter((one) => !waiting.includes(one));
       } catch (error) {
         if (isDefiniteRefusal(error)) this.refused += 1;
         else this.unknown.push(name);

@@ -7,6 +7,7 @@ import {
   type CanonicalValue,
   type VerifiedBlock,
 } from "@revoada/attest-blake3";
+import type { WaitingShift } from "@revoada/cluster";
 import {
   type ApprovalAttestor,
   type ApprovalStatement,
@@ -22,20 +23,12 @@ import {
 import { OperatorFileError } from "../errors.ts";
 import { unsignedAttestor } from "./keys.ts";
 
-/** A shift that waits for an operator's approval. */
-export interface WaitingLine {
-  readonly statement: ApprovalStatement;
-  readonly kind: string;
-  /** Milliseconds since the epoch. */
-  readonly sinceMs: number;
-}
-
 /** A signing request: the pending changes, and the whole chain for independent verification. */
 export interface OperatorRequest {
   readonly cluster: ClusterId;
   /** A chain file. */
   readonly chain: Uint8Array;
-  readonly waiting: readonly WaitingLine[];
+  readonly waiting: readonly WaitingShift[];
 }
 
 /** The signatures that an operator returns. */
@@ -58,7 +51,7 @@ export interface ReviewedRequest {
   /** Sealed blocks that await an operator. */
   readonly unsigned: readonly VerifiedBlock[];
   /** Pending changes that apply to the sealed head. */
-  readonly waiting: readonly WaitingLine[];
+  readonly waiting: readonly WaitingShift[];
 }
 
 const requestMagic = "revoada/operator-request/1";
@@ -81,7 +74,7 @@ export function decodeRequest(bytes: Uint8Array, file: string): OperatorRequest 
   return {
     cluster: parseClusterId(cluster, "request.cluster"),
     chain,
-    waiting: (lines as readonly CanonicalValue[]).map((line): WaitingLine => {
+    waiting: (lines as readonly CanonicalValue[]).map((line): WaitingShift => {
       const [statement, kind, sinceMs] = Array.isArray(line) ? (line as readonly CanonicalValue[]) : [];
       if (!(statement instanceof Uint8Array) || typeof kind !== "string" || typeof sinceMs !== "number")
         throw new OperatorFileError(file, "its form is wrong");
@@ -195,7 +188,7 @@ export function requireInForce({ operators }: Pick<ReviewedRequest, "operators">
 export function signRequest(
   reviewed: ReviewedRequest,
   attestor: ApprovalAttestor,
-  shifts: readonly WaitingLine[],
+  shifts: readonly WaitingShift[],
 ): OperatorAnswer {
   requireInForce(reviewed, attestor.identity.id);
   const { cluster, sealed, unsigned } = reviewed;

@@ -1,5 +1,7 @@
+import type { DroppedShift, WaitingShift } from "@revoada/cluster";
 import {
   type ApprovalAttestor,
+  type ApprovalStatement,
   type ChainHead,
   type ClusterId,
   isFabricError,
@@ -7,7 +9,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import { NodeFailedError } from "@revoada/host/client";
-import type { DroppedLine, NodeClient } from "../client.ts";
+import type { NodeClient } from "../client.ts";
 import {
   requireInForce,
   reviewRequest,
@@ -16,7 +18,6 @@ import {
   type OperatorAnswer,
   type OperatorRequest,
   type ReviewedRequest,
-  type WaitingLine,
 } from "./request.ts";
 
 /** The result of submitting one signature. */
@@ -38,7 +39,7 @@ export async function fetchRequest(
 ): Promise<{
   readonly request: OperatorRequest;
   readonly reviewed: ReviewedRequest;
-  readonly dropped: readonly DroppedLine[];
+  readonly dropped: readonly DroppedShift[];
 }> {
   for (let look = 1; ; look += 1) {
     const { cluster, waiting, dropped } = await node.pending();
@@ -64,7 +65,7 @@ export async function signOff(
   node: NodeClient,
   attestor: ApprovalAttestor,
   reviewed: ReviewedRequest,
-  shifts: readonly WaitingLine[],
+  shifts: readonly WaitingShift[],
 ): Promise<readonly SignedOutcome[]> {
   const outcomes = [...(await submitAnswer(node, signRequest(reviewed, attestor, [])))];
   for (const { statement } of shifts)
@@ -77,7 +78,7 @@ async function approveWaiting(
   node: NodeClient,
   attestor: ApprovalAttestor,
   cluster: ClusterId,
-  { reason, ...statement }: WaitingLine["statement"],
+  { reason, ...statement }: ApprovalStatement,
 ): Promise<number> {
   const id = shiftId({ ...statement, reason });
   return approveAnew(node, attestor, cluster, async () => {
@@ -102,7 +103,7 @@ export async function orderSigned<T>(
   node: NodeClient,
   attestor: ApprovalAttestor,
   order: () => Promise<T>,
-  isPart: (statement: WaitingLine["statement"]) => boolean,
+  isPart: (statement: ApprovalStatement) => boolean,
   once?: (generation: number) => T,
 ): Promise<T> {
   const { cluster } = await reviewedFor(node, attestor);
@@ -150,7 +151,7 @@ async function approveAnew(
   node: NodeClient,
   attestor: ApprovalAttestor,
   cluster: ClusterId,
-  statementNow: () => Promise<WaitingLine["statement"]>,
+  statementNow: () => Promise<ApprovalStatement>,
 ): Promise<number> {
   for (let look = 1; ; look += 1) {
     const statement = await statementNow();

@@ -11,7 +11,7 @@ import {
   RepeatedLines,
   shortId,
 } from "@revoada/fabric";
-import { unlessAborted } from "@revoada/fabric/util";
+import { messageOf, unlessAborted } from "@revoada/fabric/util";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
 import { CommandRefusedError, refusedForNow } from "../errors.ts";
@@ -116,7 +116,7 @@ export class AdmissionProofs {
         this.#within(stream, signal, () => this.#receive(stream)),
       );
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       const fields = { peer: shortId(stream.peer), reason };
       this.#lines.write("warn", "invalid admission proof", stream.peer, fields);
     } finally {

@@ -1,16 +1,14 @@
 import { shortId, type Catalog, type LimitedPeer, type NodeId, type NodePolicy } from "@revoada/fabric";
 import { pause } from "../ask-leader.ts";
-import type { FormationView } from "../chain/formation-view.ts";
 import { commandsKey } from "../command-support.ts";
 import { CommandRefusedError } from "../errors.ts";
 import { commandKinds, sealEnvelope } from "../machine/envelope.ts";
 import { encodeRightsCommand, fullRightsIn, type FullRights } from "../machine/full-rights.ts";
 import { openResult } from "../machine/result.ts";
-import type { OperatorTools } from "../operator/tools.ts";
+import type { LeaderTools } from "../operator/tools.ts";
 import type { NodeNames } from "./node-names.ts";
 
-export interface NodeRightsOptions extends OperatorTools {
-  readonly formationView: FormationView;
+export interface NodeRightsOptions extends LeaderTools {
   readonly names: NodeNames;
   /** Without one, this node never starts to restrict nodes. */
   readonly policy: NodePolicy | undefined;

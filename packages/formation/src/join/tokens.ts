@@ -9,7 +9,7 @@ import {
 } from "@revoada/fabric";
 import { sealEnvelope } from "../machine/envelope.ts";
 import { openResult } from "../machine/result.ts";
-import { checkLabel, encodeTokenCommand, listTokens, type TokenCommand } from "../machine/token-machine.ts";
+import { checkLabel, encodeTokenCommand, type TokenCommand } from "../machine/token-machine.ts";
 import type { RunningCluster } from "../running.ts";
 
 /** Options of a join token. */
@@ -23,10 +23,7 @@ export interface TokenOptions {
   readonly signal?: AbortSignal;
 }
 
-type Running = Pick<
-  RunningCluster,
-  "origin" | "machine" | "membership" | "formationView" | "consensus" | "store" | "rights"
->;
+type Running = Pick<RunningCluster, "origin" | "machine" | "membership" | "formationView" | "consensus" | "rights">;
 
 const maxAddresses = 16;
 const maxVoters = 9;
@@ -68,20 +65,7 @@ export async function createToken(
   return token;
 }
 
-/** The tokens as of now. Needs a replica on this node. */
-export async function readTokens(
-  { consensus, store }: Running,
-  options: { readonly signal?: AbortSignal },
-): Promise<readonly TokenRecord[]> {
-  await consensus.readBarrier(options);
-  return listTokens(store);
-}
-
-export async function revokeToken(running: Running, tokenId: string, signal: AbortSignal | undefined): Promise<void> {
-  await commitToken(running, { version: 1, type: "revoke", tokenId }, signal);
-}
-
-async function commitToken(
+export async function commitToken(
   { consensus }: Running,
   command: TokenCommand,
   signal: AbortSignal | undefined,

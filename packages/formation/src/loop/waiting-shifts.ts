@@ -29,9 +29,7 @@ export interface DroppedShift {
   readonly why: string;
 }
 
-interface Held {
-  readonly transitions: readonly Transition[];
-  readonly reason: string;
+interface Held extends Shift {
   readonly why: Pick<ShiftDecision, "kind" | "inputs">;
   readonly sinceMs: number;
 }

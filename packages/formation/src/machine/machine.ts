@@ -1,16 +1,17 @@
 import {
-  InvariantError,
   type AppliedEntry,
   type ApplyContext,
   type Attestor,
   type ClusterId,
   type Configuration,
+  InvariantError,
   type LogIndex,
   type MachinePosition,
   type MachineSnapshot,
   type MachineStore,
   type ResultDetail,
   type StateMachine,
+  type StoreReader,
   type StoreTransaction,
   type SubCommand,
   type SubMachine,
@@ -133,10 +134,8 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
 
   async snapshot(): Promise<MachineSnapshot> {
     const view = this.#store.view();
-    const bytes = view.get(trees.position, positionKey);
-    const position = bytes === undefined ? origin : (decodePosition(bytes) as MachinePosition);
     return {
-      position,
+      position: storedPosition(view),
       chunks: () => writeSnapshot(view, this.#clusterId, this.#replicated()),
       dispose: () => view.dispose(),
     };
@@ -166,9 +165,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   async stateHash(): Promise<StateHash> {
     const view = this.#store.view();
     try {
-      const bytes = view.get(trees.position, positionKey);
-      const appliedIndex = (bytes === undefined ? 0 : decodePosition(bytes).index) as LogIndex;
-      return { appliedIndex, hash: await hashTrees(view, this.#replicated()) };
+      return { appliedIndex: storedPosition(view).index, hash: await hashTrees(view, this.#replicated()) };
     } finally {
       view.dispose();
     }
@@ -266,8 +263,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   }
 
   #reload(): void {
-    const bytes = this.#store.get(trees.position, positionKey);
-    this.#position = bytes === undefined ? origin : (decodePosition(bytes) as MachinePosition);
+    this.#position = storedPosition(this.#store);
     for (const machine of this.#machines()) machine.restored(this.#store);
   }
 
@@ -291,4 +287,9 @@ function positionAfter(position: MachinePosition, entries: readonly AppliedEntry
     if (entry.kind === "configuration") configuration = entry.configuration;
   }
   return configuration === undefined ? { index, term } : { index, term, configuration };
+}
+
+function storedPosition(store: StoreReader): MachinePosition {
+  const bytes = store.get(trees.position, positionKey);
+  return bytes === undefined ? origin : (decodePosition(bytes) as MachinePosition);
 }

@@ -53,10 +53,10 @@ export function settle(check: () => CheckedCommand): Uint8Array {
   try {
     checked = check();
   } catch (error) {
-    return encodeResult(refusalOf(error));
+    return encodeCanonical(refusalOf(error));
   }
   checked.write();
-  return encodeResult(checked.result);
+  return encodeCanonical(checked.result);
 }
 
 /** Decodes this replica's stored state. A failure means local corruption and must not become a refusal. */
@@ -67,10 +67,6 @@ export function readStored<T>(what: string, read: () => T): T {
     if (!isFabricError(error, ...deterministicCodes)) throw error;
     throw new InvariantError(`the stored ${what} cannot be read`, { cause: error });
   }
-}
-
-function encodeResult(result: CommandResult): Uint8Array {
-  return encodeCanonical(result);
 }
 
 function refusalOf(error: unknown): CommandResult {

@@ -1,6 +1,7 @@
-import { applyTransition, shortId, type NodeId, type Transition } from "@revoada/fabric";
+import { shortId, type NodeId, type Transition } from "@revoada/fabric";
 import { CommandRefusedError } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
+import { stepsOf } from "../machine/orders.ts";
 import { commitOrder, formationOf, requireHeir, type OperatorTools } from "./tools.ts";
 
 /** The role changes that an operator can request. */
@@ -47,7 +48,8 @@ export async function shiftNode(tools: OperatorTools, order: ShiftOrder): Promis
   const state = formationOf(tools);
   if (!state.formation.nodes.has(order.node))
     throw new CommandRefusedError("CLUSTER_UNKNOWN_NODE", `${shortId(order.node)} is not in the formation`);
-  const transitions = effective(transitionsOf(order, state), state);
+  const steps = stepsOf(state.formation, transitionsOf(order, state), state.timeMs);
+  const transitions = steps.map(({ transition }) => transition);
   const takesVote = order.verb === "demote" || order.verb === "quarantine" || order.verb === "drain";
   const check = (): void => {
     if (takesVote) requireHeir(tools, order.node, formationOf(tools), "CLUSTER_SHIFT_REFUSED");
@@ -77,15 +79,4 @@ function transitionsOf({ verb, node, role }: ShiftOrder, { formation }: Formatio
     default:
       return [{ verb, node }];
   }
-}
-
-/** The transitions that change something. Throws `TOPOLOGY_ILLEGAL_TRANSITION` for the first that the table does not allow. */
-function effective(transitions: readonly Transition[], state: FormationState): readonly Transition[] {
-  let { formation } = state;
-  return transitions.filter((transition) => {
-    const next = applyTransition(formation, transition, state.timeMs);
-    const changes = next !== formation;
-    formation = next;
-    return changes;
-  });
 }

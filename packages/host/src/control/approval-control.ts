@@ -1,19 +1,16 @@
-import type { ClusterMember } from "@revoada/formation";
+import type { ClusterMember, DroppedShift, WaitingShift } from "@revoada/formation";
 import { type ApprovalAttestor, FieldReader, type NodeId, type OperatorSignature, parseNodeId } from "@revoada/fabric";
 import type { Answer } from "./plain.ts";
 
 /** The result of `chain.pending`. Statements are canonical bytes. */
 export interface PendingReport {
   readonly cluster: string;
-  readonly waiting: readonly { readonly statement: Uint8Array; readonly kind: string; readonly sinceMs: number }[];
+  readonly waiting: readonly Encoded<WaitingShift>[];
   /** The last orders that waited and were dropped, and why. */
-  readonly dropped: readonly {
-    readonly statement: Uint8Array;
-    readonly sinceMs: number;
-    readonly droppedMs: number;
-    readonly why: string;
-  }[];
+  readonly dropped: readonly Encoded<DroppedShift>[];
 }
+
+type Encoded<Shift> = Omit<Shift, "statement"> & { readonly statement: Uint8Array };
 
 /** The result of `operator.list`. */
 export interface OperatorReport {
@@ -33,11 +30,7 @@ export function registerApprovalControl(answer: Answer, cluster: ClusterMember, 
     const { waiting, dropped } = await cluster.pending({ timeoutMs });
     return {
       cluster: cluster.origin().genesis.clusterId,
-      waiting: waiting.map(({ statement, kind, sinceMs }) => ({
-        statement: attestor.encodeApproval(statement),
-        kind,
-        sinceMs,
-      })),
+      waiting: waiting.map(({ statement, ...rest }) => ({ ...rest, statement: attestor.encodeApproval(statement) })),
       dropped: dropped.map(({ statement, ...rest }) => ({ ...rest, statement: attestor.encodeApproval(statement) })),
     };
   });

@@ -34,7 +34,10 @@ export interface MemberStatusLine {
 }
 
 /** The result of `status`. Field names are stable. */
-export interface NodeStatus {
+export interface NodeStatus extends Pick<
+  ClusterHealth,
+  "face" | "chain" | "condition" | "reason" | "mode" | "awaits" | "unadopted" | "resources"
+> {
   readonly id: NodeId;
   readonly cluster: string;
   readonly declaration: string;
@@ -46,7 +49,6 @@ export interface NodeStatus {
   readonly listen: readonly string[];
   readonly advertise: readonly string[];
   readonly admin: string;
-  readonly face: { readonly name: string; readonly protocol: string; readonly running: boolean };
   /** The faces that this node serves on endpoints of their own. */
   readonly faces: readonly FaceReport[];
   /** The faces and controllers whose thread has failed. Earlier releases leave it out. */
@@ -82,26 +84,16 @@ export interface NodeStatus {
   readonly duties: readonly DutyReport[];
   readonly members: readonly MemberStatusLine[];
   readonly formation: { readonly generation: number; readonly nodes: number };
-  readonly chain: ClusterHealth["chain"];
   /** How many shifts wait for an operator's approval; only on a leader whose cluster has operator keys. */
   readonly waitingShifts?: number;
-  readonly condition: ClusterHealth["condition"];
-  /** Why the condition is `degraded`. */
-  readonly reason?: string;
-  readonly mode: ClusterHealth["mode"];
   /** The nodes whose disks are slow to sync the log; absent if there are none. */
   readonly slowDisks?: ClusterHealth["slowDisks"];
-  /** What the first shape waits for, while the cluster forms. */
-  readonly awaits?: string;
   /** Present while the cluster is on its way to another declaration. */
   readonly switching?: ClusterHealth["switching"];
   /** The offset from the voters' clocks. Known on the leader only. */
   readonly clock?: ClusterHealth["clock"];
-  /** Settings of the active strategy that need a restart. */
-  readonly unadopted: readonly string[];
   /** Why this node cannot apply the active declaration, if so. */
   readonly refusal?: string;
-  readonly resources: number;
   readonly uptimeMs: number;
 }
 

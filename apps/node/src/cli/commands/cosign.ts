@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
+import type { DroppedShift, WaitingShift } from "@revoada/cluster";
 import { type ApprovalAttestor, type ClusterId, parseClusterId, shortId, type Transition } from "@revoada/fabric";
-import type { DroppedLine } from "../../client.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import { operatorAttestor } from "../../operator/keys.ts";
 import {
@@ -14,7 +14,6 @@ import {
   shiftId,
   signRequest,
   type ReviewedRequest,
-  type WaitingLine,
 } from "../../operator/request.ts";
 import { fetchRequest, signOff, submitAnswer, type SignedOutcome } from "../../operator/sign-off.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
@@ -48,7 +47,7 @@ function timeOf(timeMs: number): string {
 /** The pending blocks and changes, as plain data. */
 function reportOf(
   { cluster, sealed, signed, operators, unsigned, waiting }: ReviewedRequest,
-  dropped: readonly DroppedLine[] = [],
+  dropped: readonly DroppedShift[] = [],
 ): unknown {
   return {
     cluster,
@@ -81,7 +80,7 @@ function reportOf(
 }
 
 /** Lists dropped orders. The node reports these without a signature. */
-function renderDropped(dropped: readonly DroppedLine[], paint: Paint): string {
+function renderDropped(dropped: readonly DroppedShift[], paint: Paint): string {
   if (dropped.length === 0) return "";
   const rows = dropped.map(({ statement, droppedMs, why }): readonly Cell[] => [
     timeOf(droppedMs),
@@ -160,7 +159,7 @@ export const chainPendingCommand: CommandSpec = {
 };
 
 /** The changes selected for approval. Throws `CLI_INVALID_VALUE` for an unknown id. */
-function chosen(invocation: Invocation, { waiting }: ReviewedRequest): readonly WaitingLine[] {
+function chosen(invocation: Invocation, { waiting }: ReviewedRequest): readonly WaitingShift[] {
   if (invocation.has("head-only")) return [];
   const ids = invocation.values("shift");
   for (const id of ids)
