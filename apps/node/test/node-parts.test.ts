@@ -1,10 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ClusterDeclaration } from "@revoada/cluster";
 import { prescribedHomelab, prescribedSolo, type NodeId } from "@revoada/fabric";
 import { toPlain, type NodeStatus } from "@revoada/host/client";
 import { describe, expect, test } from "vitest";
 import type { Paint } from "../src/cli/output.ts";
-import { checkDeclaration, committedDeclaration, declare } from "../src/daemon/declare.ts";
+import { checkDeclaration, declare } from "../src/daemon/declare.ts";
 import { knownTopologies } from "../src/daemon/topologies.ts";
 import { renderStatus } from "../src/cli/commands/status.ts";
 import { temporaryDirectory } from "./helpers.ts";
@@ -13,9 +14,9 @@ describe("a declaration", () => {
   test("defaults to homelab with three masters and workers, and round-trips", async () => {
     const declaration = await declare({});
     expect(declaration.id()).toBe("raw/homelab-3node/cluster_3m_nw");
-    expect(
-      committedDeclaration({ declaration: declaration.encode() }, await knownTopologies(undefined)).toJSON(),
-    ).toEqual(declaration.toJSON());
+    expect(ClusterDeclaration.decode(declaration.encode(), await knownTopologies(undefined)).toJSON()).toEqual(
+      declaration.toJSON(),
+    );
   });
 
   test("reads a strategy from a file and reports its errors", async () => {
@@ -57,7 +58,7 @@ describe("a declaration", () => {
 
   test("commits the configured autopilot and refuses a different one", async () => {
     const committed = await declare({ strategy: "datacenter", autopilot: { redundancyZones: true, minQuorum: 5 } });
-    const again = committedDeclaration({ declaration: committed.encode() }, await knownTopologies(undefined));
+    const again = ClusterDeclaration.decode(committed.encode(), await knownTopologies(undefined));
     expect(again.strategy.autopilot).toEqual({ redundancyZones: true, minQuorum: 5 });
     await checkDeclaration({}, again);
     await checkDeclaration({ autopilot: { minQuorum: 5 } }, again);

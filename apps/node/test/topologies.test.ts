@@ -1,7 +1,8 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { ClusterDeclaration } from "@revoada/cluster";
 import { afterEach, describe, expect, test } from "vitest";
-import { checkDeclaration, committedDeclaration, declare } from "../src/daemon/declare.ts";
+import { checkDeclaration, declare } from "../src/daemon/declare.ts";
 import { knownTopologies, namedOnly } from "../src/daemon/topologies.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
@@ -35,7 +36,7 @@ describe("a topology by the name of its package", () => {
     project();
     const declaration = await declare({ topology: name });
     expect(declaration.id()).toBe(`raw/homelab-3node/${name}`);
-    const again = committedDeclaration({ declaration: declaration.encode() }, await knownTopologies(name));
+    const again = ClusterDeclaration.decode(declaration.encode(), await knownTopologies(name));
     expect(again.toJSON()).toEqual(declaration.toJSON());
     await expect(checkDeclaration({ topology: "quorum_3m" }, again)).rejects.toMatchObject({
       code: "CLUSTER_DECLARATION_MISMATCH",
@@ -46,20 +47,20 @@ describe("a topology by the name of its package", () => {
     project();
     const genesis = { declaration: (await declare({ topology: name })).encode() };
     const find = await knownTopologies(undefined);
-    expect(() => committedDeclaration(genesis, find)).toThrow(
+    expect(() => ClusterDeclaration.decode(genesis.declaration, find)).toThrow(
       expect.objectContaining({
         code: "TOPOLOGY_UNKNOWN",
         message: expect.stringContaining(`say --topology "${name}"`),
       }),
     );
-    expect(committedDeclaration(genesis, namedOnly).id()).toBe(`raw/homelab-3node/${name}`);
+    expect(ClusterDeclaration.decode(genesis.declaration, namedOnly).id()).toBe(`raw/homelab-3node/${name}`);
   });
 
   test("is loaded with any parameters where its package is allowed, and not where another is", async () => {
     project();
     const genesis = { declaration: (await declare({ topology: name })).encode() };
     const find = await knownTopologies("quorum_3m", ["@example/three-regions"]);
-    expect(committedDeclaration(genesis, find).id()).toBe(`raw/homelab-3node/${name}`);
+    expect(ClusterDeclaration.decode(genesis.declaration, find).id()).toBe(`raw/homelab-3node/${name}`);
     const other = await knownTopologies(undefined, ["@example/three-rivers"]);
     expect(() => other(name)).toThrow(expect.objectContaining({ code: "TOPOLOGY_UNKNOWN" }));
     expect((await declare({ topology: name, topologyPackages: ["@example/three-regions"] })).id()).toContain(name);

@@ -321,6 +321,6 @@ export type SettingName = keyof Settings;
 export type SettingValue<Name extends SettingName> = ReturnType<Settings[Name]["parse"]>;
 
 /** The variable of a setting: `REVOADA_ADMIN_LISTEN` for `adminListen`. */
-export function variableOf(setting: SettingName): string {
-  return `REVOADA_${settings[setting].flag.name.replaceAll("-", "_").toUpperCase()}`;
+export function variableOf(key: SettingName): string {
+  return `REVOADA_${settings[key].flag.name.replaceAll("-", "_").toUpperCase()}`;
 }

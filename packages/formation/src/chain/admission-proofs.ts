@@ -14,7 +14,7 @@ import {
 import { messageOf, unlessAborted } from "@revoada/fabric/util";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
-import { CommandRefusedError, refusedForNow } from "../errors.ts";
+import { type CommandRefusedError, refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";
 import { encodeKnown, takeKnown, type FormationView } from "./formation-view.ts";
 import type { KnownUpTo } from "../machine/kept-chain.ts";

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import type { Genesis } from "@revoada/fabric";
 import { OperatorKeysError, type ClusterDeclaration } from "@revoada/formation";
 import type { NodeFile } from "../data-directory/node-file.ts";
