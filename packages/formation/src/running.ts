@@ -162,7 +162,7 @@ export class RunningCluster {
     this.store = store;
     this.transport = transport;
     const catalogLayer = layers.catalog();
-    const { attestor, clock, random, freeBytes, policies, logger = silentLogger, metrics = silentMetrics } = layers;
+    const { attestor, clock, random, formats, freeBytes, policies, logger = silentLogger } = layers;
     const { genesis } = origin;
     const machine = new ClusterMachine({
       store,
@@ -193,7 +193,7 @@ export class RunningCluster {
     this.sealer = stopped(this.#createSealer());
     const { consensus, membership, formationView, activeDeclaration, sealer } = this;
     const shared = { ...this.#common, consensus, membership, formationView, activeDeclaration, sealer };
-    this.time = stopped(new ClockCheck({ ...shared, metrics }));
+    this.time = stopped(new ClockCheck({ ...shared, metrics: layers.metrics ?? silentMetrics }));
     this.loop = new FormationLoop({ ...shared, time: this.time, policies });
     const tools = { ...shared, loop: this.loop, leader: () => this.#leader() };
     this.names = stopped(new NodeNames(tools));
@@ -207,8 +207,7 @@ export class RunningCluster {
     this.proofs = stopped(this.#createProofs());
     this.catalog = this.#createCatalog(catalogLayer, stack);
     this.sharedCatalog = this.#shareCatalog(stack);
-    const [{ face }, { catalog }] = [declaration, this];
-    this.localFace = parts.factory.create({ face, catalog, formats: layers.formats, clock, logger });
+    this.localFace = parts.factory.create({ face: declaration.face, catalog: this.catalog, formats, clock, logger });
     stack.defer(() => this.localFace[Symbol.asyncDispose]());
     this.remoteFace = layers.remoteFace?.({ transport, replicas: () => this.#replicas() });
     this.duties = this.#createDuties();
