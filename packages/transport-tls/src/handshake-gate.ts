@@ -17,6 +17,9 @@ const longestWaitMs = 100;
  *
  * Excess connections are queued unread, because rejecting a flood only makes it reconnect sooner. The owner bounds the
  * queue's length and waiting time.
+ *
+ * Of one source, the newest goes first. In a long queue the oldest is about to be dropped, so it would spend the budget without earning the refund,
+ * and members that reconnect together from one address would never get in.
  */
 export class HandshakeGate {
   readonly #clock: Clock;
@@ -78,9 +81,9 @@ export class HandshakeGate {
     if (this.#current !== undefined && nowMs < this.#currentUntilMs) return this.#wakeIn(this.#currentUntilMs - nowMs);
     const share = this.#load.share(nowMs);
     let soonestMs = longestWaitMs;
-    for (const [source, [next]] of this.#waiting) {
+    for (const [source, queue] of this.#waiting) {
       const waitMs = this.#budget.waitMs(source, nowMs, share);
-      if (waitMs === 0 && next !== undefined) return this.#begin(next, nowMs, share);
+      if (waitMs === 0) return this.#begin([...queue].at(-1) as Waiting, nowMs, share);
       soonestMs = Math.min(soonestMs, waitMs);
     }
     this.#wakeIn(soonestMs);

@@ -125,7 +125,7 @@ class SteppedClock extends ManualClock {
 }
 
 describe("the handshake gate", () => {
-  test("starts the next handshake when the previous one ends or has taken 5 ms", () => {
+  test("starts the newest handshake of a source when the previous one ends or has taken 5 ms", () => {
     const clock = new SteppedClock();
     const gate = new HandshakeGate(clock, { ...limits, perSecond: 50, burst: 100 }, new TrafficLoad(0));
     const begun: number[] = [];
@@ -134,16 +134,16 @@ describe("the handshake gate", () => {
     leave[0]?.();
     expect(begun).toEqual([0]);
     clock.turn();
-    expect(begun).toEqual([0, 1]);
+    expect(begun).toEqual([0, 3]);
     clock.advance(4);
-    expect(begun).toEqual([0, 1]);
+    expect(begun).toEqual([0, 3]);
     clock.advance(1);
-    expect(begun).toEqual([0, 1, 2]);
+    expect(begun).toEqual([0, 3, 2]);
     // An abandoned handshake is skipped and leaves no state.
-    leave[3]?.();
+    leave[1]?.();
     clock.turn();
     clock.advance(1000);
-    expect(begun).toEqual([0, 1, 2]);
+    expect(begun).toEqual([0, 3, 2]);
     expect(clock.pending).toBe(0);
   });
 
