@@ -335,6 +335,8 @@ class LocalFront implements CatalogFront {
       end: request.end,
       within: request.within,
       matchesKey: request.matchesKey,
+      matchesEvent: request.matchesEvent,
+      progressMs: request.progressMs,
       ignores: request.ignores,
       resetEntries: request.resetEntries,
       previous: request.previous,

@@ -132,14 +132,15 @@ export class WatchHub implements WatchSource {
   /** Finds the next batch of a range from a revision on, with bounded work. */
   scan(range: WatchedRange, from: number): Scan {
     const { revision } = this.#state;
+    const isWanted = (event: CatalogEvent): boolean =>
+      range.matchesEvent?.(event) !== false && isWatched(keyOf(event), range);
     let at = from;
     for (let looked = 0; at <= revision && looked < scanRecords; at++) {
       const held = this.#recent.at(at);
       if (held === undefined) return this.#scanHistory(range, at);
       looked += held.events.length;
-      const isWanted = (event: CatalogEvent): boolean => isWatched(keyOf(event), range);
+      if (!held.events.some(isWanted)) continue;
       const events = held.events.every(isWanted) ? held.events : held.events.filter(isWanted);
-      if (events.length === 0) continue;
       if (held.omitsPrevious === true && range.previous !== false) return this.#scanHistory(range, at);
       return { batch: { type: "events", revision: held.revision, events }, next: at + 1 };
     }
@@ -211,8 +212,9 @@ export class WatchHub implements WatchSource {
   #retain(revisions: readonly RevisionEvents[], span: KeySpan): void {
     let oldest = Number.POSITIVE_INFINITY;
     let oldestWithPrevious = oldest;
+    const known = new Map<string, number>();
     for (const watcher of this.#watchers) {
-      const next = watcher.skipUnrelated(revisions, span);
+      const next = watcher.skipUnrelated(revisions, span, known);
       oldest = Math.min(oldest, next);
       if (watcher.needsPrevious) oldestWithPrevious = Math.min(oldestWithPrevious, next);
     }

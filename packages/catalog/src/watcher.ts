@@ -1,4 +1,4 @@
-import type { CatalogEntry, Clock, Revision, WatchBatch } from "@revoada/fabric";
+import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@revoada/fabric";
 import { compareBytes } from "@revoada/fabric/util";
 import { boundsOf, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
@@ -31,6 +31,8 @@ type Bounds = ReturnType<typeof boundsOf>;
 export interface WatchedRange extends KeyRange {
   readonly within?: readonly Bounds[] | undefined;
   readonly matchesKey?: ((key: Uint8Array) => boolean) | undefined;
+  readonly matchesEvent?: ((event: CatalogEvent) => boolean) | undefined;
+  readonly progressMs?: number | undefined;
   readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
   readonly resetEntries?: boolean | undefined;
   readonly previous?: boolean | undefined;
@@ -53,7 +55,7 @@ function firstWanted(revisions: readonly RevisionEvents[], range: WatchedRange):
   return undefined;
 }
 
-/** The least time between two notifications of changes outside `within`. */
+/** The least time between two notifications of skipped changes, by default. */
 const skippedProgressMs = 50;
 
 type Step = IteratorResult<WatchBatch, undefined>;
@@ -68,6 +70,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #source: WatchSource;
   readonly #range: WatchedRange;
   readonly #parts: readonly Bounds[];
+  /** The same for watchers of the same keys. Undefined if a function has a say in what is watched. */
+  readonly #interest: string | undefined;
   readonly #signal: AbortSignal;
   readonly #onEnd: () => void;
   /** The next revision to look at. */
@@ -94,6 +98,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     this.#source = source;
     this.#range = range;
     this.#parts = range.within ?? [boundsOf(range)];
+    const bounds = [boundsOf(range), ...this.#parts].map(({ start, end }) => `${start.join()}-${end.join()}`);
+    this.#interest = (range.matchesKey ?? range.ignores) === undefined ? bounds.join(" ") : undefined;
     this.#next = fromRevision;
     this.#delivered = fromRevision - 1;
     this.#signal = signal;
@@ -121,13 +127,20 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     }
   }
 
-  /** If it is up to date, skips the new revisions that are outside its range or ignored. Returns the next revision it needs. */
-  skipUnrelated(revisions: readonly RevisionEvents[], { first, last }: KeySpan): number {
+  /**
+   * If it is up to date, skips the new revisions that are outside its range or ignored. Returns the next revision it needs. All nodes watch the same
+   * few ranges, so the watchers of one commit share their answers in `known`.
+   */
+  skipUnrelated(revisions: readonly RevisionEvents[], { first, last }: KeySpan, known: Map<string, number>): number {
     if (this.#next !== revisions[0]?.revision) return this.#next;
+    const shared = this.#interest === undefined ? undefined : known.get(this.#interest);
+    if (shared !== undefined) return (this.#next = shared);
     const afterAll = this.#source.state.revision + 1;
     if (this.#parts.every(({ start, end }) => compareBytes(last, start) < 0 || compareBytes(first, end) >= 0))
       this.#next = afterAll;
     else if (this.#wake !== undefined) this.#next = firstWanted(revisions, this.#range) ?? afterAll;
+    else return this.#next;
+    if (this.#interest !== undefined) known.set(this.#interest, this.#next);
     return this.#next;
   }
 
@@ -164,8 +177,9 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   }
 
   #reportSkipped(): void {
-    if (this.#range.within === undefined || this.#cancelPause !== undefined || !this.requestProgress()) return;
-    this.#cancelPause = this.#source.clock.schedule(skippedProgressMs, () => {
+    const { within, matchesEvent, progressMs = skippedProgressMs } = this.#range;
+    if ((within ?? matchesEvent) === undefined || this.#cancelPause !== undefined || !this.requestProgress()) return;
+    this.#cancelPause = this.#source.clock.schedule(progressMs, () => {
       this.#cancelPause = undefined;
       this.#reportSkipped();
     });

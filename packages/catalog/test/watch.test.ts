@@ -70,15 +70,18 @@ test.each(["whole", "private"])(
 );
 
 describe("a watch within parts of its range", () => {
-  async function follow() {
+  async function follow(hints: object = {}) {
     const clock = virtualClock();
     const catalog = localCatalog({ clock });
     onTestFinished(() => catalog.close());
     const within = ["bc", "xy"].map(([start, end]) => ({ start: text(start!), end: text(end!) }));
     const told: string[] = [];
     const { signal } = new AbortController();
+    // Asked first about each commit: its answer must not be taken for that of other parts.
+    const other = catalog.watch({ ...everything, within: [{ start: text("q"), end: text("r") }], signal });
+    void other[Symbol.asyncIterator]().next();
     void (async () => {
-      for await (const batch of catalog.watch({ ...everything, within, signal })) told.push(tell(batch));
+      for await (const batch of catalog.watch({ ...everything, within, signal, ...hints })) told.push(tell(batch));
     })();
     const after = async (delayMs: number, ...operations: CatalogOperation[]) => {
       if (operations.length > 0) await write(catalog, ...operations);
@@ -93,6 +96,15 @@ describe("a watch within parts of its range", () => {
     const after = await follow();
     expect(await after(0, put("a", "1"), put("b", "1"), put("c", "1"), put("x", "1"))).toEqual(["1 b=1,x=1"]);
     expect(await after(0, remove("a"), remove("x"))).toEqual(["2 -x"]);
+  });
+
+  test("reports the changes that matchesEvent rejects as progress, every progressMs", async () => {
+    const matchesEvent = ({ type }: { type: string }) => type === "delete";
+    const after = await follow({ within: undefined, matchesEvent, progressMs: 2_000 });
+    expect(await after(0, put("a", "1"))).toEqual(["progress 1"]);
+    expect(await after(0, remove("a"), put("b", "1"))).toEqual(["2 -a"]);
+    expect(await after(1_999, put("b", "2"))).toEqual([]);
+    expect(await after(1)).toEqual(["progress 3"]);
   });
 
   test("reports the first other change at once, and later ones every 50 ms", async () => {

@@ -25,7 +25,7 @@ import {
   refOf,
   registeredNode,
 } from "@revoada/workload";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 const id = parseNodeId("ab".repeat(32));
 const restricted = { code: "CLUSTER_NODE_RESTRICTED" };
@@ -328,6 +328,26 @@ describe("a restricted node reads", () => {
       if (batch.revision === revision) break;
     }
     expect(seen).toEqual(["put mine", "put pending", "delete mine"]);
+  });
+
+  test("the same pods if the catalog skips those of other nodes for it", async () => {
+    const { node, whole, master, put, signal } = await setUp();
+    const asked = vi.spyOn(whole, "watch");
+    const fromRevision = (node.revision() + 1) as Revision;
+    const watch = node.watch({ group: "", kind: "Pod" }, { fromRevision, signal })[Symbol.asyncIterator]();
+    const { matchesEvent, ...request } = asked.mock.calls[0]![0];
+    const all = whole.watch(request)[Symbol.asyncIterator]();
+    const [here, there, applied] = [pod("p", "w"), pod("p", "m"), pod("p", undefined, { uid: undefined })];
+    const skipped: number[] = [];
+    const versions = [pod("p", undefined), there, there, here, there, undefined, here, applied, there, here, undefined];
+    for (const [step, version] of versions.entries()) {
+      await (version ? put(version) : master.write({ writes: [{ type: "delete", ref: refOf(here) }] }));
+      const [shown, batch] = [(await watch.next()).value, (await all.next()).value];
+      if (matchesEvent!(batch.events[0])) continue;
+      skipped.push(step);
+      expect(shown.type).toBe("progress");
+    }
+    expect(skipped).toEqual([0, 1, 2, 5]);
   });
 
   test("nothing while its name is unknown, rather than no pods", async () => {

@@ -170,7 +170,7 @@ export interface Catalog {
     readonly ignores?: (entry: CatalogEntry) => boolean;
     /**
      * The parts of the range that the consumer needs, each with an exclusive end. It is a hint: a catalog may still deliver other changes. One that
-     * skips them sends `progress` within 50 ms instead.
+     * skips them sends `progress` instead.
      */
     readonly within?: readonly { readonly start: Uint8Array; readonly end: Uint8Array }[];
     /**
@@ -178,6 +178,13 @@ export interface Catalog {
      * from outside the range. It must depend only on them, and must not throw or keep them.
      */
     readonly matchesKey?: (key: Uint8Array) => boolean;
+    /**
+     * False for changes that the consumer does not need. It is a hint like `within`. It sees values as they are stored, which may be encrypted or a
+     * reference to a blob, and must not throw. Watchers get the same object for a recent change, so they can share the work of judging it.
+     */
+    readonly matchesEvent?: (event: CatalogEvent) => boolean;
+    /** How long `progress` may be delayed after a change that `within` or `matchesEvent` skipped. Default: 50 ms. */
+    readonly progressMs?: number;
     /** False if the consumer does not need the entries of a reset. They may then be left out, which saves reading the whole range. */
     readonly resetEntries?: boolean;
     /** False if the consumer does not need `previous`. It may then be left out, which saves a read for each change. */

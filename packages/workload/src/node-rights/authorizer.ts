@@ -1,5 +1,6 @@
 import {
   type Catalog,
+  type CatalogEvent,
   FabricError,
   type LeaseId,
   type LeaseOptions,
@@ -10,9 +11,13 @@ import {
   NodeRestrictedError,
 } from "@revoada/fabric";
 import { NodeLeases } from "./leases.ts";
+import { isWithinPods, mayConcern } from "./pod-audience.ts";
 import { NodeReads } from "./reads.ts";
 import { type NodeAuthorizerOptions, successor } from "./scope.ts";
 import { NodeWrites } from "./writes.ts";
+
+/** Nothing on a worker waits for a revision, and at the default rate hundreds of them would get thousands of notifications a second. */
+const progressMs = 2_000;
 
 interface Rights {
   readonly reads: NodeReads;
@@ -56,8 +61,19 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
     txn: async (transaction, call) => (rights()?.writes ?? catalog).txn(transaction, call),
     watch(request) {
       const { start, end = successor(start), signal } = request;
-      rights()?.reads.partsOf({ start, end });
-      return mapAsync(catalog.watch(request), (batch) => rights()?.reads.filter(batch) ?? batch, signal);
+      const reads = rights()?.reads;
+      reads?.partsOf({ start, end });
+      const hints = reads && {
+        progressMs,
+        ...(isWithinPods({ start, end }) && {
+          matchesEvent: (event: CatalogEvent) => mayConcern(event, reads.node, options.codec) || !peer.isRestricted(),
+        }),
+      };
+      return mapAsync(
+        catalog.watch({ ...request, ...hints }),
+        (batch) => rights()?.reads.filter(batch) ?? batch,
+        signal,
+      );
     },
     async compact(revision, call) {
       forbid("compact the catalog");
