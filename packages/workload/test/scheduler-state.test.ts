@@ -86,7 +86,7 @@ function changeSomething(view: ClusterState, step: number, pick: Pick): void {
 }
 
 function pass(view: ClusterState): Plan {
-  return (controllers.get("scheduler")?.reconcile(view, scheduling.ref, moment) as { plan: Plan }).plan;
+  return (controllers.get("scheduler")!.reconcile(view, scheduling.ref, moment) as { plan: Plan }).plan;
 }
 
 /** A pass over all pods, on copies of which nothing can be remembered. */

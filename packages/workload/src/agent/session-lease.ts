@@ -74,6 +74,8 @@ export class SessionLease implements AsyncDisposable {
   #stopNs = 0n;
   #gapNs: bigint | undefined;
   #hasExtended = false;
+  /** When the last successful renewal was answered. */
+  #answeredNs: bigint | undefined;
   #isFailing = false;
   #isClosed = false;
   #cancel: () => void = () => undefined;
@@ -111,15 +113,17 @@ export class SessionLease implements AsyncDisposable {
     await this.#establishing?.catch(() => undefined);
   }
 
-  #isOverdue(): boolean {
+  #isOverdue(sinceNs = this.#renewedNs): boolean {
     const nowNs = this.#options.hrtime();
-    return this.#renewedNs !== undefined && nowNs - this.#renewedNs > nanoseconds(1.5 * sessionRenewMs);
+    return sinceNs !== undefined && nowNs - sinceNs > nanoseconds(1.5 * sessionRenewMs);
   }
 
   #tick(): void {
     const { clock, logger, hrtime } = this.#options;
     if (this.#isOverdue()) this.#gapNs = hrtime();
-    const isUrgent = this.#renewedNs === undefined || (this.#isOverdue() && this.isOpen);
+    // A replica whose answers are only late is overloaded, and more attempts by every node would keep it so.
+    const isUrgent =
+      this.#renewedNs === undefined || (this.#isOverdue() && this.#isOverdue(this.#answeredNs) && this.isOpen);
     this.#cancel = clock.schedule(isUrgent ? overdueRenewMs : sessionRenewMs, () => this.#tick());
     this.#renew().then(
       () => void (this.#isFailing = false),
@@ -144,6 +148,7 @@ export class SessionLease implements AsyncDisposable {
       if (!isFabricError(error, "CATALOG_LEASE_NOT_FOUND")) throw error;
       return this.#establish();
     }
+    this.#answeredNs = hrtime();
     // An answer can be overtaken by a later one, or by a change of the lease.
     if (this.#lease === lease && beforeNs > (this.#renewedNs ?? 0n)) await this.#extend(beforeNs, lease.ttlMs);
     if (this.#written !== lease.id) await this.#establish();
