@@ -1,12 +1,10 @@
 import {
   type AppliedResource,
   type Catalog,
-  type Clock,
   type Face,
   type FaceComponents,
   type FaceFactory,
   type FaceLeases,
-  type FaceManifest,
   type FaceReadOptions,
   type Fence,
   type FormatRegistry,
@@ -23,9 +21,10 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { applyBody, type ApplyParts } from "./apply.ts";
+import { applyBody } from "./apply.ts";
 import { BodyReader } from "./body-reader.ts";
 import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";
+import { FaceLifecycle } from "./face-lifecycle.ts";
 import { faceLeases } from "./leases.ts";
 import { linkSignals } from "./link-signals.ts";
 import { defaultPageLimits, type PageLimits, type PageRequest, readPage } from "./pages.ts";
@@ -65,60 +64,40 @@ function checkSize(value: number, path: string): number {
   throw new InvalidValueError(path, value, "a whole number from 1");
 }
 
-class PureRaftFace implements Face {
-  readonly manifest: FaceManifest;
+class PureRaftFace extends FaceLifecycle implements Face {
   readonly leases: FaceLeases;
   readonly #catalog: Catalog;
   readonly #formats: FormatRegistry;
-  readonly #clock: Clock;
   readonly #reader: BodyReader;
-  readonly #applyParts: ApplyParts;
-  readonly #limits: PageLimits;
-  /** Aborts at shutdown; absent while the face is not running. */
-  #life: AbortController | undefined;
+  readonly #parts: Parameters<typeof readPage>[0];
   #subscribers = 0;
 
   constructor(components: FaceComponents, limits: PageLimits) {
     const { face, catalog, formats, clock } = components;
-    this.manifest = { face, formats: formats.formats(), listens: false };
+    super({ face, formats: formats.formats(), listens: false });
     this.#catalog = catalog;
     this.#formats = formats;
-    this.#clock = clock;
     this.#reader = new BodyReader(components);
-    this.#applyParts = { catalog, clock, reader: this.#reader };
-    this.#limits = limits;
-    this.leases = faceLeases(catalog, () => this.#requireRunning());
+    this.#parts = { catalog, formats, clock, limits, reader: this.#reader };
+    this.leases = faceLeases(catalog, () => this.requireRunning());
   }
 
-  isRunning(): boolean {
-    return this.#life !== undefined;
-  }
-
-  async start(): Promise<void> {
-    this.#life ??= new AbortController();
-  }
-
-  async shutdown(): Promise<void> {
-    const life = this.#life;
-    this.#life = undefined;
-    life?.abort(new FaceNotRunningError(this.manifest.face.name));
+  override shutdown(): Promise<void> {
+    const stopped = super.shutdown();
     this.#reader.close();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.shutdown();
+    return stopped;
   }
 
   apply(
     input: Parameters<Face["apply"]>[0],
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<readonly AppliedResource[]> {
-    if (this.#life === undefined) return Promise.reject(new FaceNotRunningError(this.manifest.face.name));
-    return applyBody(this.#applyParts, input, options.signal);
+    if (!this.isRunning()) return Promise.reject(new FaceNotRunningError(this.manifest.face.name));
+    return applyBody(this.#parts, input, options.signal);
   }
 
   async get(ref: ResourceRef, options: FaceReadOptions = {}): Promise<StoredResource> {
-    this.#requireRunning();
+    this.requireRunning();
     const { format } = options;
     const checked = parseResourceRef(ref);
     if (format !== undefined) this.#formats.get(format);
@@ -135,22 +114,15 @@ class PureRaftFace implements Face {
     selector: ResourceSelector,
     options: FaceReadOptions & { readonly limit?: number; readonly next?: string } = {},
   ): Promise<ResourceList> {
-    this.#requireRunning();
-    const parts = {
-      catalog: this.#catalog,
-      formats: this.#formats,
-      reader: this.#reader,
-      limits: this.#limits,
-      clock: this.#clock,
-    };
-    return readPage(parts, { ...options, selector: parseResourceSelector(selector) });
+    this.requireRunning();
+    return readPage(this.#parts, { ...options, selector: parseResourceSelector(selector) });
   }
 
   async delete(
     ref: ResourceRef,
     options: { readonly ifRevision?: Revision; readonly fence?: Fence; readonly signal?: AbortSignal } = {},
   ): Promise<{ readonly revision: Revision }> {
-    this.#requireRunning();
+    this.requireRunning();
     const checked = parseResourceRef(ref);
     const key = resourceKey(checked);
     const expected = options.ifRevision === undefined ? undefined : parseRevision(options.ifRevision, "ifRevision");
@@ -178,7 +150,7 @@ class PureRaftFace implements Face {
     selector: ResourceSelector,
     options: Parameters<Face["watch"]>[1],
   ): AsyncGenerator<ResourceWatchEvent, void, undefined> {
-    const life = this.#requireRunning();
+    const life = this.requireRunning();
     const { format, fromRevision } = options;
     const checked = parseResourceSelector(selector);
     const from = fromRevision === undefined ? undefined : parseRevision(fromRevision, "fromRevision");
@@ -187,9 +159,8 @@ class PureRaftFace implements Face {
     this.#subscribers++;
     try {
       let next = from ?? (((yield* this.#state(checked, format, signal)) + 1) as Revision);
-      const parts = { catalog: this.#catalog, reader: this.#reader };
       for (;;) {
-        const reset = yield* changeEvents(parts, { selector: checked, fromRevision: next, format, signal });
+        const reset = yield* changeEvents(this.#parts, { selector: checked, fromRevision: next, format, signal });
         if (reset === undefined) break;
         next = ((yield* this.#state(checked, format, signal, reset)) + 1) as Revision;
       }
@@ -211,13 +182,6 @@ class PureRaftFace implements Face {
     signal: AbortSignal,
     reset?: ResetEvent,
   ): AsyncGenerator<ResourceWatchEvent, Revision, undefined> {
-    const parts = {
-      catalog: this.#catalog,
-      formats: this.#formats,
-      reader: this.#reader,
-      limits: this.#limits,
-      clock: this.#clock,
-    };
     // Only the first attempt reads at the revision of the reset. Another follows if that has been compacted.
     let pinned = reset?.revision;
     return stateEvents((next) => {
@@ -231,12 +195,12 @@ class PureRaftFace implements Face {
         ...(format === undefined ? {} : { format }),
         ...(next === undefined ? {} : { next }),
       };
-      return readPage(parts, request, revision);
+      return readPage(this.#parts, request, revision);
     }, reset?.reason);
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {
-    const { signal, release } = linkSignals(options.signal, this.#requireRunning().signal);
+    const { signal, release } = linkSignals(options.signal, this.requireRunning().signal);
     try {
       for await (const chunk of this.#catalog.snapshot({ signal })) {
         signal.throwIfAborted();
@@ -249,16 +213,11 @@ class PureRaftFace implements Face {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
-    this.#requireRunning();
+    this.requireRunning();
     return this.#catalog.restore(chunks, options.signal === undefined ? {} : { signal: options.signal });
   }
 
   counts(): { readonly resources: number; readonly subscribers: number } {
     return { resources: this.#catalog.counts().keys, subscribers: this.#subscribers };
-  }
-
-  #requireRunning(): AbortController {
-    if (this.#life === undefined) throw new FaceNotRunningError(this.manifest.face.name);
-    return this.#life;
   }
 }

@@ -1,3 +1,5 @@
+import { whenAborted } from "@revoada/fabric/util";
+
 /**
  * Returns a signal that aborts with any of the given ones. `release` removes the listeners, which would otherwise
  * accumulate on a long-lived signal.
@@ -7,20 +9,6 @@ export function linkSignals(...signals: readonly (AbortSignal | undefined)[]): {
   readonly release: () => void;
 } {
   const controller = new AbortController();
-  const releases: (() => void)[] = [];
-  for (const signal of signals) {
-    if (signal === undefined) continue;
-    const abort = (): void => controller.abort(signal.reason);
-    if (signal.aborted) abort();
-    else {
-      signal.addEventListener("abort", abort, { once: true });
-      releases.push(() => signal.removeEventListener("abort", abort));
-    }
-  }
-  return {
-    signal: controller.signal,
-    release() {
-      for (const release of releases.splice(0)) release();
-    },
-  };
+  const releases = signals.map((signal) => signal && whenAborted(signal, () => controller.abort(signal.reason)));
+  return { signal: controller.signal, release: () => releases.forEach((release) => release?.()) };
 }

@@ -24,6 +24,16 @@ export class FieldReader {
     return Object.hasOwn(this.#fields, name) ? this.#fields[name] : undefined;
   }
 
+  /** Reads a field with a parser that takes the value and its path. */
+  read<T>(name: string, parse: (value: unknown, path: string) => T): T {
+    return parse(this.take(name), this.at(name));
+  }
+
+  /** Like `read`, but returns undefined for a missing field. */
+  optional<T>(name: string, parse: (value: unknown, path: string) => T): T | undefined {
+    return this.take(name) === undefined ? undefined : this.read(name, parse);
+  }
+
   /** Reads a finite number. The caller checks its range. */
   number(name: string): number {
     const value = this.take(name);

@@ -51,14 +51,10 @@ export class ControlConnection {
   #nextId = 1;
   #ended: Error | undefined;
   #isOver = false;
-  readonly #closed: Promise<void>;
+  readonly #closed = Promise.withResolvers<void>();
 
   constructor(socket: Socket, clock: Clock, onGreeting: () => void, onEarlyEnd: (error: Error | undefined) => void) {
     this.#clock = clock;
-    let closed: () => void = () => {};
-    this.#closed = new Promise((resolve) => {
-      closed = resolve;
-    });
     this.#socket = new FramedSocket(socket, {
       onGreeting,
       onFrame: (frame) => this.#take(frame),
@@ -70,7 +66,7 @@ export class ControlConnection {
         this.#calls.forEach((call) =>
           this.#fail(call, lostAnswer(call.method, closedError("the connection to the node ended", error, false))),
         );
-        closed();
+        this.#closed.resolve();
       },
     });
   }
@@ -150,7 +146,7 @@ export class ControlConnection {
     this.#socket.end();
     // Further answers are not needed.
     this.#socket.destroy();
-    await this.#closed;
+    await this.#closed.promise;
   }
 
   /** Sends a request. If that is not possible, the call fails at once. */

@@ -1,4 +1,5 @@
 import { viewBytes } from "@revoada/fabric";
+import { readUint32 } from "@revoada/fabric/util";
 import { ControlProtocolError } from "./errors.ts";
 
 /** Magic and version, sent first by both sides. */
@@ -52,9 +53,7 @@ export class FrameReader {
   }
 
   #takeLength(): number {
-    const bytes = this.#contiguous();
-    let length = 0;
-    for (let at = 0; at < headBytes; at++) length = length * 256 + (bytes[this.#offset + at] as number);
+    const length = readUint32(this.#contiguous(), this.#offset);
     this.#consume(headBytes);
     return length;
   }

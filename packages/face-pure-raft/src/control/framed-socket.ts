@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { decodeWire, WireFault } from "../wire/decode.ts";
+import { decodeWire } from "../wire/decode.ts";
 import { takeWritten, wireWriter, writeFrame } from "../wire/encode.ts";
 import { ControlClosedError, ControlProtocolError, ControlTooLargeError } from "./errors.ts";
 import { FrameReader, maxFrameBytes, preface } from "./frame-reader.ts";
@@ -157,13 +157,7 @@ export class FramedSocket {
 }
 
 function openFrame(bytes: Uint8Array): Frame {
-  let value: unknown;
-  try {
-    value = decodeWire(bytes);
-  } catch (error) {
-    if (error instanceof WireFault) throw new ControlProtocolError(error.message);
-    throw error;
-  }
+  const value = decodeWire(bytes, (reason) => new ControlProtocolError(reason));
   const fields = Array.isArray(value) ? (value as readonly unknown[]) : [];
   const type = fields[0];
   const id = fields[1];

@@ -250,7 +250,11 @@ export class Session {
     const { signal } = call.controller;
     if (verb === "watch") return runWatch(this.#host.face(), parameters, signal);
     if (verb === "snapshot") return inPieces(this.#host.face().snapshot({ signal }));
-    if (verb !== undefined) return once(runUnaryOnly(this.#host.face(), verb, parameters, signal));
+    if (verb !== undefined) {
+      const face = this.#host.face();
+      if (verb === "restore") throw new ControlProtocolError("restore is not a streaming method");
+      return once(runUnary(face, verb, parameters, signal));
+    }
     const answered = this.#handler(method)(parameters, { signal });
     return isStream(answered) ? answered : once(answered);
   }
@@ -290,16 +294,6 @@ export class Session {
       });
     }
   }
-}
-
-function runUnaryOnly(
-  face: Face,
-  verb: UnaryVerb | "restore",
-  parameters: unknown,
-  signal: AbortSignal,
-): Promise<unknown> {
-  if (verb === "restore") return Promise.reject(new ControlProtocolError("restore is not a streaming method"));
-  return runUnary(face, verb, parameters, signal);
 }
 
 async function rejectStream(method: string, stream: AsyncIterable<unknown>): Promise<never> {

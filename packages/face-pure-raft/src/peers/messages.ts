@@ -1,19 +1,13 @@
 import type { Protocol } from "@revoada/fabric";
 import { FaceProtocolError } from "../errors.ts";
-import { decodeWire, WireFault } from "../wire/decode.ts";
+import { decodeWire } from "../wire/decode.ts";
 
 /** The protocol by which nodes call each other's faces. */
 export const faceProtocol: Protocol = { name: "/revoada/face/1", channel: "bulk" };
 
 /** Splits a message into its type and unvalidated fields. Throws `FACE_PROTOCOL`. */
 export function openMessage(bytes: Uint8Array): { readonly type: string; readonly rest: readonly unknown[] } {
-  let value: unknown;
-  try {
-    value = decodeWire(bytes);
-  } catch (error) {
-    if (error instanceof WireFault) throw new FaceProtocolError(error.message);
-    throw error;
-  }
+  const value = decodeWire(bytes, (reason) => new FaceProtocolError(reason));
   const [type, ...rest] = Array.isArray(value) ? (value as readonly unknown[]) : [];
   if (typeof type !== "string") throw new FaceProtocolError("a message without type");
   return { type, rest };

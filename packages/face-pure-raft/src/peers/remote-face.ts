@@ -13,9 +13,9 @@ import {
   type Revision,
 } from "@revoada/fabric";
 import { mapAsync, type ReplicaPool } from "@revoada/fabric/util";
-import { FaceNotRunningError } from "../errors.ts";
+import { FaceLifecycle } from "../face-lifecycle.ts";
 import { linkSignals } from "../link-signals.ts";
-import { encodeWire } from "../wire/encode.ts";
+import { compact, encodeWire } from "../wire/encode.ts";
 import { parseAnswer, writeVerbs } from "../wire/answer.ts";
 import { inPieces, parseChunk, parseWatchEvent, unaryVerbs, watchParameters } from "../wire/verbs.ts";
 import { stateEvents } from "../watch-events.ts";
@@ -53,61 +53,41 @@ export function remoteFace(options: RemoteFaceOptions): Face {
   return new RemoteFace(options);
 }
 
-class RemoteFace implements Face {
-  readonly manifest: FaceManifest;
+class RemoteFace extends FaceLifecycle implements Face {
   readonly leases: FaceLeases;
   readonly #pool: ReplicaPool<unknown>;
   readonly #verbs: Pick<Face, "apply" | "get" | "list" | "delete">;
-  #life: AbortController | undefined;
   #subscribers = 0;
   #resources = 0;
 
   constructor({ transport, replicas, manifest = rawManifest, timeoutMs = defaultTimeoutMs }: RemoteFaceOptions) {
-    this.manifest = manifest;
+    super(manifest);
     this.#pool = facePool(transport, replicas, (count) => (this.#resources = count));
     const { leases, ...verbs } = unaryVerbs(async (verb, parameters, signal) => {
-      this.#requireRunning();
+      this.requireRunning();
       return this.#pool.ask({ verb, parameters, isWrite: writeVerbs.has(verb), signal, timeoutMs });
     });
     this.leases = leases;
     this.#verbs = verbs;
   }
 
-  isRunning(): boolean {
-    return this.#life !== undefined;
-  }
-
-  async start(): Promise<void> {
-    this.#life ??= new AbortController();
-  }
-
-  async shutdown(): Promise<void> {
-    const life = this.#life;
-    this.#life = undefined;
-    life?.abort(new FaceNotRunningError(this.manifest.face.name));
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.shutdown();
-  }
-
   async apply(...input: Parameters<Face["apply"]>): ReturnType<Face["apply"]> {
-    this.#requireRunning();
+    this.requireRunning();
     return this.#verbs.apply(...input);
   }
 
   async get(...input: Parameters<Face["get"]>): ReturnType<Face["get"]> {
-    this.#requireRunning();
+    this.requireRunning();
     return this.#verbs.get(...input);
   }
 
   async list(...input: Parameters<Face["list"]>): ReturnType<Face["list"]> {
-    this.#requireRunning();
+    this.requireRunning();
     return this.#verbs.list(...input);
   }
 
   async delete(...input: Parameters<Face["delete"]>): ReturnType<Face["delete"]> {
-    this.#requireRunning();
+    this.requireRunning();
     return this.#verbs.delete(...input);
   }
 
@@ -115,7 +95,7 @@ class RemoteFace implements Face {
     selector: ResourceSelector,
     options: Parameters<Face["watch"]>[1],
   ): AsyncGenerator<ResourceWatchEvent, void, undefined> {
-    const life = this.#requireRunning();
+    const life = this.requireRunning();
     const checked = parseResourceSelector(selector);
     const from = options.fromRevision === undefined ? undefined : parseRevision(options.fromRevision, "fromRevision");
     const { signal, release } = linkSignals(options.signal, life.signal);
@@ -131,7 +111,7 @@ class RemoteFace implements Face {
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {
-    const { signal, release } = linkSignals(options.signal, this.#requireRunning().signal);
+    const { signal, release } = linkSignals(options.signal, this.requireRunning().signal);
     try {
       const stream = await this.#pool.open("snapshot", {}, signal);
       for await (const chunk of this.#pool.items(stream, signal))
@@ -144,7 +124,7 @@ class RemoteFace implements Face {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: { readonly signal?: AbortSignal } = {}): Promise<Revision> {
-    this.#requireRunning();
+    this.requireRunning();
     return this.#pool.upload(
       { verb: "restore", parameters: {}, signal: options.signal },
       { messages: mapAsync(inPieces(chunks), (chunk) => encodeWire(["chunk", chunk])), last: encodeWire(["end"]) },
@@ -164,18 +144,11 @@ class RemoteFace implements Face {
     signal: AbortSignal,
   ): AsyncGenerator<ResourceWatchEvent, void, undefined> {
     const readPage = (next: string | undefined): ReturnType<Face["list"]> =>
-      this.#verbs.list(selector, {
-        signal,
-        ...(format === undefined ? {} : { format }),
-        ...(next === undefined ? {} : { next }),
-      });
+      this.#verbs.list(selector, { signal, ...compact({ format, next }) });
     let position = new WatchPosition(from ?? (((yield* stateEvents(readPage)) + 1) as Revision));
     for (let fruitless = 0; ; fruitless++) {
       try {
-        const parameters = watchParameters(selector, {
-          fromRevision: position.next,
-          ...(format === undefined ? {} : { format }),
-        });
+        const parameters = watchParameters(selector, compact({ fromRevision: position.next, format }));
         const stream = await this.#pool.open("watch", parameters, signal);
         for await (const item of this.#pool.items(stream, signal)) {
           const event = parseAnswer("watch", () => parseWatchEvent(item));
@@ -191,10 +164,5 @@ class RemoteFace implements Face {
       if (openReset !== undefined)
         position = new WatchPosition(((yield* stateEvents(readPage, openReset.reason)) + 1) as Revision);
     }
-  }
-
-  #requireRunning(): AbortController {
-    if (this.#life === undefined) throw new FaceNotRunningError(this.manifest.face.name);
-    return this.#life;
   }
 }

@@ -1,4 +1,4 @@
-import { isFabricError } from "@revoada/fabric";
+import { InvalidValueError, isFabricError } from "@revoada/fabric";
 import { FaceProtocolError, OutcomeUnknownError } from "../errors.ts";
 
 /** Verbs that are not idempotent: if the response is lost, the outcome is unknown. */
@@ -15,4 +15,10 @@ export function parseAnswer<T>(verb: string, parse: () => T): T {
     const fault = new FaceProtocolError(error.message);
     throw writeVerbs.has(verb) ? new OutcomeUnknownError(verb, { cause: fault }) : fault;
   }
+}
+
+/** Parses each item of an untrusted list. */
+export function parseItems<T>(value: unknown, path: string, parse: (item: unknown, path: string) => T): readonly T[] {
+  if (!Array.isArray(value)) throw new InvalidValueError(path, value, "a list");
+  return value.map((item, index) => parse(item, `${path}[${index}]`));
 }

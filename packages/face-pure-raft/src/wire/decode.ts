@@ -9,16 +9,16 @@ export class WireFault extends Error {}
 
 /**
  * Decodes untrusted bytes, which must be exactly one CBOR item of plain data: definite lengths, text keys, no tags, safe integers,
- * bounded depth. Byte strings are views into `bytes`. Throws {@link WireFault}.
+ * bounded depth. Byte strings are views into `bytes`. Throws the error that `fault` makes.
  */
-export function decodeWire(bytes: Uint8Array): unknown {
+export function decodeWire(bytes: Uint8Array, fault: (reason: string) => Error = wireFault): unknown {
   const from = new CborReader(bytes, fault);
   const value = readItem(from, 1);
   from.finish();
   return value;
 }
 
-const fault = (reason: string): Error => new WireFault(reason);
+const wireFault = (reason: string): Error => new WireFault(reason);
 
 function readItem(from: CborReader, depth: number): unknown {
   const initial = from.byte();

@@ -57,9 +57,12 @@ export function encodeWire(value: unknown): Uint8Array {
   return takeWritten(out);
 }
 
+/** The fields of an object, without `undefined` among their values. */
+type Defined<Fields> = { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> };
+
 /** Omits undefined fields, which the receiver would reject. */
-export function compact(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  const defined: Record<string, unknown> = {};
+export function compact<Fields extends object>(fields: Fields): Defined<Fields> {
+  const defined: Partial<Fields> = {};
   for (const name in fields) if (fields[name] !== undefined) defined[name] = fields[name];
-  return defined;
+  return defined as Defined<Fields>;
 }

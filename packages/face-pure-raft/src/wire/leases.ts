@@ -3,7 +3,6 @@ import {
   FieldReader,
   InvalidValueError,
   type Lease,
-  type LeaseId,
   type LeaseOptions,
   type LeasePage,
   type LeaseRequest,
@@ -15,7 +14,7 @@ import {
   parseRevision,
   parseTerm,
 } from "@revoada/fabric";
-import { parseAnswer } from "./answer.ts";
+import { parseAnswer, parseItems } from "./answer.ts";
 import { compact } from "./encode.ts";
 
 /** Names of the verbs about leases. */
@@ -92,16 +91,14 @@ export function runLease(
       return leases.grant(request, options);
     }
     case "lease.list": {
-      const after = fields.take("after");
-      const page = { ...(after === undefined ? {} : { after: parseLeaseId(after, fields.at("after")) }) };
+      const page = compact({ after: fields.optional("after", parseLeaseId) });
       const limit = takeLimit(fields);
       fields.finish();
       return leases.list({ ...options, ...page, ...limit });
     }
     case "lease.resources": {
-      const id = takeId(fields);
-      const after = fields.take("after");
-      const page = { ...(after === undefined ? {} : { after: parseResourceRef(after, fields.at("after")) }) };
+      const id = fields.read("lease", parseLeaseId);
+      const page = compact({ after: fields.optional("after", parseResourceRef) });
       const limit = takeLimit(fields);
       fields.finish();
       return leases.resources(id, { ...options, ...page, ...limit });
@@ -109,7 +106,7 @@ export function runLease(
     case "lease.keepAlive":
     case "lease.revoke":
     case "lease.timeToLive": {
-      const id = takeId(fields);
+      const id = fields.read("lease", parseLeaseId);
       fields.finish();
       if (verb === "lease.keepAlive") return leases.keepAlive(id, options);
       return verb === "lease.revoke" ? leases.revoke(id, options) : leases.timeToLive(id, options);
@@ -117,22 +114,13 @@ export function runLease(
   }
 }
 
-function takeId(fields: FieldReader): LeaseId {
-  return parseLeaseId(fields.take("lease"), fields.at("lease"));
-}
-
 /** The catalog checks the limits. */
 function takeRequest(fields: FieldReader): LeaseRequest {
   const ttlMs = fields.number("ttlMs");
-  const duty = fields.take("duty");
   const holder = fields.take("holder");
   if (holder !== undefined && typeof holder !== "string")
     throw new InvalidValueError(fields.at("holder"), holder, "a text");
-  return {
-    ttlMs,
-    ...(duty === undefined ? {} : { duty: parseDutyName(duty, fields.at("duty")) }),
-    ...(holder === undefined ? {} : { holder }),
-  };
+  return { ttlMs, ...compact({ duty: fields.optional("duty", parseDutyName), holder }) };
 }
 
 function takeTimeout(fields: FieldReader): { readonly timeoutMs?: number } {
@@ -143,7 +131,7 @@ function takeTimeout(fields: FieldReader): { readonly timeoutMs?: number } {
   return { timeoutMs };
 }
 
-function takeLimit(fields: FieldReader): { readonly limit?: number } {
+export function takeLimit(fields: FieldReader): { readonly limit?: number } {
   return fields.take("limit") === undefined ? {} : { limit: fields.number("limit") };
 }
 
@@ -156,41 +144,33 @@ function takeMs(fields: FieldReader, name: string): number {
 function parseLease(value: unknown, path: string): Lease {
   const fields = new FieldReader(value, path);
   const token = new FieldReader(fields.take("token"), fields.at("token"));
-  const [duty, holder] = [fields.take("duty"), fields.take("holder")];
+  const holder = fields.take("holder");
   if (holder !== undefined && (typeof holder !== "string" || holder.length > maxHolderLength))
     throw new InvalidValueError(fields.at("holder"), holder, `a text of at most ${maxHolderLength} characters`);
   return {
-    id: parseLeaseId(fields.take("id"), fields.at("id")),
+    id: fields.read("id", parseLeaseId),
     ttlMs: takeMs(fields, "ttlMs"),
     keys: takeMs(fields, "keys"),
     token: {
-      term: parseTerm(token.take("term"), token.at("term")),
-      index: parseLogIndex(token.take("index"), token.at("index")),
+      term: token.read("term", parseTerm),
+      index: token.read("index", parseLogIndex),
     },
-    ...(duty === undefined ? {} : { duty: parseDutyName(duty, fields.at("duty")) }),
-    ...(holder === undefined ? {} : { holder }),
+    ...compact({ duty: fields.optional("duty", parseDutyName), holder }),
   };
-}
-
-function parsePage<T>(value: unknown, name: string, parse: (item: unknown, path: string) => T): readonly T[] {
-  if (!Array.isArray(value)) throw new InvalidValueError(`answer.${name}`, value, "a list");
-  return value.map((item, index) => parse(item, `answer.${name}[${index}]`));
 }
 
 function parseLeasePage(answer: unknown): LeasePage {
   const fields = new FieldReader(answer, "answer");
-  const next = fields.take("next");
   return {
-    leases: parsePage(fields.take("leases"), "leases", parseLease),
-    ...(next === undefined ? {} : { next: parseLeaseId(next, fields.at("next")) }),
+    leases: parseItems(fields.take("leases"), fields.at("leases"), parseLease),
+    ...compact({ next: fields.optional("next", parseLeaseId) }),
   };
 }
 
 function parseResourcePage(answer: unknown): LeaseResourcePage {
   const fields = new FieldReader(answer, "answer");
-  const next = fields.take("next");
   return {
-    resources: parsePage(fields.take("resources"), "resources", parseResourceRef),
-    ...(next === undefined ? {} : { next: parseResourceRef(next, fields.at("next")) }),
+    resources: parseItems(fields.take("resources"), fields.at("resources"), parseResourceRef),
+    ...compact({ next: fields.optional("next", parseResourceRef) }),
   };
 }

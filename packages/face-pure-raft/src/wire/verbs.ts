@@ -2,10 +2,8 @@ import {
   type AppliedResource,
   copyBytes,
   type Face,
-  type Fence,
   FieldReader,
   InvalidValueError,
-  type LeaseId,
   parseFence,
   parseLeaseId,
   parseResourceRef,
@@ -14,12 +12,11 @@ import {
   type ResourceFormat,
   type ResourceList,
   type ResourceWatchEvent,
-  type Revision,
   type StoredResource,
 } from "@revoada/fabric";
-import { parseAnswer } from "./answer.ts";
+import { parseAnswer, parseItems } from "./answer.ts";
 import { compact } from "./encode.ts";
-import { isLeaseVerb, leaseVerbNames, leaseVerbs, runLease, type LeaseVerb } from "./leases.ts";
+import { isLeaseVerb, type LeaseVerb, leaseVerbNames, leaseVerbs, runLease, takeLimit } from "./leases.ts";
 
 /** Verbs with one answer. */
 export type UnaryVerb = (typeof resourceVerbs)[number] | LeaseVerb;
@@ -91,23 +88,23 @@ export function runUnary(face: Face, verb: UnaryVerb, parameters: unknown, signa
       return face.apply(input, { signal });
     }
     case "get": {
-      const ref = parseResourceRef(fields.take("ref"), fields.at("ref"));
+      const ref = fields.read("ref", parseResourceRef);
       const options = takeReadOptions(fields);
       fields.finish();
       return face.get(ref, { ...options, signal });
     }
     case "list": {
-      const selector = parseResourceSelector(fields.take("selector"), fields.at("selector"));
+      const selector = fields.read("selector", parseResourceSelector);
       const options = { ...takeReadOptions(fields), ...takeLimit(fields), ...takeNext(fields) };
       fields.finish();
       return face.list(selector, { ...options, signal });
     }
     case "delete": {
-      const ref = parseResourceRef(fields.take("ref"), fields.at("ref"));
-      const options = {
-        ...given("ifRevision", takeRevision(fields, "ifRevision")),
-        ...given("fence", takeFence(fields)),
-      };
+      const ref = fields.read("ref", parseResourceRef);
+      const options = compact({
+        ifRevision: fields.optional("ifRevision", parseRevision),
+        fence: fields.optional("fence", parseFence),
+      });
       fields.finish();
       return face.delete(ref, { ...options, signal });
     }
@@ -117,78 +114,41 @@ export function runUnary(face: Face, verb: UnaryVerb, parameters: unknown, signa
 /** Runs a watch with untrusted parameters. Throws `FABRIC_INVALID_VALUE`. */
 export function runWatch(face: Face, parameters: unknown, signal: AbortSignal): AsyncIterable<ResourceWatchEvent> {
   const fields = new FieldReader(parameters, "watch");
-  const selector = parseResourceSelector(fields.take("selector"), fields.at("selector"));
-  const fromRevision = takeRevision(fields, "fromRevision");
+  const selector = fields.read("selector", parseResourceSelector);
+  const fromRevision = fields.optional("fromRevision", parseRevision);
   const format = takeFormat(fields);
   fields.finish();
-  return face.watch(selector, {
-    signal,
-    ...(fromRevision === undefined ? {} : { fromRevision }),
-    ...(format === undefined ? {} : { format }),
-  });
+  return face.watch(selector, { signal, ...compact({ fromRevision, format }) });
 }
 
 const maxFormatLength = 64;
 const maxSourceLength = 4_096;
 const maxTokenLength = 1_024;
+const consistencies = ["linearizable", "stale"] as const;
 
 function takeApply(fields: FieldReader): Parameters<Face["apply"]>[0] {
-  const input = { format: takeFormat(fields) ?? "yaml", body: takeBytes(fields, "body") };
-  const source = takeSource(fields);
-  const ifRevision = takeRevision(fields, "ifRevision");
-  const lease = takeLease(fields);
-  const fence = takeFence(fields);
+  const input = { format: takeFormat(fields) ?? "yaml", body: fields.bytes("body") };
+  const source = takeText(fields, "source", maxSourceLength);
+  const ifRevision = fields.optional("ifRevision", parseRevision);
+  const lease = fields.optional("lease", parseLeaseId);
+  const fence = fields.optional("fence", parseFence);
   if ((source ?? ifRevision ?? lease ?? fence) === undefined) return input;
   return { ...input, ...compact({ source, ifRevision, lease, fence }) };
 }
 
 /** The face checks whether the format exists. */
 function takeFormat(fields: FieldReader): ResourceFormat | undefined {
-  if (fields.take("format") === undefined) return undefined;
-  return fields.string("format", { maxLength: maxFormatLength }) as ResourceFormat;
+  return takeText(fields, "format", maxFormatLength) as ResourceFormat | undefined;
 }
 
-function takeBytes(fields: FieldReader, name: string): Uint8Array {
-  const value = fields.take(name);
-  if (value instanceof Uint8Array) return value;
-  throw new InvalidValueError(fields.at(name), value, "bytes");
-}
-
-function takeSource(fields: FieldReader): string | undefined {
-  return fields.take("source") === undefined ? undefined : fields.string("source", { maxLength: maxSourceLength });
-}
-
-function takeRevision(fields: FieldReader, name: string): Revision | undefined {
-  const value = fields.take(name);
-  return value === undefined ? undefined : parseRevision(value, fields.at(name));
-}
-
-function takeLease(fields: FieldReader): LeaseId | undefined {
-  const value = fields.take("lease");
-  return value === undefined ? undefined : parseLeaseId(value, fields.at("lease"));
-}
-
-function takeFence(fields: FieldReader): Fence | undefined {
-  const value = fields.take("fence");
-  return value === undefined ? undefined : parseFence(value, fields.at("fence"));
-}
-
-/** A field that is absent if it has no value. */
-function given<K extends string, V>(name: K, value: V | undefined): { readonly [name in K]?: V } {
-  return (value === undefined ? {} : { [name]: value }) as { readonly [name in K]?: V };
+function takeText(fields: FieldReader, name: string, maxLength: number): string | undefined {
+  return fields.take(name) === undefined ? undefined : fields.string(name, { maxLength });
 }
 
 function takeReadOptions(fields: FieldReader): Pick<NonNullable<Parameters<Face["get"]>[1]>, "format" | "consistency"> {
   const format = takeFormat(fields);
-  const consistency =
-    fields.take("consistency") === undefined
-      ? undefined
-      : fields.oneOf("consistency", ["linearizable", "stale"] as const);
-  return { ...(format === undefined ? {} : { format }), ...(consistency === undefined ? {} : { consistency }) };
-}
-
-function takeLimit(fields: FieldReader): { readonly limit?: number } {
-  return fields.take("limit") === undefined ? {} : { limit: fields.number("limit") };
+  const consistency = fields.optional("consistency", () => fields.oneOf("consistency", consistencies));
+  return compact({ format, consistency });
 }
 
 function takeNext(fields: FieldReader): { readonly next?: string } {
@@ -197,17 +157,12 @@ function takeNext(fields: FieldReader): { readonly next?: string } {
 
 const outcomes = ["created", "updated", "unchanged"] as const;
 
-function parseItems<T>(value: unknown, path: string, parse: (item: unknown, path: string) => T): readonly T[] {
-  if (!Array.isArray(value)) throw new InvalidValueError(path, value, "a list");
-  return value.map((item, index) => parse(item, `${path}[${index}]`));
-}
-
 function parseApplied(value: unknown): readonly AppliedResource[] {
   return parseItems(value, "answer", (item, path) => {
     const fields = new FieldReader(item, path);
     return {
-      ref: parseResourceRef(fields.take("ref"), fields.at("ref")),
-      revision: parseRevision(fields.take("revision"), fields.at("revision")),
+      ref: fields.read("ref", parseResourceRef),
+      revision: fields.read("revision", parseRevision),
       outcome: fields.oneOf("outcome", outcomes),
     };
   });
@@ -223,14 +178,14 @@ function takeAge(fields: FieldReader): { readonly ageMs?: number } {
 
 function parseStored(value: unknown, path: string): StoredResource {
   const fields = new FieldReader(value, path);
-  const body = takeBytes(fields, "body");
+  const body = fields.bytes("body");
   return {
-    ref: parseResourceRef(fields.take("ref"), fields.at("ref")),
-    revision: parseRevision(fields.take("revision"), fields.at("revision")),
+    ref: fields.read("ref", parseResourceRef),
+    revision: fields.read("revision", parseRevision),
     format: fields.string("format", { maxLength: maxFormatLength }) as ResourceFormat,
     // A view would keep the whole frame alive, and might be a Buffer.
     body: copyBytes(body),
-    ...given("lease", takeLease(fields)),
+    ...compact({ lease: fields.optional("lease", parseLeaseId) }),
     ...takeAge(fields),
   };
 }
@@ -238,7 +193,7 @@ function parseStored(value: unknown, path: string): StoredResource {
 function parseList(value: unknown): ResourceList {
   const fields = new FieldReader(value, "answer");
   return {
-    revision: parseRevision(fields.take("revision"), fields.at("revision")),
+    revision: fields.read("revision", parseRevision),
     ...takeAge(fields),
     items: parseItems(fields.take("items"), fields.at("items"), parseStored),
     ...takeNext(fields),
@@ -251,12 +206,12 @@ const resetReasons = ["compacted", "overflow", "restored"] as const;
 export function parseWatchEvent(value: unknown): ResourceWatchEvent {
   const fields = new FieldReader(value, "event");
   const type = fields.oneOf("type", ["added", "modified", "deleted", "reset"] as const);
-  const revision = parseRevision(fields.take("revision"), fields.at("revision"));
+  const revision = fields.read("revision", parseRevision);
   switch (type) {
     case "reset":
       return { type, revision, reason: fields.oneOf("reason", resetReasons) };
     case "deleted":
-      return { type, revision, ref: parseResourceRef(fields.take("ref"), fields.at("ref")) };
+      return { type, revision, ref: fields.read("ref", parseResourceRef) };
     case "added":
     case "modified":
       return { type, ...parseStored(value, "event") };
