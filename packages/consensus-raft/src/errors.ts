@@ -1,4 +1,5 @@
 import { FabricError, type NodeId, shortId, type StoreId } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 
 /** This replica does not lead. Nothing was appended. */
 export class RaftNotLeaderError extends FabricError {
@@ -61,7 +62,7 @@ export class RaftTooLargeError extends FabricError {
 /** The command could not be encoded, or the leader could not decode it. Nothing was appended. */
 export class RaftBadCommandError extends FabricError {
   constructor(why: string, cause?: unknown) {
-    super("RAFT_BAD_COMMAND", `invalid command: ${why}`, cause === undefined ? {} : { cause });
+    super("RAFT_BAD_COMMAND", `invalid command: ${why}`, { cause });
   }
 }
 
@@ -69,18 +70,14 @@ export class RaftBadCommandError extends FabricError {
 export class RaftStoppedError extends FabricError {
   constructor(cause?: unknown) {
     const why = cause instanceof Error ? `: ${cause.message}` : "";
-    super("RAFT_STOPPED", `the replica is not running${why}`, cause === undefined ? {} : { cause });
+    super("RAFT_STOPPED", `the replica is not running${why}`, { cause });
   }
 }
 
 /** The command was appended, or may have been, and may still commit. */
 export class RaftOutcomeUnknownError extends FabricError {
   constructor(why: string, cause?: unknown) {
-    super(
-      "RAFT_OUTCOME_UNKNOWN",
-      `the command may or may not have taken effect: ${why}`,
-      cause === undefined ? {} : { cause },
-    );
+    super("RAFT_OUTCOME_UNKNOWN", `the command may or may not have taken effect: ${why}`, { cause });
   }
 }
 
@@ -186,11 +183,7 @@ export class RaftResultNotKeptError extends FabricError {
 /** The state machine threw, so that its state may differ from the log: the replica stops. */
 export class RaftMachineFailedError extends FabricError {
   constructor(what: string, cause: unknown) {
-    super(
-      "RAFT_MACHINE_FAILED",
-      `the machine failed to ${what}: ${cause instanceof Error ? cause.message : String(cause)}`,
-      { cause },
-    );
+    super("RAFT_MACHINE_FAILED", `the machine failed to ${what}: ${messageOf(cause)}`, { cause });
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock, Generation, NodeId, ReplicaId } from "@revoada/fabric";
+import type { Clock, Configuration, NodeId } from "@revoada/fabric";
 import type { Effect, Event } from "../core/types.ts";
 import {
   RaftBackpressureError,
@@ -9,7 +9,7 @@ import {
 } from "../errors.ts";
 
 interface Request {
-  readonly kind: "change" | "transfer";
+  /** The target of a transfer; undefined for a change of voters. */
   readonly to: NodeId | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
@@ -37,30 +37,15 @@ export class Control {
     this.#dependencies = dependencies;
   }
 
-  change(
-    change: {
-      readonly voters: readonly ReplicaId[];
-      readonly learners: readonly ReplicaId[];
-      readonly generation: Generation;
-    },
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
-    const { voters, learners, generation } = change;
-    return this.#request("change", undefined, signal, undefined, (id) => ({
-      type: "change",
-      id,
-      voters,
-      learners,
-      generation,
-    }));
+  change({ voters, learners, generation }: Configuration, signal: AbortSignal | undefined): Promise<void> {
+    return this.#request(undefined, signal, undefined, (id) => ({ type: "change", id, voters, learners, generation }));
   }
 
   transfer(to: NodeId, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
-    return this.#request("transfer", to, signal, timeoutMs, (id) => ({ type: "transfer", id, to }));
+    return this.#request(to, signal, timeoutMs, (id) => ({ type: "transfer", id, to }));
   }
 
   #request(
-    kind: Request["kind"],
     to: NodeId | undefined,
     signal: AbortSignal | undefined,
     timeoutMs: number | undefined,
@@ -81,7 +66,7 @@ export class Control {
         signal?.removeEventListener("abort", onAbort);
       };
       signal?.addEventListener("abort", onAbort, { once: true });
-      this.#requests.set(id, { kind, to, resolve, reject, release });
+      this.#requests.set(id, { to, resolve, reject, release });
       this.#dependencies.dispatch(eventOf(id));
     });
   }
@@ -126,7 +111,7 @@ export class Control {
   onRoleChanged(leads: boolean, leader: NodeId | undefined): void {
     if (leads || leader === undefined) return;
     for (const [id, request] of this.#requests) {
-      if (request.kind !== "transfer" || request.to === undefined) continue;
+      if (request.to === undefined) continue;
       if (request.to === leader) this.#succeed(id);
       else this.#fail(id, new RaftTransferFailedError(request.to, "another voter was elected"));
     }
@@ -143,7 +128,7 @@ export class Control {
   stop(error: RaftStoppedError): void {
     this.#stopped = error;
     for (const [id, request] of this.#requests) {
-      this.#fail(id, request.kind === "change" ? new RaftOutcomeUnknownError("the replica stopped", error) : error);
+      this.#fail(id, request.to === undefined ? new RaftOutcomeUnknownError("the replica stopped", error) : error);
     }
   }
 

@@ -35,4 +35,6 @@ export interface HostLink {
   changed(): void;
   /** Asks the host to replace this idle leader's heartbeats with beats. */
   offer(term: number, peers: readonly ReplicaId[]): void;
+  /** The replica was shut down, and the group may be created again. Called once. */
+  released(): void;
 }

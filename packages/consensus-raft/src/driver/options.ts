@@ -170,7 +170,7 @@ export interface ResolvedOptions<Command, Result> extends RaftOptions<Command, R
   readonly groupId: Uint8Array;
   readonly forward: boolean;
   /** The host that runs this replica beside others; absent if it is alone on its transport. */
-  readonly host?: HostLink;
+  readonly host?: HostLink | undefined;
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly limits: RaftLimits;

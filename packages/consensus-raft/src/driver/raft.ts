@@ -14,6 +14,7 @@ import {
   type StoreId,
   type Term,
 } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { checkConfiguration } from "../core/configuration.ts";
 import { RaftBadCommandError, RaftNotLeaderError, RaftStoppedError } from "../errors.ts";
 import type { HostLink } from "./host-link.ts";
@@ -22,7 +23,7 @@ import { checkTimeout, resolveOptions, type RaftOptions, type ResolvedOptions } 
 import { MachineRunner } from "./machine-runner.ts";
 import { Replica } from "./replica.ts";
 import type { SessionLimits } from "../sessions/core/limits.ts";
-import { envelopedOptions, sessionedRaft, type SessionedConsensus } from "../sessions/sessioned-raft.ts";
+import { envelopedOptions, type SessionedConsensus, SessionedRaft } from "../sessions/sessioned-raft.ts";
 
 const emptyConfiguration: Configuration = { voters: [], learners: [], generation: 0 as Generation };
 const noStore = "0".repeat(32) as StoreId;
@@ -37,20 +38,17 @@ export function raft<Command, Result>(
 ): SessionedConsensus<Command, Result>;
 export function raft<Command, Result>(options: RaftOptions<Command, Result>): Consensus<Command, Result>;
 export function raft<Command, Result>(options: RaftOptions<Command, Result>): Consensus<Command, Result> {
-  if (options.sessions === undefined) return new Raft(resolveOptions(options));
-  const resolved = resolveOptions(envelopedOptions(options));
-  return sessionedRaft(options, resolved, new Raft(resolved));
+  return createReplica(options, undefined);
 }
 
-/** Creates the replica of one group on a shared host. */
-export function groupReplica<Command, Result>(
+/** Creates a replica that is alone on its transport, or one group of `host`. */
+export function createReplica<Command, Result>(
   options: RaftOptions<Command, Result>,
-  host: HostLink,
-  within: <C, R>(replica: Consensus<C, R>) => Consensus<C, R>,
+  host: HostLink | undefined,
 ): Consensus<Command, Result> {
-  if (options.sessions === undefined) return within(new Raft({ ...resolveOptions(options), host }));
+  if (options.sessions === undefined) return new Raft({ ...resolveOptions(options), host });
   const resolved = { ...resolveOptions(envelopedOptions(options)), host };
-  return sessionedRaft(options, resolved, within(new Raft(resolved)));
+  return new SessionedRaft(options, resolved, new Raft(resolved));
 }
 
 /** Strips any extra fields from the caller's members. */
@@ -126,7 +124,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
       payload = this.#options.codec.encodeCommand(command);
     } catch (error) {
       if (isFabricError(error, "RAFT_BAD_COMMAND")) throw error;
-      throw new RaftBadCommandError(error instanceof Error ? error.message : String(error), error);
+      throw new RaftBadCommandError(messageOf(error), error);
     }
     if (payload instanceof Uint8Array) return payload;
     throw new RaftBadCommandError(`the codec returned ${describeValue(payload)}`);
@@ -173,11 +171,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
   }
 
   async changeVoters(
-    change: {
-      readonly voters: readonly ReplicaId[];
-      readonly learners: readonly ReplicaId[];
-      readonly generation: Generation;
-    },
+    change: Pick<Configuration, "voters" | "learners" | "generation">,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<void> {
     const target: Configuration = {
@@ -205,7 +199,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
   }
 
   shutdown(): Promise<void> {
-    this.#stopping ??= this.#shutDown();
+    this.#stopping ??= this.#shutDown().finally(() => this.#options.host?.released());
     return this.#stopping;
   }
 

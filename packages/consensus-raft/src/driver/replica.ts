@@ -174,7 +174,7 @@ export class Replica<Command, Result> {
     const target: TickerTarget = {
       wakeMs: () => (this.#isAdmitted ? this.#core.wakeMs : Infinity),
       awaitsLeader: () => !this.#core.isLeader,
-      tick: () => this.#tick(),
+      tick: () => this.dispatch({ type: "tick" }),
       stalled: (pausedMs) => this.#stalled(pausedMs),
       checkClocks: () => this.#checkClocks(),
       needsSweep: () => this.proposals.needsSweep || this.reads.needsSweep,
@@ -518,10 +518,6 @@ export class Replica<Command, Result> {
         resolve();
       }, reject);
     });
-  }
-
-  #tick(): void {
-    this.dispatch({ type: "tick" });
   }
 
   #stalled(pausedMs = 0): void {

@@ -14,18 +14,17 @@ import {
 } from "@revoada/fabric";
 import type { HostedReplica, HostLink, Ticks } from "../driver/host-link.ts";
 import type { RaftLimits, RaftOptions } from "../driver/options.ts";
-import { groupReplica } from "../driver/raft.ts";
+import { raftProtocol } from "../driver/outbox.ts";
+import { createReplica } from "../driver/raft.ts";
 import type { TickerTarget } from "../driver/ticker.ts";
 import { RaftDuplicateGroupError, RaftStoppedError } from "../errors.ts";
 import type { SessionLimits } from "../sessions/core/limits.ts";
 import type { SessionedConsensus } from "../sessions/sessioned-raft.ts";
 import { sharedWal, type SharedWal } from "../wal/index.ts";
 import { maxGroupBytes } from "../wire/cbor.ts";
-import { GroupConsensus } from "./group-consensus.ts";
 import { GroupTicks } from "./group-ticks.ts";
-import { GroupTransport, type SharedTransport } from "./group-transport.ts";
 import { HostClock, type HostClockOwner } from "./host-clock.ts";
-import { epochBytes, groupKey } from "./host-frame.ts";
+import { epochBytes, groupKey, hostProtocol } from "./host-frame.ts";
 import { HostOutbox } from "./host-outbox.ts";
 import { labelled } from "./labels.ts";
 import { Liveness } from "./liveness.ts";
@@ -144,16 +143,10 @@ class Host implements RaftHost, HostClockOwner {
     this.#logger = options.logger ?? silentLogger;
     this.#metrics = options.metrics ?? silentMetrics;
     this.#clock = new HostClock(options.clock, options.electionTimeoutMs, this);
-    const { disk, random, logger, metrics } = options;
-    const made = {
-      disk,
-      random,
-      directory: walDirectory,
-      clock: options.clock,
-      ...(logger && { logger }),
-      ...(metrics && { metrics }),
-    };
-    this.#wal = options.wal ?? sharedWal(made);
+    const { disk, random, clock } = options;
+    this.#wal =
+      options.wal ??
+      sharedWal({ disk, random, clock, directory: walDirectory, logger: this.#logger, metrics: this.#metrics });
     this.#outbox = new HostOutbox(options.transport, this.#metrics);
     this.#liveness = new Liveness({
       clock: this.#clock,
@@ -177,14 +170,7 @@ class Host implements RaftHost, HostClockOwner {
     const { groupId } = options;
     const key = checkedKey(groupId);
     if (this.#groups.has(key)) throw new RaftDuplicateGroupError(key);
-    const onEnd = (): void => {
-      if (this.#groups.get(key)?.consensus === consensus) this.#groups.delete(key);
-    };
-    const consensus: Consensus<Command, Result> = groupReplica(
-      this.#optionsOf(options, key),
-      this.#linkOf(key, groupId.slice()),
-      (replica) => new GroupConsensus(replica, onEnd),
-    );
+    const consensus = createReplica(this.#optionsOf(options, key), this.#linkOf(key, groupId.slice()));
     this.#groups.set(key, { groupId: groupId.slice(), consensus });
     return consensus;
   }
@@ -203,7 +189,7 @@ class Host implements RaftHost, HostClockOwner {
       logStore: (): LogStore => this.#wal.store(groupId),
       ...options,
       id,
-      transport: new GroupTransport(this.#transportOf(key)),
+      transport: this.#transportOf(key),
       clock,
       random,
       disk,
@@ -228,14 +214,21 @@ class Host implements RaftHost, HostClockOwner {
     for (const name of await disk.list(directory)) await disk.remove(`${directory}/${name}`);
   }
 
-  #transportOf(key: string): SharedTransport {
+  /** One group's view of the transport. Its Raft frames travel with those of the other groups. */
+  #transportOf(key: string): Messenger {
+    const { transport } = this.#options;
     return {
-      transport: this.#options.transport,
-      post: (to, frame) => {
-        this.#outbox.add(to, frame);
+      localId: transport.localId,
+      send: (peer, protocol, payload) => {
+        if (protocol.name !== raftProtocol.name) return transport.send(peer, hostProtocol(protocol), payload);
+        this.#outbox.add(peer, payload);
         this.#clock.endTurn();
+        return true;
       },
+      request: (peer, protocol, payload, options) => transport.request(peer, hostProtocol(protocol), payload, options),
+      open: (peer, protocol, options) => transport.open(peer, hostProtocol(protocol), options),
       handle: (protocol, handler) => this.#switchboard.handle(key, protocol, handler),
+      onEvent: (listener) => transport.onEvent(listener),
     };
   }
 
@@ -261,6 +254,7 @@ class Host implements RaftHost, HostClockOwner {
       },
       changed: () => this.#liveness.changed(key),
       offer: (term, peers) => this.#liveness.offer(key, groupId, term, peers),
+      released: () => this.#groups.delete(key),
     };
   }
 

@@ -1,6 +1,7 @@
 import type { AnnexRecord } from "@revoada/fabric";
+import { writeCounter } from "@revoada/fabric/util";
 import { RaftBadSnapshotError } from "../errors.ts";
-import { counterBytes, viewOf, writeCounter } from "./core/bytes.ts";
+import { counterBytes } from "./core/bytes.ts";
 import { defaultSessionLimits } from "./core/limits.ts";
 import {
   decodeSessionLimits,
@@ -17,7 +18,7 @@ const limitsKey = Uint8Array.of(0);
 function keyOf(session: number): Uint8Array {
   const key = new Uint8Array(1 + counterBytes);
   key[0] = 1;
-  writeCounter(viewOf(key), 1, session);
+  writeCounter(key, 1, session);
   return key;
 }
 

@@ -1,7 +1,8 @@
 import { describeValue } from "@revoada/fabric";
+import { writeCounter } from "@revoada/fabric/util";
 import { RaftBadCommandError, RaftBadFrameError } from "../errors.ts";
 import type { RaftCodec } from "../driver/options.ts";
-import { ByteReader, counterBytes, viewOf, writeCounter } from "./core/bytes.ts";
+import { ByteReader, counterBytes } from "./core/bytes.ts";
 import { decodeEnvelope, encodeEnvelope, type Envelope } from "./core/envelope.ts";
 import type { SessionRefusal } from "./core/table.ts";
 
@@ -32,8 +33,8 @@ function encodeAnswer<Result>(answer: Answer<Result>, encodeResult: (result: Res
     case "repeat": {
       const bytes = new Uint8Array(1 + 2 * counterBytes + answer.result.length);
       bytes[0] = 1;
-      writeCounter(viewOf(bytes), 1, answer.index);
-      writeCounter(viewOf(bytes), 1 + counterBytes, answer.term);
+      writeCounter(bytes, 1, answer.index);
+      writeCounter(bytes, 1 + counterBytes, answer.term);
       bytes.set(answer.result, 1 + 2 * counterBytes);
       return bytes;
     }

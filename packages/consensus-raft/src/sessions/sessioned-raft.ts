@@ -39,15 +39,7 @@ export function envelopedOptions<Command, Result>(
 }
 
 /** Puts sessions in front of a log of envelopes. Throws `FABRIC_INVALID_VALUE`. */
-export function sessionedRaft<Command, Result>(
-  options: RaftOptions<Command, Result>,
-  resolved: ResolvedOptions<Envelope<Command>, Answer<Result>>,
-  log: Enveloped<Command, Result>,
-): SessionedConsensus<Command, Result> {
-  return new SessionedRaft(options, resolved, log);
-}
-
-class SessionedRaft<Command, Result> implements SessionedConsensus<Command, Result> {
+export class SessionedRaft<Command, Result> implements SessionedConsensus<Command, Result> {
   readonly #options: RaftOptions<Command, Result>;
   readonly #resolved: ResolvedOptions<Envelope<Command>, Answer<Result>>;
   readonly #log: Enveloped<Command, Result>;

@@ -1,9 +1,10 @@
 import { FabricError } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 
 /** A write or sync failed, and the log must be reopened. A failed sync is never retried. */
 export class LogFailedError extends FabricError {
   constructor(what: string, cause: unknown) {
-    const detail = cause instanceof Error ? cause.message : String(cause);
+    const detail = messageOf(cause);
     super("LOG_FAILED", `the log takes no more writes: ${what} failed: ${detail}`, { cause });
   }
 }

@@ -1,14 +1,8 @@
+import { readCounter, readUint32 } from "@revoada/fabric/util";
 import { RaftBadCommandError } from "../../errors.ts";
-
-const two32: number = 2 ** 32;
 
 /** Bytes of a counter. */
 export const counterBytes = 8;
-
-export function writeCounter(view: DataView, offset: number, value: number): void {
-  view.setUint32(offset, Math.floor(value / two32));
-  view.setUint32(offset + 4, value % two32);
-}
 
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -17,13 +11,11 @@ export function viewOf(bytes: Uint8Array): DataView {
 /** Reads fields of untrusted bytes from front to back. Throws `RAFT_BAD_COMMAND`. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   readonly #what: string;
   #at = 0;
 
   constructor(bytes: Uint8Array, what: string) {
     this.#bytes = bytes;
-    this.#view = viewOf(bytes);
     this.#what = what;
   }
 
@@ -40,13 +32,12 @@ export class ByteReader {
   }
 
   uint32(): number {
-    return this.#view.getUint32(this.#advance(4));
+    return readUint32(this.#bytes, this.#advance(4));
   }
 
   counter(): number {
-    const at = this.#advance(counterBytes);
-    const value = this.#view.getUint32(at) * two32 + this.#view.getUint32(at + 4);
-    if (!Number.isSafeInteger(value)) throw new RaftBadCommandError(`${this.#what} holds a counter beyond 2^53`);
+    const value = readCounter(this.#bytes, this.#advance(counterBytes));
+    if (value === undefined) throw new RaftBadCommandError(`${this.#what} holds a counter beyond 2^53`);
     return value;
   }
 

@@ -1,5 +1,6 @@
+import { writeCounter } from "@revoada/fabric/util";
 import { RaftBadCommandError, RaftNewerCommandError } from "../../errors.ts";
-import { ByteReader, counterBytes, viewOf, writeCounter } from "./bytes.ts";
+import { ByteReader, counterBytes } from "./bytes.ts";
 import { checkSessionLimits, type SessionLimits } from "./limits.ts";
 
 /** A log entry of a group with sessions. */
@@ -34,8 +35,7 @@ function framed(kind: (typeof kinds)[number], counters: readonly number[], body:
   const bytes = new Uint8Array(prefixBytes + counters.length * counterBytes + body.length);
   bytes[0] = envelopeVersion;
   bytes[1] = kinds.indexOf(kind);
-  const view = viewOf(bytes);
-  counters.forEach((value, at) => writeCounter(view, prefixBytes + at * counterBytes, value));
+  counters.forEach((value, at) => writeCounter(bytes, prefixBytes + at * counterBytes, value));
   bytes.set(body, prefixBytes + counters.length * counterBytes);
   return bytes;
 }

@@ -1,6 +1,7 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
+import { writeCounter } from "@revoada/fabric/util";
 import { RaftBadSnapshotError } from "../../errors.ts";
-import { ByteReader, counterBytes, viewOf, writeCounter } from "./bytes.ts";
+import { ByteReader, counterBytes, viewOf } from "./bytes.ts";
 import { checkSessionLimits, type SessionLimits } from "./limits.ts";
 import type { SessionSnapshot, SessionRecord, Slot } from "./table.ts";
 
@@ -25,9 +26,8 @@ export const sectionPrefixBytes: number = magic.length + 4 + 4 * counterBytes + 
 
 export function encodeSessionLimits(limits: SessionLimits): Uint8Array {
   const bytes = new Uint8Array(4 * counterBytes);
-  const view = viewOf(bytes);
   [limits.maxSessions, limits.maxInFlight, limits.maxResultBytes, limits.maxBytes].forEach((value, at) =>
-    writeCounter(view, at * counterBytes, value),
+    writeCounter(bytes, at * counterBytes, value),
   );
   return bytes;
 }
@@ -57,13 +57,13 @@ export function encodeSessionRecord(record: SessionRecord): Uint8Array {
   const view = viewOf(bytes);
   bytes[0] = recordVersion;
   [record.id, record.lastIndex, record.acknowledged].forEach((value, at) =>
-    writeCounter(view, 1 + at * counterBytes, value),
+    writeCounter(bytes, 1 + at * counterBytes, value),
   );
   view.setUint32(recordPrefixBytes - 4, record.slots.length);
   let offset = recordPrefixBytes;
   for (const slot of record.slots) {
     [slot.sequence, slot.index, slot.term].forEach((value, at) =>
-      writeCounter(view, offset + at * counterBytes, value),
+      writeCounter(bytes, offset + at * counterBytes, value),
     );
     view.setUint32(offset + 3 * counterBytes, slot.state === "kept" ? slot.result.length : notKept);
     bytes.set(slot.result, offset + slotPrefixBytes);
