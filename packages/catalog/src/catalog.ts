@@ -49,7 +49,7 @@ import type { CatalogMachine } from "./machine.ts";
 import { PutBatcher } from "./put-batcher.ts";
 import { ReadPacer } from "./read-pacer.ts";
 import { entryBytes } from "./recent-revisions.ts";
-import { errorOf } from "./refusal.ts";
+import { errorOf, unexpected } from "./refusal.ts";
 import { restoreSnapshot } from "./restore.ts";
 import { writeSnapshot } from "./snapshot.ts";
 import { WatchHub, type WatchLimits } from "./watch-hub.ts";
@@ -438,8 +438,4 @@ class LocalFront implements CatalogFront {
     if (outcome.type === "refused") throw errorOf(outcome.refusal);
     return outcome;
   }
-}
-
-function unexpected(outcome: CommandOutcome): CatalogInvalidResultError {
-  return new CatalogInvalidResultError(`unexpected command result of type ${outcome.type}`);
 }

@@ -43,14 +43,11 @@ class SwitchingCatalog implements ClusterCatalog {
   readonly #life = new AbortController();
 
   constructor(options: ClusterCatalogOptions) {
-    const { transport, local, catalogFor, replicas, holdsReplica, onReplicaChange, clock, logger } = options;
+    const { transport, local, replicas, clock } = options;
     this.#options = options;
     // A node that writes to its own replica makes no remote calls, not even to follow duties.
     this.#remote = remoteCatalog({ transport, clock, replicas: () => (this.#writesLocally() ? [] : replicas()) });
-    this.#withdraw = serveCatalog({
-      ...{ transport, catalog: local, catalogFor, holdsReplica, onReplicaChange, clock },
-      ...(logger === undefined ? {} : { logger }),
-    });
+    this.#withdraw = serveCatalog({ ...options, catalog: local });
     this.leases = this.#switchingLeases();
   }
 

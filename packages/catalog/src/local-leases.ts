@@ -24,7 +24,7 @@ import { decodeOutcome, encodeOutcome, type CommandOutcome, type Refusal } from 
 import { CatalogInvalidResultError } from "./errors.ts";
 import type { Lessor } from "./lessor.ts";
 import type { CatalogMachine } from "./machine.ts";
-import { errorOf } from "./refusal.ts";
+import { errorOf, unexpected } from "./refusal.ts";
 
 export interface LocalLeasesOptions {
   readonly store: StoreReader;
@@ -170,8 +170,4 @@ export class LocalLeases implements Leases {
     if (outcome?.type === "refused") throw errorOf(outcome.refusal);
     throw new CatalogInvalidResultError("malformed lease response from the leader");
   }
-}
-
-function unexpected(outcome: CommandOutcome): CatalogInvalidResultError {
-  return new CatalogInvalidResultError(`unexpected command result of type ${outcome.type}`);
 }

@@ -1,11 +1,12 @@
 import { FabricError } from "@revoada/fabric";
-import type { Refusal } from "./core/result.ts";
+import type { CommandOutcome, Refusal } from "./core/result.ts";
 import {
   CatalogCompactedError,
   CatalogDutyHeldError,
   CatalogFencedError,
   CatalogFutureRevisionError,
   CatalogInvalidCommandError,
+  CatalogInvalidResultError,
   CatalogInvalidTransactionError,
   CatalogLeaseLimitError,
   CatalogLeaseNotFoundError,
@@ -45,4 +46,9 @@ export function errorOf({ code, message, numbers = [0, 0] }: Refusal): FabricErr
     default:
       return new FabricError(code, message);
   }
+}
+
+/** The error for a result that does not belong to its command. */
+export function unexpected(outcome: CommandOutcome): CatalogInvalidResultError {
+  return new CatalogInvalidResultError(`unexpected command result of type ${outcome.type}`);
 }

@@ -19,3 +19,10 @@ export function isCounter(value: unknown): value is number {
 export function isBytes(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array;
 }
+
+/** Returns undefined if any item is malformed. */
+export function decodeList<T>(value: unknown, decodeItem: (item: unknown) => T | undefined): readonly T[] | undefined {
+  if (!Array.isArray(value)) return undefined;
+  const items = (value as unknown[]).map(decodeItem);
+  return items.includes(undefined) ? undefined : (items as T[]);
+}

@@ -1,6 +1,6 @@
 import type { CatalogOperation, CatalogTransaction, Compare, Fence, LeaseId, LogIndex, Term } from "@revoada/fabric";
 import { decodeCborInPlace } from "@revoada/fabric";
-import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
+import { decodeCanonical, decodeList, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 import { type ConditionalPut, validPut } from "./conditional-put.ts";
 import { catalogLimits } from "./limits.ts";
 import { type PutHints, validHints } from "./put-hints.ts";
@@ -171,13 +171,6 @@ function decodeOperation(value: unknown): CatalogOperation | undefined {
   if (kind !== operationKinds.get || value.length !== 4) return undefined;
   if (third !== null && !isCounter(third)) return undefined;
   return { type: "get", key, ...end, ...(third === null ? {} : { limit: third }) };
-}
-
-/** Returns undefined if any item is malformed. */
-function decodeList<T>(value: unknown, decodeItem: (item: unknown) => T | undefined): readonly T[] | undefined {
-  if (!Array.isArray(value)) return undefined;
-  const items = (value as unknown[]).map(decodeItem);
-  return items.includes(undefined) ? undefined : (items as T[]);
 }
 
 function decodeFence(value: unknown): Fence | undefined {

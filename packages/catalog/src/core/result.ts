@@ -9,7 +9,7 @@ import type {
   TransactionResult,
 } from "@revoada/fabric";
 import { decodeCborInPlace } from "@revoada/fabric";
-import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
+import { decodeCanonical, decodeList, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 
 /** Why a command was refused. `numbers` are the arguments of the caller's error. */
 export interface Refusal {
@@ -156,17 +156,15 @@ function decodeResult(value: unknown): OperationResult | undefined {
     return previous === undefined ? undefined : { type: "put", previous };
   }
   if (kind === 1) return isCounter(first) ? { type: "delete", deleted: first } : undefined;
-  if (kind !== 2 || !Array.isArray(first) || typeof second !== "boolean") return undefined;
-  const entries = (first as unknown[]).map(decodeEntry);
-  return entries.includes(undefined) ? undefined : { type: "get", entries: entries as CatalogEntry[], more: second };
+  if (kind !== 2 || typeof second !== "boolean") return undefined;
+  const entries = decodeList(first, decodeEntry);
+  return entries === undefined ? undefined : { type: "get", entries, more: second };
 }
 
-function decodeTransactionResult(fields: readonly unknown[]): CommandOutcome | undefined {
-  const [succeeded, revision, list] = fields;
-  if (typeof succeeded !== "boolean" || !isCounter(revision) || !Array.isArray(list)) return undefined;
-  const results = (list as unknown[]).map(decodeResult);
-  if (results.includes(undefined)) return undefined;
-  return { type: "txn", result: { succeeded, revision: revision as Revision, results: results as OperationResult[] } };
+function decodeTransactionResult([succeeded, revision, list]: readonly unknown[]): CommandOutcome | undefined {
+  const results = decodeList(list, decodeResult);
+  if (typeof succeeded !== "boolean" || !isCounter(revision) || results === undefined) return undefined;
+  return { type: "txn", result: { succeeded, revision: revision as Revision, results } };
 }
 
 function decodePutsResult([revision, succeeded]: readonly unknown[]): CommandOutcome | undefined {

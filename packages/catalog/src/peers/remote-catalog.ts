@@ -6,7 +6,6 @@ import {
   type Fence,
   InvalidValueError,
   isFabricError,
-  type Leases,
   type Messenger,
   type NodeId,
   parseFence,
@@ -78,8 +77,7 @@ export function remoteCatalog(options: RemoteCatalogOptions): RemoteCatalog {
 }
 
 class AskedCatalog implements RemoteCatalog {
-  readonly leases: Leases;
-  readonly #leases: RemoteLeases;
+  readonly leases: RemoteLeases;
   readonly #pool: CatalogPool;
   readonly #clock: Clock;
   readonly #life = new AbortController();
@@ -93,8 +91,7 @@ class AskedCatalog implements RemoteCatalog {
   constructor({ transport, replicas, clock = systemClock() }: RemoteCatalogOptions) {
     this.#clock = clock;
     this.#pool = catalogPool(transport, replicas, (figures) => this.#learn(figures));
-    this.#leases = new RemoteLeases(this.#pool);
-    this.leases = this.#leases;
+    this.leases = new RemoteLeases(this.#pool);
     void this.#follow();
   }
 
@@ -204,7 +201,7 @@ class AskedCatalog implements RemoteCatalog {
     const stream = { pool: this.#pool, clock: this.#clock, verb: "follow", parameters, signal };
     while (!signal.aborted) {
       try {
-        for await (const duties of resumingStream(stream)) if (duties !== null) this.#leases.setDuties(duties);
+        for await (const duties of resumingStream(stream)) if (duties !== null) this.leases.setDuties(duties);
       } catch {
         // Keep the last known values and retry, perhaps at another replica.
         await sleep(followAgainMs, { clock: this.#clock, signal });

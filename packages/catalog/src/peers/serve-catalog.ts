@@ -11,6 +11,7 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { decodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogProtocolError } from "../errors.ts";
 import {
@@ -122,8 +123,7 @@ class CatalogServer {
     const ended = new AbortController();
     const stop = (reason: unknown): void => ended.abort(reason);
     const onClosed = (): void => stop(new CatalogProtocolError("the stream was closed"));
-    connection.addEventListener("abort", onClosed, { once: true });
-    if (connection.aborted) onClosed();
+    const stopListening = whenAborted(connection, onClosed);
     // The peer sends nothing more: a message or an end means that it has left.
     messages.next().then(onClosed, onClosed);
     const release = this.#options.onReplicaChange?.(() => {
@@ -137,7 +137,7 @@ class CatalogServer {
       ended.signal.throwIfAborted();
       await stream.send(encodeReply("end", this.#figures(), null));
     } finally {
-      connection.removeEventListener("abort", onClosed);
+      stopListening();
       release?.();
     }
   }
@@ -208,8 +208,6 @@ async function* followItems(
     dutiesChanged = true;
     wake();
   });
-  const onAbort = (): void => wake();
-  signal.addEventListener("abort", onAbort, { once: true });
   let told = 0;
   try {
     while (!signal.aborted) {
@@ -220,15 +218,9 @@ async function* followItems(
         yield duties;
       }
       if (dutiesChanged || signal.aborted) continue;
-      let cancel = (): void => undefined;
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-        cancel = clock.schedule(countersIntervalMs, resolve);
-      });
-      cancel();
+      await waitAtMost(countersIntervalMs, new Promise<void>((resolve) => (wake = resolve)), { clock, signal });
     }
   } finally {
-    signal.removeEventListener("abort", onAbort);
     release();
   }
 }
