@@ -46,9 +46,9 @@ export interface EndOwner {
   ended(end: ConnectionEnd, reason: EndReason): void;
 }
 
-/** A request that awaits its response. */
-export interface Waiting {
-  readonly resolve: (payload: Uint8Array) => void;
+/** A caller that awaits a response or a stream. */
+export interface Waiting<Answer> {
+  readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -63,8 +63,8 @@ export class ConnectionEnd implements StreamCarrier {
   isOpen = true;
   readonly #connection: Connection;
   readonly #aborter = new AbortController();
-  readonly #requests = new Map<number, Waiting>();
-  readonly #opening = new Map<number, { resolve: (stream: Duplex) => void; reject: (error: unknown) => void }>();
+  readonly #requests = new Map<number, Waiting<Uint8Array>>();
+  readonly #opening = new Map<number, Waiting<Duplex>>();
   readonly #streams = new Map<number, MemoryStream>();
   #handled = 0;
   #pipe: Pipe | undefined;
@@ -105,7 +105,8 @@ export class ConnectionEnd implements StreamCarrier {
     if (!this.isOpen) return;
     if ("payload" in frame) this.owner.sent(this.peer, frame.payload.length);
     const arrives = this.#pipe?.push(frame) ?? false;
-    if (!arrives && frame.type.startsWith("stream-") && "id" in frame) this.#breakStream(frame.id);
+    if (!arrives && frame.type.startsWith("stream-") && "id" in frame)
+      this.#connection.breakStream(frame.id, closedError("a part of the stream was lost"));
   }
 
   release(id: number): void {
@@ -113,7 +114,7 @@ export class ConnectionEnd implements StreamCarrier {
   }
 
   /** Sends a request; the returned function stops waiting for its answer. */
-  request(protocol: Protocol, payload: Uint8Array, waiting: Waiting): () => void {
+  request(protocol: Protocol, payload: Uint8Array, waiting: Waiting<Uint8Array>): () => void {
     const id = this.#connection.nextId();
     this.#requests.set(id, waiting);
     this.push({ type: "request", id, protocol, payload });
@@ -121,10 +122,7 @@ export class ConnectionEnd implements StreamCarrier {
   }
 
   /** Asks for a stream; the returned function stops waiting for it and refuses it when it comes. */
-  open(
-    protocol: Protocol,
-    waiting: { resolve: (stream: Duplex) => void; reject: (error: unknown) => void },
-  ): () => void {
+  open(protocol: Protocol, waiting: Waiting<Duplex>): () => void {
     const id = this.#connection.nextId();
     this.#opening.set(id, waiting);
     this.push({ type: "stream-open", id, protocol });
@@ -159,15 +157,15 @@ export class ConnectionEnd implements StreamCarrier {
       case "request":
         return this.#onRequest(frame.id, frame.protocol, frame.payload);
       case "response":
-        return this.#takeRequest(frame.id)?.resolve(frame.payload);
+        return take(this.#requests, frame.id)?.resolve(frame.payload);
       case "failure":
-        return this.#takeRequest(frame.id)?.reject(errorOf(frame.failure));
+        return take(this.#requests, frame.id)?.reject(errorOf(frame.failure));
       case "stream-open":
         return this.#onStreamOpen(frame.id, frame.protocol);
       case "stream-accepted":
         return this.#onStreamAccepted(frame.id);
       case "stream-refused":
-        return this.#takeOpening(frame.id)?.reject(errorOf(frame.failure));
+        return take(this.#opening, frame.id)?.reject(errorOf(frame.failure));
       case "stream-data":
         return this.#streams.get(frame.id)?.onData(frame.payload);
       case "stream-credit":
@@ -175,21 +173,9 @@ export class ConnectionEnd implements StreamCarrier {
       case "stream-end":
         return this.#streams.get(frame.id)?.onEnd();
       case "stream-abort":
-        this.#takeOpening(frame.id)?.reject(closedError("the stream was aborted by the other side"));
+        take(this.#opening, frame.id)?.reject(closedError("the stream was aborted by the other side"));
         return this.#streams.get(frame.id)?.break(closedError("the stream was aborted by the other side"));
     }
-  }
-
-  #takeRequest(id: number): Waiting | undefined {
-    const waiting = this.#requests.get(id);
-    this.#requests.delete(id);
-    return waiting;
-  }
-
-  #takeOpening(id: number): { resolve: (stream: Duplex) => void; reject: (error: unknown) => void } | undefined {
-    const waiting = this.#opening.get(id);
-    this.#opening.delete(id);
-    return waiting;
   }
 
   #context(protocol: Protocol): PeerContext {
@@ -252,7 +238,7 @@ export class ConnectionEnd implements StreamCarrier {
   }
 
   #onStreamAccepted(id: number): void {
-    const opening = this.#takeOpening(id);
+    const opening = take(this.#opening, id);
     if (opening === undefined) {
       // The request was already cancelled.
       this.push({ type: "stream-abort", id });
@@ -263,14 +249,9 @@ export class ConnectionEnd implements StreamCarrier {
     opening.resolve(stream);
   }
 
-  #breakStream(id: number): void {
-    const error = closedError("a part of the stream was lost");
-    this.#connection.breakStream(id, error);
-  }
-
   /** Fails a stream on both sides after a lost chunk. */
   breakStream(id: number, error: FabricError): void {
-    this.#takeOpening(id)?.reject(error);
+    take(this.#opening, id)?.reject(error);
     this.#streams.get(id)?.break(error);
   }
 }
@@ -341,4 +322,10 @@ function failureOf(error: FabricError): Failure {
 
 function errorOf(failure: Failure): FabricError {
   return new FabricError(failure.code, failure.message, { retryable: failure.retryable });
+}
+
+function take<Answer>(callers: Map<number, Waiting<Answer>>, id: number): Waiting<Answer> | undefined {
+  const waiting = callers.get(id);
+  callers.delete(id);
+  return waiting;
 }

@@ -13,7 +13,8 @@ import type {
   TransportChannel,
   TransportEvent,
 } from "../seams/transport.ts";
-import type { ConnectionEnd, EndReason, MemoryTransportLimits } from "./connection.ts";
+import { whenAborted } from "../util/abort.ts";
+import type { ConnectionEnd, EndReason, MemoryTransportLimits, Waiting } from "./connection.ts";
 import { messageBytes } from "./frames.ts";
 import { type DialOutcome, memoryAddress, type NetworkFabric, type Station } from "./network-fabric.ts";
 import {
@@ -62,18 +63,10 @@ const defaultProbeTimeoutMs = 1000;
 
 /** Settles a promise once and runs its cleanups. */
 class Settlement<T> {
-  readonly promise: Promise<T>;
+  readonly #outcome = Promise.withResolvers<T>();
+  readonly promise = this.#outcome.promise;
   isSettled = false;
-  #resolve: (value: T) => void = () => {};
-  #reject: (error: unknown) => void = () => {};
   readonly #cleanups: (() => void)[] = [];
-
-  constructor() {
-    this.promise = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
-  }
 
   onSettled(cleanup: () => void): void {
     if (this.isSettled) cleanup();
@@ -81,20 +74,11 @@ class Settlement<T> {
   }
 
   resolve(value: T): void {
-    if (this.#settle()) this.#resolve(value);
+    if (this.#settle()) this.#outcome.resolve(value);
   }
 
   reject(error: unknown): void {
-    if (this.#settle()) this.#reject(error);
-  }
-
-  /** Rejects with the signal's reason when it aborts. */
-  follow(signal: AbortSignal | undefined): void {
-    if (signal === undefined) return;
-    const aborted = (): void => this.reject(signal.reason);
-    if (signal.aborted) return aborted();
-    signal.addEventListener("abort", aborted, { once: true });
-    this.onSettled(() => signal.removeEventListener("abort", aborted));
+    if (this.#settle()) this.#outcome.reject(error);
   }
 
   #settle(): boolean {
@@ -118,7 +102,7 @@ export class MemoryTransport implements Transport, Station {
   readonly #handlers = new Map<string, { readonly protocol: Protocol; readonly handler: ProtocolHandler }>();
   readonly #listeners = new Set<(event: TransportEvent) => void>();
   /** Waits that belong to no connection yet. */
-  readonly #waits = new Set<Settlement<never>>();
+  readonly #waits = new Set<Pick<Waiting<unknown>, "reject">>();
   #admission: AdmissionPolicy;
   #state: "new" | "started" | "over" = "new";
 
@@ -221,13 +205,7 @@ export class MemoryTransport implements Transport, Station {
       bytes: 0,
       wanted: () => !settlement.isSettled,
       failed: (error) => settlement.reject(error),
-      connected: (end) => {
-        const forget = end.open(protocol, {
-          resolve: (stream) => settlement.resolve(stream),
-          reject: (error) => settlement.reject(error),
-        });
-        settlement.onSettled(forget);
-      },
+      connected: (end) => settlement.onSettled(end.open(protocol, settlement)),
     });
     return settlement.promise;
   }
@@ -382,10 +360,9 @@ export class MemoryTransport implements Transport, Station {
 
   #settlement<T>(signal: AbortSignal | undefined): Settlement<T> {
     const settlement = new Settlement<T>();
-    const wait = settlement as unknown as Settlement<never>;
-    this.#waits.add(wait);
-    settlement.onSettled(() => this.#waits.delete(wait));
-    settlement.follow(signal);
+    this.#waits.add(settlement);
+    settlement.onSettled(() => this.#waits.delete(settlement));
+    if (signal !== undefined) settlement.onSettled(whenAborted(signal, () => settlement.reject(signal.reason)));
     return settlement;
   }
 

@@ -8,6 +8,7 @@ import type {
   TransactionResult,
   WatchBatch,
 } from "../../seams/catalog.ts";
+import { BackgroundReader } from "../background-reader.ts";
 import { bytesOf, type ContractTime, textOf } from "../case.ts";
 
 /** An empty catalog that takes writes. */
@@ -96,26 +97,18 @@ export const everything: { readonly start: Uint8Array; readonly end: Uint8Array 
 };
 
 /** A watch that is read in the background until it is stopped. */
-export class Watcher {
-  readonly batches: WatchBatch[] = [];
-  readonly #controller = new AbortController();
-  readonly #time: ContractTime;
-  readonly #done: Promise<void>;
-  isOver = false;
-
+export class Watcher extends BackgroundReader<WatchBatch> {
   constructor(
     catalog: Catalog,
     time: ContractTime,
     request: { readonly start: Uint8Array; readonly end?: Uint8Array; readonly fromRevision?: Revision } = everything,
   ) {
-    this.#time = time;
-    this.#done = this.#follow(catalog.watch({ ...request, signal: this.#controller.signal }));
-    this.#done.catch(() => {});
+    super(time, (signal) => catalog.watch({ ...request, signal }));
   }
 
   /** All batches except progress notifications. */
   get news(): readonly Exclude<WatchBatch, { type: "progress" }>[] {
-    return this.batches.filter((batch) => batch.type !== "progress");
+    return this.items.filter((batch) => batch.type !== "progress");
   }
 
   /** `revision: events` of each batch of events. */
@@ -129,19 +122,6 @@ export class Watcher {
 
   /** Waits for the given number of batches, excluding progress notifications. */
   async until(count: number): Promise<void> {
-    await this.#time.until(() => this.news.length >= count || this.isOver);
-  }
-
-  async stop(): Promise<void> {
-    this.#controller.abort();
-    await this.#time.run(this.#done.catch(() => {}));
-  }
-
-  async #follow(stream: AsyncIterable<WatchBatch>): Promise<void> {
-    try {
-      for await (const batch of stream) this.batches.push(batch);
-    } finally {
-      this.isOver = true;
-    }
+    await this.time.until(() => this.news.length >= count || this.isOver);
   }
 }

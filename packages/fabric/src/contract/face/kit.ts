@@ -2,6 +2,7 @@ import type { Revision } from "../../ids.ts";
 import type { ResourceFormat, ResourceRef, ResourceSelector, ResourceWatchEvent } from "../../objects/resource.ts";
 import { formatResourceRef } from "../../objects/resource-key.ts";
 import type { AppliedResource, Face, ResourceList, StoredResource } from "../../seams/face.ts";
+import { BackgroundReader } from "../background-reader.ts";
 import { type ContractTime, ContractViolation } from "../case.ts";
 
 /** A resource in the default format of a face. */
@@ -68,41 +69,19 @@ export function namesOf({ items }: Pick<ResourceList, "items">): readonly string
 }
 
 /** A watch that is read in the background until it is stopped. */
-export class FaceWatcher {
-  readonly events: ResourceWatchEvent[] = [];
-  readonly #controller = new AbortController();
-  readonly #time: ContractTime;
-  readonly #done: Promise<void>;
-  isOver = false;
-
+export class FaceWatcher extends BackgroundReader<ResourceWatchEvent> {
   constructor({ face, selector, time }: Pick<FaceFixture, "face" | "selector" | "time">, fromRevision?: Revision) {
-    this.#time = time;
-    const options = { signal: this.#controller.signal, ...(fromRevision === undefined ? {} : { fromRevision }) };
-    this.#done = this.#follow(face.watch(selector, options));
-    this.#done.catch(() => {});
+    super(time, (signal) => face.watch(selector, { signal, ...(fromRevision === undefined ? {} : { fromRevision }) }));
   }
 
   /** `type ref` of each event. */
   get lines(): readonly string[] {
-    return this.events.map((event) =>
+    return this.items.map((event) =>
       event.type === "reset" ? `reset ${event.reason}` : `${event.type} ${formatResourceRef(event.ref)}`,
     );
   }
 
   async until(count: number): Promise<void> {
-    await this.#time.until(() => this.events.length >= count || this.isOver);
-  }
-
-  async stop(): Promise<void> {
-    this.#controller.abort();
-    await this.#time.run(this.#done.catch(() => {}));
-  }
-
-  async #follow(stream: AsyncIterable<ResourceWatchEvent>): Promise<void> {
-    try {
-      for await (const event of stream) this.events.push(event);
-    } finally {
-      this.isOver = true;
-    }
+    await this.time.until(() => this.items.length >= count || this.isOver);
   }
 }

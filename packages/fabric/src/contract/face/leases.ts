@@ -75,13 +75,13 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     const watcher = new FaceWatcher(fixture);
     await watcher.until(3);
     equal(
-      watcher.events.filter((event) => event.type === "added" && event.lease === lease.id).length,
+      watcher.items.filter((event) => event.type === "added" && event.lease === lease.id).length,
       2,
       "events with the lease",
     );
     await time.run(face.leases.revoke(lease.id));
     await watcher.until(5);
-    const ends = watcher.events.slice(3);
+    const ends = watcher.items.slice(3);
     equal(
       ends.map(({ type }) => type),
       ["deleted", "deleted"],

@@ -27,7 +27,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await apply(fixture, fixture.sample("a", 1));
     await watcher.until(1);
     const stored = await get(fixture, fixture.sample("a", 1).ref);
-    const [event] = watcher.events;
+    const [event] = watcher.items;
     check(event?.type === "added", `the event is ${event?.type ?? "missing"}`);
     equal([event.body, event.revision, event.format], [stored.body, stored.revision, stored.format], "the event");
     await watcher.stop();
@@ -55,7 +55,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await watcher.until(3);
     const [a, b] = [label(fixture, "a"), label(fixture, "b")];
     equal(watcher.lines, [`added ${b}`, `modified ${a}`, `deleted ${a}`], "what was seen");
-    const revisions = watcher.events.map((event) => event.revision);
+    const revisions = watcher.items.map((event) => event.revision);
     equal(
       revisions,
       revisions.toSorted((left, right) => left - right),
@@ -72,7 +72,7 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await fixture.time.until(() => fixture.face.counts().subscribers === 2);
     await apply(fixture, fixture.sample("a", 1));
     await watcher.until(1);
-    equal(other.events, [], "what another kind's watch saw");
+    equal(other.items, [], "what another kind's watch saw");
     await Promise.all([watcher.stop(), other.stop()]);
   },
 

@@ -81,13 +81,13 @@ export const factCases: Readonly<Record<string, Body>> = {
     await untilAllAlive(fixture);
     const [observer, subject] = [nodeAt(fixture, 0), nodeAt(fixture, 1)];
     const reader = new ChangeReader(fixture.member(observer), fixture.time);
-    await fixture.time.until(() => reader.changes.length > 0);
-    const [first] = reader.changes;
+    await fixture.time.until(() => reader.items.length > 0);
+    const [first] = reader.items;
     check(first?.type === "snapshot", `the first change is ${first?.type ?? "missing"}`);
     equal([...first.view.members.keys()].toSorted(), fixture.ids.toSorted(), "the snapshot");
     fixture.member(subject).set("news", "yes");
     await fixture.time.until(() =>
-      reader.changes.some(
+      reader.items.some(
         (change) =>
           change.type === "changed" && change.member.id === subject && change.member.keys.get("news") === "yes",
       ),
@@ -156,7 +156,7 @@ export const factCases: Readonly<Record<string, Body>> = {
     await untilAllAlive(fixture);
     const member = fixture.member(nodeAt(fixture, 0));
     const reader = new ChangeReader(member, fixture.time);
-    await fixture.time.until(() => reader.changes.length > 0);
+    await fixture.time.until(() => reader.items.length > 0);
     await fixture.time.run(member.shutdown());
     await fixture.time.until(() => reader.isOver);
     await fixture.time.run(member.shutdown());

@@ -1,5 +1,6 @@
 import type { NodeId } from "../../ids.ts";
 import type { Member, Membership, MembershipChange, MemberStatus } from "../../seams/membership.ts";
+import { BackgroundReader } from "../background-reader.ts";
 import { type ContractTime, ContractViolation } from "../case.ts";
 
 /** Five nodes, started and able to find each other. */
@@ -62,36 +63,15 @@ export function othersThan(fixture: MembershipFixture, id: NodeId): readonly Nod
 }
 
 /** A stream of changes that is read in the background until it is stopped. */
-export class ChangeReader {
-  readonly changes: MembershipChange[] = [];
-  readonly #controller = new AbortController();
-  readonly #time: ContractTime;
-  readonly #done: Promise<void>;
-  isOver = false;
-
+export class ChangeReader extends BackgroundReader<MembershipChange> {
   constructor(membership: Membership, time: ContractTime) {
-    this.#time = time;
-    this.#done = this.#follow(membership.changes({ signal: this.#controller.signal }));
-    this.#done.catch(() => {});
+    super(time, (signal) => membership.changes({ signal }));
   }
 
   /** The statuses reported for a member, in order. */
   statusesOf(id: NodeId): readonly MemberStatus[] {
-    return this.changes.flatMap((change) =>
+    return this.items.flatMap((change) =>
       change.type === "changed" && change.member.id === id ? [change.member.status] : [],
     );
-  }
-
-  async stop(): Promise<void> {
-    this.#controller.abort();
-    await this.#time.run(this.#done.catch(() => {}));
-  }
-
-  async #follow(stream: AsyncIterable<MembershipChange>): Promise<void> {
-    try {
-      for await (const change of stream) this.changes.push(change);
-    } finally {
-      this.isOver = true;
-    }
   }
 }

@@ -137,9 +137,7 @@ export const statusCases: Readonly<Record<string, Body>> = {
     const reader = new ChangeReader(fixture.member(observer), fixture.time);
     fixture.member(observer).forget(victim);
     equal(seenBy(fixture, observer, victim), undefined, "the forgotten member");
-    await fixture.time.until(() =>
-      reader.changes.some((change) => change.type === "forgotten" && change.id === victim),
-    );
+    await fixture.time.until(() => reader.items.some((change) => change.type === "forgotten" && change.id === victim));
     // The others still gossip about it: let enough rounds pass for news to reach every node several times.
     for (const word of ["one", "two", "three"]) {
       for (const id of others) fixture.member(id).set("word", word);
