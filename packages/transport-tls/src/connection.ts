@@ -298,18 +298,14 @@ export class Connection {
     const found = this.#remoteProtocols.find(number);
     const onRequest = found?.handler.onRequest;
     if (found === undefined || onRequest === undefined) {
-      return this.#fail(id, new UnsupportedError(this.#remoteProtocols.nameOf(number), "a request"), "");
+      return this.#fail(id, new UnsupportedError(this.#remoteProtocols.nameOf(number), "a request"));
     }
     const { handledRequests, handledRequestBytes } = this.#host.limits;
     if (this.#handledRequests >= handledRequests) {
-      return this.#fail(
-        id,
-        new BackpressureError("requests being handled", this.#handledRequests, handledRequests),
-        "",
-      );
+      return this.#fail(id, new BackpressureError("requests being handled", this.#handledRequests, handledRequests));
     }
     if (this.#handledRequests > 0 && this.#handledBytes + payload.length > handledRequestBytes) {
-      return this.#fail(id, new BackpressureError("bytes being handled", this.#handledBytes, handledRequestBytes), "");
+      return this.#fail(id, new BackpressureError("bytes being handled", this.#handledBytes, handledRequestBytes));
     }
     this.#handledRequests += 1;
     this.#handledBytes += payload.length;
@@ -355,17 +351,16 @@ export class Connection {
     outbox.append(payload);
   }
 
-  #fail(id: number, error: unknown, protocol: string): void {
+  #fail(id: number, error: unknown, protocol = ""): void {
     this.#control({ kind: "failure", id, failure: this.#failureOf(error, protocol) });
   }
 
   /** A `FabricError` is sent to the caller. Other errors may contain secrets and are only logged. */
   #failureOf(error: unknown, protocol: string): Failure {
-    if (isFabricError(error)) return { code: error.code, message: error.message, retryable: error.retryable };
+    if (isFabricError(error)) return error;
     const { peer } = this;
     this.#host.lines.write("error", "a protocol handler failed", peer, { peer, protocol, error }, protocol);
-    const { code, message, retryable } = new HandlerFailedError(protocol);
-    return { code, message, retryable };
+    return new HandlerFailedError(protocol);
   }
 
   #onResponse(id: number, payload: Uint8Array): void {
@@ -405,8 +400,7 @@ export class Connection {
     const found = this.#remoteProtocols.find(number);
     const onStream = found?.handler.onStream;
     if (found === undefined || onStream === undefined) {
-      const { code, message, retryable } = new UnsupportedError(this.#remoteProtocols.nameOf(number), "a stream");
-      return this.#streams.refuse(id, { code, message, retryable });
+      return this.#streams.refuse(id, new UnsupportedError(this.#remoteProtocols.nameOf(number), "a stream"));
     }
     const stream = this.#streams.accept(id, creditBytes);
     if (stream === undefined) return;

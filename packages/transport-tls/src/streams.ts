@@ -77,8 +77,7 @@ export class Streams implements StreamCarrier {
       throw new ProtocolViolationError(`the peer may not open stream id ${id}`);
     const open = this.#open.size - this.#localCount;
     if (open >= this.#limits.streams) {
-      const { code, message, retryable } = new BackpressureError("open streams", open, this.#limits.streams);
-      this.refuse(id, { code, message, retryable });
+      this.refuse(id, new BackpressureError("open streams", open, this.#limits.streams));
       return undefined;
     }
     const stream = new PeerStream(this, id, creditBytes);
