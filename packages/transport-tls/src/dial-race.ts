@@ -54,11 +54,6 @@ export class DialRace {
     this.#next();
   }
 
-  /** Cancels all attempts without calling back. */
-  cancel(): void {
-    this.#close();
-  }
-
   #next(): void {
     this.#cancelStagger();
     const address = this.#waiting.shift();
@@ -116,11 +111,12 @@ export class DialRace {
 
   #finish(outcome: TLSSocket | Error): void {
     if (this.#done) return;
-    this.#close();
+    this.cancel();
     this.#onDone(outcome);
   }
 
-  #close(): void {
+  /** Cancels all attempts without calling back. */
+  cancel(): void {
     this.#done = true;
     this.#cancelDeadline();
     this.#cancelStagger();

@@ -1,7 +1,7 @@
 import type { KeyObject } from "node:crypto";
 import { connect } from "node:tls";
 import type { Address, Clock, NodeId, Random } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress, Settlement } from "@revoada/fabric/util";
 import { loadPrivateKey, proofOf, selfSigned } from "./certificate.ts";
 import { systemCode } from "./errors.ts";
 import { alpnOfChannel } from "./wire.ts";
@@ -35,9 +35,8 @@ export function keyProbe(options: KeyProbeOptions): KeyProbe {
   return (address, { timeoutMs, signal }) => {
     const target = parseAddress(address);
     if (target === undefined) return Promise.resolve({ why: "not an address" });
-    if (signal?.aborted === true) return Promise.reject(signal.reason as Error);
     const nowMs = clock.wallMs();
-    return new Promise((resolve, reject) => {
+    return Settlement.run(signal, (wait) => {
       const socket = connect({
         ...target,
         ...selfSigned(key, nowMs - validityMs, 2 * validityMs, random.bytes(16)),
@@ -46,23 +45,14 @@ export function keyProbe(options: KeyProbeOptions): KeyProbe {
         rejectUnauthorized: false,
         checkServerIdentity: () => undefined,
       });
-      const finish = (settle: () => void): void => {
-        cancel();
-        signal?.removeEventListener("abort", onAbort);
-        socket.destroy();
-        settle();
-      };
-      const cancel = clock.schedule(timeoutMs, () =>
-        finish(() => resolve({ why: `no answer within ${timeoutMs} ms` })),
-      );
-      const onAbort = (): void => finish(() => reject(signal?.reason as Error));
-      signal?.addEventListener("abort", onAbort, { once: true });
+      wait.onSettled(() => socket.destroy());
+      wait.onSettled(clock.schedule(timeoutMs, () => wait.resolve({ why: `no answer within ${timeoutMs} ms` })));
       socket.once("secureConnect", () => {
         const proof = proofOf(socket);
-        finish(() => resolve(proof.ok ? { peer: proof.peer } : { why: proof.why }));
+        wait.resolve(proof.ok ? { peer: proof.peer } : { why: proof.why });
       });
-      socket.on("error", (error) => finish(() => resolve({ why: systemCode(error) })));
-      socket.once("close", () => finish(() => resolve({ why: "closed during the handshake" })));
+      socket.on("error", (error) => wait.resolve({ why: systemCode(error) }));
+      socket.once("close", () => wait.resolve({ why: "closed during the handshake" }));
     });
   };
 }

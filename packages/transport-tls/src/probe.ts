@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { Address, Clock, ProbeResult } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress, Settlement } from "@revoada/fabric/util";
 import { systemCode } from "./errors.ts";
 import type { SocketSet } from "./socket-set.ts";
 
@@ -18,17 +18,8 @@ export interface ProbeOptions {
  */
 export function probeAddresses(addresses: readonly Address[], options: ProbeOptions): Promise<ProbeResult> {
   const { clock, sockets, timeoutMs, signal } = options;
-  return new Promise((resolve, reject) => {
-    const closers: (() => void)[] = [];
-    const finish = (settle: () => void): void => {
-      cancel();
-      signal?.removeEventListener("abort", onAbort);
-      for (const close of closers) close();
-      settle();
-    };
-    const cancel = clock.schedule(timeoutMs, () => finish(() => resolve("unreachable")));
-    const onAbort = (): void => finish(() => reject(signal?.reason as Error));
-    signal?.addEventListener("abort", onAbort, { once: true });
+  return Settlement.run(signal, (wait) => {
+    wait.onSettled(clock.schedule(timeoutMs, () => wait.resolve("unreachable")));
     let waiting = addresses.length;
     let refused = 0;
     for (const address of addresses) {
@@ -36,12 +27,12 @@ export function probeAddresses(addresses: readonly Address[], options: ProbeOpti
       if (target === undefined) continue;
       const socket = connect(target);
       sockets.add(socket);
-      closers.push(() => socket.destroy());
-      socket.once("connect", () => finish(() => resolve("open")));
+      wait.onSettled(() => socket.destroy());
+      socket.once("connect", () => wait.resolve("open"));
       socket.once("error", (error) => {
         waiting -= 1;
         if (systemCode(error) === "ECONNREFUSED") refused += 1;
-        if (waiting === 0) finish(() => resolve(refused === addresses.length ? "refused" : "unreachable"));
+        if (waiting === 0) wait.resolve(refused === addresses.length ? "refused" : "unreachable");
       });
     }
   });

@@ -1,5 +1,5 @@
 import type { AdmissionPolicy, NodeId, Protocol, TransportChannel, TransportEvent } from "@revoada/fabric";
-import { equalBytes } from "@revoada/fabric/util";
+import { equalBytes, Settlement } from "@revoada/fabric/util";
 import { Connection, type ConnectionHost } from "./connection.ts";
 import { backoffMs } from "./core/backoff.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
@@ -26,12 +26,6 @@ export interface SlotHost extends ConnectionHost {
   dialOptions(): DialOptions;
   jitter(): number;
   emit(event: TransportEvent): void;
-}
-
-interface Waiter {
-  readonly bytes: number;
-  readonly resolve: (connection: Connection) => void;
-  readonly reject: (error: unknown) => void;
 }
 
 /** A connection that ends sooner than this counts as a failed dial, so that two nodes that disagree do not spin. */
@@ -61,7 +55,7 @@ export class Slot implements WatchedChannel {
   #failures = 0;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
   readonly #messages: { readonly protocol: Protocol; readonly payload: Uint8Array }[] = [];
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Set<Settlement<Connection>>();
   #waitingBytes = 0;
   #pastSentBytes = 0;
   #pastReceivedBytes = 0;
@@ -155,30 +149,15 @@ export class Slot implements WatchedChannel {
     if (usable !== undefined) return Promise.resolve(usable);
     const refusal = this.#waitRefusal(bytes);
     if (refusal !== undefined) return Promise.reject(refusal);
-    return new Promise((resolve, reject) => {
-      const finish = (): void => {
-        cancel();
-        signal?.removeEventListener("abort", onAbort);
-        if (this.#waiters.delete(waiter)) this.#waitingBytes -= bytes;
-      };
-      const waiter: Waiter = {
-        bytes,
-        resolve: (connection) => {
-          finish();
-          resolve(connection);
-        },
-        reject: (error) => {
-          finish();
-          reject(error);
-        },
-      };
-      const onAbort = (): void => waiter.reject(signal?.reason);
-      const cancel = this.#host.clock.schedule(timeoutMs, () =>
-        waiter.reject(new TimeoutError(this.peer, "connecting", timeoutMs)),
-      );
-      signal?.addEventListener("abort", onAbort, { once: true });
+    return Settlement.run(signal, (waiter) => {
+      const late = (): void => waiter.reject(new TimeoutError(this.peer, "connecting", timeoutMs));
+      waiter.onSettled(this.#host.clock.schedule(timeoutMs, late));
       this.#waiters.add(waiter);
       this.#waitingBytes += bytes;
+      waiter.onSettled(() => {
+        this.#waiters.delete(waiter);
+        this.#waitingBytes -= bytes;
+      });
       this.#ensureDial();
     });
   }

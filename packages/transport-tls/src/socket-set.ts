@@ -1,9 +1,10 @@
 import type { Socket } from "node:net";
+import { Notifier } from "@revoada/fabric/util";
 
 /** Every open socket of a transport, so that a shutdown can wait until the last one is gone. */
 export class SocketSet {
   readonly #sockets = new Set<Socket>();
-  #onEmpty: (() => void)[] = [];
+  readonly #emptied = new Notifier();
 
   add(socket: Socket): void {
     this.#sockets.add(socket);
@@ -18,15 +19,11 @@ export class SocketSet {
 
   /** Resolves once no socket is open. */
   empty(): Promise<void> {
-    if (this.#sockets.size === 0) return Promise.resolve();
-    return new Promise((resolve) => this.#onEmpty.push(resolve));
+    return this.#sockets.size === 0 ? Promise.resolve() : this.#emptied.next();
   }
 
   #remove(socket: Socket): void {
     this.#sockets.delete(socket);
-    if (this.#sockets.size > 0) return;
-    const waiting = this.#onEmpty;
-    this.#onEmpty = [];
-    for (const resolve of waiting) resolve();
+    if (this.#sockets.size === 0) this.#emptied.notify();
   }
 }

@@ -1,4 +1,5 @@
 import type { Clock, Configuration, NodeId } from "@revoada/fabric";
+import { onAbort, Settlement } from "@revoada/fabric/util";
 import type { Effect, Event } from "../core/types.ts";
 import {
   RaftBackpressureError,
@@ -11,9 +12,7 @@ import {
 interface Request {
   /** The target of a transfer; undefined for a change of voters. */
   readonly to: NodeId | undefined;
-  readonly resolve: () => void;
-  readonly reject: (error: unknown) => void;
-  readonly release: () => void;
+  readonly caller: Settlement<void>;
 }
 
 export interface ControlDependencies {
@@ -57,25 +56,19 @@ export class Control {
       return Promise.reject(new RaftBackpressureError(`${maxRequests} changes and transfers`));
     const id = this.#nextId;
     this.#nextId += 1;
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void =>
-        this.#fail(id, new RaftOutcomeUnknownError("its caller stopped waiting", signal?.reason));
-      const cancelTimer = this.#startTimer(id, to, timeoutMs);
-      const release = (): void => {
-        cancelTimer?.();
-        signal?.removeEventListener("abort", onAbort);
-      };
-      signal?.addEventListener("abort", onAbort, { once: true });
-      this.#requests.set(id, { to, resolve, reject, release });
+    // An abort does not undo the request, so it is not reported with the signal's reason.
+    return Settlement.run(undefined, (caller) => {
+      const abandoned = (): void =>
+        caller.reject(new RaftOutcomeUnknownError("its caller stopped waiting", signal?.reason));
+      if (signal !== undefined) caller.onSettled(onAbort(signal, abandoned));
+      if (timeoutMs !== undefined && to !== undefined) {
+        const late = (): void => caller.reject(new RaftTransferFailedError(to, `not within ${timeoutMs} ms`));
+        caller.onSettled(this.#dependencies.clock.schedule(timeoutMs, late));
+      }
+      this.#requests.set(id, { to, caller });
+      caller.onSettled(() => this.#requests.delete(id));
       this.#dependencies.dispatch(eventOf(id));
     });
-  }
-
-  #startTimer(id: number, to: NodeId | undefined, timeoutMs: number | undefined): (() => void) | undefined {
-    if (timeoutMs === undefined || to === undefined) return undefined;
-    return this.#dependencies.clock.schedule(timeoutMs, () =>
-      this.#fail(id, new RaftTransferFailedError(to, `not within ${timeoutMs} ms`)),
-    );
   }
 
   onChangeDone(id: number): void {
@@ -133,16 +126,10 @@ export class Control {
   }
 
   #succeed(id: number): void {
-    const request = this.#requests.get(id);
-    this.#requests.delete(id);
-    request?.release();
-    request?.resolve();
+    this.#requests.get(id)?.caller.resolve();
   }
 
   #fail(id: number, error: unknown): void {
-    const request = this.#requests.get(id);
-    this.#requests.delete(id);
-    request?.release();
-    request?.reject(error);
+    this.#requests.get(id)?.caller.reject(error);
   }
 }

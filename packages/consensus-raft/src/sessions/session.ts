@@ -1,5 +1,5 @@
 import { isFabricError, type Committed, type LogIndex, type Term } from "@revoada/fabric";
-import { Notifier, waitAtMost } from "@revoada/fabric/util";
+import { Notifier, Settlement, waitAtMost } from "@revoada/fabric/util";
 import { checkTimeout } from "../driver/options.ts";
 import {
   RaftBackpressureError,
@@ -42,11 +42,6 @@ export interface Session<Command, Result> extends AsyncDisposable {
   close(options?: SessionCallOptions): Promise<void>;
 }
 
-interface Waiter {
-  readonly enter: (sequence: number) => void;
-  readonly refuse: (error: unknown) => void;
-}
-
 /** Callers that wait for room in the window. */
 const maxWaiters = 10_000;
 
@@ -76,7 +71,7 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
   /** Every sequence number up to this one is known here. */
   #acknowledged = 0;
   readonly #settled = new Set<number>();
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Set<Settlement<number>>();
   #underWay = 0;
   readonly #idle = new Notifier();
   #closing: Promise<void> | undefined;
@@ -127,28 +122,12 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
     if (this.#waiters.size === 0 && this.#hasRoom) return this.#take();
     if (this.#waiters.size >= maxWaiters) throw new RaftBackpressureError(`${maxWaiters} commands of a session`);
     const { clock } = this.#ground;
-    return new Promise((resolve, reject) => {
-      const release = (): void => {
-        this.#waiters.delete(waiter);
-        cancel();
-        bounds.signal?.removeEventListener("abort", onAbort);
-      };
-      const waiter: Waiter = {
-        enter: (sequence) => {
-          release();
-          resolve(sequence);
-        },
-        refuse: (error) => {
-          release();
-          reject(error);
-        },
-      };
-      const onAbort = (): void => waiter.refuse(bounds.signal?.reason);
-      const cancel = clock.schedule(Math.max(0, bounds.deadlineMs - clock.monotonicMs()), () =>
-        waiter.refuse(new RaftBackpressureError(`${this.#limits.maxInFlight} commands of a session`)),
-      );
-      bounds.signal?.addEventListener("abort", onAbort, { once: true });
+    return Settlement.run<number>(bounds.signal, (waiter) => {
+      const late = (): void =>
+        waiter.reject(new RaftBackpressureError(`${this.#limits.maxInFlight} commands of a session`));
+      waiter.onSettled(clock.schedule(Math.max(0, bounds.deadlineMs - clock.monotonicMs()), late));
       this.#waiters.add(waiter);
+      waiter.onSettled(() => this.#waiters.delete(waiter));
     });
   }
 
@@ -159,13 +138,13 @@ class ClientSession<Command, Result> implements Session<Command, Result> {
     if (this.#expired) this.#refuseWaiters();
     for (const waiter of this.#waiters) {
       if (!this.#hasRoom) break;
-      waiter.enter(this.#take());
+      waiter.resolve(this.#take());
     }
     if (this.#underWay === 0) this.#idle.notify();
   }
 
   #refuseWaiters(): void {
-    for (const waiter of this.#waiters) waiter.refuse(new RaftSessionExpiredError(this.id));
+    for (const waiter of this.#waiters) waiter.reject(new RaftSessionExpiredError(this.id));
   }
 
   #told(sequence: number, { committed, wasUnknown }: Settled<Result>): Committed<Result> {

@@ -13,7 +13,7 @@ import type {
   TransportChannel,
   TransportEvent,
 } from "../seams/transport.ts";
-import { whenAborted } from "../util/abort.ts";
+import { Settlement } from "../util/settlement.ts";
 import type { ConnectionEnd, EndReason, MemoryTransportLimits, Waiting } from "./connection.ts";
 import { messageBytes } from "./frames.ts";
 import { type DialOutcome, memoryAddress, type NetworkFabric, type Station } from "./network-fabric.ts";
@@ -60,34 +60,6 @@ interface PeerState {
 
 const defaultRequestTimeoutMs = 10_000;
 const defaultProbeTimeoutMs = 1000;
-
-/** Settles a promise once and runs its cleanups. */
-class Settlement<T> {
-  readonly #outcome = Promise.withResolvers<T>();
-  readonly promise = this.#outcome.promise;
-  isSettled = false;
-  readonly #cleanups: (() => void)[] = [];
-
-  onSettled(cleanup: () => void): void {
-    if (this.isSettled) cleanup();
-    else this.#cleanups.push(cleanup);
-  }
-
-  resolve(value: T): void {
-    if (this.#settle()) this.#outcome.resolve(value);
-  }
-
-  reject(error: unknown): void {
-    if (this.#settle()) this.#outcome.reject(error);
-  }
-
-  #settle(): boolean {
-    if (this.isSettled) return false;
-    this.isSettled = true;
-    for (const cleanup of this.#cleanups.splice(0)) cleanup();
-    return true;
-  }
-}
 
 /** A transport of a memory network. */
 export class MemoryTransport implements Transport, Station {
@@ -359,10 +331,9 @@ export class MemoryTransport implements Transport, Station {
   }
 
   #settlement<T>(signal: AbortSignal | undefined): Settlement<T> {
-    const settlement = new Settlement<T>();
+    const settlement = new Settlement<T>(signal);
     this.#waits.add(settlement);
     settlement.onSettled(() => this.#waits.delete(settlement));
-    if (signal !== undefined) settlement.onSettled(whenAborted(signal, () => settlement.reject(signal.reason)));
     return settlement;
   }
 

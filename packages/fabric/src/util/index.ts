@@ -23,6 +23,7 @@ export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { ReplicaPool, type ReplicaPoolOptions, type ReplicaReply, type ReplicaRequest } from "./replica-pool.ts";
 export { SerialMap } from "./serial-map.ts";
+export { Settlement } from "./settlement.ts";
 export { hint, suggest } from "./suggest.ts";
 export { setBounded } from "./set-bounded.ts";
 export { dayMs, fromUtcParts, toUtcParts } from "./utc.ts";

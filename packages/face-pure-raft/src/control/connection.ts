@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { type Clock, InvalidValueError, onAbort, SerialMap } from "@revoada/fabric";
+import { Settlement } from "@revoada/fabric/util";
 import { OutcomeUnknownError } from "../errors.ts";
 import { carriedError } from "../wire/failure.ts";
 import { writeVerbs } from "../wire/answer.ts";
@@ -263,37 +264,17 @@ export function connectControl(
   signal: AbortSignal | undefined,
 ): Promise<ControlConnection> {
   checkSocketPath(path);
-  return new Promise((resolve, reject) => {
-    if (signal?.aborted === true) return reject(signal.reason as Error);
+  return Settlement.run(signal, (wait) => {
     const socket = connect(path);
-    const settle = (act: () => void): void => {
-      cancelTimeout();
-      release?.();
-      act();
+    wait.promise.catch(() => socket.destroy());
+    const late = (): void =>
+      wait.reject(new ControlUnreachableError(path, `no greeting within ${greetingTimeoutMs} ms`));
+    wait.onSettled(clock.schedule(greetingTimeoutMs, late));
+    const ended = (cause: Error | undefined): void => {
+      if (cause instanceof ControlProtocolError) wait.reject(cause);
+      else wait.reject(new ControlUnreachableError(path, reasonOf(cause), { cause }));
     };
-    const release =
-      signal &&
-      onAbort(signal, () => {
-        socket.destroy();
-        settle(() => reject(signal.reason as Error));
-      });
-    const cancelTimeout = clock.schedule(greetingTimeoutMs, () => {
-      socket.destroy();
-      settle(() => reject(new ControlUnreachableError(path, `no greeting within ${greetingTimeoutMs} ms`)));
-    });
-    const connection: ControlConnection = new ControlConnection(
-      socket,
-      clock,
-      () => settle(() => resolve(connection)),
-      (error) =>
-        settle(() =>
-          reject(
-            error instanceof ControlProtocolError
-              ? error
-              : new ControlUnreachableError(path, reasonOf(error), { cause: error }),
-          ),
-        ),
-    );
+    const connection: ControlConnection = new ControlConnection(socket, clock, () => wait.resolve(connection), ended);
   });
 }
 
