@@ -19,10 +19,6 @@ import type { Reads } from "./reads.ts";
 /** Requests to the leader, delivered at most once. */
 export const forwardProtocol: Protocol = { name: "/revoada/raft-forward/1", channel: "consensus" };
 
-type AnyOptions<Command, Result> = Pick<ResolvedOptions<Command, Result>, "groupId" | "limits" | "mayPropose"> & {
-  readonly codec: { encodeResult(result: Result): Uint8Array; decodeCommand(bytes: Uint8Array): Command };
-};
-
 /** Forwards commands to `to` and returns the outcome of each. */
 export async function forwardCommands(
   options: Pick<ResolvedOptions<never, never>, "transport" | "groupId">,
@@ -56,7 +52,7 @@ export async function requestReadIndex(
 
 /** Answers another node's request, where this one leads. */
 export async function answerForward<Command, Result>(
-  options: AnyOptions<Command, Result>,
+  options: ResolvedOptions<Command, Result>,
   replica: { readonly proposals: Proposals<Result>; readonly reads: Reads },
   payload: Uint8Array,
   peer: NodeId,
@@ -70,7 +66,7 @@ export async function answerForward<Command, Result>(
 }
 
 function proposeAll<Command, Result>(
-  options: AnyOptions<Command, Result>,
+  options: ResolvedOptions<Command, Result>,
   proposals: Proposals<Result>,
   asked: { readonly commands: readonly Uint8Array[]; readonly timeoutMs: number; readonly peer: NodeId },
 ): Promise<readonly ForwardedOutcome[]> {
@@ -98,13 +94,8 @@ function proposeAll<Command, Result>(
   });
 }
 
-function whyBad<Command>(
-  {
-    codec,
-    mayPropose,
-  }: Pick<AnyOptions<Command, unknown>, "mayPropose"> & {
-    readonly codec: { decodeCommand(bytes: Uint8Array): Command };
-  },
+function whyBad<Command, Result>(
+  { codec, mayPropose }: ResolvedOptions<Command, Result>,
   bytes: Uint8Array,
   peer: NodeId,
 ): Error | undefined {

@@ -1,45 +1,15 @@
-import type { Event, Effect } from "../core/types.ts";
-import {
-  type Clock,
-  type Disk,
-  type LogBase,
-  type Logger,
-  type Messenger,
-  type Metrics,
-  type NodeId,
-  pacedChunks,
-  type PeerContext,
-  type Random,
-  type StoreId,
-} from "@revoada/fabric";
+import type { Effect } from "../core/types.ts";
+import { type LogBase, type NodeId, pacedChunks, type PeerContext, type Random } from "@revoada/fabric";
 import { RaftBadFrameError } from "../errors.ts";
 import type { MachineRunner } from "./machine-runner.ts";
-import type { RaftLimits } from "./options.ts";
-import {
-  bytesPerTurn,
-  readSnapshot,
-  removeOldSnapshots,
-  removeUnfinished,
-  type SnapshotPlace,
-} from "./snapshot-files.ts";
+import { bytesPerTurn, readSnapshot, removeOldSnapshots, removeUnfinished } from "./snapshot-files.ts";
 import { SnapshotLibrary } from "./snapshot-library.ts";
-import { SnapshotReceiver, type ReceivedSnapshot } from "./snapshot-receiver.ts";
-import { SnapshotSender } from "./snapshot-sender.ts";
+import { type ReceivedSnapshot, type ReceiverDependencies, SnapshotReceiver } from "./snapshot-receiver.ts";
+import { type SenderDependencies, SnapshotSender } from "./snapshot-sender.ts";
 
 /** Dependencies of {@link Snapshots}. */
-export interface SnapshotDependencies extends SnapshotPlace {
-  readonly id: NodeId;
-  readonly transport: Messenger;
-  readonly clock: Clock;
+export interface SnapshotDependencies extends SenderDependencies, Omit<ReceiverDependencies, "offer"> {
   readonly random: Random;
-  readonly disk: Disk;
-  readonly electionTimeoutMs: number;
-  readonly limits: RaftLimits;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
-  storeId(): StoreId;
-  leadsSince(term: number): boolean;
-  dispatch(event: Event): void;
   /** The base at `index` as the log knows it; undefined if that is out of reach. */
   baseAt(index: number): LogBase | undefined;
   /** The first index that the log holds, or would hold. */
@@ -72,23 +42,14 @@ export class Snapshots<Command, Result> {
     this.#dependencies = dependencies;
     this.#runner = runner;
     this.#library = new SnapshotLibrary({
-      disk: dependencies.disk,
-      snapshotDirectory: dependencies.snapshotDirectory,
-      groupId: dependencies.groupId,
-      clock: dependencies.clock,
-      limits: dependencies.limits,
+      ...dependencies,
       newId: () => Buffer.from(dependencies.random.bytes(16)).toString("hex"),
       takeSnapshot: () => runner.exclusive(() => runner.machine.snapshot()),
       baseOf: (position) => this.#baseOf(position),
       reaches: (index) => index + 1 >= dependencies.firstIndex(),
     });
     this.#sender = new SnapshotSender(dependencies, this.#library);
-    this.#receiver = new SnapshotReceiver({
-      ...dependencies,
-      storeId: () => dependencies.storeId(),
-      leadsSince: (term) => dependencies.leadsSince(term),
-      offer: (received) => this.#offer(received),
-    });
+    this.#receiver = new SnapshotReceiver({ ...dependencies, offer: (received) => this.#offer(received) });
   }
 
   /** Deletes unfinished files of an earlier process. Must be called first. Idempotent. */

@@ -56,13 +56,11 @@ export class WalStore implements WalLogStore {
   }
 
   append(batch: LogBatch): Promise<void> {
-    const log = this.#log;
-    return log === undefined ? this.#refusal() : log.append(batch);
+    return this.#log?.append(batch) ?? this.#refusal();
   }
 
   read(from: LogIndex, to: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
-    const log = this.#log;
-    return log === undefined ? this.#refusal() : log.read(from, to, maxBytes);
+    return this.#log?.read(from, to, maxBytes) ?? this.#refusal();
   }
 
   term(index: LogIndex): Term | undefined {
@@ -70,18 +68,15 @@ export class WalStore implements WalLogStore {
   }
 
   compact(base: LogBase): Promise<void> {
-    const log = this.#log;
-    return log === undefined ? this.#refusal() : log.compact(base);
+    return this.#log?.compact(base) ?? this.#refusal();
   }
 
   reset(base: LogBase, hardState: HardState): Promise<void> {
-    const log = this.#log;
-    return log === undefined ? this.#refusal() : log.reset(base, hardState);
+    return this.#log?.reset(base, hardState) ?? this.#refusal();
   }
 
   markRefilled(): Promise<void> {
-    const log = this.#log;
-    return log === undefined ? this.#refusal() : log.markRefilled();
+    return this.#log?.markRefilled() ?? this.#refusal();
   }
 
   async close(): Promise<void> {
