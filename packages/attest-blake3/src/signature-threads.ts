@@ -1,5 +1,6 @@
 import { Worker } from "node:worker_threads";
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
+import { messageOf, Notifier } from "@revoada/fabric/util";
 import { CheckFailedError } from "./errors.ts";
 
 /** Checks on their way to a thread. */
@@ -47,7 +48,7 @@ export class SignatureThreads implements SignatureVerifier {
   #asked = 0;
   #firstWrong: number | undefined;
   #failure: CheckFailedError | undefined;
-  #wake: (() => void) | undefined;
+  readonly #changed = new Notifier();
 
   /** `script` is the worker's entry point. Tests override it to make a thread fail. */
   constructor(count: number, script: URL = threadUrl) {
@@ -62,9 +63,9 @@ export class SignatureThreads implements SignatureVerifier {
       if (sent === undefined) return;
       clearTimeout(sent.timer);
       if (place >= 0) this.#noteWrong(sent.start + place);
-      this.#wake?.();
+      this.#changed.notify();
     });
-    worker.on("error", (cause) => this.#fail(cause instanceof Error ? cause.message : String(cause), cause));
+    worker.on("error", (cause) => this.#fail(messageOf(cause), cause));
     worker.on("exit", () => this.#fail("it has ended"));
     return thread;
   }
@@ -118,7 +119,7 @@ export class SignatureThreads implements SignatureVerifier {
 
   #fail(why: string, cause?: unknown): void {
     this.#failure ??= new CheckFailedError(why, { cause });
-    this.#wake?.();
+    this.#changed.notify();
   }
 
   /** True if a thread has room for more work. */
@@ -138,13 +139,8 @@ export class SignatureThreads implements SignatureVerifier {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    for (;;) {
-      if (this.#failure !== undefined) throw this.#failure;
-      if (holds()) return;
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
+    await this.#changed.until(() => this.#failure !== undefined || holds());
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Ends the threads. */

@@ -1,6 +1,6 @@
 import type { ChainVerdict, ClusterId } from "@revoada/fabric";
 import { InvalidValueError } from "@revoada/fabric";
-import type { ReplayInput } from "./core/verify-chain.ts";
+import { type ReplayInput, replayWhole } from "./core/verify-chain.ts";
 import { replayChain, verifyChainWith } from "./core/verify-chain.ts";
 import type { VerifyOptions } from "./core/verify-options.ts";
 import { ed25519Verifier } from "./ed25519-verifier.ts";
@@ -53,9 +53,5 @@ export async function verifyChainInParallel(
 function verdictUpon(firstWrong: number, input: Omit<ReplayInput, "inOrder">): ChainVerdict {
   let asked = 0;
   const inOrder = { verify: (): boolean => asked++ !== firstWrong };
-  const replay = replayChain({ ...input, inOrder });
-  for (;;) {
-    const step = replay.next();
-    if (step.done === true) return step.value;
-  }
+  return replayWhole({ ...input, inOrder });
 }

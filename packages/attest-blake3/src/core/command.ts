@@ -31,9 +31,9 @@ import {
   signatureLength,
 } from "./signed.ts";
 
-const roles: readonly Role[] = ["master", "worker", "observer", "arbiter", "bootstrap"];
-const replicas: readonly ReplicaKind[] = ["voter", "learner", "none"];
-const limitedRoles: readonly LimitedRole[] = ["worker", "observer"];
+export const roles: readonly Role[] = ["master", "worker", "observer", "arbiter", "bootstrap"];
+export const replicas: readonly ReplicaKind[] = ["voter", "learner", "none"];
+export const limitedRoles: readonly LimitedRole[] = ["worker", "observer"];
 const verbs: readonly TransitionVerb[] = [
   "admit",
   "promote",

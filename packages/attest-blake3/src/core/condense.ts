@@ -1,4 +1,4 @@
-import type { ChainBase, ChainHop, ClusterId, SignatureVerifier } from "@revoada/fabric";
+import type { ChainBase, ChainHop, ClusterId } from "@revoada/fabric";
 import type { ChainRecord } from "./chain-file.ts";
 import { encodeChainFile } from "./chain-file.ts";
 import type { CommittedState } from "./chain-state.ts";
@@ -9,6 +9,7 @@ import { genesisOfCheckpoint } from "./checkpoint.ts";
 import { hashOf } from "./hash.ts";
 import { encodeHop, openHop } from "./hop.ts";
 import { ChainInvalidError } from "../errors.ts";
+import { anySignature } from "./signed.ts";
 
 /** Consecutive blocks, seals and cosignatures, starting at genesis or a checkpoint. */
 export interface ChainStretch {
@@ -16,8 +17,6 @@ export interface ChainStretch {
   readonly from?: Uint8Array;
   readonly records: readonly ChainRecord[];
 }
-
-const anySignature: SignatureVerifier = { verify: () => true };
 
 /**
  * Reduces part of a verified chain to hops and a checkpoint; signatures are not checked again. Throws `CHAIN_INVALID`, with `unproven` where no

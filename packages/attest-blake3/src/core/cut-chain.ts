@@ -8,6 +8,7 @@ import { refuse } from "./faults.ts";
 import { confirmsHead, takeLeap } from "./leap.ts";
 import { openChain, readChain } from "./open-chain.ts";
 import { placeOfRecord } from "./place-of-record.ts";
+import { anySignature } from "./signed.ts";
 
 /** The range and time of an export. */
 export interface ExportOptions {
@@ -20,9 +21,6 @@ export interface ExportOptions {
   /** The export ends with the command at this height and its seal; the head by default. */
   readonly to?: number;
 }
-
-/** Skips signature checks: a node has already verified its own chain. */
-const anySignature = { verify: (): boolean => true };
 
 /**
  * Signs a chain, or a part of it, as an export by `identity`. Accepts every form of chain and does not check its signatures. Throws `CHAIN_INVALID`,

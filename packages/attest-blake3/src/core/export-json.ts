@@ -13,12 +13,12 @@ import { openGenesis } from "./genesis.ts";
 import { maxJsonBytes } from "./limits.ts";
 import { openHop } from "./hop.ts";
 import { readSeal } from "./seal.ts";
+import { anySignature } from "./signed.ts";
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 const space = new Set([" ", "\t", "\n", "\r"]);
-const anySignature = { verify: (): boolean => true };
 
 /** True if bytes can be nothing but a JSON object. */
 export function beginsAsJson(bytes: Uint8Array): boolean {

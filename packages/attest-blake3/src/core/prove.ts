@@ -1,4 +1,4 @@
-import type { ClusterId, FormationCommand, Hash, NodeId, SignatureVerifier } from "@revoada/fabric";
+import type { ClusterId, FormationCommand, Hash, NodeId } from "@revoada/fabric";
 import { genesisFormation, isFabricError, replicasOf } from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
 import { ChainInvalidError } from "../errors.ts";
@@ -22,6 +22,7 @@ import { confirmsHead, takeLeap } from "./leap.ts";
 import type { ProofHop, ProofParts, ProvenHeader } from "./proof.ts";
 import { encodeProof } from "./proof.ts";
 import { readSeal } from "./seal.ts";
+import { anySignature } from "./signed.ts";
 
 export interface ProofRequest {
   readonly node: NodeId;
@@ -67,7 +68,6 @@ interface Survey {
 
 /** Largest command that a proof carries for the sake of the reason in it. */
 const maxShownCommand = 16 * 1024;
-const anySignature: SignatureVerifier = { verify: () => true };
 
 /**
  * Proves a node's state at a given time, from a chain file that begins with genesis. Throws `CHAIN_INVALID`: with

@@ -1,4 +1,4 @@
-import type { NodeId, OperatorSignature } from "@revoada/fabric";
+import type { NodeId, OperatorSignature, SignatureVerifier } from "@revoada/fabric";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { type CanonicalLimits, decodeViews, encodeCanonical } from "./canonical.ts";
 import { FieldList } from "./fields.ts";
@@ -39,3 +39,6 @@ export function readOperatorSignature(value: CanonicalValue, what: string): Oper
   fields.finish();
   return { operator, signature };
 }
+
+/** Skips signature checks, for a chain that was verified before or will be later. */
+export const anySignature: SignatureVerifier = { verify: () => true };

@@ -1,17 +1,8 @@
-import type {
-  Declared,
-  Hash,
-  LimitedRole,
-  NodeFlag,
-  NodeId,
-  NodeRecord,
-  ReplicaKind,
-  Role,
-  StoreId,
-} from "@revoada/fabric";
+import type { Declared, Hash, NodeFlag, NodeId, NodeRecord, StoreId } from "@revoada/fabric";
 import { NotCanonicalError } from "../errors.ts";
 import type { StateFields } from "./chain-state.ts";
 import { decodeViews } from "./canonical.ts";
+import { limitedRoles, replicas, roles } from "./command.ts";
 import { FieldList, idList, openRecord } from "./fields.ts";
 import {
   maxDeclarationBytes,
@@ -23,10 +14,7 @@ import {
 } from "./limits.ts";
 
 const states: readonly NodeRecord["state"][] = ["standby", "active", "demoting", "departing", "failed"];
-const roles: readonly Role[] = ["master", "worker", "observer", "arbiter", "bootstrap"];
-const replicas: readonly ReplicaKind[] = ["voter", "learner", "none"];
 const flags: readonly NodeFlag[] = ["cordoned", "quarantined"];
-const limits: readonly LimitedRole[] = ["worker", "observer"];
 
 /** Decodes the bytes that a leaf of the tree of nodes holds. Throws `ATTEST_NOT_CANONICAL`. */
 export function readNodeRecord(bytes: Uint8Array): NodeRecord {
@@ -47,7 +35,7 @@ export function readNodeRecord(bytes: Uint8Array): NodeRecord {
     }),
     lastShiftMs: fields.counter("lastShiftMs"),
   };
-  const limitedTo = fields.optionalOneOf("limitedTo", limits);
+  const limitedTo = fields.optionalOneOf("limitedTo", limitedRoles);
   const succeeds = fields.optionalId<NodeId>("succeeds", 32);
   fields.finish();
   return {

@@ -38,7 +38,12 @@ export function verifyChainWith(
   verifier: SignatureVerifier,
   options: VerifyOptions = {},
 ): ChainVerdict {
-  const steps = replayChain({ bytes, clusterId, now: verifier, inOrder: verifier, options });
+  return replayWhole({ bytes, clusterId, now: verifier, inOrder: verifier, options });
+}
+
+/** Replays a chain without pausing. */
+export function replayWhole(input: ReplayInput): ChainVerdict {
+  const steps = replayChain(input);
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
