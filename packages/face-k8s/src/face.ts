@@ -37,7 +37,6 @@ import { apiVersion } from "./serve/version.ts";
 import { Watcher } from "./serve/watch.ts";
 import { type KubernetesSettings, parseSettings } from "./settings.ts";
 import { ObjectReader } from "./write/read-object.ts";
-import { tableSchemas } from "./write/table-schemas.ts";
 import { Writer } from "./write/writer.ts";
 
 /** Creates the face from an entry of `faces:`. Throws `FABRIC_INVALID_VALUE`. */
@@ -108,20 +107,19 @@ interface ApiOptions {
 
 async function buildApi(context: ServedFaceContext, options: ApiOptions): Promise<Api> {
   const { access, clock, random, node } = context;
-  const schemas = tableSchemas;
   const cluster = await Cluster.open(context, options.serviceRange);
   const { store, registry, authorizer, definitions, streams, endpoints, apiServices, dial } = cluster;
   const nowMs = (): number => clock.wallMs();
   const authenticator = new Authenticator(access, (...name) => cluster.find(...name), nowMs);
   const nodePorts = new NodePorts(cluster.services, store, random);
-  const admission = clusterAdmission(cluster, context, { schemas, serviceRange: options.serviceRange, nodePorts });
+  const admission = clusterAdmission(cluster, context, { serviceRange: options.serviceRange, nodePorts });
   const quotas = new Quotas(cluster.quotas, store, clock);
-  const writer = new Writer({ store, schemas, admission, quotas, nodePorts, authorizer, clock, random });
+  const writer = new Writer({ store, admission, quotas, nodePorts, authorizer, clock, random });
   serveDefinitions({ definitions, store, registry, writer, nowMs }, context);
   aggregateRoles(cluster.clusterRoles, writer, context);
   signClientCertificates({ requests: cluster.signingRequests, access, writer, nowMs }, context);
   publishApiEndpoints(cluster, context, options.serviceRange);
-  const facePods = new FacePodAdmission(dynamicAdmission(cluster, context, schemas), store);
+  const facePods = new FacePodAdmission(dynamicAdmission(cluster, context), store);
   completePending(store, context, podAdmission(cluster.kind("", "Pod"), { writer, facePods }, context));
   completePending(store, context, tokenSecrets(cluster, context));
   const aggregator = new Aggregator({
@@ -132,13 +130,12 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
     dial,
     isPrimary: () => isPrimaryServer(context),
   });
-  const reader = new ObjectReader(schemas, options.limits.bodyBytes);
+  const reader = new ObjectReader(options.limits.bodyBytes);
   const parts: ResourceDependencies = {
     store,
     writer,
     admission,
     reader,
-    schemas,
     lister: new Lister(store),
     watcher: new Watcher(store, clock, random),
     nowMs,
@@ -160,7 +157,6 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
     audit: options.audit,
     serveRemote: (exchange) => aggregator.proxy(exchange),
     limits: options.limits,
-    encodeProtobuf: (object) => schemas.encodeProtobuf(object),
     serveResource: resourceRoutes({
       parts,
       registry,

@@ -3,7 +3,7 @@ import { serviceAccountUser } from "../access/user.ts";
 import type { Cluster } from "../cluster.ts";
 import { type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { RequestAuthorizer } from "../schema/index.ts";
-import { completed, type KindSchemas } from "../write/kind-schemas.ts";
+import { completed, serverSideApply, shapeObject } from "../write/kind-schemas.ts";
 import { randomUid } from "../write/random-names.ts";
 import type { Informer } from "../store/informer.ts";
 import { Admission, type AdmissionPlugin, type FindParent } from "./admission.ts";
@@ -20,14 +20,10 @@ import { signingRequestRule } from "./signing-requests.ts";
 import { type AddressRange, ServiceAddresses } from "./service-addresses.ts";
 import { Webhooks } from "./webhooks.ts";
 
-function clusterFacts(
-  { store, registry, authorizer, namespaces }: Cluster,
-  schemas: KindSchemas,
-  random: Random,
-): ClusterFacts {
+function clusterFacts({ store, registry, authorizer, namespaces }: Cluster, random: Random): ClusterFacts {
   return {
     convert: (kind, object) => store.convert(kind, object),
-    reshape: (kind, object) => completed(schemas, kind, schemas.shape(kind, object).object),
+    reshape: (kind, object) => completed(kind, shapeObject(kind, object).object),
     newUid: () => randomUid(random),
     namespace: (name) => namespaces.get("", name),
     equivalents: (kind) => registry.equivalents(kind),
@@ -43,11 +39,7 @@ function clusterFacts(
   };
 }
 
-function admissionPolicies(
-  { store, registry, policies }: Cluster,
-  facts: ClusterFacts,
-  schemas: KindSchemas,
-): AdmissionPolicies {
+function admissionPolicies({ store, registry, policies }: Cluster, facts: ClusterFacts): AdmissionPolicies {
   return new AdmissionPolicies({
     ...facts,
     bound: (type) =>
@@ -62,7 +54,7 @@ function admissionPolicies(
         ...given,
         metadata: mapAt(given, "metadata"),
       } as KubeObject;
-      const merged = schemas.apply(kind, object, configuration, {
+      const merged = serverSideApply(kind, object, configuration, {
         manager: "admission",
         subresource: "",
         time: "",
@@ -86,11 +78,10 @@ function admissionPolicies(
 function dynamicPlugins(
   cluster: Cluster,
   { random, logger }: Pick<ServedFaceContext, "random" | "logger">,
-  schemas: KindSchemas,
 ): readonly AdmissionPlugin[] {
-  const facts = clusterFacts(cluster, schemas, random);
+  const facts = clusterFacts(cluster, random);
   return [
-    admissionPolicies(cluster, facts, schemas),
+    admissionPolicies(cluster, facts),
     new Webhooks({
       ...facts,
       mutating: () => cluster.mutatingWebhooks.all(),
@@ -102,23 +93,15 @@ function dynamicPlugins(
 }
 
 /** Only the policies and webhooks. */
-export function dynamicAdmission(
-  cluster: Cluster,
-  context: Pick<ServedFaceContext, "random" | "logger">,
-  schemas: KindSchemas,
-): Admission {
-  return new Admission(dynamicPlugins(cluster, context, schemas));
+export function dynamicAdmission(cluster: Cluster, context: Pick<ServedFaceContext, "random" | "logger">): Admission {
+  return new Admission(dynamicPlugins(cluster, context));
 }
 
 /** The admission chain: built-in plugins first, then policies and webhooks. */
 export function clusterAdmission(
   cluster: Cluster,
   { random, logger, nodes, access }: Pick<ServedFaceContext, "random" | "logger" | "nodes" | "access">,
-  {
-    schemas,
-    serviceRange,
-    nodePorts,
-  }: { readonly schemas: KindSchemas; readonly serviceRange: AddressRange; readonly nodePorts: AdmissionPlugin },
+  { serviceRange, nodePorts }: { readonly serviceRange: AddressRange; readonly nodePorts: AdmissionPlugin },
 ): Admission {
   const { authorizer, namespaces, addresses } = cluster;
   const finder =
@@ -137,7 +120,7 @@ export function clusterAdmission(
     securityLevelRule(cluster),
     roleGrantRule(authorizer),
     signingRequestRule(authorizer),
-    ...dynamicPlugins(cluster, { random, logger }, schemas),
+    ...dynamicPlugins(cluster, { random, logger }),
     // Again, for containers that were injected above.
     podDefaultsRule(cluster),
     // After webhooks, which may change the type or address of a Service.

@@ -10,10 +10,8 @@ import type { ResponseFormat } from "../api/accept.ts";
 import { pathSegments, requestInfo, type RequestInfo } from "../api/request-info.ts";
 import { type StatusError, statusBody } from "../api/status.ts";
 import { anonymous, type User } from "../access/user.ts";
+import { encodeProtobuf } from "../schema/protobuf-encode.ts";
 import { compressedBody, minCompressedBytes } from "./compression.ts";
-
-/** Encodes an object as a protobuf message in Kubernetes' envelope. */
-export type ProtobufEncoder = (object: Readonly<Record<string, unknown>>) => Uint8Array | undefined;
 
 /** The socket of an upgrade request, and the bytes already read from it. */
 export interface UpgradeRequest {
@@ -40,7 +38,6 @@ export class Exchange {
   readonly signal: AbortSignal;
   /** Pays for parsing, patching, admission and validation. */
   readonly budget: Budget = new Budget();
-  readonly #encodeProtobuf: ProtobufEncoder;
   readonly #warnings = new Set<string>();
   readonly #upgrade: UpgradeRequest | undefined;
   /** The response, or the compressor in front of it. */
@@ -54,18 +51,13 @@ export class Exchange {
   constructor(
     request: IncomingMessage,
     response: ServerResponse,
-    options: {
-      readonly signal: AbortSignal;
-      readonly encodeProtobuf: ProtobufEncoder;
-      readonly upgrade?: UpgradeRequest | undefined;
-    },
+    options: { readonly signal: AbortSignal; readonly upgrade?: UpgradeRequest | undefined },
   ) {
     this.#upgrade = options.upgrade;
     this.request = request;
     this.response = response;
     this.#body = response;
     this.signal = options.signal;
-    this.#encodeProtobuf = options.encodeProtobuf;
     this.url = request.url ?? "/";
     const mark = this.url.indexOf("?");
     this.path = mark < 0 ? this.url : this.url.slice(0, mark);
@@ -171,7 +163,7 @@ export class Exchange {
     if (format.encoding === "yaml")
       return this.sendText(status, writeYaml(copy(object) as PlainValue), "application/yaml");
     if (format.encoding === "protobuf") {
-      const bytes = this.#encodeProtobuf(object);
+      const bytes = encodeProtobuf(object);
       if (bytes !== undefined) return this.#end(status, bytes, "application/vnd.kubernetes.protobuf");
     }
     const text = this.isPretty ? JSON.stringify(object, undefined, 2) : JSON.stringify(object);

@@ -21,6 +21,5 @@ export { completeCustomValue, pruneStored, shapeCustomResource } from "./custom/
 export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
 export { decodeProtobuf } from "./protobuf-decode.ts";
-export { encodeProtobuf } from "./protobuf-encode.ts";
 export { compareQuantities, readQuantity } from "@revoada/workload";
 export { completeShape, shapeBody } from "./shape.ts";

@@ -9,7 +9,7 @@ import { impersonated } from "../access/impersonation.ts";
 import type { RequestInfo } from "../api/request-info.ts";
 import { noSuchResource, StatusError, statusOf } from "../api/status.ts";
 import type { AuditLog } from "../http/audit.ts";
-import { Exchange, type ProtobufEncoder, type UpgradeRequest } from "../http/exchange.ts";
+import { Exchange, type UpgradeRequest } from "../http/exchange.ts";
 import { ConcurrencyLimit, LargeWriteLimit, type ServerLimits } from "../http/limits.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import { randomUid } from "../write/random-names.ts";
@@ -24,7 +24,6 @@ export interface ApiDependencies {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  readonly encodeProtobuf: ProtobufEncoder;
   readonly audit: AuditLog | undefined;
   /** Proxies a request to an extension server; undefined for local APIs. */
   readonly serveRemote: (exchange: Exchange) => Promise<void> | undefined;
@@ -93,14 +92,14 @@ export class Api {
   }
 
   async handle(request: IncomingMessage, response: ServerResponse, upgrade?: UpgradeRequest): Promise<void> {
-    const { clock, random, limits, audit, metrics, encodeProtobuf } = this.#dependencies;
+    const { clock, random, limits, audit, metrics } = this.#dependencies;
     const startedMs = clock.wallMs();
     const ended = new AbortController();
     const connection = upgrade?.socket ?? response;
     connection.once("close", () => this.#inFlight.has(ended) && ended.abort(clientClosed));
     this.#inFlight.add(ended);
     const { signal } = ended;
-    const exchange = new Exchange(request, response, { signal, encodeProtobuf, upgrade });
+    const exchange = new Exchange(request, response, { signal, upgrade });
     const id = exchange.header("audit-id") ?? randomUid(random);
     exchange.setHeader("audit-id", id);
     const cancel = isLong(exchange) ? undefined : clock.schedule(limits.requestMs, () => ended.abort(timedOut));

@@ -23,7 +23,7 @@ import { behaviourOf } from "../kinds/behaviours.ts";
 import { hasSubresource, type Kind, resourceName } from "../kinds/kind.ts";
 import type { Freshness, Store } from "../store/store.ts";
 import { checkDepth, parseText } from "../write/body.ts";
-import type { KindSchemas } from "../write/kind-schemas.ts";
+import { serverSideApply, strategicMerge } from "../write/kind-schemas.ts";
 import type { ObjectReader } from "../write/read-object.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { Writer, Written } from "../write/writer.ts";
@@ -46,7 +46,6 @@ export interface ResourceDependencies {
   readonly writer: Writer;
   readonly admission: Admission;
   readonly reader: ObjectReader;
-  readonly schemas: KindSchemas;
   readonly lister: Lister;
   readonly watcher: Watcher;
   readonly nowMs: () => number;
@@ -211,14 +210,12 @@ export class Resources {
       throw badRequest(
         "error decoding patch: json: cannot unmarshal the patch into Go value of type map[string]interface {}",
       );
-    return type === "merge"
-      ? (mergePatch(current, patch) as Json)
-      : this.#dependencies.schemas.strategicMerge(kind, current, patch);
+    return type === "merge" ? (mergePatch(current, patch) as Json) : strategicMerge(kind, current, patch);
   }
 
   async #apply(call: ResourceCall, patch: unknown, options: WriteOptions): Promise<Written> {
     const { kind, info } = call;
-    const { writer, schemas, nowMs } = this.#dependencies;
+    const { writer, nowMs } = this.#dependencies;
     const given = patch as Json;
     if (typeof given !== "object" || given === null || given["apiVersion"] === undefined || given["kind"] === undefined)
       throw badRequest("error decoding YAML: Object 'Kind' is missing in the patch");
@@ -230,7 +227,7 @@ export class Resources {
     const target = targetOf(call);
     const apply = (current: KubeObject | undefined): KubeObject => {
       checkSameObject(kind, configuration, current);
-      return schemas.apply(kind, current, configuration, fieldWriter);
+      return serverSideApply(kind, current, configuration, fieldWriter);
     };
     return writer.apply(target, apply, options);
   }

@@ -7,6 +7,7 @@ import { methodNotAllowed, notFound } from "../api/status.ts";
 import { resourceName } from "../kinds/kind.ts";
 import { scaleConfiguration, scaled, scaleOf } from "../kinds/scale.ts";
 import { parseText } from "../write/body.ts";
+import { serverSideApply } from "../write/kind-schemas.ts";
 import { Presentation, type PresentedKind } from "./presentation.ts";
 import { patchType, type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
 
@@ -54,7 +55,7 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
       const apply = (current: KubeObject | undefined): KubeObject => {
         const time = timestamp(parts.nowMs());
         const by = { manager: options.fieldManager, subresource: "scale", time, force: options.force };
-        return parts.schemas.apply(kind, current, scaleConfiguration(kind, current as KubeObject, patch), by);
+        return serverSideApply(kind, current, scaleConfiguration(kind, current as KubeObject, patch), by);
       };
       const { object } = await (type === "apply" && at(patch, "spec", "replicas") !== undefined
         ? writer.apply(targetOf(call), apply, options)

@@ -7,17 +7,15 @@ import type { Exchange } from "../http/exchange.ts";
 import { readBody } from "../http/body.ts";
 import { apiVersionOf, type Kind, type TypeName } from "../kinds/kind.ts";
 import { bodyFormat, mapOf, parseText, type RawBody } from "./body.ts";
-import type { KindSchemas } from "./kind-schemas.ts";
+import { parseProtobuf, shapeObject } from "./kind-schemas.ts";
 
 /** Every user and pod may send these reviews, without any role. */
 const maxSelfReviewBytes = 64 * 1024;
 
 export class ObjectReader {
-  readonly #schemas: KindSchemas;
   readonly #limitBytes: number;
 
-  constructor(schemas: KindSchemas, limitBytes: number) {
-    this.#schemas = schemas;
+  constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
   }
 
@@ -36,7 +34,7 @@ export class ObjectReader {
 
   #parse({ budget }: Exchange, bytes: Buffer, format: ReturnType<typeof bodyFormat>): RawBody {
     return budget.run(() =>
-      format === "protobuf" ? { value: this.#schemas.decodeProtobuf(bytes), duplicates: [] } : parseText(bytes, format),
+      format === "protobuf" ? { value: parseProtobuf(bytes), duplicates: [] } : parseText(bytes, format),
     );
   }
 
@@ -79,7 +77,7 @@ export class ObjectReader {
       readonly patched?: boolean;
     },
   ): KubeObject {
-    const { object, unknown } = this.#schemas.shape(kind, {
+    const { object, unknown } = shapeObject(kind, {
       ...given,
       apiVersion: apiVersionOf(kind),
       kind: kind.kind,

@@ -7,8 +7,7 @@ import { behaviourOf } from "../kinds/behaviours.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
 import { isEmptyEnum } from "../validate/checks.ts";
 import { objectErrors, warningsOf } from "../validate/rules.ts";
-import { completed } from "./kind-schemas.ts";
-import { tableSchemas } from "./table-schemas.ts";
+import { completed, schemaErrors, shapeObject } from "./kind-schemas.ts";
 
 /** The outcome of a review. */
 export interface Review {
@@ -29,16 +28,16 @@ function podSecurityWarnings(kind: Kind, object: KubeObject, namespace: KubeObje
 }
 
 function check(kind: Kind, given: KubeObject, namespace: KubeObject | undefined): Review {
-  const { object, unknown } = tableSchemas.shape(kind, { ...given, apiVersion: apiVersionOf(kind) });
+  const { object, unknown } = shapeObject(kind, { ...given, apiVersion: apiVersionOf(kind) });
   // An object with a uid was exported from a cluster, and may be the pod of a face.
   const isNew = object.metadata.uid === undefined;
-  const next = completed(tableSchemas, kind, copy({ ...object, metadata: { uid: sampleUid, ...object.metadata } }));
+  const next = completed(kind, copy({ ...object, metadata: { uid: sampleUid, ...object.metadata } }));
   behaviourOf(kind).prepare?.(next);
   const strict = objectErrors(kind, next);
   // A review does not see the stored object, which may have the same empty enums.
   const emptyEnums = strict.filter(isEmptyEnum);
   const own = emptyEnums.length === 0 ? strict : objectErrors(kind, next, next);
-  const found = [...own, ...tableSchemas.errors(kind, next, undefined)];
+  const found = [...own, ...schemaErrors(kind, next, undefined)];
   // The catalog holds more data than Kubernetes' limit, and pods can read it.
   const tooLarge = found.filter(({ fault, path }) => fault === "too-long" && (path === "[]" || path === "data"));
   const errors = found.filter((error) => !tooLarge.includes(error));

@@ -14,7 +14,7 @@ import { hasSubresource, type Kind, refOf, resourceName } from "../kinds/kind.ts
 import type { Found, Store, StoreWrite } from "../store/store.ts";
 import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
 import { ConflictRetries, type IsCurrent, maxAttempts } from "./conflict-retries.ts";
-import { completed, type KindSchemas } from "./kind-schemas.ts";
+import { completed, normalized, sameButTimes, schemaErrors, track } from "./kind-schemas.ts";
 import { attemptOf, metered } from "./metered.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { type Commit, commitWithShared } from "./shared-state.ts";
@@ -41,7 +41,6 @@ const maxNameAttempts = 8;
  */
 export class Writer {
   readonly #store: Store;
-  readonly #schemas: KindSchemas;
   readonly #admission: Admission;
   readonly #quotas: Quotas;
   readonly #nodePorts: NodePorts;
@@ -52,7 +51,6 @@ export class Writer {
 
   constructor(parts: {
     readonly store: Store;
-    readonly schemas: KindSchemas;
     readonly admission: Admission;
     readonly quotas: Quotas;
     readonly nodePorts: NodePorts;
@@ -62,7 +60,6 @@ export class Writer {
   }) {
     this.#store = parts.store;
     this.#retries = new ConflictRetries(parts.store, parts.clock);
-    this.#schemas = parts.schemas;
     this.#admission = parts.admission;
     this.#quotas = parts.quotas;
     this.#nodePorts = parts.nodePorts;
@@ -72,11 +69,7 @@ export class Writer {
   }
 
   /** Creates an object. Rejects with a 409 if it exists. */
-  create(target: WriteTarget, given: KubeObject, options: WriteOptions): Promise<Written> {
-    return this.#create(target, given, options);
-  }
-
-  async #create(target: WriteTarget, given: KubeObject, options: TrackedOptions): Promise<Written> {
+  async create(target: WriteTarget, given: KubeObject, options: TrackedOptions): Promise<Written> {
     const { kind } = target;
     const object = { ...given };
     if (given.metadata.resourceVersion)
@@ -155,7 +148,7 @@ export class Writer {
     const object = metered(target, create);
     checkName(target, object.metadata.name || name);
     const { resourceVersion: _, ...metadata } = object.metadata;
-    return this.#create(target, { ...object, metadata }, options).catch((error: unknown) => {
+    return this.create(target, { ...object, metadata }, options).catch((error: unknown) => {
       if (error instanceof StatusError && error.reason === "AlreadyExists") return undefined;
       throw error;
     });
@@ -228,7 +221,7 @@ export class Writer {
   ): Promise<KubeObject> {
     const { kind } = target;
     const behaviour = behaviourOf(kind);
-    let next = metered(target, () => completed(this.#schemas, kind, object));
+    let next = metered(target, () => completed(kind, object));
     next = metered(target, () => this.#track(target, undefined, next, options));
     const submitted = next;
     next = await this.#admission.mutate(withOptions(target, options), submitted, undefined, options);
@@ -236,18 +229,14 @@ export class Writer {
       checkNamespace(target, next);
       keepSystemFields(next, submitted);
     }
-    if (kind.subresources.some(({ name }) => name === "status") && behaviour.prepare === undefined)
-      delete next["status"];
+    if (hasSubresource(kind, "status") && behaviour.prepare === undefined) delete next["status"];
     behaviour.prepare?.(next);
     if (behaviour.hasGeneration === true) next.metadata.generation = 1;
-    const errors = metered(target, () => [
-      ...objectErrors(kind, next, stored),
-      ...this.#schemas.errors(kind, next, undefined),
-    ]);
+    const errors = metered(target, () => [...objectErrors(kind, next, stored), ...schemaErrors(kind, next, undefined)]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
     for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
     await this.#admission.validate(withOptions(target, options), next, undefined, options);
-    return this.#schemas.normalize(kind, next);
+    return normalized(kind, next);
   }
 
   async #insert(target: WriteTarget, next: KubeObject, options: WriteOptions): Promise<Written | undefined> {
@@ -295,9 +284,7 @@ export class Writer {
     const behaviour = behaviourOf(kind);
     const previous = found.object;
     this.#checkIdentity(target, given, found);
-    let next = metered(target, () =>
-      completed(this.#schemas, kind, restrictToSubresource(kind, subresource, copy(given), previous)),
-    );
+    let next = metered(target, () => completed(kind, restrictToSubresource(kind, subresource, copy(given), previous)));
     keepSystemFields(next, previous);
     next = metered(target, () => this.#track(target, previous, next, options));
     next = await this.#admission.mutate(withOptions(target, options), next, previous, options);
@@ -306,12 +293,12 @@ export class Writer {
     if (behaviour.hasGeneration === true) next.metadata.generation = generationOf(target, next, previous);
     const errors = metered(target, () => [
       ...changeErrors(kind, subresource, next, previous),
-      ...this.#schemas.errors(kind, next, previous),
+      ...schemaErrors(kind, next, previous),
     ]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, target.name, errors);
     if (subresource === "") for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
     await this.#admission.validate(withOptions(target, options), next, previous, options);
-    return this.#schemas.normalize(kind, next);
+    return normalized(kind, next);
   }
 
   /** Resolves with undefined on a revision conflict. `isCurrent` is asked if nothing is written. */
@@ -325,7 +312,7 @@ export class Writer {
     const previous = found.object;
     const isFinished = isReleased(target.kind, next, previous);
     const read = await this.#store.asRead(target.kind, next);
-    const settled = found.needsMigration !== true && this.#schemas.sameButTimes(read, previous) ? previous : read;
+    const settled = found.needsMigration !== true && sameButTimes(read, previous) ? previous : read;
     if (options.isDryRun) await this.#quotas.charge(target, next, previous, async () => this.#store.revision());
     if (options.isDryRun || (settled === previous && !isFinished))
       return (await isCurrent())
@@ -375,7 +362,7 @@ export class Writer {
   /** Updates the managed fields, unless an apply has done so. */
   #track(target: WriteTarget, previous: KubeObject | undefined, next: KubeObject, options: TrackedOptions): KubeObject {
     if (options.isApply === true) return next;
-    return this.#schemas.track(target.kind, previous, next, {
+    return track(target.kind, previous, next, {
       manager: options.fieldManager,
       subresource: target.subresource,
       time: timestamp(this.#clock.wallMs()),

@@ -4,7 +4,7 @@ import { complete } from "../../src/kinds/defaults.ts";
 import { apiVersionOf, type Kind } from "../../src/kinds/kind.ts";
 import type { FieldErrors } from "../../src/validate/checks.ts";
 import { changeErrors, objectErrors, warningsOf } from "../../src/validate/rules.ts";
-import { tableSchemas } from "../../src/write/table-schemas.ts";
+import { normalized, shapeObject } from "../../src/write/kind-schemas.ts";
 
 function kindOf(name: string): Kind {
   const found = builtinKinds.find(({ kind }) => kind === name);
@@ -13,13 +13,13 @@ function kindOf(name: string): Kind {
 }
 
 function completed(kind: Kind, content: object): KubeObject {
-  const { object } = tableSchemas.shape(kind, {
+  const { object } = shapeObject(kind, {
     apiVersion: apiVersionOf(kind),
     kind: kind.kind,
     metadata: { name: "x" },
     ...content,
   });
-  return complete(kind.storageGroup, kind.kind, tableSchemas.normalize(kind, object));
+  return complete(kind.storageGroup, kind.kind, normalized(kind, object));
 }
 
 const shown = (errors: FieldErrors): readonly string[] => errors.map(({ path, text }) => `${path}: ${text}`);
