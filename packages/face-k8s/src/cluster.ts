@@ -5,11 +5,11 @@ import type { AddressRange } from "./admission/service-addresses.ts";
 import type { KubeObject } from "./api/object.ts";
 import { notFound } from "./api/status.ts";
 import type { ServiceDialer } from "./http/backend.ts";
+import { builtinKind } from "./kinds/builtin.ts";
 import { webhookConverter } from "./kinds/conversion-webhook.ts";
 import { PodStreams } from "./serve/pod-streams.ts";
 import { Endpoints } from "./serve/proxy.ts";
 import { createInitialObjects } from "./controllers/bootstrap.ts";
-import type { Kind } from "./kinds/kind.ts";
 import { KindRegistry } from "./kinds/registry.ts";
 import { Informer } from "./store/informer.ts";
 import { Store } from "./store/store.ts";
@@ -52,15 +52,7 @@ export class Cluster {
     this.#context = context;
     this.store = new Store(context, webhookConverter(this.dial, context.signal), versions);
     this.streams = new PodStreams(this.store, context.agents, context.nodes);
-    this.endpoints = new Endpoints(
-      this.store,
-      {
-        pods: this.kind("", "Pod"),
-        endpoints: this.kind("", "Endpoints"),
-        slices: this.kind("discovery.k8s.io", "EndpointSlice"),
-      },
-      this.streams,
-    );
+    this.endpoints = new Endpoints(this.store, this.streams);
     const rbac = "rbac.authorization.k8s.io";
     this.clusterRoles = this.informer(rbac, "ClusterRole");
     this.authorizer = new Authorizer(
@@ -104,22 +96,16 @@ export class Cluster {
     return cluster;
   }
 
-  kind(group: string, kind: string): Kind {
-    const found = this.registry.stored({ group, kind });
-    if (found === undefined) throw new TypeError(`${kind} is not a built-in kind`);
-    return found;
-  }
-
   /** Starts an informer for a built-in kind. */
   informer(group: string, kind: string): Informer {
-    const informer = new Informer(this.kind(group, kind), this.store, this.#context);
+    const informer = new Informer(builtinKind(group, kind), this.store, this.#context);
     this.#informers.push(informer);
     return informer;
   }
 
   /** Reads a core object from the local replica, and linearizably if it is missing there. */
   async find(kind: string, namespace: string, name: string): Promise<KubeObject | undefined> {
-    const own = this.kind("", kind);
+    const own = builtinKind("", kind);
     const near = await this.store.get(own, namespace, name, { freshness: "any" });
     return (near ?? (await this.store.get(own, namespace, name)))?.object;
   }

@@ -21,6 +21,7 @@ import { AuditLog } from "./http/audit.ts";
 import type { Exchange } from "./http/exchange.ts";
 import type { ServerLimits } from "./http/limits.ts";
 import { ApiServer } from "./http/server.ts";
+import { builtinKind } from "./kinds/builtin.ts";
 import { Api } from "./serve/api.ts";
 import { Discovery } from "./serve/discovery.ts";
 import { healthChecks } from "./serve/health.ts";
@@ -30,9 +31,7 @@ import { servePath } from "./serve/paths.ts";
 import { PodMetrics } from "./serve/pod-metrics.ts";
 import { Aggregator } from "./serve/aggregator.ts";
 import type { ResourceDependencies } from "./serve/resources.ts";
-import { Reviews } from "./serve/reviews.ts";
 import { resourceRoutes } from "./serve/routes.ts";
-import { ServiceAccountTokens } from "./serve/service-account-tokens.ts";
 import { apiVersion } from "./serve/version.ts";
 import { Watcher } from "./serve/watch.ts";
 import { type KubernetesSettings, parseSettings } from "./settings.ts";
@@ -120,7 +119,7 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
   signClientCertificates({ requests: cluster.signingRequests, access, writer, nowMs }, context);
   publishApiEndpoints(cluster, context, options.serviceRange);
   const facePods = new FacePodAdmission(dynamicAdmission(cluster, context), store);
-  completePending(store, context, podAdmission(cluster.kind("", "Pod"), { writer, facePods }, context));
+  completePending(store, context, podAdmission(builtinKind("", "Pod"), { writer, facePods }, context));
   completePending(store, context, tokenSecrets(cluster, context));
   const aggregator = new Aggregator({
     ...context,
@@ -130,12 +129,14 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
     dial,
     isPrimary: () => isPrimaryServer(context),
   });
-  const reader = new ObjectReader(options.limits.bodyBytes);
   const parts: ResourceDependencies = {
     store,
     writer,
     admission,
-    reader,
+    authenticator,
+    authorizer,
+    access,
+    reader: new ObjectReader(options.limits.bodyBytes),
     lister: new Lister(store),
     watcher: new Watcher(store, clock, random),
     nowMs,
@@ -159,13 +160,10 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
     limits: options.limits,
     serveResource: resourceRoutes({
       parts,
-      registry,
-      reviews: new Reviews(reader, authorizer, authenticator),
       streams,
       endpoints,
       metrics: new PodMetrics(store, context),
       guard: faceObjectGuard(authorizer, (...name) => cluster.find("Pod", ...name)),
-      tokens: new ServiceAccountTokens(access, registry, parts),
     }),
     servePath: (exchange) => servePath(exchange, paths),
   });

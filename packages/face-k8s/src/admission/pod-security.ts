@@ -1,6 +1,7 @@
 import { admissionGate, type Pod, podSecurityViolation, type PodSpec } from "@revoada/workload";
 import { at, equal, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
+import { builtinKind } from "../kinds/builtin.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { awaitsAdmission, podType, refuse } from "./pods.ts";
@@ -44,7 +45,7 @@ async function warnAboutPods(
   { name, signal, warn }: WriteTarget,
   namespace: KubeObject,
 ): Promise<void> {
-  const { objects } = await cluster.store.list(cluster.kind("", "Pod"), signal, name);
+  const { objects } = await cluster.store.list(builtinKind("", "Pod"), signal, name);
   const violations = objects.flatMap(({ ref, object }) => {
     if (!Array.isArray(at(object, "spec", "containers"))) return [];
     const { spec }: Pod = typed(object);

@@ -11,6 +11,7 @@ import {
 import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";
+import { builtinKind } from "../kinds/builtin.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin } from "./admission.ts";
@@ -29,10 +30,9 @@ export function awaitsAdmission(pod: unknown): boolean {
 
 /** Reads from the store, because a pod often follows its class at once. */
 async function runtimeChoice(cluster: Cluster, name: string, { signal }: WriteTarget): Promise<RuntimeChoice> {
-  const found =
-    name === "" ? undefined : await cluster.store.get(cluster.kind("node.k8s.io", "RuntimeClass"), "", name);
+  const found = name === "" ? undefined : await cluster.store.get(builtinKind("node.k8s.io", "RuntimeClass"), "", name);
   const needsNodes = name !== "" && found === undefined && !isBuiltInRuntime(name);
-  const nodes = needsNodes ? (await cluster.store.list(cluster.kind("", "Node"), signal)).objects : [];
+  const nodes = needsNodes ? (await cluster.store.list(builtinKind("", "Node"), signal)).objects : [];
   return { runtimeClass: found && typed(found.object), nodes: () => nodes.map(({ object }) => typed(object)) };
 }
 
@@ -86,7 +86,7 @@ export function defaultClassRule(cluster: Cluster): AdmissionPlugin {
       const spec = mapAt(object, "spec");
       if (spec[field] !== undefined || object.metadata.annotations?.["kubernetes.io/ingress.class"] !== undefined)
         return;
-      const { objects } = await cluster.store.list(cluster.kind(group, kind), target.signal);
+      const { objects } = await cluster.store.list(builtinKind(group, kind), target.signal);
       const createdAt = (candidate: KubeObject): string => candidate.metadata.creationTimestamp ?? "";
       const [newest] = objects
         .map((found) => found.object)

@@ -77,10 +77,12 @@ function agentName(userAgent: string): string {
   return (userAgent.split("/")[0] as string).slice(0, maxManagerLength) || "unknown";
 }
 
+export type WriteOptionsKind = "CreateOptions" | "UpdateOptions" | "PatchOptions";
+
 /** Parses write options. Throws a 422 that lists all errors. */
 export function writeOptions(
   query: URLSearchParams,
-  kind: "CreateOptions" | "UpdateOptions" | "PatchOptions",
+  kind: WriteOptionsKind,
   request: { readonly userAgent: string; readonly isApply: boolean },
 ): WriteOptions {
   const manager = query.get("fieldManager") ?? "";

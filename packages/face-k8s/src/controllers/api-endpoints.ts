@@ -5,6 +5,7 @@ import { frontProxyName } from "../access/user.ts";
 import type { AddressRange } from "../admission/service-addresses.ts";
 import { copy, equal, type KubeObject, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
+import { builtinKind } from "../kinds/builtin.ts";
 import { refOf } from "../kinds/kind.ts";
 import { createInitialObjects, withIdentity } from "./bootstrap.ts";
 
@@ -96,7 +97,7 @@ export function publishApiEndpoints(cluster: Cluster, context: ServedFaceContext
     if (services.get("default", "kubernetes") === undefined) await createInitialObjects(cluster, context, serviceRange);
     const wanted = apiEndpoints(nodes.list());
     await Promise.all([...wanted, extensionAuthentication(await access.certificateAuthority())].map(ensure));
-    const { items } = await store.snapshot(cluster.kind("discovery.k8s.io", "EndpointSlice"), "default", {
+    const { items } = await store.snapshot(builtinKind("discovery.k8s.io", "EndpointSlice"), "default", {
       freshness: "any",
       signal,
     });

@@ -9,12 +9,11 @@ import {
 } from "@revoada/workload";
 import { mastersGroup, type User } from "../access/user.ts";
 import { at, isMap, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
-import { notFound } from "../api/status.ts";
 import { requestJson, type ServiceDialer } from "../http/backend.ts";
 import { FrontProxy, identityHeaders } from "../http/front-proxy.ts";
-import { builtinKinds } from "../kinds/builtin.ts";
+import { builtinKind } from "../kinds/builtin.ts";
 import { webhookConverter } from "../kinds/conversion-webhook.ts";
-import type { Kind } from "../kinds/kind.ts";
+import { type Kind, qualifiedPlural } from "../kinds/kind.ts";
 import { PodStreams } from "../serve/pod-streams.ts";
 import { Endpoints } from "../serve/proxy.ts";
 import { Store } from "../store/store.ts";
@@ -29,12 +28,6 @@ const timeoutMs = 5_000;
 const maxValue = 2 ** 63 / 1000;
 
 type KindFinder = (reference: NonNullable<CustomMetricSource["describedObject"]>) => Promise<Kind | undefined>;
-
-function builtin(group: string, name: string): Kind {
-  const found = builtinKinds.find((kind) => kind.group === group && kind.kind === name);
-  if (found === undefined) throw new TypeError(`${name} is not a built-in kind`);
-  return found;
-}
 
 /** The names come from the autoscaler's author, and must not lead out of its namespace. */
 function pathOf(segments: readonly string[]): string {
@@ -60,19 +53,13 @@ export class MetricsAdapters {
 
   constructor(context: FaceControllerContext, kindOf: KindFinder) {
     const dial: ServiceDialer = async ({ namespace, name, port }, signal) => {
-      const found = await this.#store.get(builtin("", "Service"), namespace, name, { signal });
-      if (found === undefined) throw notFound({ group: "", resource: "services" }, name);
-      return endpoints.dial(found.object, port, signal);
+      const service = await this.#store.require(builtinKind("", "Service"), { namespace, name }, signal);
+      return endpoints.dial(service, port, signal);
     };
     this.#context = context;
     this.#kindOf = kindOf;
     this.#store = new Store(context, webhookConverter(dial, context.signal), new VersionFormat());
-    const kinds = {
-      pods: builtin("", "Pod"),
-      endpoints: builtin("", "Endpoints"),
-      slices: builtin("discovery.k8s.io", "EndpointSlice"),
-    };
-    const endpoints = new Endpoints(this.#store, kinds, new PodStreams(this.#store, context.agents, context.nodes));
+    const endpoints = new Endpoints(this.#store, new PodStreams(this.#store, context.agents, context.nodes));
     this.#proxy = new FrontProxy({ dial, access: context.access, clock: context.clock });
   }
 
@@ -99,7 +86,7 @@ export class MetricsAdapters {
     const kind = describedObject && (await this.#kindOf(describedObject));
     if (describedObject === undefined || kind === undefined)
       throw new Error(`the kind ${JSON.stringify(describedObject?.kind ?? "")} is not known`);
-    const resource = kind.group === "" ? kind.plural : `${kind.plural}.${kind.group}`;
+    const resource = qualifiedPlural(kind);
     // A Namespace is always the autoscaler's own, whatever its name.
     const owner = resource === "namespaces" ? ["metrics"] : [resource, describedObject.name];
     const query = { metricLabelSelector: formatSelector(metric.selector ?? {}) };
@@ -140,7 +127,7 @@ export class MetricsAdapters {
   }
 
   async #apiService({ group, versions }: typeof customApi, signal: AbortSignal): Promise<Json> {
-    const kind = builtin("apiregistration.k8s.io", "APIService");
+    const kind = builtinKind("apiregistration.k8s.io", "APIService");
     for (const version of versions) {
       const spec = mapAt((await this.#store.get(kind, "", `${version}.${group}`, { signal }))?.object, "spec");
       if (isMap(spec["service"])) return spec;

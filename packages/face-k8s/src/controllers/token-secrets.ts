@@ -3,6 +3,7 @@ import { WorkQueue } from "@revoada/workload";
 import { serviceAccountUser } from "../access/user.ts";
 import { copy, equal, type Json, mapAt, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
+import { builtinKind } from "../kinds/builtin.ts";
 import { tokenIssuer } from "../serve/service-account-tokens.ts";
 import type { Completion } from "./pending-objects.ts";
 
@@ -53,7 +54,7 @@ export function tokenSecrets(cluster: Cluster, context: ServedFaceContext): Comp
   let issuer: Issuer | undefined;
   let hasSeenAny = false;
   return {
-    kind: cluster.kind("", "Secret"),
+    kind: builtinKind("", "Secret"),
     isPending(secret) {
       if (textAt(secret, "type") !== "kubernetes.io/service-account-token") return false;
       hasSeenAny = true;

@@ -47,3 +47,10 @@ const resourceKinds: readonly Kind[] = apiResources.map((resource) => ({
 
 /** All built-in kinds, in discovery order. */
 export const builtinKinds: readonly Kind[] = [...resourceKinds, ...metricsKinds];
+
+/** The first served version of a built-in kind. */
+export function builtinKind(group: string, name: string): Kind {
+  const found = builtinKinds.find((kind) => kind.kind === name && kind.group === group);
+  if (found === undefined) throw new TypeError(`${name} is not a built-in kind`);
+  return found;
+}

@@ -1,18 +1,10 @@
-import {
-  judgeEviction,
-  matchesLabels,
-  type LabelSelector,
-  type Pod,
-  type PodDisruptionBudget,
-  timestamp,
-} from "@revoada/workload";
+import { judgeEviction, matchesLabels, type LabelSelector, timestamp } from "@revoada/workload";
 import { negotiate } from "../api/accept.ts";
-import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
-import { deleteOptions, writeOptions } from "../api/options.ts";
-import { badRequest, conflict, notFound, StatusError } from "../api/status.ts";
-import { resourceName } from "../kinds/kind.ts";
-import type { KindRegistry } from "../kinds/registry.ts";
-import { type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
+import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt, typed } from "../api/object.ts";
+import { deleteOptions } from "../api/options.ts";
+import { badRequest, conflict, StatusError } from "../api/status.ts";
+import { builtinKind } from "../kinds/builtin.ts";
+import { type ResourceCall, type ResourceDependencies, targetOf, writeOptionsOf } from "./resources.ts";
 
 const evictionType = { group: "policy", version: "v1", kind: "Eviction" };
 const done = { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };
@@ -26,10 +18,7 @@ export async function bindPod(
 ): Promise<void> {
   const { exchange } = call;
   const format = negotiate(exchange.header("accept"));
-  const options = writeOptions(exchange.query, "CreateOptions", {
-    userAgent: exchange.header("user-agent") ?? "",
-    isApply: false,
-  });
+  const options = writeOptionsOf(call, "CreateOptions");
   const node = textAt(binding, "target", "name");
   if (node === "") throw badRequest("binding.target.name is required");
   const kind = textAt(binding, "target", "kind");
@@ -77,77 +66,64 @@ function disrupted(pod: KubeObject, nowMs: number): KubeObject {
 }
 
 /** Deletes pods unless their disruption budgets forbid it. */
-export class Evictions {
-  readonly #registry: KindRegistry;
-  readonly #dependencies: ResourceDependencies;
-
-  constructor(registry: KindRegistry, parts: ResourceDependencies) {
-    this.#registry = registry;
-    this.#dependencies = parts;
-  }
-
-  async serve(call: ResourceCall): Promise<void> {
-    const { exchange, info, kind } = call;
-    const format = negotiate(exchange.header("accept"));
-    const eviction = await this.#dependencies.reader.plain(exchange, evictionType, "policy/v1beta1");
-    const named = textAt(eviction, "metadata", "name");
-    if (named !== "" && named !== info.name)
-      throw badRequest(
-        `name in URL does not match name in Eviction object: ${JSON.stringify(named)} != ${JSON.stringify(info.name)}`,
-      );
-    const found = await this.#dependencies.store.get(kind, info.namespace, info.name, { signal: exchange.signal });
-    if (found === undefined) throw notFound(resourceName(kind), info.name);
-    const given = isMap(eviction["deleteOptions"]) ? eviction["deleteOptions"] : {};
-    const dryRun = [...exchange.query.getAll("dryRun"), ...listAt(given, "dryRun").map(String)];
-    const options = deleteOptions(new URLSearchParams(), { ...given, dryRun });
-    const object = { apiVersion: "policy/v1", kind: "Eviction", deleteOptions: given };
-    await this.#dependencies.admission.reviewCreation(targetOf(call), object, options.isDryRun);
-    const phase = textAt(found.object, "status", "phase");
-    const isRunning = phase !== "Succeeded" && phase !== "Failed" && phase !== "Pending";
-    if (isRunning && found.object.metadata.deletionTimestamp === undefined)
-      await this.#takeFromBudget(call, found.object, options.isDryRun);
-    await this.#dependencies.writer.delete(targetOf(call), options, (pod) =>
-      disrupted(pod, this.#dependencies.nowMs()),
+export async function evictPod(call: ResourceCall, parts: ResourceDependencies): Promise<void> {
+  const { exchange, info, kind } = call;
+  const format = negotiate(exchange.header("accept"));
+  const eviction = await parts.reader.plain(exchange, evictionType, "policy/v1beta1");
+  const named = textAt(eviction, "metadata", "name");
+  if (named !== "" && named !== info.name)
+    throw badRequest(
+      `name in URL does not match name in Eviction object: ${JSON.stringify(named)} != ${JSON.stringify(info.name)}`,
     );
-    exchange.send(201, done, format);
-  }
+  const found = await parts.store.require(kind, info, exchange.signal);
+  const given = isMap(eviction["deleteOptions"]) ? eviction["deleteOptions"] : {};
+  const dryRun = [...exchange.query.getAll("dryRun"), ...listAt(given, "dryRun").map(String)];
+  const options = deleteOptions(new URLSearchParams(), { ...given, dryRun });
+  const object = { apiVersion: "policy/v1", kind: "Eviction", deleteOptions: given };
+  await parts.admission.reviewCreation(targetOf(call), object, options.isDryRun);
+  const phase = textAt(found, "status", "phase");
+  const isRunning = phase !== "Succeeded" && phase !== "Failed" && phase !== "Pending";
+  if (isRunning && found.metadata.deletionTimestamp === undefined)
+    await takeFromBudget(call, parts, found, options.isDryRun);
+  await parts.writer.delete(targetOf(call), options, (pod) => disrupted(pod, parts.nowMs()));
+  exchange.send(201, done, format);
+}
 
-  /** Decrements the budget with a compare, so that concurrent evictions cannot exceed it. */
-  async #takeFromBudget(call: ResourceCall, pod: KubeObject, isDryRun: boolean): Promise<void> {
-    const budgets = this.#registry.byKind("policy", "v1", "PodDisruptionBudget");
-    if (budgets === undefined) return;
-    const { signal } = call.exchange;
-    const { objects } = await this.#dependencies.store.list(budgets, signal, call.info.namespace);
-    const own = objects.filter(({ object }) =>
-      matchesLabels(at(object, "spec", "selector") as LabelSelector | undefined, pod.metadata.labels),
+/** Decrements the budget with a compare, so that concurrent evictions cannot exceed it. */
+async function takeFromBudget(
+  call: ResourceCall,
+  parts: ResourceDependencies,
+  pod: KubeObject,
+  isDryRun: boolean,
+): Promise<void> {
+  const budgets = builtinKind("policy", "PodDisruptionBudget");
+  const { signal } = call.exchange;
+  const { objects } = await parts.store.list(budgets, signal, call.info.namespace);
+  const own = objects.filter(({ object }) =>
+    matchesLabels(at(object, "spec", "selector") as LabelSelector | undefined, pod.metadata.labels),
+  );
+  if (own.length > 1)
+    throw new StatusError(
+      500,
+      "InternalError",
+      "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
     );
-    if (own.length > 1)
-      throw new StatusError(
-        500,
-        "InternalError",
-        "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
-      );
-    const [budget] = own;
-    if (budget === undefined) return;
-    const target = {
-      ...targetOf(call),
-      kind: budgets,
-      name: budget.object.metadata.name as string,
-      subresource: "status",
-    };
-    const options = { isDryRun, fieldManager: "eviction", fieldValidation: "Ignore" as const, force: false };
-    await this.#dependencies.writer.update(target, (current) => this.#taken(current, pod), options);
-  }
+  const [budget] = own;
+  if (budget === undefined) return;
+  const target = {
+    ...targetOf(call),
+    kind: budgets,
+    name: budget.object.metadata.name as string,
+    subresource: "status",
+  };
+  const options = { isDryRun, fieldManager: "eviction", fieldValidation: "Ignore" as const, force: false };
+  await parts.writer.update(target, (current) => taken(current, pod, parts.nowMs()), options);
+}
 
-  #taken(budget: KubeObject, pod: KubeObject): KubeObject {
-    const verdict = judgeEviction(
-      budget as unknown as PodDisruptionBudget,
-      pod as unknown as Pod,
-      this.#dependencies.nowMs(),
-    );
-    if (verdict.isGranted) return copy(verdict.budget as unknown as KubeObject);
-    const causes = [{ reason: "DisruptionBudget", message: verdict.message }];
-    const refusal = "Cannot evict pod as it would violate the pod's disruption budget.";
-    throw new StatusError(429, "TooManyRequests", refusal, { causes });
-  }
+function taken(budget: KubeObject, pod: KubeObject, nowMs: number): KubeObject {
+  const verdict = judgeEviction(typed(budget), typed(pod), nowMs);
+  if (verdict.isGranted) return copy(verdict.budget as unknown as KubeObject);
+  const causes = [{ reason: "DisruptionBudget", message: verdict.message }];
+  const refusal = "Cannot evict pod as it would violate the pod's disruption budget.";
+  throw new StatusError(429, "TooManyRequests", refusal, { causes });
 }

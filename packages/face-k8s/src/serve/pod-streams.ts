@@ -3,7 +3,6 @@ import type { User } from "../access/user.ts";
 import { listAt, type KubeObject, textAt } from "../api/object.ts";
 import { flag } from "../api/request-info.ts";
 import { badRequest, forbiddenStatus, internalError, notFound, StatusError } from "../api/status.ts";
-import { resourceName } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
 import { channelsOf } from "../stream/channels.ts";
 import { logOutput } from "../stream/output.ts";
@@ -175,10 +174,8 @@ export class PodStreams {
     await terminal.end(status);
   }
 
-  async #pod({ exchange, info, kind }: ResourceCall): Promise<KubeObject> {
-    const found = await this.#store.get(kind, info.namespace, info.name, { signal: exchange.signal });
-    if (found === undefined) throw notFound(resourceName(kind), info.name);
-    return found.object;
+  #pod({ exchange, info, kind }: ResourceCall): Promise<KubeObject> {
+    return this.#store.require(kind, info, exchange.signal);
   }
 
   async #open({ user, signal }: Caller, pod: KubeObject, order: PodCall): Promise<AgentStream> {

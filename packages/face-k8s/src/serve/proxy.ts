@@ -6,7 +6,8 @@ import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
 import { secure } from "../http/backend.ts";
 import { forward } from "../http/forward.ts";
-import { type Kind, resourceName } from "../kinds/kind.ts";
+import { builtinKind } from "../kinds/builtin.ts";
+import { resourceName } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
 import { agentDuplex } from "../stream/agent-duplex.ts";
 import { hasCondition } from "../print/format.ts";
@@ -33,18 +34,13 @@ function unavailable(service: string): StatusError {
   return new StatusError(503, "ServiceUnavailable", `no endpoints available for service ${JSON.stringify(service)}`);
 }
 
-/** The kinds that lead from a Service to its pods. */
-type BackendKinds = Readonly<Record<"pods" | "endpoints" | "slices", Kind>>;
-
 /** Finds pods behind services, and connects to them. */
 export class Endpoints {
   readonly #store: Store;
-  readonly #kinds: BackendKinds;
   readonly #streams: PodStreams;
 
-  constructor(store: Store, kinds: BackendKinds, streams: PodStreams) {
+  constructor(store: Store, streams: PodStreams) {
     this.#store = store;
-    this.#kinds = kinds;
     this.#streams = streams;
   }
 
@@ -69,7 +65,7 @@ export class Endpoints {
         : ports.find((one) => textAt(one, "name") === wanted || String(at(one, "port")) === wanted);
     const selector = mapAt(service, "spec", "selector") as Record<string, string>;
     if (port === undefined) throw unavailable(name);
-    const { objects } = await this.#store.list(this.#kinds.pods, caller.signal, namespace);
+    const { objects } = await this.#store.list(builtinKind("", "Pod"), caller.signal, namespace);
     const listed =
       Object.keys(selector).length > 0 ? undefined : await this.#listed(caller, service, textAt(port, "name"));
     const isSelected = (pod: KubeObject): boolean =>
@@ -94,13 +90,14 @@ export class Endpoints {
       );
       if (typeof port === "number") for (const address of addresses) if (address !== "") found.set(address, port);
     };
-    const endpoints = await this.#store.get(this.#kinds.endpoints, namespace, name, { signal });
+    const endpoints = await this.#store.get(builtinKind("", "Endpoints"), namespace, name, { signal });
     for (const subset of listAt(endpoints?.object, "subsets"))
       add(
         subset,
         listAt(subset, "addresses").map((address) => textAt(address, "ip")),
       );
-    for (const { object: slice } of (await this.#store.list(this.#kinds.slices, signal, namespace)).objects) {
+    const slices = await this.#store.list(builtinKind("discovery.k8s.io", "EndpointSlice"), signal, namespace);
+    for (const { object: slice } of slices.objects) {
       if (slice.metadata.labels?.["kubernetes.io/service-name"] !== name) continue;
       const ready = listAt(slice, "endpoints").filter((one) => at(one, "conditions", "ready") !== false);
       add(
@@ -116,36 +113,27 @@ export class Endpoints {
 const prefixSegments = 8;
 
 /** Serves the `proxy` subresource of pods and Services. */
-export class Proxy {
-  readonly #store: Store;
-  readonly #endpoints: Endpoints;
-
-  constructor(store: Store, endpoints: Endpoints) {
-    this.#store = store;
-    this.#endpoints = endpoints;
+export async function serveProxy(call: ResourceCall, store: Store, endpoints: Endpoints): Promise<void> {
+  const { exchange, info, kind, hides } = call;
+  if (kind.kind === "Node") throw methodNotAllowed();
+  const { name, port, isSecure } = targetOf(info.name);
+  const found = await store.get(kind, info.namespace, name, { signal: exchange.signal });
+  if (found === undefined || (kind.kind === "Pod" && hides?.(found.object))) throw notFound(resourceName(kind), name);
+  const prefix = exchange.path.split("/", prefixSegments).join("/");
+  const [path, query] = [exchange.path.slice(prefix.length), exchange.url.slice(exchange.path.length)];
+  // Relative links of the root page resolve only below a slash.
+  if (path === "" && info.verb === "get" && !exchange.isUpgrade) {
+    exchange.setHeader("location", `${prefix}/${query}`);
+    return exchange.sendText(301, "");
   }
-
-  async serve({ exchange, info, kind, hides }: ResourceCall): Promise<void> {
-    if (kind.kind === "Node") throw methodNotAllowed();
-    const { name, port, isSecure } = targetOf(info.name);
-    const found = await this.#store.get(kind, info.namespace, name, { signal: exchange.signal });
-    if (found === undefined || (kind.kind === "Pod" && hides?.(found.object))) throw notFound(resourceName(kind), name);
-    const prefix = exchange.path.split("/", prefixSegments).join("/");
-    const [path, query] = [exchange.path.slice(prefix.length), exchange.url.slice(exchange.path.length)];
-    // Relative links of the root page resolve only below a slash.
-    if (path === "" && info.verb === "get" && !exchange.isUpgrade) {
-      exchange.setHeader("location", `${prefix}/${query}`);
-      return exchange.sendText(301, "");
-    }
-    const connection =
-      kind.kind === "Pod"
-        ? await this.#endpoints.toPod(exchange, found.object, port)
-        : await this.#endpoints.toService(exchange, found.object, port, hides);
-    // Like kube-apiserver, do not verify the pod's certificate: no name or authority is known for it.
-    const backend = isSecure ? secure(connection, { rejectUnauthorized: false }) : connection;
-    const headers = { host: "localhost", "x-forwarded-uri": exchange.path };
-    await forward(exchange, backend, `${path || "/"}${query}`, headers, { prefix, hosts: [headers.host] });
-  }
+  const connection =
+    kind.kind === "Pod"
+      ? await endpoints.toPod(exchange, found.object, port)
+      : await endpoints.toService(exchange, found.object, port, hides);
+  // Like kube-apiserver, do not verify the pod's certificate: no name or authority is known for it.
+  const backend = isSecure ? secure(connection, { rejectUnauthorized: false }) : connection;
+  const headers = { host: "localhost", "x-forwarded-uri": exchange.path };
+  await forward(exchange, backend, `${path || "/"}${query}`, headers, { prefix, hosts: [headers.host] });
 }
 
 /** The number of a container's port that is given by number or by name. */

@@ -1,11 +1,13 @@
-import type { ResourceRef, Revision } from "@revoada/fabric";
+import type { ClusterAccess, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload";
+import type { Authenticator } from "../access/authenticator.ts";
+import type { Authorizer } from "../access/authorizer.ts";
 import type { Admission } from "../admission/admission.ts";
 import { negotiate } from "../api/accept.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";
 import { invalid } from "../api/field-error.ts";
 import { at, type Json, type KubeObject, textAt } from "../api/object.ts";
-import { deleteOptions, listOptions, writeOptions, type WriteOptions } from "../api/options.ts";
+import { deleteOptions, listOptions, writeOptions, type WriteOptions, type WriteOptionsKind } from "../api/options.ts";
 import type { ResourceRequest } from "../api/request-info.ts";
 import { parseVersion } from "../api/resource-version.ts";
 import {
@@ -45,6 +47,9 @@ export interface ResourceDependencies {
   readonly store: Store;
   readonly writer: Writer;
   readonly admission: Admission;
+  readonly authenticator: Authenticator;
+  readonly authorizer: Authorizer;
+  readonly access: Pick<ClusterAccess, "issueToken">;
   readonly reader: ObjectReader;
   readonly lister: Lister;
   readonly watcher: Watcher;
@@ -76,6 +81,10 @@ export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
     warn: (text) => exchange.warn(text),
     annotate: (key, value) => exchange.annotate(key, value),
   };
+}
+
+export function writeOptionsOf({ exchange }: ResourceCall, kind: WriteOptionsKind, isApply = false): WriteOptions {
+  return writeOptions(exchange.query, kind, { userAgent: exchange.header("user-agent") ?? "", isApply });
 }
 
 /** Refuses a patch with another uid. */
@@ -123,14 +132,6 @@ export class Resources {
     call.exchange.send(isNew ? 201 : 200, presentation.single(object), presentation.format);
   }
 
-  #writeOptions(
-    { exchange }: ResourceCall,
-    kind: "CreateOptions" | "UpdateOptions" | "PatchOptions",
-    isApply = false,
-  ): WriteOptions {
-    return writeOptions(exchange.query, kind, { userAgent: exchange.header("user-agent") ?? "", isApply });
-  }
-
   async #get(call: ResourceCall): Promise<void> {
     const { exchange, info, kind } = call;
     const presentation = this.#presentation(call);
@@ -159,14 +160,14 @@ export class Resources {
 
   async #create(call: ResourceCall): Promise<void> {
     const presentation = this.#presentation(call);
-    const options = this.#writeOptions(call, "CreateOptions");
+    const options = writeOptionsOf(call, "CreateOptions");
     const object = await this.#dependencies.reader.object(call.exchange, call.kind, options.fieldValidation);
     this.#respond(call, presentation, await this.#dependencies.writer.create(targetOf(call), object, options));
   }
 
   async #replace(call: ResourceCall): Promise<void> {
     const presentation = this.#presentation(call);
-    const options = this.#writeOptions(call, "UpdateOptions");
+    const options = writeOptionsOf(call, "UpdateOptions");
     const object = await this.#dependencies.reader.object(call.exchange, call.kind, options.fieldValidation);
     this.#respond(call, presentation, await this.#dependencies.writer.put(targetOf(call), object, options));
   }
@@ -176,7 +177,7 @@ export class Resources {
     const type = patchType(exchange, kind);
     const presentation = this.#presentation(call);
     const bytes = await this.#dependencies.reader.bytes(exchange);
-    const options = this.#writeOptions(call, "PatchOptions", type === "apply");
+    const options = writeOptionsOf(call, "PatchOptions", type === "apply");
     const { value: patch, duplicates } = exchange.budget.run(() =>
       parseText(bytes, type === "apply" ? "either" : "json"),
     );

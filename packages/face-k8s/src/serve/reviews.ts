@@ -5,8 +5,7 @@ import { badRequest, invalidObject } from "../api/status.ts";
 import { apiAudience, type Authenticator } from "../access/authenticator.ts";
 import type { Attributes, Authorizer } from "../access/authorizer.ts";
 import type { User } from "../access/user.ts";
-import type { ObjectReader } from "../write/read-object.ts";
-import type { ResourceCall } from "./resources.ts";
+import type { ResourceCall, ResourceDependencies } from "./resources.ts";
 
 const authorization = "authorization.k8s.io";
 
@@ -37,75 +36,64 @@ function attributesOf(spec: unknown): Attributes {
 }
 
 /** Serves token, access and rules reviews. They are not stored. */
-export class Reviews {
-  readonly #reader: ObjectReader;
-  readonly #authorizer: Authorizer;
-  readonly #authenticator: Authenticator;
+export async function serveReview(call: ResourceCall, parts: ResourceDependencies): Promise<void> {
+  const { exchange, kind } = call;
+  const format = negotiate(exchange.header("accept"), { transforms: false });
+  const review = await parts.reader.object(exchange, kind, "Warn");
+  const status = await respond(call, review, parts);
+  exchange.send(201, { ...review, metadata: { creationTimestamp: null, ...review.metadata }, status }, format);
+}
 
-  constructor(reader: ObjectReader, authorizer: Authorizer, authenticator: Authenticator) {
-    this.#reader = reader;
-    this.#authorizer = authorizer;
-    this.#authenticator = authenticator;
-  }
-
-  async serve(call: ResourceCall): Promise<void> {
-    const { exchange, kind } = call;
-    const format = negotiate(exchange.header("accept"), { transforms: false });
-    const review = await this.#reader.object(exchange, kind, "Warn");
-    const status = await this.#respond(call, review);
-    exchange.send(201, { ...review, metadata: { creationTimestamp: null, ...review.metadata }, status }, format);
-  }
-
-  #respond({ exchange, kind, info }: ResourceCall, review: Json): Json | Promise<Json> {
-    const spec = review["spec"];
-    switch (kind.kind) {
-      case "SelfSubjectReview":
-        return { userInfo: userInfo(exchange.user) };
-      case "TokenReview":
-        return this.#token(spec);
-      case "SelfSubjectRulesReview":
-        return this.#rules(exchange.user, textAt(spec, "namespace"));
-      case "SelfSubjectAccessReview":
-        checkAttributes(spec, []);
-        return { allowed: this.#authorizer.isAllowed(exchange.user, attributesOf(spec)) };
-      default: {
-        const user = { name: textAt(spec, "user"), groups: listAt(spec, "groups").map(String) };
-        const isNobody = user.name === "" && user.groups.length === 0;
-        const text = "at least one of user or group must be specified";
-        checkAttributes(spec, isNobody ? [invalid("spec.user", "", text)] : []);
-        if (kind.isNamespaced && textAt(spec, "resourceAttributes", "namespace") !== info.namespace)
-          throw badRequest(`spec.resourceAttributes.namespace must match namespace: ${info.namespace}`);
-        return { allowed: this.#authorizer.isAllowed(user, attributesOf(spec)) };
-      }
+function respond(call: ResourceCall, review: Json, parts: ResourceDependencies): Json | Promise<Json> {
+  const { exchange, kind, info } = call;
+  const spec = review["spec"];
+  switch (kind.kind) {
+    case "SelfSubjectReview":
+      return { userInfo: userInfo(exchange.user) };
+    case "TokenReview":
+      return reviewToken(parts.authenticator, spec);
+    case "SelfSubjectRulesReview":
+      return reviewRules(parts.authorizer, exchange.user, textAt(spec, "namespace"));
+    case "SelfSubjectAccessReview":
+      checkAttributes(spec, []);
+      return { allowed: parts.authorizer.isAllowed(exchange.user, attributesOf(spec)) };
+    default: {
+      const user = { name: textAt(spec, "user"), groups: listAt(spec, "groups").map(String) };
+      const isNobody = user.name === "" && user.groups.length === 0;
+      const text = "at least one of user or group must be specified";
+      checkAttributes(spec, isNobody ? [invalid("spec.user", "", text)] : []);
+      if (kind.isNamespaced && textAt(spec, "resourceAttributes", "namespace") !== info.namespace)
+        throw badRequest(`spec.resourceAttributes.namespace must match namespace: ${info.namespace}`);
+      return { allowed: parts.authorizer.isAllowed(user, attributesOf(spec)) };
     }
   }
+}
 
-  async #token(spec: unknown): Promise<Json> {
-    const wanted = listAt(spec, "audiences").map(String);
-    const token = textAt(spec, "token");
-    if (token === "") throw badRequest("token is required for TokenReview in authentication");
-    const found = await this.#authenticator.review(token, wanted.length === 0 ? [apiAudience] : wanted);
-    if (found === undefined) return { user: {}, error: "invalid bearer token" };
-    return { authenticated: true, user: userInfo(found.user), audiences: found.audiences };
-  }
+async function reviewToken(authenticator: Authenticator, spec: unknown): Promise<Json> {
+  const wanted = listAt(spec, "audiences").map(String);
+  const token = textAt(spec, "token");
+  if (token === "") throw badRequest("token is required for TokenReview in authentication");
+  const found = await authenticator.review(token, wanted.length === 0 ? [apiAudience] : wanted);
+  if (found === undefined) return { user: {}, error: "invalid bearer token" };
+  return { authenticated: true, user: userInfo(found.user), audiences: found.audiences };
+}
 
-  #rules(user: User, namespace: string): Json {
-    if (namespace === "") throw badRequest("no namespace on request");
-    const rules = [...this.#authorizer.rules(user, namespace)];
-    const isPath = (rule: (typeof rules)[number]): boolean => (rule.nonResourceURLs ?? []).length > 0;
-    return {
-      resourceRules: rules
-        .filter((rule) => !isPath(rule))
-        .map(({ verbs, apiGroups, resources, resourceNames = [] }) => ({
-          verbs,
-          apiGroups,
-          resources,
-          ...(resourceNames.length === 0 ? {} : { resourceNames }),
-        })),
-      nonResourceRules: rules.filter(isPath).map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
-      incomplete: false,
-    };
-  }
+function reviewRules(authorizer: Authorizer, user: User, namespace: string): Json {
+  if (namespace === "") throw badRequest("no namespace on request");
+  const rules = [...authorizer.rules(user, namespace)];
+  const isPath = (rule: (typeof rules)[number]): boolean => (rule.nonResourceURLs ?? []).length > 0;
+  return {
+    resourceRules: rules
+      .filter((rule) => !isPath(rule))
+      .map(({ verbs, apiGroups, resources, resourceNames = [] }) => ({
+        verbs,
+        apiGroups,
+        resources,
+        ...(resourceNames.length === 0 ? {} : { resourceNames }),
+      })),
+    nonResourceRules: rules.filter(isPath).map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
+    incomplete: false,
+  };
 }
 
 function checkAttributes(spec: unknown, more: readonly FieldError[]): void {

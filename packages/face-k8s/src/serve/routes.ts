@@ -1,12 +1,12 @@
-import type { KindRegistry } from "../kinds/registry.ts";
-import { bindPod, Evictions } from "./pod-changes.ts";
+import { builtinKind } from "../kinds/builtin.ts";
+import { bindPod, evictPod } from "./pod-changes.ts";
 import type { PodMetrics } from "./pod-metrics.ts";
 import type { PodStreams } from "./pod-streams.ts";
-import { type Endpoints, Proxy } from "./proxy.ts";
+import { type Endpoints, serveProxy } from "./proxy.ts";
 import { type ResourceCall, type ResourceDependencies, Resources, targetOf } from "./resources.ts";
-import type { Reviews } from "./reviews.ts";
+import { serveReview } from "./reviews.ts";
 import { serveScale } from "./scale.ts";
-import type { ServiceAccountTokens } from "./service-account-tokens.ts";
+import { serveTokenRequest } from "./service-account-tokens.ts";
 import { methodNotAllowed } from "../api/status.ts";
 import { type KubeObject, textAt } from "../api/object.ts";
 import { flag } from "../api/request-info.ts";
@@ -37,20 +37,15 @@ function connectOptions({ info, kind, exchange: { query } }: ResourceCall): Kube
 /** Routes a resource request to the generic handlers or to a subresource's. */
 export function resourceRoutes(options: {
   readonly parts: ResourceDependencies;
-  readonly registry: KindRegistry;
-  readonly reviews: Reviews;
-  readonly tokens: ServiceAccountTokens;
   readonly streams: PodStreams;
   readonly endpoints: Endpoints;
   readonly metrics: PodMetrics;
   /** Applies the access rules that depend on the object. */
   readonly guard: (call: ResourceCall) => Promise<ResourceCall>;
 }): Route {
-  const { parts, registry, reviews, tokens, streams, endpoints, metrics, guard } = options;
+  const { parts, streams, endpoints, metrics, guard } = options;
   const resources = new Resources(parts);
-  const evictions = new Evictions(registry, parts);
-  const pods = registry.stored({ kind: "Pod" }) as ResourceCall["kind"];
-  const proxy = new Proxy(parts.store, endpoints);
+  const pods = builtinKind("", "Pod");
   const bindingType = { group: "", version: "v1", kind: "Binding" };
   const bind: Route = async (call) => {
     const binding = await parts.reader.plain(call.exchange, bindingType);
@@ -59,19 +54,19 @@ export function resourceRoutes(options: {
   const routes: Readonly<Record<string, Route>> = {
     attach: (call) => streams.attach(call),
     binding: bind,
-    eviction: (call) => evictions.serve(call),
+    eviction: (call) => evictPod(call, parts),
     exec: (call) => streams.exec(call),
     log: (call) => streams.log(call),
     portforward: (call) => streams.portForward(call),
-    proxy: (call) => proxy.serve(call),
+    proxy: (call) => serveProxy(call, parts.store, endpoints),
     scale: (call) => serveScale(call, parts),
-    token: (call) => tokens.serve(call),
+    token: (call) => serveTokenRequest(call, parts),
   };
   return async (authorized) => {
     const call = await guard(authorized);
     const { info, kind } = call;
     const { subresource } = info;
-    if (subresource === "" && reviewGroups.has(kind.group)) return reviews.serve(call);
+    if (subresource === "" && reviewGroups.has(kind.group)) return serveReview(call, parts);
     if (subresource === "" && kind.type === "core.v1.Binding") return bind(call);
     if (kind.group === "metrics.k8s.io") return metrics.serve(call);
     const own = kind.subresources.find(({ name }) => name === subresource);

@@ -1,15 +1,13 @@
 import { timestamp } from "@revoada/workload";
 import { negotiate } from "../api/accept.ts";
 import { at, type KubeObject } from "../api/object.ts";
-import { writeOptions } from "../api/options.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";
-import { methodNotAllowed, notFound } from "../api/status.ts";
-import { resourceName } from "../kinds/kind.ts";
+import { methodNotAllowed } from "../api/status.ts";
 import { scaleConfiguration, scaled, scaleOf } from "../kinds/scale.ts";
 import { parseText } from "../write/body.ts";
 import { serverSideApply } from "../write/kind-schemas.ts";
 import { Presentation, type PresentedKind } from "./presentation.ts";
-import { patchType, type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
+import { patchType, type ResourceCall, type ResourceDependencies, targetOf, writeOptionsOf } from "./resources.ts";
 
 const scaleKind: PresentedKind = {
   group: "autoscaling",
@@ -23,19 +21,17 @@ const scaleKind: PresentedKind = {
 export async function serveScale(call: ResourceCall, parts: ResourceDependencies): Promise<void> {
   const { exchange, info, kind } = call;
   const format = negotiate(exchange.header("accept"));
-  const request = { userAgent: exchange.header("user-agent") ?? "", isApply: false };
   const { store, reader, writer } = parts;
   switch (exchange.method) {
     case "GET":
     case "HEAD": {
-      const found = await store.get(kind, info.namespace, info.name, { signal: exchange.signal });
-      if (found === undefined) throw notFound(resourceName(kind), info.name);
+      const found = await store.require(kind, info, exchange.signal);
       const presentation = new Presentation(scaleKind, format, exchange.query, parts.nowMs);
-      exchange.send(200, presentation.single(scaleOf(kind, found.object)), format);
+      exchange.send(200, presentation.single(scaleOf(kind, found)), format);
       return;
     }
     case "PUT": {
-      const options = writeOptions(exchange.query, "UpdateOptions", request);
+      const options = writeOptionsOf(call, "UpdateOptions");
       const scale = await reader.plain(exchange, scaleKind);
       const { object } = await writer.update(targetOf(call), (current) => scaled(kind, current, scale), options);
       exchange.send(200, scaleOf(kind, object), format);
@@ -44,7 +40,7 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
     case "PATCH": {
       // A Scale has one writable field, so a strategic patch amounts to a merge.
       const type = patchType(exchange, {});
-      const options = writeOptions(exchange.query, "PatchOptions", { ...request, isApply: type === "apply" });
+      const options = writeOptionsOf(call, "PatchOptions", type === "apply");
       const bytes = await reader.bytes(exchange);
       const { value: patch } = exchange.budget.run(() => parseText(bytes, type === "apply" ? "either" : "json"));
       const change = (current: KubeObject): KubeObject => {

@@ -13,9 +13,9 @@ import {
 } from "@revoada/fabric";
 import { derivedUid, isDecodable, type TaskContext } from "@revoada/workload";
 import { isMap, type Json, type KubeObject } from "../api/object.ts";
-import { tooLargeVersion } from "../api/status.ts";
+import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
-import { apiVersionOf, refOf, type Kind } from "../kinds/kind.ts";
+import { apiVersionOf, type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";
@@ -201,6 +201,17 @@ export class Store {
     const { group, custom } = kind;
     const needsMigration = custom !== undefined && found.value["apiVersion"] !== `${group}/${custom.storageVersion}`;
     return { ref: found.ref, revision: found.revision, object: this.present(kind, found), needsMigration };
+  }
+
+  /** Reads the newest state of an object. Rejects with a 404 if it does not exist. */
+  async require(
+    kind: Kind,
+    key: Readonly<Record<"namespace" | "name", string>>,
+    signal: AbortSignal,
+  ): Promise<KubeObject> {
+    const found = await this.get(kind, key.namespace, key.name, { signal });
+    if (found === undefined) throw notFound(resourceName(kind), key.name);
+    return found.object;
   }
 
   /** The revision of any catalog object; 0 if it does not exist. */
