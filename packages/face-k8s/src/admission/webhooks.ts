@@ -1,4 +1,5 @@
 import { isFabricError, type Logger } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { equal, isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { jsonPatch } from "../api/patch-json.ts";
 import { badRequest, internalError, StatusError } from "../api/status.ts";
@@ -115,7 +116,7 @@ export class Webhooks implements AdmissionPlugin {
       if (hidesName && !changed.metadata.name) changed.metadata = { ...changed.metadata, name };
       return await unmatchedObject(request, changed, this.#dependencies);
     } catch (error) {
-      throw internalError(error instanceof Error ? error.message : String(error), error);
+      throw internalError(messageOf(error), error);
     }
   }
 
@@ -159,7 +160,7 @@ export class Webhooks implements AdmissionPlugin {
       if (response["uid"] !== description["uid"]) throw new Error("expected response.uid to be that of the request");
     } catch (error) {
       if (error instanceof StatusError || isFabricError(error, "FORMAT_BUDGET_EXCEEDED")) throw error;
-      const text = `failed calling webhook ${JSON.stringify(name)}: ${error instanceof Error ? error.message : String(error)}`;
+      const text = `failed calling webhook ${JSON.stringify(name)}: ${messageOf(error)}`;
       if (textAt(webhook, "failurePolicy") !== "Ignore") throw internalError(text, error);
       this.#dependencies.logger.warn("ignoring a failed webhook", { webhook: name, error: text });
       return undefined;

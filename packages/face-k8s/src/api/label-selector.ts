@@ -1,7 +1,6 @@
+import type { Labels } from "@revoada/workload";
 import { badRequest } from "./status.ts";
 import { checkLabelValue, checkQualifiedName } from "./names.ts";
-
-type Labels = Readonly<Record<string, string>>;
 
 type Operator = "in" | "notin" | "=" | "==" | "!=" | ">" | "<" | "exists" | "!";
 

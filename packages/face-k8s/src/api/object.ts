@@ -1,5 +1,5 @@
 import { spend } from "@revoada/format";
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject, OwnerReference } from "@revoada/workload";
 
 /** A JSON object. Objects from the store are shared: copy one before changing it. */
 export type Json = { [key: string]: unknown };
@@ -21,15 +21,6 @@ export interface ObjectMeta {
   ownerReferences?: OwnerReference[];
   managedFields?: unknown[];
   selfLink?: string;
-}
-
-export interface OwnerReference {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly name: string;
-  readonly uid: string;
-  readonly controller?: boolean;
-  readonly blockOwnerDeletion?: boolean;
 }
 
 export interface KubeObject extends Json {

@@ -1,4 +1,5 @@
 import type { ClusterAccess, FaceUser } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { timestamp, type TaskContext, WorkQueue } from "@revoada/workload";
 import { copy, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";
@@ -43,7 +44,7 @@ export function signClientCertificates(
     try {
       user = await requestedUser(request);
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       const failed = { type: "Failed", status: "True", reason: "SignerValidationFailure", message };
       const time = timestamp(nowMs());
       return {

@@ -24,13 +24,15 @@ export interface DefinitionDependencies {
 export function serveDefinitions(parts: DefinitionDependencies, options: TaskContext): void {
   const { definitions, registry } = parts;
   const inGroup = definitions.groupBy((definition) => [groupOf(definition)]);
-  const controller = new DefinitionController(parts, inGroup);
+  const reconcile = async (key: string): Promise<number | void> => {
+    const found = definitions.get("", key);
+    if (found === undefined) return undefined;
+    if (found.metadata.deletionTimestamp === undefined) return acceptNames(parts, inGroup, key, options.signal);
+    return found.metadata.finalizers?.includes(cleanupFinalizer) ? clean(parts, found, options.signal) : undefined;
+  };
   // One at a time per API group, so that two definitions cannot both be granted the same names.
   const lock = new KeyedMutex();
-  const queue = new WorkQueue(options, async (key) => {
-    const outcome = await lock.run(key.slice(key.indexOf(".")), () => controller.reconcile(key, options.signal));
-    return outcome === "waiting" ? cleanupPauseMs : undefined;
-  });
+  const queue = new WorkQueue(options, (key) => lock.run(key.slice(key.indexOf(".")), () => reconcile(key)));
   definitions.onChange(({ ref, object, previous }) => {
     queue.add(ref.name);
     for (const group of new Set([object, previous].filter((one) => one !== undefined).map(groupOf))) {
@@ -46,60 +48,49 @@ function groupOf(definition: KubeObject): string {
   return textAt(definition, "spec", "group");
 }
 
-class DefinitionController {
-  readonly #dependencies: DefinitionDependencies;
-  readonly #inGroup: Lookup;
+async function acceptNames(
+  parts: DefinitionDependencies,
+  inGroup: Lookup,
+  definition: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { definitions, writer, nowMs } = parts;
+  const target = controllerTarget(name, definitions.kind, { name: definition }, signal, "status");
+  const accept = (current: KubeObject): KubeObject => {
+    const others = inGroup(groupOf(current)).filter((one) => one.metadata.name !== definition && isEstablished(one));
+    const status = acceptedStatus(current, others, timestamp(nowMs()));
+    return { ...current, status };
+  };
+  const cached = definitions.get("", definition);
+  if (cached === undefined || equal(accept(cached)["status"], cached["status"])) return;
+  await ignoreGone(writer.update(target, accept, controllerOptions(name)));
+}
 
-  constructor(parts: DefinitionDependencies, inGroup: Lookup) {
-    this.#inGroup = inGroup;
-    this.#dependencies = parts;
+/** Resolves with a pause while the terminating definition still has objects. */
+async function clean(
+  parts: DefinitionDependencies,
+  definition: KubeObject,
+  signal: AbortSignal,
+): Promise<number | void> {
+  const { definitions, store, registry, writer } = parts;
+  const [group, kind] = [textAt(definition, "spec", "group"), textAt(definition, "spec", "names", "kind")];
+  // The storage version needs no conversion webhook, which may have been uninstalled already.
+  const preferred = registry.stored({ group, kind });
+  const own = registry.byKind(group, preferred?.custom?.storageVersion ?? "", kind) ?? preferred;
+  if (own !== undefined && own.custom?.definition === definition.metadata.name) {
+    const { objects } = await store.list(own, signal);
+    for (const { ref, object } of objects)
+      if (object.metadata.deletionTimestamp === undefined)
+        await ignoreGone(writer.delete(controllerTarget(name, own, ref, signal), { isDryRun: false }));
+    if (objects.length > 0 && (await store.list(own, signal)).objects.length > 0) return cleanupPauseMs;
   }
-
-  /** Resolves with `"waiting"` while a terminating definition still has objects. */
-  async reconcile(definition: string, signal: AbortSignal): Promise<"done" | "waiting"> {
-    const found = this.#dependencies.definitions.get("", definition);
-    if (found === undefined) return "done";
-    if (found.metadata.deletionTimestamp === undefined) await this.#accept(definition, signal);
-    else if ((found.metadata.finalizers ?? []).includes(cleanupFinalizer)) return this.#clean(found, signal);
-    return "done";
-  }
-
-  async #accept(definition: string, signal: AbortSignal): Promise<void> {
-    const { definitions, writer, nowMs } = this.#dependencies;
-    const target = controllerTarget(name, definitions.kind, { name: definition }, signal, "status");
-    const accept = (current: KubeObject): KubeObject => {
-      const others = this.#inGroup(groupOf(current)).filter(
-        (one) => one.metadata.name !== definition && isEstablished(one),
-      );
-      const status = acceptedStatus(current, others, timestamp(nowMs()));
-      return { ...current, status };
-    };
-    const cached = definitions.get("", definition);
-    if (cached === undefined || equal(accept(cached)["status"], cached["status"])) return;
-    await ignoreGone(writer.update(target, accept, controllerOptions(name)));
-  }
-
-  async #clean(definition: KubeObject, signal: AbortSignal): Promise<"done" | "waiting"> {
-    const { definitions, store, registry, writer } = this.#dependencies;
-    const [group, kind] = [textAt(definition, "spec", "group"), textAt(definition, "spec", "names", "kind")];
-    // The storage version needs no conversion webhook, which may have been uninstalled already.
-    const preferred = registry.stored({ group, kind });
-    const own = registry.byKind(group, preferred?.custom?.storageVersion ?? "", kind) ?? preferred;
-    if (own !== undefined && own.custom?.definition === definition.metadata.name) {
-      const { objects } = await store.list(own, signal);
-      for (const { ref, object } of objects)
-        if (object.metadata.deletionTimestamp === undefined)
-          await ignoreGone(writer.delete(controllerTarget(name, own, ref, signal), { isDryRun: false }));
-      if (objects.length > 0 && (await store.list(own, signal)).objects.length > 0) return "waiting";
-    }
-    const target = controllerTarget(name, definitions.kind, { name: definition.metadata.name as string }, signal);
-    const release = (current: KubeObject): KubeObject => {
-      const finalizers = (current.metadata.finalizers ?? []).filter((one) => one !== cleanupFinalizer);
-      return { ...current, metadata: { ...current.metadata, finalizers } };
-    };
-    await ignoreGone(writer.update(target, release, controllerOptions(name)));
-    return "done";
-  }
+  const target = controllerTarget(name, definitions.kind, { name: definition.metadata.name as string }, signal);
+  const release = (current: KubeObject): KubeObject => {
+    const finalizers = (current.metadata.finalizers ?? []).filter((one) => one !== cleanupFinalizer);
+    return { ...current, metadata: { ...current.metadata, finalizers } };
+  };
+  await ignoreGone(writer.update(target, release, controllerOptions(name)));
+  return undefined;
 }
 
 function condition(type: string, isTrue: boolean, reason: string, message: string): Json {

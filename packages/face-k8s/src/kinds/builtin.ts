@@ -29,17 +29,8 @@ const metricsKinds: readonly Kind[] = (["NodeMetrics", "PodMetrics"] as const).m
 }));
 
 const resourceKinds: readonly Kind[] = apiResources.map((resource) => ({
-  group: resource.group,
-  version: resource.version,
-  kind: resource.kind,
-  type: resource.type,
-  plural: resource.plural,
-  singular: resource.singular,
+  ...resource,
   listKind: `${resource.kind}List`,
-  isNamespaced: resource.namespaced,
-  shortNames: resource.shortNames,
-  categories: resource.categories,
-  verbs: resource.verbs,
   subresources: resource.subresources.map((one) => subresourceOf(one, resource)),
   storageGroup: storageGroups[resource.group] ?? resource.group,
   ...warningOf(resource),

@@ -27,18 +27,10 @@ function compareVersions(one: string, other: string): number {
 
 /** Groups kinds by API group and version. */
 export function groupKinds(kinds: readonly Kind[]): readonly Group[] {
-  const groups = new Map<string, Map<string, Kind[]>>();
-  for (const kind of kinds) {
-    const versions = groups.get(kind.group) ?? new Map<string, Kind[]>();
-    groups.set(kind.group, versions);
-    const list = versions.get(kind.version) ?? [];
-    list.push(kind);
-    versions.set(kind.version, list);
-  }
-  return [...groups].map(([name, versions]) => ({
+  return [...Map.groupBy(kinds, ({ group }) => group)].map(([name, members]) => ({
     name,
-    isCustom: [...versions.values()].some((list) => list.some((kind) => kind.custom !== undefined)),
-    versions: [...versions]
+    isCustom: members.some((kind) => kind.custom !== undefined),
+    versions: [...Map.groupBy(members, ({ version }) => version)]
       .sort(([one], [other]) => compareVersions(one, other))
       .map(([version, list]) => ({
         version,

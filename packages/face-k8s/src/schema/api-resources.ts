@@ -1,18 +1,12 @@
 /**
  * The resources of Kubernetes' API as discovery lists them, read from their table.
  */
+import type { Kind, TypeName } from "../kinds/kind.ts";
 import { apiTypes } from "./api-types.ts";
 import { resourceTable } from "./tables/resources.ts";
 
-/** A kind with its group (empty for the core group) and version. */
-export interface GroupVersionKind {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-}
-
 /** A subresource such as `pods/log`. */
-export interface ApiSubresource extends GroupVersionKind {
+export interface ApiSubresource extends TypeName {
   /** Without the resource: `log`. */
   readonly name: string;
   readonly verbs: readonly string[];
@@ -21,17 +15,8 @@ export interface ApiSubresource extends GroupVersionKind {
 }
 
 /** A resource with its discovery information. */
-export interface ApiResource extends GroupVersionKind {
-  readonly plural: string;
-  readonly singular: string;
-  readonly shortNames: readonly string[];
-  readonly categories: readonly string[];
-  readonly namespaced: boolean;
-  /** Sorted, as discovery lists them. */
-  readonly verbs: readonly string[];
+export interface ApiResource extends Omit<Kind, "listKind" | "storageGroup" | "subresources"> {
   readonly subresources: readonly ApiSubresource[];
-  /** The type of its objects in the type tables: `core.v1.Pod`. */
-  readonly type: string;
 }
 
 const allVerbs = "create,delete,deletecollection,get,list,patch,update,watch";
@@ -81,7 +66,7 @@ function parseResources(table: string): readonly ApiResource[] {
       singular: kind.toLowerCase(),
       shortNames: value("short")?.split(",") ?? [],
       categories: value("category")?.split(",") ?? [],
-      namespaced: flags.includes("ns"),
+      isNamespaced: flags.includes("ns"),
       verbs: (value("verbs") ?? allVerbs).split(","),
       subresources: [],
       type: `${owner.types}.${kind}`,
@@ -92,13 +77,6 @@ function parseResources(table: string): readonly ApiResource[] {
 
 /** All resources, by preference of their groups. */
 export const apiResources: readonly ApiResource[] = parseResources(resourceTable);
-
-const byPath = new Map(apiResources.map((entry) => [`${entry.group}/${entry.version}/${entry.plural}`, entry]));
-
-/** The resource of a path such as `/apis/apps/v1/deployments`; undefined if no table has it. */
-export function findApiResource(group: string, version: string, plural: string): ApiResource | undefined {
-  return byPath.get(`${group}/${version}/${plural}`);
-}
 
 const packages = new Map(
   apiResources.map(({ group, version, type }) => [

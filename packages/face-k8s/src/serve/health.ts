@@ -1,3 +1,4 @@
+import { messageOf } from "@revoada/fabric/util";
 import type { Exchange } from "../http/exchange.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
@@ -22,7 +23,7 @@ export function healthChecks(store: Store, namespaces: Kind): readonly HealthChe
           await store.get(namespaces, "", "default", { signal });
           return undefined;
         } catch (error) {
-          return error instanceof Error ? error.message : String(error);
+          return messageOf(error);
         }
       },
     },

@@ -1,4 +1,5 @@
 import { type AgentAccess, type AgentCall, type AgentStream, type ClusterNodes, isFabricError } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import type { User } from "../access/user.ts";
 import { listAt, type KubeObject, textAt } from "../api/object.ts";
 import { flag } from "../api/request-info.ts";
@@ -149,7 +150,7 @@ export class PodStreams {
       await errors?.end();
       await sending;
     } catch (error) {
-      const text = error instanceof Error ? error.message : String(error);
+      const text = messageOf(error);
       await errors?.write(Buffer.from(text)).catch(() => undefined);
       await errors?.end().catch(() => undefined);
       await data.end().catch(() => undefined);

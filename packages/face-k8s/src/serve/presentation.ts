@@ -32,12 +32,13 @@ export class Presentation {
     return this.format.asVersion ?? "v1";
   }
 
-  single(object: KubeObject): Json {
+  /** One object. In a watch, a table names its columns in the first event only. */
+  single(object: KubeObject, hasColumns = true): Json {
     if (this.format.as === "PartialObjectMetadataList") throw notAcceptable();
     if (this.format.as === "PartialObjectMetadata") return partialObject(object, this.#version);
     if (this.#printer === undefined) return object;
     const { resourceVersion } = object.metadata;
-    return table(this.#printer.columns, [this.item(object)], { resourceVersion }, this.#version);
+    return table(hasColumns ? this.#printer.columns : [], [this.item(object)], { resourceVersion }, this.#version);
   }
 
   /** A list item. Items of built-in kinds omit `kind` and `apiVersion`. */
@@ -64,14 +65,5 @@ export class Presentation {
         items: "items",
       };
     return { head: { kind: this.#kind.listKind, apiVersion: apiVersionOf(this.#kind) }, items: "items" };
-  }
-
-  /** The object of a watch event. A table names its columns in the first event only. */
-  event(object: KubeObject, isFirst: boolean): Json {
-    if (this.format.as === "PartialObjectMetadataList") throw notAcceptable();
-    if (this.#printer === undefined) return this.single(object);
-    const { resourceVersion } = object.metadata;
-    const columns = isFirst ? this.#printer.columns : [];
-    return table(columns, [this.item(object)], { resourceVersion }, this.#version);
   }
 }

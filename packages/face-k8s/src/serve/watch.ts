@@ -259,7 +259,7 @@ class EventStream {
   }
 
   text(type: string, object: KubeObject): string {
-    const shown = this.#presentation.event(object, this.#isFirst);
+    const shown = this.#presentation.single(object, this.#isFirst);
     this.#isFirst = false;
     return eventText(type, shown);
   }

@@ -1,4 +1,5 @@
 /** Validates webhook configurations, admission policies and APIServices. */
+import { messageOf } from "@revoada/fabric/util";
 import { duplicate, type FieldError, forbidden, invalid, required, tooMany, unsupported } from "../api/field-error.ts";
 import { checkDns1035Name, checkPathSegment, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
@@ -32,7 +33,7 @@ function expressionErrors(path: string, text: string, own: ExpressionCompiler): 
     own.compile(text);
     return [];
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return [invalid(path, text, `compilation failed: ${reason}`)];
   }
 }

@@ -1,5 +1,6 @@
+import type { OwnerReference } from "@revoada/workload";
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
-import { equal, isMap, type KubeObject, type ObjectMeta, type OwnerReference } from "../api/object.ts";
+import { equal, isMap, type KubeObject, type ObjectMeta } from "../api/object.ts";
 import { checkQualifiedName, type NameCheck } from "../api/names.ts";
 import { type FieldErrors, invalidEach, unchanged, validLabels } from "./checks.ts";
 

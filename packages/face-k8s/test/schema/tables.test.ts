@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 
-import { apiResources, findApiResource } from "../../src/schema/api-resources.ts";
+import { apiResources } from "../../src/schema/api-resources.ts";
 import { apiTypes } from "../../src/schema/api-types.ts";
 import type { TypeReference } from "../../src/schema/type-table.ts";
 
@@ -26,7 +26,9 @@ test("every resource and subresource has a type", () => {
 });
 
 test("a subresource of another group keeps that group", () => {
-  const scale = findApiResource("apps", "v1", "deployments")?.subresources.find(({ name }) => name === "scale");
+  const scale = apiResources
+    .find(({ type }) => type === "apps.v1.Deployment")
+    ?.subresources.find(({ name }) => name === "scale");
   expect(scale).toMatchObject({
     group: "autoscaling",
     version: "v1",

@@ -1,10 +1,6 @@
-import type { DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../types/apps.ts";
-import type { CronJob, Job } from "../types/batch.ts";
 import type { Namespace, Node, Secret } from "../types/core.ts";
 import type { KubernetesObject } from "../types/meta.ts";
-import type { Pod } from "../types/pod.ts";
-import type { Endpoints, Service } from "../types/service.ts";
-import type { PersistentVolumeClaim } from "../types/volume.ts";
+import type { Endpoints } from "../types/service.ts";
 import { change, changeEach, fill } from "./fill.ts";
 import { withPodDefaults } from "./pod.ts";
 import { withServiceDefaults } from "./service.ts";
@@ -40,23 +36,20 @@ function withEndpointsDefaults(endpoints: Endpoints): Endpoints {
 }
 
 /** By group and kind. */
-const defaults: ReadonlyMap<string, (object: never) => KubernetesObject> = new Map<
-  string,
-  (object: never) => KubernetesObject
->([
-  ["v1 Pod", (object: Pod) => withPodDefaults(object)],
-  ["v1 Service", (object: Service) => withServiceDefaults(object)],
+const defaults = new Map<string, (object: never) => KubernetesObject>([
+  ["v1 Pod", withPodDefaults],
+  ["v1 Service", withServiceDefaults],
   ["v1 Secret", (object: Secret) => fill(object, { type: "Opaque" })],
-  ["v1 Namespace", (object: Namespace) => withNamespaceDefaults(object)],
-  ["v1 Node", (object: Node) => withNodeDefaults(object)],
-  ["v1 Endpoints", (object: Endpoints) => withEndpointsDefaults(object)],
-  ["v1 PersistentVolumeClaim", (object: PersistentVolumeClaim) => withClaimDefaults(object)],
-  ["apps/v1 Deployment", (object: Deployment) => withDeploymentDefaults(object)],
-  ["apps/v1 ReplicaSet", (object: ReplicaSet) => withReplicaSetDefaults(object)],
-  ["apps/v1 StatefulSet", (object: StatefulSet) => withStatefulSetDefaults(object)],
-  ["apps/v1 DaemonSet", (object: DaemonSet) => withDaemonSetDefaults(object)],
-  ["batch/v1 Job", (object: Job) => withJobDefaults(object)],
-  ["batch/v1 CronJob", (object: CronJob) => withCronJobDefaults(object)],
+  ["v1 Namespace", withNamespaceDefaults],
+  ["v1 Node", withNodeDefaults],
+  ["v1 Endpoints", withEndpointsDefaults],
+  ["v1 PersistentVolumeClaim", withClaimDefaults],
+  ["apps/v1 Deployment", withDeploymentDefaults],
+  ["apps/v1 ReplicaSet", withReplicaSetDefaults],
+  ["apps/v1 StatefulSet", withStatefulSetDefaults],
+  ["apps/v1 DaemonSet", withDaemonSetDefaults],
+  ["batch/v1 Job", withJobDefaults],
+  ["batch/v1 CronJob", withCronJobDefaults],
 ]);
 
 /**

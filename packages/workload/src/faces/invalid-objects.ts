@@ -1,4 +1,5 @@
 import type { CatalogObject, ObjectCatalog } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { EventWriter } from "../agent/event-writer.ts";
 import { faultOf } from "../core/engine/check-object.ts";
 import { isActiveKind } from "../core/engine/passive.ts";
@@ -42,7 +43,7 @@ export function storedFault(
   try {
     return faultOf(object.ref, object.value) ?? check?.(object);
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Validates the CEL rules of a definition. */
 import type { ASTNode } from "@marcbachmann/cel-js";
+import { messageOf } from "@revoada/fabric/util";
 import { Budget } from "@revoada/format";
 import { type FieldError, invalid, required, unsupported } from "../../api/field-error.ts";
 import {
@@ -52,7 +53,7 @@ function expressionErrors(text: string, path: string, schema: CustomSchema, isRo
     checkFields(ruleCompiler.compile(text).ast, schema, isRoot);
     return [];
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     return [invalid(path, text, `compilation failed: ${reason}`)];
   }
 }

@@ -13,6 +13,7 @@ import {
   silentLogger,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { messageOf } from "@revoada/fabric/util";
 import { encodeMessage, parseMessage, parseOpening } from "../../core/agent/call-messages.ts";
 import { AgentError } from "./call-errors.ts";
 import type { NodeAgent } from "../node-agent.ts";
@@ -165,5 +166,5 @@ async function forwardInput(messages: AsyncIterator<Uint8Array>, local: AgentStr
 
 function asFabricError(error: unknown): FabricError {
   if (isFabricError(error)) return error;
-  return new FabricError("AGENT_FAILED", error instanceof Error ? error.message : String(error), { cause: error });
+  return new FabricError("AGENT_FAILED", messageOf(error), { cause: error });
 }

@@ -1,7 +1,7 @@
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { isUnresolved, type Unresolved } from "../../core/agent/fields.ts";
 import type { ProbeKind } from "../../core/agent/probe.ts";
-import { messageOf } from "../../helpers/errors.ts";
 import { containerStatusOf } from "../../helpers/pods.ts";
 import type { Container } from "../../types/container.ts";
 import { type Action, type ActionResult, runAction } from "../probes/container-actions.ts";

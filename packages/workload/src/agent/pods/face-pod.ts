@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import type { AgentFrame, PodRuntime, RunStatus } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/fabric/util";
 import {
   fencingTokenAnnotation,
   fencingTokenVariable,
@@ -12,7 +12,6 @@ import { type ContainerProgress, noProgress } from "../../core/agent/pod-plan.ts
 import { podStatus, type Verdict } from "../../core/agent/pod-status.ts";
 import { limitsOf } from "../../core/agent/run-spec.ts";
 import type { FaceWorker, PodDirectory, ProgramSpec } from "../../faces/worker.ts";
-import { messageOf } from "../../helpers/errors.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import { AgentError } from "../calls/call-errors.ts";

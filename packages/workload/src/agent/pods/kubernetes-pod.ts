@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { containerOf } from "../../core/agent/container-spec.ts";
 import { environmentOf, type PodSources } from "../../core/agent/environment.ts";
@@ -14,7 +15,6 @@ import { oomScoreOf } from "../../core/agent/resize.ts";
 import { runSpecOf } from "../../core/agent/run-spec.ts";
 import { demandOf, doPortsClash } from "../../core/scheduler/demand.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
-import { messageOf } from "../../helpers/errors.ts";
 import { containersOf, isPodFinished } from "../../helpers/pods.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { sleep } from "../../helpers/retry.ts";

@@ -1,10 +1,10 @@
 import { isFabricError, type RunLimits, type RuntimeResources } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import type { SizeFacts } from "../../core/agent/pod-status.ts";
 import { changedResources, needsRestart, type ResizeObstacle, resizeObstacle } from "../../core/agent/resize.ts";
 import { limitsOf } from "../../core/agent/run-spec.ts";
 import { demandOf } from "../../core/scheduler/demand.ts";
-import { messageOf } from "../../helpers/errors.ts";
 import { containersOf, containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
 import type { Container, ResourceRequirements } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";

@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import type { AgentStream, Clock, PodNetwork, RuntimeStreams } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { expander } from "../../core/agent/expand.ts";
-import { messageOf } from "../../helpers/errors.ts";
 import type { Container, LifecycleHandler, Probe } from "../../types/container.ts";
 import type { IntOrString } from "../../types/meta.ts";
 import { httpStatus } from "./http-probe.ts";

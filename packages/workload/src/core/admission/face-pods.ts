@@ -1,6 +1,6 @@
 /** Admission of the pods that a face's controller creates. */
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
-import { messageOf } from "../../helpers/errors.ts";
+import { messageOf } from "@revoada/fabric/util";
 import { objectOf } from "../../helpers/objects.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { KubernetesObject } from "../../types/meta.ts";

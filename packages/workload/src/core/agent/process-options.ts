@@ -1,6 +1,6 @@
 import type { RunIsolation, RunPathRule, RunProcess } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { processAnnotation } from "../../contract/pod-marks.ts";
-import { messageOf } from "../../helpers/errors.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import { capabilityNames } from "./capabilities.ts";

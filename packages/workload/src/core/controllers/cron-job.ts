@@ -1,3 +1,4 @@
+import { messageOf } from "@revoada/fabric/util";
 import { isSame } from "../../helpers/canonical.ts";
 import { isConditionTrue } from "../../helpers/conditions.ts";
 import { controllerReference, referenceTo } from "../../helpers/objects.ts";
@@ -133,7 +134,7 @@ export function reconcileCronJob(cronJob: CronJob, jobs: readonly Job[], moment:
     try {
       times = dueTimes(cronJob, moment);
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       plan.event({ about: cronJob, type: "Warning", reason: "UnparseableSchedule", message, component });
     }
     const { dueMs, nextMs, missed } = times;
