@@ -46,15 +46,6 @@ export function formatPairs(pairs: Readonly<Record<string, unknown>>): string {
   return orNone(texts.toSorted().join(","));
 }
 
-/** Names and images of containers, each as one cell. */
-export function containerCells(podTemplate: unknown): readonly [string, string] {
-  const containers = listAt(podTemplate, "spec", "containers");
-  return [
-    containers.map((one) => textAt(one, "name")).join(","),
-    containers.map((one) => textAt(one, "image")).join(","),
-  ];
-}
-
 const modeNames: Readonly<Record<string, string>> = {
   ReadWriteOnce: "RWO",
   ReadOnlyMany: "ROX",

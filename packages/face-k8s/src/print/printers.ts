@@ -3,7 +3,6 @@ import { at, listAt, mapAt, numberAt, textAt, type KubeObject, scalarText } from
 import { autoscalerTargets } from "./autoscaler.ts";
 import {
   balancerAddresses,
-  containerCells,
   firstOf,
   formatAccessModes,
   formatPairs,
@@ -18,148 +17,131 @@ import {
 import { podCells } from "./pod.ts";
 import type { Column, Printer } from "./table.ts";
 
-type Cells = (object: KubeObject, age: string, nowMs: number) => readonly unknown[];
+type Cell = (object: KubeObject, nowMs: number) => unknown;
 
-function column(name: string, type = "string", priority = 0): Column {
-  return { name, type, format: name === "Name" ? "name" : "", description: "", priority };
+/** A column, and how to read its cell. */
+interface Field extends Column {
+  readonly cell: Cell;
 }
 
-const wide = (name: string): Column => column(name, "string", 1);
-const count = (name: string): Column => column(name, "integer");
-const toggle = (name: string): Column => column(name, "boolean");
+/** By storage group and kind. */
+type Tables = Readonly<Record<string, readonly Field[]>>;
 
-function printer(columns: readonly (string | Column)[], cells: Cells): Printer {
-  return {
-    columns: columns.map((one) => (typeof one === "string" ? column(one) : one)),
-    cells: (object, nowMs) => cells(object, since(object.metadata.creationTimestamp, nowMs), nowMs),
-  };
+function heading(title: string, type = "string", priority = 0): Column {
+  return { name: title, type, format: title === "Name" ? "name" : "", description: "", priority };
 }
 
-const name = (object: KubeObject): string => object.metadata.name ?? "";
+const column = (title: string, cell: Cell, type?: string): Field => ({ ...heading(title, type), cell });
+const wide = (title: string, cell: Cell): Field => ({ ...column(title, cell), priority: 1 });
+const count = (title: string, cell: Cell): Field => column(title, cell, "integer");
+const toggle = (title: string, cell: Cell): Field => column(title, cell, "boolean");
+
+/** A cell that shows the value at a path such as `spec.replicas`. */
+function read(path: string, show: (value: unknown, nowMs: number) => unknown): Cell {
+  const keys = path.split(".");
+  return (object, nowMs) => show(at(object, ...keys), nowMs);
+}
+
+const text = (path: string, otherwise = ""): Cell => read(path, (value) => textAt(value) || otherwise);
+const scalar = (path: string, otherwise: string): Cell => read(path, (value) => scalarText(value, otherwise));
+const integer = (path: string): Cell => read(path, (value) => number(value));
+const flag = (path: string): Cell => read(path, (value) => value === true);
+const list = (path: string, show: (items: readonly unknown[]) => unknown): Cell =>
+  read(path, (value) => show(listAt(value)));
+const length = (path: string): Cell => list(path, (items) => items.length);
+const pairs = (path: string): Cell => read(path, (value) => formatPairs(mapAt(value)));
+const selector = (path: string): Cell => read(path, (value) => orNone(formatSelector(mapAt(value))));
 const number = (object: unknown, ...path: readonly string[]): number => numberAt(object, path);
-const selector = (object: unknown, ...path: readonly string[]): string =>
-  orNone(formatSelector(mapAt(object, ...path)));
+const kindAndName = (reference: unknown): string => `${textAt(reference, "kind")}/${textAt(reference, "name")}`;
 
-const ofContainers = [wide("Containers"), wide("Images")];
-const ofTemplate = [...ofContainers, wide("Selector")];
-const templateCells = (object: unknown): readonly unknown[] => [
-  ...containerCells(at(object, "spec", "template")),
-  selector(object, "spec", "selector"),
-];
-const replicas: Cells = (object, age) => [
-  name(object),
-  number(object, "spec", "replicas"),
-  number(object, "status", "replicas"),
-  number(object, "status", "readyReplicas"),
-  age,
-];
-const readyOf = (object: unknown): string =>
-  `${number(object, "status", "readyReplicas")}/${number(object, "spec", "replicas")}`;
-
-function storageClassOf(object: KubeObject): string {
-  return (
-    object.metadata.annotations?.["volume.beta.kubernetes.io/storage-class"] ??
-    textAt(object, "spec", "storageClassName")
-  );
+function namespacedName(reference: unknown, otherwise: string): string {
+  return reference === undefined ? otherwise : `${textAt(reference, "namespace")}/${textAt(reference, "name")}`;
 }
 
-const workloads: Readonly<Record<string, Printer>> = {
-  "/Pod": {
-    columns: [
-      ...["Name", "Ready", "Status", "Restarts", "Age"].map((one) => column(one)),
-      ...["IP", "Node", "Nominated Node", "Readiness Gates"].map(wide),
-    ],
-    cells: podCells,
-  },
-  "/PodTemplate": printer(["Name", "Containers", "Images", "Pod Labels"], (object) => [
-    name(object),
-    ...containerCells(object["template"]),
-    formatPairs(mapAt(object, "template", "metadata", "labels")),
-  ]),
-  "/ReplicationController": printer(
-    ["Name", count("Desired"), count("Current"), count("Ready"), "Age", ...ofTemplate],
-    (object, age, nowMs) => [
-      ...replicas(object, age, nowMs),
-      ...containerCells(at(object, "spec", "template")),
-      formatPairs(mapAt(object, "spec", "selector")),
-    ],
-  ),
-  "apps/ReplicaSet": printer(
-    ["Name", count("Desired"), count("Current"), count("Ready"), "Age", ...ofTemplate],
-    (object, age, nowMs) => [...replicas(object, age, nowMs), ...templateCells(object)],
-  ),
-  "autoscaling/Scale": printer(["Name", count("Desired"), count("Available"), "Age"], (object, age) => [
-    name(object),
-    number(object, "spec", "replicas"),
-    number(object, "status", "replicas"),
+const name = column("Name", text("metadata.name"));
+const age = column("Age", read("metadata.creationTimestamp", since));
+
+/** The name of a class, marked if it is the default one. */
+function className(kind: string): Field {
+  return column("Name", ({ metadata }) => {
+    const isDefault = metadata.annotations?.[`${kind}.kubernetes.io/is-default-class`] === "true";
+    return `${metadata.name ?? ""}${isDefault ? " (default)" : ""}`;
+  });
+}
+
+function ofContainers(template = "spec.template", field = wide): readonly Field[] {
+  const each = (key: string): Cell =>
+    list(`${template}.spec.containers`, (all) => all.map((one) => textAt(one, key)).join(","));
+  return [field("Containers", each("name")), field("Images", each("image"))];
+}
+
+const ofTemplate = [...ofContainers(), wide("Selector", selector("spec.selector"))];
+const desired = count("Desired", integer("spec.replicas"));
+const replicas = [
+  desired,
+  count("Current", integer("status.replicas")),
+  count("Ready", integer("status.readyReplicas")),
+];
+const readyReplicas = column(
+  "Ready",
+  ({ spec, status }) => `${number(status, "readyReplicas")}/${number(spec, "replicas")}`,
+);
+
+const workloads: Tables = {
+  "/PodTemplate": [name, ...ofContainers("template", column), column("Pod Labels", pairs("template.metadata.labels"))],
+  "/ReplicationController": [name, ...replicas, age, ...ofContainers(), wide("Selector", pairs("spec.selector"))],
+  "apps/ReplicaSet": [name, ...replicas, age, ...ofTemplate],
+  "autoscaling/Scale": [name, desired, count("Available", integer("status.replicas")), age],
+  "apps/Deployment": [
+    name,
+    readyReplicas,
+    column("Up-to-date", integer("status.updatedReplicas")),
+    column("Available", integer("status.availableReplicas")),
     age,
-  ]),
-  "apps/Deployment": printer(["Name", "Ready", "Up-to-date", "Available", "Age", ...ofTemplate], (object, age) => [
-    name(object),
-    readyOf(object),
-    number(object, "status", "updatedReplicas"),
-    number(object, "status", "availableReplicas"),
+    ...ofTemplate,
+  ],
+  "apps/StatefulSet": [name, readyReplicas, age, ...ofContainers()],
+  "apps/DaemonSet": [
+    name,
+    count("Desired", integer("status.desiredNumberScheduled")),
+    count("Current", integer("status.currentNumberScheduled")),
+    count("Ready", integer("status.numberReady")),
+    count("Up-to-date", integer("status.updatedNumberScheduled")),
+    count("Available", integer("status.numberAvailable")),
+    column("Node Selector", pairs("spec.template.spec.nodeSelector")),
     age,
-    ...templateCells(object),
-  ]),
-  "apps/StatefulSet": printer(["Name", "Ready", "Age", ...ofContainers], (object, age) => [
-    name(object),
-    readyOf(object),
+    ...ofTemplate,
+  ],
+  "apps/ControllerRevision": [name, column("Controller", controllerName), column("Revision", integer("revision")), age],
+  "batch/Job": [
+    name,
+    column("Status", jobStatus),
+    column("Completions", jobCompletions),
+    column("Duration", jobDuration),
     age,
-    ...containerCells(at(object, "spec", "template")),
-  ]),
-  "apps/DaemonSet": printer(
-    [
-      "Name",
-      ...["Desired", "Current", "Ready", "Up-to-date", "Available"].map(count),
-      "Node Selector",
-      "Age",
-      ...ofTemplate,
-    ],
-    (object, age) => [
-      name(object),
-      number(object, "status", "desiredNumberScheduled"),
-      number(object, "status", "currentNumberScheduled"),
-      number(object, "status", "numberReady"),
-      number(object, "status", "updatedNumberScheduled"),
-      number(object, "status", "numberAvailable"),
-      formatPairs(mapAt(object, "spec", "template", "spec", "nodeSelector")),
-      age,
-      ...templateCells(object),
-    ],
-  ),
-  "apps/ControllerRevision": printer(["Name", "Controller", "Revision", "Age"], (object, age) => {
-    const owner = object.metadata.ownerReferences?.find(({ controller }) => controller === true);
-    const group = owner?.apiVersion.includes("/") === true ? `.${owner.apiVersion.split("/")[0]}` : "";
-    const controller = owner === undefined ? "<none>" : `${owner.kind.toLowerCase()}${group}/${owner.name}`;
-    return [name(object), controller, number(object, "revision"), age];
-  }),
-  "batch/Job": printer(["Name", "Status", "Completions", "Duration", "Age", ...ofTemplate], (object, age, nowMs) => [
-    name(object),
-    jobStatus(object),
-    jobCompletions(object),
-    jobDuration(object, nowMs),
+    ...ofTemplate,
+  ],
+  "batch/CronJob": [
+    name,
+    column("Schedule", text("spec.schedule")),
+    column("Timezone", text("spec.timeZone", "<none>")),
+    toggle("Suspend", ({ spec }) => (at(spec, "suspend") === true ? "True" : "False")),
+    count("Active", length("status.active")),
+    column(
+      "Last Schedule",
+      read("status.lastScheduleTime", (last, nowMs) => (last === undefined ? "<none>" : since(last, nowMs))),
+    ),
     age,
-    ...templateCells(object),
-  ]),
-  "batch/CronJob": printer(
-    ["Name", "Schedule", "Timezone", toggle("Suspend"), count("Active"), "Last Schedule", "Age", ...ofTemplate],
-    (object, age, nowMs) => {
-      const last = at(object, "status", "lastScheduleTime");
-      const job = at(object, "spec", "jobTemplate");
-      return [
-        name(object),
-        textAt(object, "spec", "schedule"),
-        orNone(textAt(object, "spec", "timeZone")),
-        at(object, "spec", "suspend") === true ? "True" : "False",
-        listAt(object, "status", "active").length,
-        last === undefined ? "<none>" : since(last, nowMs),
-        age,
-        ...templateCells(job),
-      ];
-    },
-  ),
+    ...ofContainers("spec.jobTemplate.spec.template"),
+    wide("Selector", selector("spec.jobTemplate.spec.selector")),
+  ],
 };
+
+function controllerName({ metadata }: KubeObject): string {
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
+  const group = owner?.apiVersion.includes("/") === true ? `.${owner.apiVersion.split("/")[0]}` : "";
+  return owner === undefined ? "<none>" : `${owner.kind.toLowerCase()}${group}/${owner.name}`;
+}
 
 function jobStatus(job: KubeObject): string {
   const has = (type: string): boolean => hasCondition(job["status"], type);
@@ -213,71 +195,62 @@ function endpointAddresses(endpoints: KubeObject): string {
   return orNone(firstOf(all, 3));
 }
 
-const network: Readonly<Record<string, Printer>> = {
-  "/Service": printer(
-    ["Name", "Type", "Cluster-IP", "External-IP", "Port(s)", "Age", wide("Selector")],
-    (object, age) => [
-      name(object),
-      textAt(object, "spec", "type"),
-      orNone(textAt(object, "spec", "clusterIPs", 0) || textAt(object, "spec", "clusterIP")),
-      externalAddress(object),
-      servicePorts(listAt(object, "spec", "ports")),
-      age,
-      formatPairs(mapAt(object, "spec", "selector")),
-    ],
-  ),
-  "/Endpoints": printer(["Name", "Endpoints", "Age"], (object, age) => [name(object), endpointAddresses(object), age]),
-  "discovery.k8s.io/EndpointSlice": printer(["Name", "AddressType", "Ports", "Endpoints", "Age"], (object, age) => {
-    const ports = listAt(object, "ports").map((port) => scalarText(at(port, "port"), "*"));
-    return [
-      name(object),
-      textAt(object, "addressType"),
-      ports.length === 0 ? "<unset>" : firstOf(ports, 3),
-      sliceEndpoints(object),
-      age,
-    ];
-  }),
-  "networking.k8s.io/Ingress": printer(["Name", "Class", "Hosts", "Address", "Ports", "Age"], (object, age) => {
-    const hosts = listAt(object, "spec", "rules").map((rule) => textAt(rule, "host"));
-    return [
-      name(object),
-      orNone(textAt(object, "spec", "ingressClassName")),
-      firstOf(
-        hosts.filter((host) => host !== ""),
-        3,
-      ) || "*",
-      balancerAddresses(object["status"]),
-      listAt(object, "spec", "tls").length === 0 ? "80" : "80, 443",
-      age,
-    ];
-  }),
-  "networking.k8s.io/IngressClass": printer(["Name", "Controller", "Parameters", "Age"], (object, age) => {
-    const parameters = mapAt(object, "spec", "parameters");
-    const group = textAt(parameters, "apiGroup");
-    const isDefault = object.metadata.annotations?.["ingressclass.kubernetes.io/is-default-class"] === "true";
-    const kind = `${textAt(parameters, "kind")}${group === "" ? "" : `.${group}`}`;
-    return [
-      `${name(object)}${isDefault ? " (default)" : ""}`,
-      textAt(object, "spec", "controller"),
-      parameters["kind"] === undefined ? "<none>" : `${kind}/${textAt(parameters, "name")}`,
-      age,
-    ];
-  }),
-  "networking.k8s.io/NetworkPolicy": printer(["Name", "Pod-Selector", "Age"], (object, age) => [
-    name(object),
-    selector(object, "spec", "podSelector"),
+function slicePorts(slice: KubeObject): string {
+  const ports = listAt(slice, "ports").map((port) => scalarText(at(port, "port"), "*"));
+  return ports.length === 0 ? "<unset>" : firstOf(ports, 3);
+}
+
+function ingressHosts(rules: readonly unknown[]): string {
+  const hosts = rules.map((rule) => textAt(rule, "host")).filter((host) => host !== "");
+  return firstOf(hosts, 3) || "*";
+}
+
+function classParameters(parameters: unknown): string {
+  const group = textAt(parameters, "apiGroup");
+  const kind = `${textAt(parameters, "kind")}${group === "" ? "" : `.${group}`}`;
+  return at(parameters, "kind") === undefined ? "<none>" : `${kind}/${textAt(parameters, "name")}`;
+}
+
+function parentName(parent: unknown): string {
+  const parts = ["resource", "namespace", "name"].map((part) => textAt(parent, part));
+  return orNone(parts.filter((part) => part !== "").join("/"));
+}
+
+const network: Tables = {
+  "/Service": [
+    name,
+    column("Type", text("spec.type")),
+    column("Cluster-IP", ({ spec }) => orNone(textAt(spec, "clusterIPs", 0) || textAt(spec, "clusterIP"))),
+    column("External-IP", externalAddress),
+    column("Port(s)", list("spec.ports", servicePorts)),
     age,
-  ]),
-  "networking.k8s.io/IPAddress": printer(["Name", "ParentRef"], (object) => {
-    const parent = mapAt(object, "spec", "parentRef");
-    const parts = ["resource", "namespace", "name"].map((part) => textAt(parent, part)).filter((part) => part !== "");
-    return [name(object), orNone(parts.join("/"))];
-  }),
-  "networking.k8s.io/ServiceCIDR": printer(["Name", "CIDRs", "Age"], (object, age) => [
-    name(object),
-    listAt(object, "spec", "cidrs").join(","),
+    wide("Selector", pairs("spec.selector")),
+  ],
+  "/Endpoints": [name, column("Endpoints", endpointAddresses), age],
+  "discovery.k8s.io/EndpointSlice": [
+    name,
+    column("AddressType", text("addressType")),
+    column("Ports", slicePorts),
+    column("Endpoints", sliceEndpoints),
     age,
-  ]),
+  ],
+  "networking.k8s.io/Ingress": [
+    name,
+    column("Class", text("spec.ingressClassName", "<none>")),
+    column("Hosts", list("spec.rules", ingressHosts)),
+    column("Address", read("status", balancerAddresses)),
+    column("Ports", ({ spec }) => (listAt(spec, "tls").length === 0 ? "80" : "80, 443")),
+    age,
+  ],
+  "networking.k8s.io/IngressClass": [
+    className("ingressclass"),
+    column("Controller", text("spec.controller")),
+    column("Parameters", read("spec.parameters", classParameters)),
+    age,
+  ],
+  "networking.k8s.io/NetworkPolicy": [name, column("Pod-Selector", selector("spec.podSelector")), age],
+  "networking.k8s.io/IPAddress": [name, column("ParentRef", read("spec.parentRef", parentName))],
+  "networking.k8s.io/ServiceCIDR": [name, column("CIDRs", ({ spec }) => listAt(spec, "cidrs").join(",")), age],
 };
 
 function nodeStatus(node: KubeObject): string {
@@ -301,10 +274,20 @@ function nodeAddress(node: KubeObject, type: string): string {
   return orNone(textAt(found, "address"));
 }
 
-function eventTimes(event: KubeObject, nowMs: number): { readonly first: string; readonly last: string } {
-  const first = since(event["firstTimestamp"] ?? event["eventTime"], nowMs);
+function kernelVersion(info: unknown): string {
+  const architecture = textAt(info, "architecture");
+  const kernel = textAt(info, "kernelVersion") || "<unknown>";
+  return architecture === "" ? kernel : `${kernel} (${architecture})`;
+}
+
+const firstSeen: Cell = (event, nowMs) => since(event["firstTimestamp"] ?? event["eventTime"], nowMs);
+const lastSeen: Cell = (event, nowMs) => {
   const seen = at(event, "series", "lastObservedTime") ?? event["lastTimestamp"];
-  return { first, last: typeof seen === "string" ? since(seen, nowMs) : first };
+  return typeof seen === "string" ? since(seen, nowMs) : firstSeen(event, nowMs);
+};
+
+function eventTarget(involved: unknown): string {
+  return [textAt(involved, "kind").toLowerCase(), textAt(involved, "name")].filter((one) => one !== "").join("/");
 }
 
 function eventSource(event: KubeObject): string {
@@ -313,336 +296,229 @@ function eventSource(event: KubeObject): string {
   return host === "" ? component : `${component}, ${host}`;
 }
 
-const clusterKinds: Readonly<Record<string, Printer>> = {
-  "/Node": printer(
-    [
-      ...["Name", "Status", "Roles", "Age", "Version"],
-      ...["Internal-IP", "External-IP", "OS-Image", "Kernel-Version", "Container-Runtime"].map(wide),
-    ],
-    (object, age) => {
-      const info = mapAt(object, "status", "nodeInfo");
-      const architecture = textAt(info, "architecture");
-      const kernel = textAt(info, "kernelVersion") || "<unknown>";
-      return [
-        name(object),
-        nodeStatus(object),
-        nodeRoles(object),
-        age,
-        textAt(info, "kubeletVersion"),
-        nodeAddress(object, "InternalIP"),
-        nodeAddress(object, "ExternalIP"),
-        textAt(info, "osImage") || "<unknown>",
-        architecture === "" ? kernel : `${kernel} (${architecture})`,
-        textAt(info, "containerRuntimeVersion") || "<unknown>",
-      ];
-    },
-  ),
-  "/Event": printer(
-    [
-      ...["Last Seen", "Type", "Reason", "Object"],
-      wide("Subobject"),
-      wide("Source"),
-      "Message",
-      wide("First Seen"),
-      wide("Count"),
-      { ...column("Name"), priority: 1 },
-    ],
-    (object, _age, nowMs) => {
-      const { first, last } = eventTimes(object, nowMs);
-      const involved = mapAt(object, "involvedObject");
-      const target = [textAt(involved, "kind").toLowerCase(), textAt(involved, "name")].filter((one) => one !== "");
-      return [
-        last,
-        textAt(object, "type"),
-        textAt(object, "reason"),
-        target.join("/"),
-        textAt(involved, "fieldPath"),
-        eventSource(object),
-        textAt(object, "message").trim(),
-        first,
-        number(object, "series", "count") || number(object, "count") || 1,
-        name(object),
-      ];
-    },
-  ),
-  "/Namespace": printer(["Name", "Status", "Age"], (object, age) => [
-    name(object),
-    textAt(object, "status", "phase"),
+function signingState(status: unknown): string {
+  const types = listAt(status, "conditions").map((one) => textAt(one, "type"));
+  const decided = ["Denied", "Approved"].find((type) => types.includes(type)) ?? "Pending";
+  const failed = types.includes("Failed") ? ",Failed" : "";
+  return `${decided}${failed}${textAt(status, "certificate") === "" ? "" : ",Issued"}`;
+}
+
+function availability(conditions: readonly unknown[]): string {
+  const available = conditions.find((one) => textAt(one, "type") === "Available");
+  return textAt(available, "status") === "True" ? "True" : `False (${textAt(available, "reason")})`;
+}
+
+const duration = (seconds: unknown): string => (typeof seconds === "number" ? formatSpan(seconds * 1000) : "<none>");
+
+const clusterKinds: Tables = {
+  "/Node": [
+    name,
+    column("Status", nodeStatus),
+    column("Roles", nodeRoles),
     age,
-  ]),
-  "/ComponentStatus": printer(["Name", "Status", "Message", "Error"], (object) => {
-    const [condition] = listAt(object, "conditions");
-    const isHealthy = textAt(condition, "status") === "True";
-    return [
-      name(object),
-      isHealthy ? "Healthy" : "Unhealthy",
-      textAt(condition, "message"),
-      textAt(condition, "error"),
-    ];
-  }),
-  "/ResourceQuota": printer(["Name", "Request", "Limit", "Age"], (object, age) => [
-    name(object),
-    quotaUse(object["status"], (resource) => !resource.startsWith("limits.")),
-    quotaUse(object["status"], (resource) => resource.startsWith("limits.")),
+    column("Version", text("status.nodeInfo.kubeletVersion")),
+    wide("Internal-IP", (node) => nodeAddress(node, "InternalIP")),
+    wide("External-IP", (node) => nodeAddress(node, "ExternalIP")),
+    wide("OS-Image", text("status.nodeInfo.osImage", "<unknown>")),
+    wide("Kernel-Version", read("status.nodeInfo", kernelVersion)),
+    wide("Container-Runtime", text("status.nodeInfo.containerRuntimeVersion", "<unknown>")),
+  ],
+  "/Event": [
+    column("Last Seen", lastSeen),
+    column("Type", text("type")),
+    column("Reason", text("reason")),
+    column("Object", read("involvedObject", eventTarget)),
+    wide("Subobject", text("involvedObject.fieldPath")),
+    wide("Source", eventSource),
+    column("Message", (event) => textAt(event, "message").trim()),
+    wide("First Seen", firstSeen),
+    wide("Count", (event) => number(event, "series", "count") || number(event, "count") || 1),
+    wide("Name", name.cell),
+  ],
+  "/Namespace": [name, column("Status", text("status.phase")), age],
+  "/ComponentStatus": [
+    name,
+    column("Status", ({ conditions }) => (textAt(conditions, 0, "status") === "True" ? "Healthy" : "Unhealthy")),
+    column("Message", text("conditions.0.message")),
+    column("Error", text("conditions.0.error")),
+  ],
+  "/ResourceQuota": [
+    name,
+    column("Request", ({ status }) => quotaUse(status, (resource) => !resource.startsWith("limits."))),
+    column("Limit", ({ status }) => quotaUse(status, (resource) => resource.startsWith("limits."))),
     age,
-  ]),
-  "certificates.k8s.io/CertificateSigningRequest": printer(
-    ["Name", "Age", "SignerName", "Requestor", "RequestedDuration", "Condition"],
-    (object, age) => {
-      const types = listAt(object, "status", "conditions").map((one) => textAt(one, "type"));
-      const decided = ["Denied", "Approved"].find((type) => types.includes(type)) ?? "Pending";
-      const failed = types.includes("Failed") ? ",Failed" : "";
-      const issued = textAt(object, "status", "certificate") === "" ? "" : ",Issued";
-      const seconds = at(object, "spec", "expirationSeconds");
-      return [
-        name(object),
-        age,
-        orNone(textAt(object, "spec", "signerName")),
-        textAt(object, "spec", "username"),
-        typeof seconds === "number" ? formatSpan(seconds * 1000) : "<none>",
-        `${decided}${failed}${issued}`,
-      ];
-    },
-  ),
-  "coordination.k8s.io/Lease": printer(["Name", "Holder", "Age"], (object, age) => [
-    name(object),
-    textAt(object, "spec", "holderIdentity"),
+  ],
+  "certificates.k8s.io/CertificateSigningRequest": [
+    name,
     age,
-  ]),
-  "node.k8s.io/RuntimeClass": printer(["Name", "Handler", "Age"], (object, age) => [
-    name(object),
-    textAt(object, "handler"),
+    column("SignerName", text("spec.signerName", "<none>")),
+    column("Requestor", text("spec.username")),
+    column("RequestedDuration", read("spec.expirationSeconds", duration)),
+    column("Condition", read("status", signingState)),
+  ],
+  "coordination.k8s.io/Lease": [name, column("Holder", text("spec.holderIdentity")), age],
+  "node.k8s.io/RuntimeClass": [name, column("Handler", text("handler")), age],
+  "scheduling.k8s.io/PriorityClass": [
+    name,
+    count("Value", integer("value")),
+    toggle("Global-Default", flag("globalDefault")),
     age,
-  ]),
-  "scheduling.k8s.io/PriorityClass": printer(
-    ["Name", count("Value"), toggle("Global-Default"), "Age", "PreemptionPolicy"],
-    (object, age) => [
-      name(object),
-      number(object, "value"),
-      object["globalDefault"] === true,
-      age,
-      textAt(object, "preemptionPolicy"),
-    ],
-  ),
-  "apiregistration.k8s.io/APIService": printer(["Name", "Service", "Available", "Age"], (object, age) => {
-    const service = at(object, "spec", "service");
-    const available = listAt(object, "status", "conditions").find((one) => textAt(one, "type") === "Available");
-    const isUp = textAt(available, "status") === "True";
-    return [
-      name(object),
-      service === undefined ? "Local" : `${textAt(service, "namespace")}/${textAt(service, "name")}`,
-      isUp ? "True" : `False (${textAt(available, "reason")})`,
-      age,
-    ];
-  }),
+    column("PreemptionPolicy", text("preemptionPolicy")),
+  ],
+  "apiregistration.k8s.io/APIService": [
+    name,
+    column("Service", ({ spec }) => namespacedName(at(spec, "service"), "Local")),
+    column("Available", list("status.conditions", availability)),
+    age,
+  ],
 };
 
-const configuration: Readonly<Record<string, Printer>> = {
-  "/ConfigMap": printer(["Name", "Data", "Age"], (object, age) => [
-    name(object),
-    Object.keys(mapAt(object, "data")).length + Object.keys(mapAt(object, "binaryData")).length,
+const size = (map: unknown): number => Object.keys(mapAt(map)).length;
+const subjects = (kind: string): Field =>
+  wide(`${kind}s`, (binding) => subjectNames(listAt(binding, "subjects"), kind));
+const roleBinding = [
+  name,
+  column("Role", read("roleRef", kindAndName)),
+  age,
+  ...["User", "Group", "ServiceAccount"].map(subjects),
+];
+const webhooks = [name, count("Webhooks", length("webhooks")), age];
+const paramKind = column("ParamKind", ({ spec }) => {
+  const type = `${textAt(spec, "paramKind", "apiVersion")}/${textAt(spec, "paramKind", "kind")}`;
+  return type === "/" ? "<unset>" : type;
+});
+const paramRef = column("ParamRef", ({ spec }) => {
+  const parameter = textAt(spec, "paramRef", "name");
+  return parameter === "" ? "<unset>" : `${textAt(spec, "paramRef", "namespace") || "*"}/${parameter}`;
+});
+const policy = (title: string, rules: string): readonly Field[] => [name, count(title, length(rules)), paramKind, age];
+const policyBinding = [name, column("PolicyName", text("spec.policyName")), paramRef, age];
+
+const configuration: Tables = {
+  "/ConfigMap": [name, column("Data", ({ data, binaryData }) => size(data) + size(binaryData)), age],
+  "/Secret": [name, column("Type", text("type")), column("Data", read("data", size)), age],
+  "/ServiceAccount": [name, age],
+  "rbac.authorization.k8s.io/RoleBinding": roleBinding,
+  "rbac.authorization.k8s.io/ClusterRoleBinding": roleBinding,
+  "autoscaling/HorizontalPodAutoscaler": [
+    name,
+    column("Reference", read("spec.scaleTargetRef", kindAndName)),
+    column("Targets", autoscalerTargets),
+    column("MinPods", scalar("spec.minReplicas", "<unset>")),
+    column("MaxPods", integer("spec.maxReplicas")),
+    column("Replicas", integer("status.currentReplicas")),
     age,
-  ]),
-  "/Secret": printer(["Name", "Type", "Data", "Age"], (object, age) => [
-    name(object),
-    textAt(object, "type"),
-    Object.keys(mapAt(object, "data")).length,
+  ],
+  "policy/PodDisruptionBudget": [
+    name,
+    column("Min Available", scalar("spec.minAvailable", "N/A")),
+    column("Max Unavailable", scalar("spec.maxUnavailable", "N/A")),
+    count("Allowed Disruptions", integer("status.disruptionsAllowed")),
     age,
-  ]),
-  "/ServiceAccount": printer(["Name", "Age"], (object, age) => [name(object), age]),
-  ...Object.fromEntries(
-    ["RoleBinding", "ClusterRoleBinding"].map((kind) => [
-      `rbac.authorization.k8s.io/${kind}`,
-      printer(["Name", "Role", "Age", ...["Users", "Groups", "ServiceAccounts"].map(wide)], (object, age) => [
-        name(object),
-        `${textAt(object, "roleRef", "kind")}/${textAt(object, "roleRef", "name")}`,
-        age,
-        ...["User", "Group", "ServiceAccount"].map((one) => subjectNames(listAt(object, "subjects"), one)),
-      ]),
-    ]),
-  ),
-  "autoscaling/HorizontalPodAutoscaler": printer(
-    ["Name", "Reference", "Targets", "MinPods", "MaxPods", "Replicas", "Age"],
-    (object, age) => [
-      name(object),
-      `${textAt(object, "spec", "scaleTargetRef", "kind")}/${textAt(object, "spec", "scaleTargetRef", "name")}`,
-      autoscalerTargets(object),
-      scalarText(at(object, "spec", "minReplicas"), "<unset>"),
-      number(object, "spec", "maxReplicas"),
-      number(object, "status", "currentReplicas"),
-      age,
-    ],
-  ),
-  "policy/PodDisruptionBudget": printer(
-    ["Name", "Min Available", "Max Unavailable", count("Allowed Disruptions"), "Age"],
-    (object, age) => [
-      name(object),
-      scalarText(at(object, "spec", "minAvailable"), "N/A"),
-      scalarText(at(object, "spec", "maxUnavailable"), "N/A"),
-      number(object, "status", "disruptionsAllowed"),
-      age,
-    ],
-  ),
-  ...Object.fromEntries(
-    ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"].map((kind) => [
-      `admissionregistration.k8s.io/${kind}`,
-      printer(["Name", count("Webhooks"), "Age"], (object, age) => [
-        name(object),
-        listAt(object, "webhooks").length,
-        age,
-      ]),
-    ]),
-  ),
-  ...Object.fromEntries(
-    [
-      ["ValidatingAdmissionPolicy", "Validations"],
-      ["MutatingAdmissionPolicy", "Mutations"],
-    ].map(([kind, rules = ""]) => [
-      `admissionregistration.k8s.io/${kind}`,
-      printer(["Name", count(rules), "ParamKind", "Age"], (object, age) => {
-        const parameter = mapAt(object, "spec", "paramKind");
-        const type = `${textAt(parameter, "apiVersion")}/${textAt(parameter, "kind")}`;
-        return [name(object), listAt(object, "spec", rules.toLowerCase()).length, type === "/" ? "<unset>" : type, age];
-      }),
-    ]),
-  ),
-  ...Object.fromEntries(
-    ["ValidatingAdmissionPolicyBinding", "MutatingAdmissionPolicyBinding"].map((kind) => [
-      `admissionregistration.k8s.io/${kind}`,
-      printer(["Name", "PolicyName", "ParamRef", "Age"], (object, age) => {
-        const reference = mapAt(object, "spec", "paramRef");
-        const parameter = `${textAt(reference, "namespace") || "*"}/${textAt(reference, "name")}`;
-        const shown = textAt(reference, "name") === "" ? "<unset>" : parameter;
-        return [name(object), textAt(object, "spec", "policyName"), shown, age];
-      }),
-    ]),
-  ),
+  ],
+  "admissionregistration.k8s.io/MutatingWebhookConfiguration": webhooks,
+  "admissionregistration.k8s.io/ValidatingWebhookConfiguration": webhooks,
+  "admissionregistration.k8s.io/MutatingAdmissionPolicy": policy("Mutations", "spec.mutations"),
+  "admissionregistration.k8s.io/ValidatingAdmissionPolicy": policy("Validations", "spec.validations"),
+  "admissionregistration.k8s.io/MutatingAdmissionPolicyBinding": policyBinding,
+  "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": policyBinding,
 };
 
-const storage: Readonly<Record<string, Printer>> = {
-  "/PersistentVolume": printer(
-    [
-      ...["Name", "Capacity", "Access Modes", "Reclaim Policy", "Status", "Claim", "StorageClass"],
-      ...["VolumeAttributesClass", "Reason", "Age"],
-      wide("VolumeMode"),
-    ],
-    (object, age) => {
-      const claim = at(object, "spec", "claimRef");
-      return [
-        name(object),
-        scalarText(at(object, "spec", "capacity", "storage"), "0"),
-        formatAccessModes(listAt(object, "spec", "accessModes")),
-        textAt(object, "spec", "persistentVolumeReclaimPolicy"),
-        object.metadata.deletionTimestamp === undefined ? textAt(object, "status", "phase") : "Terminating",
-        claim === undefined ? "" : `${textAt(claim, "namespace")}/${textAt(claim, "name")}`,
-        storageClassOf(object),
-        textAt(object, "spec", "volumeAttributesClassName") || "<unset>",
-        textAt(object, "status", "reason"),
-        age,
-        textAt(object, "spec", "volumeMode") || "<unset>",
-      ];
-    },
-  ),
-  "/PersistentVolumeClaim": printer(
-    [
-      ...["Name", "Status", "Volume", "Capacity", "Access Modes", "StorageClass", "VolumeAttributesClass", "Age"],
-      wide("VolumeMode"),
-    ],
-    (object, age) => {
-      const volume = textAt(object, "spec", "volumeName");
-      return [
-        name(object),
-        object.metadata.deletionTimestamp === undefined ? textAt(object, "status", "phase") : "Terminating",
-        volume,
-        volume === "" ? "" : scalarText(at(object, "status", "capacity", "storage"), "0"),
-        volume === "" ? "" : formatAccessModes(listAt(object, "status", "accessModes")),
-        storageClassOf(object),
-        textAt(object, "spec", "volumeAttributesClassName") || "<unset>",
-        age,
-        textAt(object, "spec", "volumeMode") || "<unset>",
-      ];
-    },
-  ),
-  "storage.k8s.io/StorageClass": printer(
-    ["Name", "Provisioner", "ReclaimPolicy", "VolumeBindingMode", "AllowVolumeExpansion", "Age"],
-    (object, age) => {
-      const isDefault = object.metadata.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true";
-      return [
-        `${name(object)}${isDefault ? " (default)" : ""}`,
-        textAt(object, "provisioner"),
-        textAt(object, "reclaimPolicy") || "Delete",
-        textAt(object, "volumeBindingMode") || "Immediate",
-        object["allowVolumeExpansion"] === true,
-        age,
-      ];
-    },
-  ),
-  "storage.k8s.io/VolumeAttributesClass": printer(["Name", "DriverName", "Age"], (object, age) => [
-    name(object),
-    textAt(object, "driverName"),
+const storageClass: Cell = ({ metadata, spec }) =>
+  metadata.annotations?.["volume.beta.kubernetes.io/storage-class"] ?? textAt(spec, "storageClassName");
+const volumePhase: Cell = ({ metadata, status }) =>
+  metadata.deletionTimestamp === undefined ? textAt(status, "phase") : "Terminating";
+const attributesClass = column("VolumeAttributesClass", text("spec.volumeAttributesClassName", "<unset>"));
+const volumeMode = wide("VolumeMode", text("spec.volumeMode", "<unset>"));
+
+function ifBound(cell: Cell): Cell {
+  return (claim, nowMs) => (textAt(claim, "spec", "volumeName") === "" ? "" : cell(claim, nowMs));
+}
+
+function audiences(requests: unknown): string {
+  return Array.isArray(requests) ? requests.map((one) => textAt(one, "audience")).join(",") : "<unset>";
+}
+
+const storage: Tables = {
+  "/PersistentVolume": [
+    name,
+    column("Capacity", scalar("spec.capacity.storage", "0")),
+    column("Access Modes", list("spec.accessModes", formatAccessModes)),
+    column("Reclaim Policy", text("spec.persistentVolumeReclaimPolicy")),
+    column("Status", volumePhase),
+    column("Claim", ({ spec }) => namespacedName(at(spec, "claimRef"), "")),
+    column("StorageClass", storageClass),
+    attributesClass,
+    column("Reason", text("status.reason")),
     age,
-  ]),
-  "storage.k8s.io/VolumeAttachment": printer(
-    ["Name", { ...column("Attacher"), format: "name" }, "PV", "Node", toggle("Attached"), "Age"],
-    (object, age) => [
-      name(object),
-      textAt(object, "spec", "attacher"),
-      textAt(object, "spec", "source", "persistentVolumeName"),
-      textAt(object, "spec", "nodeName"),
-      at(object, "status", "attached") === true,
-      age,
-    ],
-  ),
-  "storage.k8s.io/CSINode": printer(["Name", count("Drivers"), "Age"], (object, age) => [
-    name(object),
-    listAt(object, "spec", "drivers").length,
+    volumeMode,
+  ],
+  "/PersistentVolumeClaim": [
+    name,
+    column("Status", volumePhase),
+    column("Volume", text("spec.volumeName")),
+    column("Capacity", ifBound(scalar("status.capacity.storage", "0"))),
+    column("Access Modes", ifBound(list("status.accessModes", formatAccessModes))),
+    column("StorageClass", storageClass),
+    attributesClass,
     age,
-  ]),
-  "storage.k8s.io/CSIDriver": printer(
-    [
-      "Name",
-      ...["AttachRequired", "PodInfoOnMount", "StorageCapacity"].map(toggle),
-      "TokenRequests",
-      toggle("RequiresRepublish"),
-      "Modes",
-      "Age",
-    ],
-    (object, age) => {
-      const tokens = at(object, "spec", "tokenRequests");
-      return [
-        name(object),
-        at(object, "spec", "attachRequired") !== false,
-        at(object, "spec", "podInfoOnMount") === true,
-        at(object, "spec", "storageCapacity") === true,
-        Array.isArray(tokens) ? tokens.map((one) => textAt(one, "audience")).join(",") : "<unset>",
-        at(object, "spec", "requiresRepublish") === true,
-        orNone(listAt(object, "spec", "volumeLifecycleModes").join(",")),
-        age,
-      ];
-    },
-  ),
-  "storage.k8s.io/CSIStorageCapacity": printer(["Name", "StorageClassName", "Capacity"], (object) => [
-    name(object),
-    textAt(object, "storageClassName"),
-    scalarText(object["capacity"], "<unset>"),
-  ]),
+    volumeMode,
+  ],
+  "storage.k8s.io/StorageClass": [
+    className("storageclass"),
+    column("Provisioner", text("provisioner")),
+    column("ReclaimPolicy", text("reclaimPolicy", "Delete")),
+    column("VolumeBindingMode", text("volumeBindingMode", "Immediate")),
+    column("AllowVolumeExpansion", flag("allowVolumeExpansion")),
+    age,
+  ],
+  "storage.k8s.io/VolumeAttributesClass": [name, column("DriverName", text("driverName")), age],
+  "storage.k8s.io/VolumeAttachment": [
+    name,
+    { ...column("Attacher", text("spec.attacher")), format: "name" },
+    column("PV", text("spec.source.persistentVolumeName")),
+    column("Node", text("spec.nodeName")),
+    toggle("Attached", flag("status.attached")),
+    age,
+  ],
+  "storage.k8s.io/CSINode": [name, count("Drivers", length("spec.drivers")), age],
+  "storage.k8s.io/CSIDriver": [
+    name,
+    toggle("AttachRequired", ({ spec }) => at(spec, "attachRequired") !== false),
+    toggle("PodInfoOnMount", flag("spec.podInfoOnMount")),
+    toggle("StorageCapacity", flag("spec.storageCapacity")),
+    column("TokenRequests", read("spec.tokenRequests", audiences)),
+    toggle("RequiresRepublish", flag("spec.requiresRepublish")),
+    column("Modes", ({ spec }) => orNone(listAt(spec, "volumeLifecycleModes").join(","))),
+    age,
+  ],
+  "storage.k8s.io/CSIStorageCapacity": [
+    name,
+    column("StorageClassName", text("storageClassName")),
+    column("Capacity", scalar("capacity", "<unset>")),
+  ],
 };
 
-/** By storage group and kind. */
-const printers: Readonly<Record<string, Printer>> = {
-  ...workloads,
-  ...network,
-  ...clusterKinds,
-  ...configuration,
-  ...storage,
-};
+const tables: Tables = { ...workloads, ...network, ...clusterKinds, ...configuration, ...storage };
+const defaultTable = [name, column("Created At", ({ metadata }) => metadata.creationTimestamp, "date")];
 
-/** The default columns. */
-const plainPrinter: Printer = {
-  columns: [column("Name"), column("Created At", "date")],
-  cells: (object) => [name(object), object.metadata.creationTimestamp],
+/** The cells of a pod share one pass over its containers. */
+const podPrinter: Printer = {
+  columns: [
+    ...["Name", "Ready", "Status", "Restarts", "Age"].map((title) => heading(title)),
+    ...["IP", "Node", "Nominated Node", "Readiness Gates"].map((title) => heading(title, "string", 1)),
+  ],
+  cells: podCells,
 };
 
 export function builtinPrinter(group: string, kind: string): Printer {
-  return printers[`${group}/${kind}`] ?? plainPrinter;
+  if (group === "" && kind === "Pod") return podPrinter;
+  const fields = tables[`${group}/${kind}`] ?? defaultTable;
+  return {
+    columns: fields.map((field) => {
+      const { cell: _, ...definition } = field;
+      return definition;
+    }),
+    cells: (object, nowMs) => fields.map(({ cell }) => cell(object, nowMs)),
+  };
 }
