@@ -9,6 +9,7 @@ export interface ResourceAttributes {
   readonly group: string;
   readonly resource: string;
   readonly subresource: string;
+  /** Empty for requests across namespaces and for kinds without one. */
   readonly namespace: string;
   readonly name: string;
 }

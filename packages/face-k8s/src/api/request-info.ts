@@ -1,16 +1,9 @@
+import type { ResourceAttributes } from "../access/authorizer.ts";
 import { parseFieldSelector } from "./field-selector.ts";
 
 /** A resource request, parsed from method, path and query. */
-export interface ResourceRequest {
-  readonly type: "resource";
-  readonly verb: string;
-  readonly group: string;
+export interface ResourceRequest extends ResourceAttributes {
   readonly version: string;
-  readonly resource: string;
-  readonly subresource: string;
-  /** Empty for requests across namespaces and for kinds without one. */
-  readonly namespace: string;
-  readonly name: string;
   /** The path segments after the subresource, for proxying. */
   readonly rest: readonly string[];
   /** True if the path names one object; a field selector may name one too. */

@@ -12,6 +12,7 @@ import {
   numberOf,
   oneOf,
   repeatsIn,
+  requiredName,
   validPort,
   validSelector,
 } from "./checks.ts";
@@ -33,8 +34,7 @@ function expressionErrors(path: string, text: string, own: ExpressionCompiler): 
     own.compile(text);
     return [];
   } catch (error) {
-    const reason = messageOf(error);
-    return [invalid(path, text, `compilation failed: ${reason}`)];
+    return [invalid(path, text, `compilation failed: ${messageOf(error)}`)];
   }
 }
 
@@ -70,11 +70,8 @@ function resourceErrors(path: string, resources: readonly unknown[]): FieldError
 }
 
 function ruleErrors(path: string, rule: unknown): FieldErrors {
-  const [wanted, groups, versions] = ["operations", "apiGroups", "apiVersions"].map((field) => listAt(rule, field)) as [
-    readonly unknown[],
-    readonly unknown[],
-    readonly unknown[],
-  ];
+  const wanted = listAt(rule, "operations");
+  const [groups, versions] = [listAt(rule, "apiGroups"), listAt(rule, "apiVersions")];
   const names = listAt(rule, "resourceNames");
   const repeats = repeatsIn(names);
   return [
@@ -108,7 +105,7 @@ function conditionErrors(path: string, conditions: readonly unknown[], own: Expr
         ...(expression === ""
           ? [required(`${place}.expression`)]
           : expressionErrors(`${place}.expression`, expression, own)),
-        ...(name === "" ? [required(`${place}.name`)] : invalidEach(`${place}.name`, name, checkQualifiedName(name))),
+        ...requiredName(`${place}.name`, name, checkQualifiedName),
         ...(name !== "" && repeats.has(index) ? [duplicate(`${place}.name`, name)] : []),
       ];
     }),
@@ -386,7 +383,7 @@ export function policyBindingErrors(binding: KubeObject): FieldErrors {
   if (actions.length === 0) errors.push(required(path, "at least one validation action is required"));
   const reference = at(spec, "paramRef");
   return [
-    ...(name === "" ? [required("spec.policyName")] : invalidEach("spec.policyName", name, checkSubdomainName(name))),
+    ...requiredName("spec.policyName", name, checkSubdomainName),
     ...(isMap(reference) ? paramRefErrors("spec.paramRef", reference) : []),
     ...matchErrors("spec.matchResources", at(spec, "matchResources")),
     ...errors,

@@ -2,19 +2,16 @@ import { compareQuantities } from "../schema/index.ts";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 import { checkLabelName, checkPathSegment } from "../api/names.ts";
-import { type FieldErrors, invalidEach, validAmount } from "./checks.ts";
+import { type FieldErrors, invalidEach, requiredName, validAmount } from "./checks.ts";
 import { containerResourceErrors } from "./resources.ts";
 
 /** Validates an object reference. A scale target requires an API version. */
 function referenceErrors(path: string, reference: unknown, isMeasured: boolean): FieldErrors {
   const version = textAt(reference, "apiVersion");
   return [
-    ...["kind", "name"].flatMap((field) => {
-      const value = textAt(reference, field);
-      return value === ""
-        ? [required(`${path}.${field}`)]
-        : invalidEach(`${path}.${field}`, value, checkPathSegment(value));
-    }),
+    ...["kind", "name"].flatMap((field) =>
+      requiredName(`${path}.${field}`, textAt(reference, field), checkPathSegment),
+    ),
     ...(!isMeasured && (version === "" || (!version.includes("/") && version !== "v1"))
       ? [invalid(`${path}.apiVersion`, version, "apiVersion must specify API group")]
       : []),
@@ -39,9 +36,7 @@ function targetErrors(path: string, target: unknown): FieldErrors {
 
 function metricNameErrors(path: string, source: unknown): FieldErrors {
   const name = textAt(source, "metric", "name");
-  return name === ""
-    ? [required(`${path}.metric.name`, "must specify a metric name")]
-    : invalidEach(`${path}.metric.name`, name, checkPathSegment(name));
+  return requiredName(`${path}.metric.name`, name, checkPathSegment, "must specify a metric name");
 }
 
 /** Validates a resource metric. */

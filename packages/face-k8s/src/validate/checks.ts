@@ -16,6 +16,11 @@ export function optionalName(path: string, name: string, check: NameCheck): Fiel
   return name === "" ? [] : invalidEach(path, name, check(name));
 }
 
+/** A name that must not be empty. `detail` is for the error about an empty one. */
+export function requiredName(path: string, name: string, check: NameCheck, detail?: string): FieldErrors {
+  return name === "" ? [required(path, detail)] : invalidEach(path, name, check(name));
+}
+
 /** A number that may be absent and must not be negative. */
 export function notNegative(path: string, value: unknown): FieldErrors {
   return typeof value === "number" && value < 0 ? [invalid(path, value, "must be greater than or equal to 0")] : [];

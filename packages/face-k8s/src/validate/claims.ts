@@ -16,12 +16,11 @@ import { checkSubdomainName } from "../api/names.ts";
 import {
   absentOrOneOf,
   type FieldErrors,
-  invalidEach,
   oneOf,
-  validAmount,
-  validSelector,
   optionalName,
   unchanged,
+  validAmount,
+  validSelector,
 } from "./checks.ts";
 import { nodeSelectorErrors } from "./scheduling.ts";
 
@@ -47,7 +46,7 @@ function sourceErrors(path: string, source: unknown): FieldErrors {
     ...(group === "" && kind !== "PersistentVolumeClaim"
       ? [invalid(path, kind, "must be 'PersistentVolumeClaim' when referencing the default apiGroup")]
       : []),
-    ...(group === "" ? [] : invalidEach(`${path}.apiGroup`, group, checkSubdomainName(group))),
+    ...optionalName(`${path}.apiGroup`, group, checkSubdomainName),
   ];
 }
 
@@ -66,9 +65,7 @@ export function claimSpecErrors(path: string, spec: unknown): FieldErrors {
       : compareQuantities(scalarText(storage), "0") <= 0
         ? [invalid(storagePath, storage, "must be greater than zero")]
         : []),
-    ...(storageClass === ""
-      ? []
-      : invalidEach(`${path}.storageClassName`, storageClass, checkSubdomainName(storageClass))),
+    ...optionalName(`${path}.storageClassName`, storageClass, checkSubdomainName),
     ...absentOrOneOf(`${path}.volumeMode`, at(spec, "volumeMode"), volumeModes),
     ...sourceErrors(`${path}.dataSource`, at(spec, "dataSource")),
     ...sourceErrors(`${path}.dataSourceRef`, at(spec, "dataSourceRef")),

@@ -1,7 +1,7 @@
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
 import { at, equal, type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { checkConfigKey, checkLabelName, checkQualifiedName } from "../api/names.ts";
-import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, unchanged } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, requiredName, unchanged } from "./checks.ts";
 
 /** The size limit of a ConfigMap or Secret. */
 const maxDataBytes = 1024 * 1024;
@@ -103,9 +103,7 @@ export function storageClassUpdateErrors(next: KubeObject, previous: KubeObject)
 export function storageClassErrors(storageClass: KubeObject): FieldErrors {
   const provisioner = textAt(storageClass, "provisioner").toLowerCase();
   return [
-    ...(provisioner === ""
-      ? [required("provisioner")]
-      : invalidEach("provisioner", provisioner, checkQualifiedName(provisioner))),
+    ...requiredName("provisioner", provisioner, checkQualifiedName),
     ...oneOf("reclaimPolicy", storageClass["reclaimPolicy"], ["Delete", "Retain"]),
     ...oneOf("volumeBindingMode", storageClass["volumeBindingMode"], ["Immediate", "WaitForFirstConsumer"]),
   ];
@@ -114,8 +112,4 @@ export function storageClassErrors(storageClass: KubeObject): FieldErrors {
 export function runtimeClassErrors(runtimeClass: KubeObject): FieldErrors {
   const handler = textAt(runtimeClass, "handler");
   return invalidEach("handler", handler, checkLabelName(handler));
-}
-
-export function runtimeClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  return unchanged("handler", next["handler"], previous["handler"]);
 }

@@ -1,7 +1,7 @@
 import { duplicate, forbidden, invalid, notFoundField, required, type FieldError } from "../api/field-error.ts";
 import { at, isMap, listAt, textAt } from "../api/object.ts";
 import { checkLabelName } from "../api/names.ts";
-import { absentOrOneOf, type FieldErrors, invalidEach, oneOf } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, oneOf, requiredName } from "./checks.ts";
 import { validInnerPath, withoutSteps } from "./files.ts";
 import { lifecycleErrors, noLifecycleErrors } from "./handlers.ts";
 import { containerPortErrors, hostPortErrors } from "./ports.ts";
@@ -95,8 +95,7 @@ function deviceErrors(path: string, container: unknown, volumes: ReadonlyMap<str
 /** Validates the fields common to all container types. */
 function commonErrors(path: string, container: unknown, parts: PodContext): FieldErrors {
   const [name, image] = [textAt(container, "name"), textAt(container, "image")];
-  const errors: FieldError[] =
-    name === "" ? [required(`${path}.name`)] : [...invalidEach(`${path}.name`, name, checkLabelName(name))];
+  const errors: FieldError[] = [...requiredName(`${path}.name`, name, checkLabelName)];
   // A container with a command and no image runs as a process of its node.
   if (image === "" && listAt(container, "command").length === 0) errors.push(required(`${path}.image`));
   if (!parts.isTemplate && image.trim() !== image)

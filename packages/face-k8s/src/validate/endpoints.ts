@@ -1,7 +1,7 @@
 import { duplicate, required } from "../api/field-error.ts";
 import { checkLabelName } from "../api/names.ts";
 import { at, type KubeObject, listAt, textAt } from "../api/object.ts";
-import { absentOrOneOf, type FieldErrors, oneOf, optionalName, unchanged, validAddress, validPort } from "./checks.ts";
+import { absentOrOneOf, type FieldErrors, oneOf, optionalName, validAddress, validPort } from "./checks.ts";
 import { protocols } from "./ports.ts";
 
 export function endpointSliceErrors(slice: KubeObject): FieldErrors {
@@ -26,10 +26,6 @@ export function endpointSliceErrors(slice: KubeObject): FieldErrors {
     ];
   });
   return [...oneOf("addressType", at(slice, "addressType"), ["FQDN", "IPv4", "IPv6"]), ...endpoints, ...ports];
-}
-
-export function endpointSliceUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  return unchanged("addressType", next["addressType"], previous["addressType"]);
 }
 
 export function endpointsErrors(endpoints: KubeObject): FieldErrors {

@@ -1,8 +1,8 @@
 import type { OwnerReference } from "@revoada/workload";
-import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
+import { forbidden, invalid, tooLong, type FieldError } from "../api/field-error.ts";
 import { equal, isMap, type KubeObject, type ObjectMeta } from "../api/object.ts";
 import { checkQualifiedName, type NameCheck } from "../api/names.ts";
-import { type FieldErrors, invalidEach, unchanged, validLabels } from "./checks.ts";
+import { type FieldErrors, invalidEach, requiredName, unchanged, validLabels } from "./checks.ts";
 
 const maxAnnotationBytes = 256 * 1024;
 const standardFinalizers = new Set(["kubernetes", "orphan", "foregroundDeletion"]);
@@ -68,9 +68,7 @@ export function metadataErrors(
     ...(generateName === ""
       ? []
       : invalidEach("metadata.generateName", generateName, options.checkName(generateName, true))),
-    ...(name === ""
-      ? [required("metadata.name", "name or generateName is required")]
-      : invalidEach("metadata.name", name, options.checkName(name))),
+    ...requiredName("metadata.name", name, options.checkName, "name or generateName is required"),
     ...sharedErrors(metadata, options.isCustom),
   ];
 }

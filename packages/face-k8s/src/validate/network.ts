@@ -7,7 +7,8 @@ import {
   type FieldErrors,
   invalidEach,
   oneOf,
-  unchanged,
+  optionalName,
+  requiredName,
   validNetwork,
   validPort,
   validSelector,
@@ -21,10 +22,7 @@ function backendErrors(path: string, backend: unknown): FieldErrors {
   if (!isMap(service)) return [invalid(path, "", "resource or service backend is required")];
   const name = textAt(service, "name");
   const [portName, number] = [textAt(service, "port", "name"), at(service, "port", "number") ?? 0];
-  const errors: FieldError[] =
-    name === ""
-      ? [required(`${path}.service.name`)]
-      : [...invalidEach(`${path}.service.name`, name, checkLabelName(name))];
+  const errors: FieldError[] = [...requiredName(`${path}.service.name`, name, checkLabelName)];
   if (portName !== "" && number !== 0) errors.push(invalid(path, "", "cannot set both port name & port number"));
   else if (portName !== "") errors.push(...invalidEach(`${path}.service.port.name`, portName, portNameTexts(portName)));
   else if (number !== 0) errors.push(...validPort(`${path}.service.port.number`, number));
@@ -36,13 +34,10 @@ function backendErrors(path: string, backend: unknown): FieldErrors {
 function referenceErrors(path: string, reference: unknown): FieldErrors {
   const group = textAt(reference, "apiGroup");
   return [
-    ...(group === "" ? [] : invalidEach(`${path}.apiGroup`, group, checkSubdomainName(group))),
-    ...["kind", "name"].flatMap((field) => {
-      const value = textAt(reference, field);
-      return value === ""
-        ? [required(`${path}.${field}`)]
-        : invalidEach(`${path}.${field}`, value, checkPathSegment(value));
-    }),
+    ...optionalName(`${path}.apiGroup`, group, checkSubdomainName),
+    ...["kind", "name"].flatMap((field) =>
+      requiredName(`${path}.${field}`, textAt(reference, field), checkPathSegment),
+    ),
   ];
 }
 
@@ -89,7 +84,7 @@ function certificateErrors(path: string, entry: unknown): FieldErrors {
       const texts = host.includes("*") ? checkWildcardName(host) : checkSubdomainName(host);
       return invalidEach(`${path}.hosts[${index}]`, host, texts);
     }),
-    ...(name === "" ? [] : invalidEach(`${path}.secretName`, name, checkSubdomainName(name))),
+    ...optionalName(`${path}.secretName`, name, checkSubdomainName),
   ];
 }
 
@@ -107,7 +102,7 @@ export function ingressErrors(ingress: KubeObject): FieldErrors {
     ...(backend === undefined ? [] : backendErrors("spec.defaultBackend", backend)),
     ...rules.flatMap((rule, index) => ruleErrors(`spec.rules[${index}]`, rule)),
     ...listAt(spec, "tls").flatMap((entry, index) => certificateErrors(`spec.tls[${index}]`, entry)),
-    ...(name === "" ? [] : invalidEach("spec.ingressClassName", name, checkSubdomainName(name))),
+    ...optionalName("spec.ingressClassName", name, checkSubdomainName),
     ...(annotated !== undefined && name !== "" && annotated !== name
       ? [invalid(`annotations.${classAnnotation}`, annotated, "must match `ingressClassName` when both are specified")]
       : []),
@@ -138,10 +133,6 @@ export function ingressClassErrors(ingressClass: KubeObject): FieldErrors {
   if (scope === "Cluster" && namespace !== "")
     errors.push(forbidden(`${own}.namespace`, "`parameters.scope` is set to 'Cluster'"));
   return errors;
-}
-
-export function ingressClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  return unchanged("spec.controller", at(next, "spec", "controller"), at(previous, "spec", "controller"));
 }
 
 function policyPortErrors(path: string, port: unknown): FieldErrors {

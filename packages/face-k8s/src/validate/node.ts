@@ -4,14 +4,18 @@ import { type FieldErrors, validNetwork } from "./checks.ts";
 import { amountErrors } from "./resources.ts";
 import { taintErrors } from "./scheduling.ts";
 
+export function capacityErrors(node: KubeObject): FieldErrors {
+  return ["capacity", "allocatable"].flatMap((part) =>
+    Object.entries(mapAt(node, "status", part)).flatMap(([name, amount]) =>
+      amountErrors(`status.${part}.${name}`, name, amount),
+    ),
+  );
+}
+
 export function nodeErrors(node: KubeObject): FieldErrors {
   return [
     ...taintErrors("metadata.taints", listAt(node, "spec", "taints")),
-    ...["capacity", "allocatable"].flatMap((part) =>
-      Object.entries(mapAt(node, "status", part)).flatMap(([name, amount]) =>
-        amountErrors(`status.${part}.${name}`, name, amount),
-      ),
-    ),
+    ...capacityErrors(node),
     ...listAt(node, "spec", "podCIDRs").flatMap((network, index) => validNetwork(`spec.podCIDRs[${index}]`, network)),
   ];
 }

@@ -2,7 +2,16 @@ import { duplicate, forbidden, invalid, required, unsupported, type FieldError }
 import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName, type NameCheck } from "../api/names.ts";
 import { containerErrors, ephemeralContainerErrors, initContainerErrors, type PodContext } from "./container.ts";
-import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, validAddress, validLabels } from "./checks.ts";
+import {
+  absentOrOneOf,
+  type FieldErrors,
+  internalForm,
+  invalidEach,
+  oneOf,
+  optionalName,
+  validAddress,
+  validLabels,
+} from "./checks.ts";
 import { annotationErrors } from "./metadata.ts";
 import { hostNetworkErrors } from "./ports.ts";
 import { amountErrors, containerResourceErrors } from "./resources.ts";
@@ -64,15 +73,7 @@ function claimErrors(path: string, claims: readonly unknown[]): FieldErrors {
     else if (seen.has(name)) errors.push(duplicate(`${own}.name`, name));
     else errors.push(...invalidEach(`${own}.name`, name, checkLabelName(name)));
     seen.add(name);
-    const shown = {
-      Name: name,
-      ...Object.fromEntries(
-        ["ResourceClaimName", "ResourceClaimTemplateName"].map((field, place) => [
-          field,
-          at(claim, sources[place] ?? "") ?? null,
-        ]),
-      ),
-    };
+    const shown = { Name: name, ...internalForm(claim, ["ResourceClaimName", "ResourceClaimTemplateName"]) };
     if (given.length > 1)
       errors.push(
         invalid(own, shown, "at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified"),
@@ -108,10 +109,7 @@ function otherErrors(path: string, spec: unknown): FieldErrors {
   const system = at(spec, "os");
   const overhead = at(spec, "overhead");
   return [
-    ...names.flatMap(([field, check]) => {
-      const name = textAt(spec, field);
-      return name === "" ? [] : invalidEach(`${path}.${field}`, name, check(name));
-    }),
+    ...names.flatMap(([field, check]) => optionalName(`${path}.${field}`, textAt(spec, field), check)),
     ...(isValid
       ? []
       : [invalid(`${path}.activeDeadlineSeconds`, deadline, "must be between 1 and 2147483647, inclusive")]),

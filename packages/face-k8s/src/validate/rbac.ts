@@ -1,7 +1,7 @@
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkPathSegment, checkSubdomainName } from "../api/names.ts";
-import { type FieldErrors, internalForm, invalidEach, unchanged } from "./checks.ts";
+import { type FieldErrors, internalForm, invalidEach, requiredName, unchanged } from "./checks.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 
@@ -58,9 +58,7 @@ export function bindingErrors(binding: KubeObject): FieldErrors {
   if (textAt(role, "apiGroup") !== rbac) errors.push(unsupported("roleRef.apiGroup", textAt(role, "apiGroup"), [rbac]));
   if (!kinds.includes(textAt(role, "kind"))) errors.push(unsupported("roleRef.kind", textAt(role, "kind"), kinds));
   const name = textAt(role, "name");
-  errors.push(
-    ...(name === "" ? [required("roleRef.name")] : invalidEach("roleRef.name", name, checkPathSegment(name))),
-  );
+  errors.push(...requiredName("roleRef.name", name, checkPathSegment));
   return [
     ...errors,
     ...listAt(binding, "subjects").flatMap((subject, index) =>

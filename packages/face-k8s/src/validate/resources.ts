@@ -1,17 +1,9 @@
 import { spend } from "@revoada/format";
 import { compareQuantities, readQuantity } from "../schema/index.ts";
-import {
-  duplicate,
-  type FieldError,
-  fieldError,
-  forbidden,
-  invalid,
-  required,
-  unsupported,
-} from "../api/field-error.ts";
+import { duplicate, type FieldError, fieldError, forbidden, invalid, required } from "../api/field-error.ts";
 import { at, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 import { checkQualifiedName } from "../api/names.ts";
-import { type FieldErrors, invalidEach, validAmount } from "./checks.ts";
+import { type FieldErrors, invalidEach, oneOf, validAmount } from "./checks.ts";
 
 const containerNames = new Set(["cpu", "memory", "ephemeral-storage"]);
 const wholeNames = new Set([
@@ -138,10 +130,7 @@ export function resizeErrors(path: string, policies: readonly unknown[], restart
     const [name, restart] = [textAt(policy, "resourceName"), textAt(policy, "restartPolicy")];
     const errors: FieldError[] = seen.has(name) ? [duplicate(`${path}[${index}]`, name)] : [];
     seen.add(name);
-    if (name === "") errors.push(required(path));
-    else if (name !== "cpu" && name !== "memory") errors.push(unsupported(path, name, ["cpu", "memory"]));
-    if (restart === "") errors.push(required(path));
-    else if (!resizePolicies.includes(restart)) errors.push(unsupported(path, restart, resizePolicies));
+    errors.push(...oneOf(path, name, ["cpu", "memory"]), ...oneOf(path, restart, resizePolicies));
     if (restartPolicy === "Never" && at(policy, "restartPolicy") !== "NotRequired")
       errors.push(invalid(path, restart, "must be 'NotRequired' when `restartPolicy` is 'Never'"));
     return errors;

@@ -2,7 +2,7 @@
 import type { ObjectValue } from "@revoada/fabric";
 import { faultOf } from "@revoada/workload";
 import { checkLabelName, checkPathSegment, checkSubdomainName, type NameCheck } from "../api/names.ts";
-import { equal, type KubeObject } from "../api/object.ts";
+import { at, equal, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { definitionErrors, definitionUpdateErrors } from "../schema/index.ts";
 import {
@@ -20,24 +20,17 @@ import {
   priorityClassErrors,
   priorityClassUpdateErrors,
   runtimeClassErrors,
-  runtimeClassUpdateErrors,
   secretErrors,
   secretUpdateErrors,
   storageClassErrors,
   storageClassUpdateErrors,
 } from "./config.ts";
-import { endpointsErrors, endpointSliceErrors, endpointSliceUpdateErrors } from "./endpoints.ts";
+import { endpointsErrors, endpointSliceErrors } from "./endpoints.ts";
 import { eventErrors } from "./events.ts";
-import { type FieldErrors, isEmptyEnum } from "./checks.ts";
+import { type FieldErrors, isEmptyEnum, unchanged } from "./checks.ts";
 import { cronJobErrors, jobErrors, jobUpdateErrors } from "./jobs.ts";
 import { disruptionBudgetErrors, leaseErrors, limitRangeErrors, quotaErrors, quotaUpdateErrors } from "./limits.ts";
-import {
-  ingressClassErrors,
-  ingressClassUpdateErrors,
-  ingressErrors,
-  ingressWarnings,
-  networkPolicyErrors,
-} from "./network.ts";
+import { ingressClassErrors, ingressErrors, ingressWarnings, networkPolicyErrors } from "./network.ts";
 import { metadataErrors, metadataUpdateErrors } from "./metadata.ts";
 import { nodeErrors, nodeUpdateErrors } from "./node.ts";
 import { ephemeralUpdateErrors, resizeUpdateErrors } from "./pod-subresources.ts";
@@ -59,7 +52,6 @@ import {
   deploymentErrors,
   replicaSetErrors,
   replicationControllerErrors,
-  selectorUpdateErrors,
   statefulSetErrors,
   statefulSetUpdateErrors,
 } from "./workloads.ts";
@@ -79,6 +71,11 @@ interface Rules {
   readonly warnings?: (object: KubeObject) => readonly string[];
 }
 
+function immutable(...path: readonly string[]): CheckChange {
+  return (next, previous) => unchanged(path.join("."), at(next, ...path), at(previous, ...path));
+}
+
+const immutableSelector = immutable("spec", "selector");
 const role: Rules = { checkName: checkPathSegment, errors: roleErrors };
 const roleBinding: Rules = {
   checkName: checkPathSegment,
@@ -121,9 +118,9 @@ const others: Readonly<Record<string, Rules>> = {
   "admissionregistration.k8s.io/ValidatingAdmissionPolicyBinding": { errors: policyBindingErrors },
   "admissionregistration.k8s.io/ValidatingWebhookConfiguration": { errors: webhookConfigurationErrors },
   "apiextensions.k8s.io/CustomResourceDefinition": { errors: definitionErrors, updateErrors: definitionUpdateErrors },
-  "apps/DaemonSet": { errors: daemonSetErrors, updateErrors: selectorUpdateErrors, warnings: templateWarnings },
-  "apps/Deployment": { errors: deploymentErrors, updateErrors: selectorUpdateErrors, warnings: templateWarnings },
-  "apps/ReplicaSet": { errors: replicaSetErrors, updateErrors: selectorUpdateErrors, warnings: templateWarnings },
+  "apps/DaemonSet": { errors: daemonSetErrors, updateErrors: immutableSelector, warnings: templateWarnings },
+  "apps/Deployment": { errors: deploymentErrors, updateErrors: immutableSelector, warnings: templateWarnings },
+  "apps/ReplicaSet": { errors: replicaSetErrors, updateErrors: immutableSelector, warnings: templateWarnings },
   "apps/StatefulSet": {
     checkName: checkLabelName,
     errors: statefulSetErrors,
@@ -139,11 +136,11 @@ const others: Readonly<Record<string, Rules>> = {
     subresourceErrors: { approval: signingRequestStatusErrors, status: signingRequestStatusErrors },
   },
   "coordination.k8s.io/Lease": { errors: leaseErrors },
-  "discovery.k8s.io/EndpointSlice": { errors: endpointSliceErrors, updateErrors: endpointSliceUpdateErrors },
+  "discovery.k8s.io/EndpointSlice": { errors: endpointSliceErrors, updateErrors: immutable("addressType") },
   "networking.k8s.io/Ingress": { errors: ingressErrors, warnings: ingressWarnings },
-  "networking.k8s.io/IngressClass": { errors: ingressClassErrors, updateErrors: ingressClassUpdateErrors },
+  "networking.k8s.io/IngressClass": { errors: ingressClassErrors, updateErrors: immutable("spec", "controller") },
   "networking.k8s.io/NetworkPolicy": { errors: networkPolicyErrors },
-  "node.k8s.io/RuntimeClass": { errors: runtimeClassErrors, updateErrors: runtimeClassUpdateErrors },
+  "node.k8s.io/RuntimeClass": { errors: runtimeClassErrors, updateErrors: immutable("handler") },
   "policy/PodDisruptionBudget": { checkName: checkPathSegment, errors: disruptionBudgetErrors },
   "rbac.authorization.k8s.io/ClusterRole": role,
   "rbac.authorization.k8s.io/ClusterRoleBinding": roleBinding,

@@ -7,6 +7,8 @@ import {
   type FieldErrors,
   invalidEach,
   oneOf,
+  optionalName,
+  requiredName,
   validAddress,
   validLabels,
   validNetwork,
@@ -38,7 +40,7 @@ function portErrors(ports: readonly unknown[]): FieldErrors {
       ...validPort(`${path}.port`, number),
       ...oneOf(`${path}.protocol`, at(port, "protocol"), protocols),
       ...validTargetPort(`${path}.targetPort`, at(port, "targetPort") ?? number),
-      ...(application === "" ? [] : invalidEach(`${path}.appProtocol`, application, checkQualifiedName(application))),
+      ...optionalName(`${path}.appProtocol`, application, checkQualifiedName),
     ];
   });
 }
@@ -72,9 +74,7 @@ function externalNameErrors(spec: unknown): FieldErrors {
     ...["ipFamilies", "ipFamilyPolicy"].flatMap((field) =>
       at(spec, field) === undefined ? [] : [forbidden(`spec.${field}`, "may not be set for ExternalName services")],
     ),
-    ...(target === ""
-      ? [required("spec.externalName")]
-      : invalidEach("spec.externalName", target, checkSubdomainName(target))),
+    ...requiredName("spec.externalName", target, checkSubdomainName),
   ];
 }
 

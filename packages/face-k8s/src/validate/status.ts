@@ -5,7 +5,7 @@ import { checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, equal, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { type FieldErrors, invalidEach, notNegative, optionalName, validAddress, validAmount } from "./checks.ts";
-import { amountErrors } from "./resources.ts";
+import { capacityErrors } from "./node.ts";
 
 type Check = (next: KubeObject, previous: KubeObject) => FieldErrors;
 
@@ -67,11 +67,7 @@ function namespaceErrors(namespace: KubeObject): FieldErrors {
 function nodeStatusErrors(node: KubeObject): FieldErrors {
   const seen = new Set<string>();
   return [
-    ...["capacity", "allocatable"].flatMap((part) =>
-      Object.entries(mapAt(node, "status", part)).flatMap(([name, amount]) =>
-        amountErrors(`status.${part}.${name}`, name, amount),
-      ),
-    ),
+    ...capacityErrors(node),
     ...listAt(node, "status", "addresses").flatMap((address, index) => {
       const key = `${textAt(address, "type")}/${textAt(address, "address")}`;
       if (seen.has(key)) return [duplicate(`status.addresses[${index}]`, address)];

@@ -1,7 +1,7 @@
 import { invalid, required, type FieldError } from "../api/field-error.ts";
 import { at, isMap, textAt } from "../api/object.ts";
 import { checkConfigKey, checkSubdomainName } from "../api/names.ts";
-import { type FieldErrors, invalidEach } from "./checks.ts";
+import { type FieldErrors, invalidEach, requiredName } from "./checks.ts";
 import { fieldReferenceErrors, resourceReferenceErrors, variableFields } from "./field-references.ts";
 
 const nameText = "a valid environment variable name must consist only of printable ASCII characters other than '='";
@@ -15,7 +15,7 @@ function keyErrors(path: string, reference: unknown): FieldErrors {
   const [name, key] = [textAt(reference, "name"), textAt(reference, "key")];
   return [
     ...invalidEach(`${path}.name`, name, checkSubdomainName(name)),
-    ...(key === "" ? [required(`${path}.key`)] : invalidEach(`${path}.key`, key, checkConfigKey(key))),
+    ...requiredName(`${path}.key`, key, checkConfigKey),
   ];
 }
 

@@ -2,7 +2,7 @@ import { duplicate, forbidden, invalid, required, unsupported, type FieldError }
 import { at, isMap, type Json, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkSubdomainName } from "../api/names.ts";
 import { claimSpecErrors } from "./claims.ts";
-import { type FieldErrors, invalidEach, validAmount, validSelector } from "./checks.ts";
+import { type FieldErrors, invalidEach, requiredName, validAmount, validSelector } from "./checks.ts";
 import { fieldReferenceErrors, fileFields, resourceReferenceErrors } from "./field-references.ts";
 import { keyFileErrors, validFilePath, validInnerPath, validMode, withoutSteps } from "./files.ts";
 
@@ -189,7 +189,7 @@ export function checkVolumes(path: string, volumes: readonly unknown[], podName:
       const texts = checkSubdomainName(claim).map((text) => `PVC name ${JSON.stringify(claim)}: ${text}`);
       found.push(...invalidEach(`${own}.name`, name, texts));
     }
-    found.push(...(name === "" ? [required(`${own}.name`)] : invalidEach(`${own}.name`, name, checkLabelName(name))));
+    found.push(...requiredName(`${own}.name`, name, checkLabelName));
     if (byName.has(name)) found.push(duplicate(`${own}.name`, name));
     if (found.length === 0) byName.set(name, volume);
     return found;

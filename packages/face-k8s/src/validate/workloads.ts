@@ -6,11 +6,11 @@ import { claimSpecErrors } from "./claims.ts";
 import {
   type FieldErrors,
   internalForm,
-  invalidEach,
   isEmptySelector,
   notNegative,
   numberOf,
   oneOf,
+  optionalName,
   unchanged,
   validIntOrPercent,
   validSelector,
@@ -197,14 +197,9 @@ export function statefulSetErrors(statefulSet: KubeObject): FieldErrors {
     ...notNegative("spec.replicas", at(spec, "replicas")),
     ...notNegative("spec.minReadySeconds", at(spec, "minReadySeconds")),
     ...notNegative("spec.ordinals.start", at(spec, "ordinals", "start")),
-    ...(service === "" ? [] : invalidEach("spec.serviceName", service, checkLabelName(service))),
+    ...optionalName("spec.serviceName", service, checkLabelName),
     ...podsErrors({ ...mapAt(spec), template: completedTemplate(spec) }, "statefulset", "StatefulSet"),
   ];
-}
-
-/** A workload's selector is immutable. */
-export function selectorUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  return unchanged("spec.selector", at(next, "spec", "selector"), at(previous, "spec", "selector"));
 }
 
 const changeableOfSets = [

@@ -1,25 +1,16 @@
 /** The CEL `authorizer` library. */
 import type { Environment } from "@marcbachmann/cel-js";
+import type { Attributes, ResourceAttributes } from "../../access/authorizer.ts";
 
-interface Resource {
-  readonly group: string;
-  readonly resource: string;
-  readonly subresource: string;
-  readonly namespace: string;
-  readonly name: string;
-}
-
-type Wanted =
-  | ({ readonly type: "resource"; readonly verb: string } & Resource)
-  | { readonly type: "path"; readonly verb: string; readonly path: string };
+type Resource = Omit<ResourceAttributes, "type" | "verb">;
 
 /** Authorizes the requesting user, or the given service account. */
 export type AuthorizationQuestion = (
-  wanted: Wanted,
+  wanted: Attributes,
   account: { readonly namespace: string; readonly name: string } | undefined,
 ) => boolean;
 
-type Ask = (wanted: Wanted) => boolean;
+type Ask = (wanted: Attributes) => boolean;
 
 class Decision {
   readonly allowed: boolean;
