@@ -1,5 +1,6 @@
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import type { KubernetesObject, ObjectReference, OwnerReference } from "../types/meta.ts";
+import { timeOf } from "./time.ts";
 
 /** The API version of each kind that this package knows, by kind. The core group has no name. */
 const apiVersions: Readonly<Record<string, string>> = {
@@ -113,4 +114,9 @@ export function controllerReference(owner: KubernetesObject): OwnerReference {
 /** The owner whose controller manages this object. */
 export function controllerOf(object: KubernetesObject): OwnerReference | undefined {
   return object.metadata.ownerReferences?.find(({ controller }) => controller === true);
+}
+
+/** The creation time in milliseconds since the epoch; 0 if there is none. */
+export function createdMs({ metadata }: KubernetesObject): number {
+  return timeOf(metadata.creationTimestamp) ?? 0;
 }

@@ -6,7 +6,7 @@ import { timeOf, timestamp } from "../../helpers/time.ts";
 import { withDefaults } from "../../defaults/with-defaults.ts";
 import type { CronJob, Job } from "../../types/batch.ts";
 import { isJobFinished } from "./job/job.ts";
-import { Plan, type Moment } from "./plan.ts";
+import { type Moment, newIdentity, Plan } from "./plan.ts";
 
 const component = "cronjob-controller";
 const scheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
@@ -61,9 +61,7 @@ function jobAt(cronJob: CronJob, atMs: number, moment: Moment): Job {
     kind: "Job",
     metadata: {
       name: jobName(cronJob, atMs),
-      ...(namespace === undefined ? {} : { namespace }),
-      uid: moment.uid(),
-      creationTimestamp: timestamp(moment.wallMs),
+      ...newIdentity(moment, namespace),
       generation: 1,
       ...(metadata.labels === undefined ? {} : { labels: metadata.labels }),
       annotations: { ...metadata.annotations, [scheduledAnnotation]: timestamp(atMs) },

@@ -1,7 +1,7 @@
 import { isSame } from "../../helpers/canonical.ts";
 import { resolveIntOrPercent } from "../../helpers/int-or-string.ts";
+import { createdMs } from "../../helpers/objects.ts";
 import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
-import { timeOf } from "../../helpers/time.ts";
 import type { ControllerRevision, DaemonSet, DaemonSetStatus } from "../../types/apps.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod, PodSpec, Toleration } from "../../types/pod.ts";
@@ -124,7 +124,6 @@ function nextOfUpdate(
 
 /** All but the oldest of a node's pods of each revision. They come from adoption. */
 function duplicatesAmong(pods: readonly Pod[]): readonly Pod[] {
-  const createdMs = ({ metadata }: Pod): number => timeOf(metadata.creationTimestamp) ?? 0;
   const oldestFirst = pods.filter(isPodActive).toSorted((one, other) => createdMs(one) - createdMs(other));
   const byRevision = Map.groupBy(oldestFirst, ({ metadata }) => metadata.labels?.[revisionLabel]);
   return [...byRevision.values()].flatMap((same) => same.slice(1));
@@ -171,18 +170,14 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
     else pods.push(pod);
   }
   if (set.metadata.deletionTimestamp === undefined) {
+    const tell = (reason: string, message: string): void =>
+      plan.event({ about: set, type: "Normal", reason, message, component });
     const { removed, surged } = nextOfUpdate(set, wanted, hash, plan);
     for (const pod of new Set([...misplaced, ...removed, ...wanted.values().flatMap(duplicatesAmong)])) {
       if (plan.isFull) break;
       if (pod.metadata.deletionTimestamp !== undefined) continue;
       plan.remove(pod);
-      plan.event({
-        about: set,
-        type: "Normal",
-        reason: "SuccessfulDelete",
-        message: `Deleted pod: ${pod.metadata.name}`,
-        component,
-      });
+      tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
     }
     const empty = [...wanted].filter(([, pods]) => pods.length === 0).map(([node]) => node);
     for (const node of [...empty, ...surged]) {
@@ -192,13 +187,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
       const pod = plan.createPod(requested, set, component);
       if (pod === undefined) break;
       wanted.get(node)?.push(pod);
-      plan.event({
-        about: set,
-        type: "Normal",
-        reason: "SuccessfulCreate",
-        message: `Created pod: ${pod.metadata.name}`,
-        component,
-      });
+      tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);
     }
     trimHistory(set, history, new Set(owned.map(({ metadata }) => metadata.labels?.[revisionLabel] ?? "")), plan);
   }

@@ -3,7 +3,6 @@ import { isSame, nameHash } from "../../helpers/canonical.ts";
 import { controllerReference, referenceTo } from "../../helpers/objects.ts";
 import { isPodFinished, isPodReady } from "../../helpers/pods.ts";
 import type { Labels } from "../../helpers/selectors.ts";
-import { timestamp } from "../../helpers/time.ts";
 import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type {
@@ -16,7 +15,7 @@ import type {
   ServicePort,
 } from "../../types/service.ts";
 import { serviceLabel } from "../engine/lookups.ts";
-import { Plan, type Moment } from "./plan.ts";
+import { type Moment, newIdentity, Plan } from "./plan.ts";
 const managerLabel = "endpointslice.kubernetes.io/managed-by";
 const manager = "endpointslice-controller.k8s.io";
 const mirroringManager = "endpointslicemirroring-controller.k8s.io";
@@ -131,9 +130,7 @@ function metadataOf(service: Service, name: string, moment: Moment): ObjectMeta 
   const { namespace, uid } = service.metadata;
   return {
     name,
-    ...(namespace === undefined ? {} : { namespace }),
-    uid: moment.uid(),
-    creationTimestamp: timestamp(moment.wallMs),
+    ...newIdentity(moment, namespace),
     ...(uid === undefined ? {} : { ownerReferences: [controllerReference(service)] }),
   };
 }

@@ -1,12 +1,11 @@
 import { withClaimDefaults } from "../../defaults/volume.ts";
 import { controllerReference, refOf } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
-import { timestamp } from "../../helpers/time.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { claimNameOf } from "../engine/pod-claims.ts";
-import { type Moment, Plan } from "./plan.ts";
+import { type Moment, newIdentity, Plan } from "./plan.ts";
 
 /** Creates a claim for each `ephemeral` volume of a pod. The pod owns it, so the garbage collector deletes it afterwards. */
 export function reconcileEphemeralClaims(pod: Pod, { index }: ClusterView, moment: Moment): Plan {
@@ -21,9 +20,7 @@ export function reconcileEphemeralClaims(pod: Pod, { index }: ClusterView, momen
       kind: "PersistentVolumeClaim",
       metadata: {
         name: claimNameOf(pod, volume) ?? "",
-        ...(namespace === undefined ? {} : { namespace }),
-        uid: moment.uid(),
-        creationTimestamp: timestamp(moment.wallMs),
+        ...newIdentity(moment, namespace),
         ...(labels && { labels }),
         ...(annotations && { annotations }),
         ownerReferences: [controllerReference(pod)],

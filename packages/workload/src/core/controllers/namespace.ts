@@ -3,7 +3,7 @@ import { isSame } from "../../helpers/canonical.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { ConfigMap, Namespace, ServiceAccount } from "../../types/core.ts";
 import type { Condition, KubernetesObject } from "../../types/meta.ts";
-import { Plan, type Moment } from "./plan.ts";
+import { type Moment, newIdentity, Plan } from "./plan.ts";
 
 /** Keeps a namespace until it is empty. */
 const contentFinalizer = "kubernetes";
@@ -139,11 +139,7 @@ export function reconcileNamespace(view: NamespaceView, moment: Moment): Plan {
     terminate(view, plan);
     return plan;
   }
-  const metadata = {
-    namespace: namespace.metadata.name,
-    uid: moment.uid(),
-    creationTimestamp: timestamp(moment.wallMs),
-  };
+  const metadata = newIdentity(moment, namespace.metadata.name);
   const account: ServiceAccount = {
     apiVersion: "v1",
     kind: "ServiceAccount",

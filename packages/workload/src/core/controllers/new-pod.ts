@@ -1,10 +1,9 @@
 import { withDefaults } from "../../defaults/with-defaults.ts";
 import { controllerReference } from "../../helpers/objects.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
-import { timestamp } from "../../helpers/time.ts";
 import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod, PodTemplateSpec } from "../../types/pod.ts";
-import type { Moment } from "./plan.ts";
+import { type Moment, newIdentity } from "./plan.ts";
 
 /** A new pod with its defaults, its service account and the phase `Pending`. */
 export function pendingPod(pod: Pod): Pod {
@@ -31,9 +30,7 @@ export function podFromTemplate(
     metadata: {
       name: `${generateName}${moment.suffix()}`,
       generateName,
-      ...(namespace === undefined ? {} : { namespace }),
-      uid: moment.uid(),
-      creationTimestamp: timestamp(moment.wallMs),
+      ...newIdentity(moment, namespace),
       ...(labels === undefined ? {} : { labels }),
       ...(annotations === undefined ? {} : { annotations }),
       ...(finalizers === undefined ? {} : { finalizers }),

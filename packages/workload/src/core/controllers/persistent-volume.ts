@@ -9,7 +9,6 @@ import {
   storageClassRef,
 } from "../../contract/local-volume.ts";
 import { isSame } from "../../helpers/canonical.ts";
-import { timestamp } from "../../helpers/time.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { claimsByVolume, nameKey, volumesByClaim } from "../engine/lookups.ts";
@@ -17,7 +16,7 @@ import { type IndexChange, type Indexed, usable } from "../engine/object-index.t
 import type { Controller, Task } from "../engine/tasks.ts";
 import { bindVolume, isReservedFor, satisfies, volumeFor } from "../scheduler/volumes.ts";
 import { withoutFinalizer } from "./lifecycle.ts";
-import { Plan } from "./plan.ts";
+import { newIdentity, Plan } from "./plan.ts";
 
 /** Keeps a volume while it is bound. */
 const protection = "kubernetes.io/pv-protection";
@@ -32,8 +31,7 @@ function publishLocalClass(claim: PersistentVolumeClaim, { index }: ClusterView,
     kind: "StorageClass",
     metadata: {
       name: localClass,
-      uid: plan.moment.uid(),
-      creationTimestamp: timestamp(plan.moment.wallMs),
+      ...newIdentity(plan.moment),
       annotations: { "storageclass.kubernetes.io/is-default-class": String(isOnly) },
     },
     provisioner: localProvisioner,

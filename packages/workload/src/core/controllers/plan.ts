@@ -1,10 +1,11 @@
 import type { EventRecord } from "../../events/event-record.ts";
 import type { Revision } from "@revoada/fabric";
 import type { NodeSession, PodClaim } from "../../contract/session.ts";
+import { timestamp } from "../../helpers/time.ts";
 import type { Known } from "../engine/cluster-view.ts";
 import type { ObjectIndex } from "../engine/object-index.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
-import type { KubernetesObject } from "../../types/meta.ts";
+import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { admitPod, type ObjectLister } from "../admission/admit-pod.ts";
 import { limitRangeRefusal } from "../admission/limit-range.ts";
@@ -32,6 +33,12 @@ export interface Moment {
   readonly list?: ObjectLister;
   /** Finds the pods that count towards their owner's limit. */
   readonly dependents?: Pick<ObjectIndex, "countOwnedBy" | "ownedBy">;
+}
+
+/** The metadata that an API server gives a new object. */
+export function newIdentity(moment: Moment, namespace?: string): Omit<ObjectMeta, "name"> {
+  const scope = namespace === undefined ? {} : { namespace };
+  return { ...scope, uid: moment.uid(), creationTimestamp: timestamp(moment.wallMs) };
 }
 
 const admissionRetryMs = 10_000;

@@ -1,3 +1,4 @@
+import { createdMs } from "../../helpers/objects.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { conditionOf, withCondition } from "../../helpers/conditions.ts";
 import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
@@ -52,7 +53,6 @@ function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
 }
 
 function deleteOldEvictedPods(pods: readonly Pod[], plan: Plan): void {
-  const createdMs = ({ metadata }: Pod): number => timeOf(metadata.creationTimestamp) ?? 0;
   const evicted = pods.filter(
     (pod) => ["Evicted", "NodePorts"].includes(pod.status?.reason ?? "") && isPodFinished(pod),
   );

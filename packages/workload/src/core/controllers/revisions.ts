@@ -1,10 +1,9 @@
 import { canonicalText, nameHash } from "../../helpers/canonical.ts";
 import { controllerReference } from "../../helpers/objects.ts";
-import { timestamp } from "../../helpers/time.ts";
 import type { ControllerRevision, DaemonSet, StatefulSet } from "../../types/apps.ts";
 import type { PodTemplateSpec } from "../../types/pod.ts";
 import { withTemplateDefaults } from "../../defaults/pod.ts";
-import type { Plan } from "./plan.ts";
+import { newIdentity, type Plan } from "./plan.ts";
 
 /** The label that says which template a pod was made from. */
 export const revisionLabel = "controller-revision-hash";
@@ -58,9 +57,7 @@ export function revisionHistory(
     kind: "ControllerRevision",
     metadata: {
       name: `${namePrefix}-${hash}`,
-      ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
-      uid: plan.moment.uid(),
-      creationTimestamp: timestamp(plan.moment.wallMs),
+      ...newIdentity(plan.moment, metadata.namespace),
       labels: { ...template.metadata?.labels, [revisionLabel]: hash },
       ownerReferences: [controllerReference(owner)],
     },

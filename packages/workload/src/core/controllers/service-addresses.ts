@@ -25,7 +25,7 @@ import {
 import { type IndexChange, type Indexed, kindKey, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
 import { conflictCondition, hasIngress, isLoadBalancer, portsOf } from "./load-balancer.ts";
-import { Plan } from "./plan.ts";
+import { newIdentity, Plan } from "./plan.ts";
 import {
   exposureConflicts,
   internalAddressOf,
@@ -91,7 +91,7 @@ function withClusterIp(service: Service, reserved: readonly IpAddress[], view: C
   const holder = view.index.get({ group, kind: "IPAddress", name: clusterIP })?.object;
   const { name, namespace = "default" } = service.metadata;
   if (holder === undefined) {
-    const metadata = { name: clusterIP, uid: plan.moment.uid(), creationTimestamp: timestamp(plan.moment.wallMs) };
+    const metadata = { name: clusterIP, ...newIdentity(plan.moment) };
     const spec = { parentRef: { group: "", resource: "services", namespace, name } };
     plan.put({ apiVersion: `${group}/v1`, kind: "IPAddress", metadata, spec } as IpAddress);
   } else if (!reserved.includes(holder)) {

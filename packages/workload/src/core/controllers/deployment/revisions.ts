@@ -1,11 +1,10 @@
 import { canonicalText, nameHash } from "../../../helpers/canonical.ts";
-import { controllerReference } from "../../../helpers/objects.ts";
-import { timestamp } from "../../../helpers/time.ts";
+import { controllerReference, createdMs } from "../../../helpers/objects.ts";
 import { withTemplateDefaults } from "../../../defaults/pod.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { PodTemplateSpec } from "../../../types/pod.ts";
-import type { Moment } from "../plan.ts";
-import { createdMs, updateLimitsOf, templateHashLabel } from "./state.ts";
+import { type Moment, newIdentity } from "../plan.ts";
+import { updateLimitsOf, templateHashLabel } from "./state.ts";
 
 /** Annotations that `kubectl rollout` reads. */
 export const revisionAnnotation = "deployment.kubernetes.io/revision";
@@ -102,9 +101,7 @@ export function newReplicaSet(
     kind: "ReplicaSet",
     metadata: {
       name: `${metadata.name}-${hash}`,
-      ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
-      uid: moment.uid(),
-      creationTimestamp: timestamp(moment.wallMs),
+      ...newIdentity(moment, metadata.namespace),
       generation: 1,
       labels,
       annotations: { ...currentAnnotations(deployment, undefined, others), ...scaleAnnotations(deployment) },

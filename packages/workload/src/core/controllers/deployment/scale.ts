@@ -1,6 +1,7 @@
+import { createdMs } from "../../../helpers/objects.ts";
 import type { Deployment } from "../../../types/apps.ts";
 import { desiredAnnotation } from "./revisions.ts";
-import { createdMs, updateLimitsOf, sum, type Release } from "./state.ts";
+import { updateLimitsOf, sum, type Release } from "./state.ts";
 
 /** The desired replicas of each ReplicaSet. Unchanged ones may be omitted. */
 export type Sizes = ReadonlyMap<Release, number>;

@@ -1,6 +1,5 @@
 import { availableFromMs, isPodActive, isPodReady } from "../../../helpers/pods.ts";
 import { resolveIntOrPercent } from "../../../helpers/int-or-string.ts";
-import { timeOf } from "../../../helpers/time.ts";
 import { singletonAnnotation } from "../../../contract/pod-marks.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Pod } from "../../../types/pod.ts";
@@ -44,10 +43,6 @@ export function sum(
   what: "wanted" | "active" | "ready" | "available" | "terminating",
 ): number {
   return releases.reduce((total, release) => total + release[what], 0);
-}
-
-export function createdMs({ metadata }: ReplicaSet): number {
-  return timeOf(metadata.creationTimestamp) ?? 0;
 }
 
 /** The resolved `maxSurge` and `maxUnavailable`. */

@@ -1,5 +1,6 @@
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, isConditionTrue, withCondition } from "../../../helpers/conditions.ts";
+import { createdMs } from "../../../helpers/objects.ts";
 import { isPodActive, isPodFinished, isPodReady } from "../../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Job, JobStatus } from "../../../types/batch.ts";
@@ -27,7 +28,7 @@ export function isJobFinished({ status }: Job): boolean {
 function endOf(pod: Pod): number {
   const ends = (pod.status?.containerStatuses ?? []).map(({ state }) => timeOf(state?.terminated?.finishedAt) ?? 0);
   const end = Math.max(0, ...ends);
-  return end > 0 ? end : (timeOf(pod.metadata.creationTimestamp) ?? 0);
+  return end > 0 ? end : createdMs(pod);
 }
 
 /** The end of the back-off for the failures since the last success. */

@@ -1,5 +1,5 @@
 import { withCondition } from "../../../helpers/conditions.ts";
-import { controllerOf } from "../../../helpers/objects.ts";
+import { controllerOf, createdMs } from "../../../helpers/objects.ts";
 import { isPodActive } from "../../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Node, Taint } from "../../../types/core.ts";
@@ -24,7 +24,7 @@ function isStranded(pod: Pod, notReady: Taint): boolean {
     ![undefined, "DaemonSet"].includes(controllerOf(pod)?.kind) &&
     !isSingletonPod(pod) &&
     !tolerates(pod.spec.tolerations, notReady) &&
-    (timeOf(pod.metadata.creationTimestamp) ?? 0) <= (timeOf(notReady.timeAdded) ?? 0)
+    createdMs(pod) <= (timeOf(notReady.timeAdded) ?? 0)
   );
 }
 
@@ -51,7 +51,7 @@ export function reconcileTaints(node: Node, pods: Iterable<{ readonly object: un
       ? (timeOf(notReady.timeAdded) ?? 0) + 1_000
       : Math.min(...taints.map((taint) => toleratedUntilMs(pod, taint, moment.wallMs)));
     // A template with `nodeName` would otherwise be created and evicted in a tight loop.
-    const evictAtMs = Math.max(untilMs, (timeOf(pod.metadata.creationTimestamp) ?? 0) + 2_000);
+    const evictAtMs = Math.max(untilMs, createdMs(pod) + 2_000);
     plan.again(evictAtMs);
     if (evictAtMs > moment.wallMs) continue;
     // The agent may be unable to confirm the deletion.

@@ -1,12 +1,11 @@
 import { withClaimDefaults } from "../../../defaults/volume.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { controllerReference } from "../../../helpers/objects.ts";
-import { timestamp } from "../../../helpers/time.ts";
 import type { StatefulSet } from "../../../types/apps.ts";
 import type { OwnerReference } from "../../../types/meta.ts";
 import type { Pod } from "../../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../../types/volume.ts";
-import type { Moment } from "../plan.ts";
+import { type Moment, newIdentity } from "../plan.ts";
 
 /** The name of the claim that a pod has for one of the set's templates. */
 export function claimName(template: string, podName: string): string {
@@ -24,9 +23,7 @@ export function newClaims(set: StatefulSet, podName: string, moment: Moment): re
       metadata: {
         ...template.metadata,
         name: claimName(template.metadata.name, podName),
-        ...(namespace === undefined ? {} : { namespace }),
-        uid: moment.uid(),
-        creationTimestamp: timestamp(moment.wallMs),
+        ...newIdentity(moment, namespace),
         labels: { ...template.metadata.labels, ...set.spec.selector.matchLabels },
       },
     });
