@@ -13,7 +13,7 @@ export class PeerProcess implements AsyncDisposable {
   protected child: ChildProcess | undefined;
   #ended: Promise<unknown> = Promise.resolve();
 
-  protected spawn(program: string, args: readonly string[], options: SpawnOptions = {}): ChildProcess {
+  spawn(program: string, args: readonly string[], options: SpawnOptions = {}): ChildProcess {
     const child = spawn(program, args, { stdio: "ignore", ...options });
     const ended = new Promise((resolve) => child.once("exit", resolve).on("error", resolve));
     this.#ended = child.pid === undefined ? ended : ended.then(noteProcess(child.pid));

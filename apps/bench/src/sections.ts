@@ -53,6 +53,10 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("k8s-writes", () => import("./k8s/writes.ts")),
     ...table("k8s-upstream", () => import("./k8s/upstream.ts")),
   },
+  scale: {
+    ...table("scale-30", async () => (await import("./scale/suite.ts")).withWorkers(30)),
+    ...table("scale-300", async () => (await import("./scale/suite.ts")).withWorkers(300)),
+  },
   groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
   snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
   losses: {

@@ -17,13 +17,22 @@ export class Daemons implements AsyncDisposable {
   readonly fleet: Fleet;
   #connectedPid: number | undefined;
 
-  constructor(directory: string, flags: readonly string[] | ((index: number) => readonly string[]) = []) {
+  constructor(
+    directory: string,
+    flags: readonly string[] | ((index: number) => readonly string[]) = [],
+    strategy = "homelab",
+  ) {
     // A fleet shares a compile cache, which an installed daemon does not have.
     const environment = { NODE_DISABLE_COMPILE_CACHE: "1" };
     // Not detached: Linux schedules by session, and etcd's members share this one.
     const host = { program: [process.execPath, compiledMain], detached: false, environment };
     const flagsOf = typeof flags === "function" ? flags : () => flags;
-    this.fleet = new Fleet({ directory, size, hostOf: (index) => ({ ...host, extraArguments: flagsOf(index) }) });
+    this.fleet = new Fleet({
+      directory,
+      size,
+      strategy,
+      hostOf: (index) => ({ ...host, extraArguments: flagsOf(index) }),
+    });
     for (const daemon of this.fleet.daemons) noteEnding(() => daemon.signal("SIGKILL"));
   }
 

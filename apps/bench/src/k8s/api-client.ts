@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
+import { createInterface } from "node:readline";
 
 /** A minimal Kubernetes client over keep-alive connections. */
 export class ApiClient implements Disposable {
@@ -35,6 +36,19 @@ export class ApiClient implements Disposable {
   async call(method: string, path: string, body?: Buffer): Promise<void> {
     const response = await this.open(method, path, body);
     await new Promise((resolve, reject) => response.on("end", resolve).on("error", reject).resume());
+  }
+
+  send(method: string, path: string, object: object): Promise<void> {
+    return this.call(method, path, Buffer.from(JSON.stringify(object)));
+  }
+
+  /** The events of a watch, until the server ends it. */
+  async *watch<Type>(path: string): AsyncGenerator<{ readonly type: string; readonly object: Type }> {
+    for await (const line of createInterface(await this.open("GET", path))) {
+      const event = JSON.parse(line) as { type: string; object: Type };
+      if (event.type === "ERROR") throw new Error(`the watch of ${path} failed: ${line}`);
+      yield event;
+    }
   }
 
   [Symbol.dispose](): void {

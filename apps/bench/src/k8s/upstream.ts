@@ -8,7 +8,7 @@ import type { Scope } from "../scope.ts";
 import { figure, markdownTable, mebibytes, ratio, ratioOfRounds } from "../table.ts";
 import { type Member, type Program, takeTurns } from "../turns.ts";
 import { ApiClient } from "./api-client.ts";
-import { KubeApiServer, kubeApiServerVersion } from "./kube-apiserver.ts";
+import { KubeApiServer, kubernetesVersion } from "./kube-apiserver.ts";
 
 interface Server {
   readonly name: string;
@@ -54,7 +54,7 @@ async function startServers(stack: AsyncDisposableStack): Promise<readonly Serve
 }
 
 export async function measure({ quick, etcd, say }: Scope): Promise<string> {
-  const version = kubeApiServerVersion();
+  const version = kubernetesVersion(theirs);
   if (version === undefined || etcd === undefined)
     return "Not measured: `kube-apiserver` or `etcd` is not on the path.";
   await using stack = new AsyncDisposableStack();

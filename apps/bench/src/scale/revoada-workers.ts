@@ -1,0 +1,157 @@
+/** Hundreds of workers in one process. Each has the product's key, transport, gossip, remote catalog, session and agent, and runs nothing. */
+import { join } from "node:path";
+import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
+import { remoteCatalog } from "@revoada/catalog";
+import { joinCluster } from "@revoada/formation";
+import {
+  type Attestor,
+  type FabricStrategy,
+  type Membership,
+  type NodeId,
+  objectCatalog,
+  privateCatalog,
+  silentLogger,
+  type StoreId,
+  type Transport,
+} from "@revoada/fabric";
+import { memoryNetwork } from "@revoada/fabric/memory";
+import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { gossipMembership, type SeedHint } from "@revoada/membership-gossip";
+import { until } from "@revoada/node/unstable/fleet";
+import { tlsTransport } from "@revoada/transport-tls";
+import { Informer, workloadKeys } from "@revoada/workload";
+import { nodeAgent } from "@revoada/workload/agent";
+import { recordingRuntime } from "../workloads/recording-runtime.ts";
+import { capacity, inParallel, workerAt } from "./cluster.ts";
+
+interface Settings {
+  readonly token: string;
+  readonly masters: readonly SeedHint[];
+  readonly version: string;
+  readonly directory: string;
+  readonly strategy: FabricStrategy;
+}
+
+const [clock, random] = [systemClock(), systemRandom()];
+const network = memoryNetwork({ clock, random });
+const codec = storedObjectCodec(defaultFormats());
+const stacks = new Map<string, AsyncDisposableStack>();
+const memberships: Membership[] = [];
+
+/** The workers that notice a closed connection. Each signs a verdict, and hundreds of verdicts at once would stall the thread. */
+const witnesses = 10;
+
+/** What the pod network of a node follows. */
+const networkKinds = [
+  ...["Node", "Service", "Endpoints"].map((kind) => ({ group: "", kind })),
+  { group: "discovery.k8s.io", kind: "EndpointSlice" },
+];
+
+/** Believes the chain. Each worker would verify the admissions of all before it. */
+function credulous(attestor: Attestor): Attestor {
+  const follower = { advance() {}, sealedFormation: () => ({ nodes: new Set([attestor.identity.id]) }) };
+  return { ...attestor, follow: () => follower as never };
+}
+
+/** Reaches the masters over TLS, and other workers in memory: they would need tens of thousands of connections. */
+function gossipTransport(tls: Transport, memory: Transport, masters: readonly NodeId[]): Transport {
+  const to = (peer: NodeId): Transport => (masters.includes(peer) ? tls : memory);
+  const onBoth = (subscribe: (transport: Transport) => () => void) => {
+    const withdrawals = [tls, memory].map(subscribe);
+    return () => withdrawals.forEach((withdraw) => withdraw());
+  };
+  const isWitness = memberships.length < witnesses;
+  const used: Partial<Transport> = {
+    localId: tls.localId,
+    request: (peer, ...rest) => to(peer).request(peer, ...rest),
+    send: (peer, ...rest) => to(peer).send(peer, ...rest),
+    probe: (peer, ...rest) => to(peer).probe(peer, ...rest),
+    setAddresses: (peer, addresses) => masters.includes(peer) && tls.setAddresses(peer, addresses),
+    handle: (protocol, handler) => onBoth((one) => one.handle(protocol, handler)),
+    onEvent: (listener) => onBoth((one) => one.onEvent((event) => isWitness && listener(event))),
+    statistics: () => [...tls.statistics(), ...memory.statistics()],
+  };
+  return used as Transport;
+}
+
+/** By the first worker's view, since each view costs as much as there are members. */
+function leaderFirst(masters: readonly NodeId[]): readonly NodeId[] {
+  const termOf = (id: NodeId): number => {
+    const member = memberships[0]?.view().members.get(id);
+    return member?.status === "alive" ? Number(member.keys.get("leads") ?? "") : -1;
+  };
+  return masters.toSorted((one, other) => termOf(other) - termOf(one));
+}
+
+/** Starts a worker in three steps: admission, gossip, agent. */
+async function* startWorker(index: number, settings: Settings): AsyncGenerator<void> {
+  const { name, zone } = workerAt(index);
+  const { version, strategy, masters: seeds } = settings;
+  const stack = new AsyncDisposableStack();
+  stacks.set(name, stack);
+  const privateKey = random.bytes(32);
+  const identity = identityFromSeed(privateKey);
+  const attestor = credulous(blake3Attestor(identity));
+  const token = attestor.decodeToken(settings.token);
+  const transport = stack.use(
+    tlsTransport({ privateKey, listen: ["127.0.0.1:0"], admission: () => true, clock, random }),
+  );
+  const memory = stack.use(network.transport(identity.id));
+  await Promise.all([transport.start(), memory.start()]);
+  const [addresses, storeId] = [transport.listening(), identity.id.slice(0, 32) as StoreId];
+  const asked = seeds[index % seeds.length] as SeedHint;
+  const request = { attestor, transport, name, storeId, generation: 1, zone, version, addresses };
+  await until(`the admission of ${name}`, 60_000, () =>
+    joinCluster({ ...request, token: { ...token, voters: [asked.id], addresses: asked.addresses } }),
+  );
+  yield;
+  for (const seed of seeds) transport.setAddresses(seed.id, seed.addresses);
+  const membership = gossipMembership({
+    ...{ identity, clock, random },
+    strategy: strategy.membership,
+    seeds:
+      index < witnesses
+        ? seeds
+        : memberships.slice(0, witnesses).map((one) => ({ id: one.view().self, addresses: [] })),
+    verifier: { verify: () => true },
+    transport: gossipTransport(transport, memory, token.voters),
+    clusterId: token.clusterId,
+    // Counts as a restart, in case the masters have given up waiting for it.
+    generation: 2,
+    addresses: () => addresses,
+    // Without the last two, the masters would hold back features that an old release lacks.
+    keys: { name, zone, version, store: storeId, commands: "255", "store-format": "255" },
+  });
+  stack.defer(() => membership.shutdown());
+  memberships.push(membership);
+  await membership.start();
+  yield;
+  const catalog = stack.use(remoteCatalog({ transport, replicas: () => leaderFirst(token.voters) }));
+  const objects = objectCatalog(catalog, codec);
+  const { signal } = stack.adopt(new AbortController(), (controller) => controller.abort());
+  await new Informer({ objects, clock, signal, logger: silentLogger }, networkKinds).synced();
+  const agent = nodeAgent({
+    ...{ objects, capacity },
+    node: { id: identity.id, name, address: "127.0.0.1" },
+    runtimes: [recordingRuntime([], "cri")],
+    directory: join(settings.directory, name),
+    session: { keys: privateCatalog(catalog, workloadKeys), leases: catalog.leases, strategy: () => strategy.sessions },
+  });
+  stack.use(agent);
+}
+
+export async function start(count: number, settings: Settings): Promise<void> {
+  // In step, because a busy master admits few nodes a second from one address.
+  const workers = Array.from({ length: count }, (_, index) => startWorker(index, settings));
+  const step = (): Promise<void> => inParallel(count, async (index) => void (await workers[index]?.next()));
+  await step();
+  await step();
+  const isComplete = (one: Membership): boolean => one.view().members.size === count + settings.masters.length;
+  for (const one of memberships) await until("gossip to spread", 120_000, async () => isComplete(one) || undefined);
+  await step();
+}
+
+export async function kill(name: string): Promise<void> {
+  await stacks.get(name)?.disposeAsync();
+}

@@ -1,0 +1,55 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { prescribedDatacenter } from "@revoada/fabric";
+import { until } from "@revoada/node/unstable/fleet";
+import { Daemons } from "../faces/daemons.ts";
+import { ApiClient } from "../k8s/api-client.ts";
+import { TemporaryDirectory } from "../leftovers.ts";
+import { Worker } from "../processes.ts";
+import type { Cluster } from "./cluster.ts";
+import type * as Workers from "./revoada-workers.ts";
+
+const datacenter = prescribedDatacenter();
+
+/** Gossip is slower than in `datacenter`, because one thread carries that of all workers. A session lasts as long as a kubelet's lease. */
+const strategy = {
+  ...datacenter,
+  name: "scale",
+  consensus: { ...datacenter.consensus, quorumSize: 3 },
+  membership: {
+    ...datacenter.membership,
+    gossipCadenceMs: 4_000,
+    failureDetectorTimeoutMs: 16_000,
+    suspicionMs: 40_000,
+  },
+  reconciliationCadenceMs: 20_000,
+  sessions: { ttlMs: 40_000 },
+};
+
+/** Three daemons that serve the Kubernetes API, and workers that join them with a worker token. */
+export async function startRevoada(count: number, stack: AsyncDisposableStack): Promise<Cluster> {
+  const directory = stack.use(new TemporaryDirectory("scale")).path;
+  const strategyFile = join(directory, "strategy.json");
+  writeFileSync(strategyFile, JSON.stringify(strategy));
+  const daemons = stack.use(new Daemons(directory, ["--face", "kubernetes?listen=127.0.0.1:0"], strategyFile));
+  const { fleet } = daemons;
+  await daemons.form();
+  const token = await fleet.founder.ask((node) => node.createToken({ role: "worker", uses: count }));
+  const workers = stack.use(new Worker<typeof Workers>(new URL("./revoada-workers.ts", import.meta.url)));
+  const { version, members } = await fleet.founder.status();
+  const masters = members.map(({ id, addresses }) => ({ id, addresses }));
+  await workers.call("start", count, { token, masters, version, directory, strategy });
+  await fleet.whole({ alive: fleet.daemons.length + count });
+  const holder = await until("a holder of the controllers", 60_000, async () => {
+    const { duties } = await fleet.founder.status();
+    return fleet.daemons.find(({ id }) => duties.some(({ duty, nodes }) => duty === "workloads" && nodes[0] === id));
+  });
+  const survivor = fleet.daemons.find((daemon) => daemon !== holder) ?? holder;
+  return {
+    api: stack.use(new ApiClient(await until("the API", 60_000, () => survivor.ask((node) => node.kubeconfig())))),
+    controlPlane: await daemons.members(),
+    workers,
+    loseWorker: (name) => workers.call("kill", name),
+    killControllers: () => holder.kill(),
+  };
+}
