@@ -16,14 +16,11 @@ import {
   InvalidObjects,
   isDecodable,
   isPodFinished,
-  type KubernetesObject,
   objectOf,
   type Pod,
-  refOf,
   timestamp,
   usableObject,
   uuidOf,
-  valueOf,
   WorkQueue,
 } from "@revoada/workload";
 import type { Options } from "./config/ini.ts";
@@ -39,6 +36,8 @@ import {
   processRef,
   type Program,
   programRef,
+  put,
+  remove,
   storedGroup,
   storedProcess,
 } from "./objects.ts";
@@ -195,12 +194,4 @@ function recordError({ status, ...program }: Program, error: string | undefined)
 function putStatus(process: Process, status: Process["status"]): ObjectWrite[] {
   const updated: Process = { ...process, status };
   return isDeepStrictEqual(status, process.status) ? [] : [put(updated)];
-}
-
-function put(object: KubernetesObject): ObjectWrite {
-  return { type: "put", ref: refOf(object), value: valueOf(object) };
-}
-
-function remove(object: KubernetesObject): ObjectWrite {
-  return { type: "delete", ref: refOf(object) };
 }

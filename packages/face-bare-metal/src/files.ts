@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import { basename } from "node:path";
-import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
+import type { CatalogObject, ListedKind as FaceKind, ObjectValue, ResourceRef, ResourceReview } from "@revoada/fabric";
 import { type Environment, groupsOfConfig } from "./config/config-file.ts";
 import { groupNames, groupsOfProcfile } from "./config/procfile.ts";
 import { warningsOfGroup } from "./config/warnings.ts";
@@ -32,21 +32,13 @@ export function warningsOf(program: Program): string[] {
 }
 
 /** Why the controller will refuse a Program that was written by hand, or else its warnings. */
-export function reviewProgram(
-  ref: ResourceRef,
-  value: ObjectValue,
-): { readonly error?: string; readonly warnings: readonly string[] } {
+export function reviewProgram(ref: ResourceRef, value: ObjectValue): ResourceReview {
   const group = storedGroup({ ref, value } as CatalogObject);
   return typeof group === "string" ? { error: group, warnings: [] } : { warnings: warningsOfGroup(group) };
 }
 
 /** How `revoada get` lists a kind. */
-export interface ListedKind {
-  readonly group: string;
-  readonly kind: string;
-  readonly plural: string;
-  readonly shortNames: readonly string[];
-  readonly isNamespaced: boolean;
+export interface ListedKind extends FaceKind {
   readonly columns: readonly { readonly name: string; cell(object: object): string }[];
 }
 

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { appendFile, open, writeFile } from "node:fs/promises";
-import { Notifier } from "@revoada/fabric/util";
-import { load, save } from "./process/saved.ts";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
+import { KeyedMutex, Notifier } from "@revoada/fabric/util";
 
 const chunkBytes = 64 * 1024;
 
@@ -19,7 +19,7 @@ export class LogFile implements Log {
   readonly #path: string;
   readonly #maxBytes: number;
   readonly #grown = new Notifier();
-  #writes: Promise<unknown> = Promise.resolve();
+  readonly #mutex = new KeyedMutex();
   #size: number;
   #dropped: number;
 
@@ -27,7 +27,7 @@ export class LogFile implements Log {
     this.#path = path;
     this.#maxBytes = maxBytes;
     this.#size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-    this.#dropped = load<number>(`${path}.dropped`) ?? 0;
+    this.#dropped = readJsonFile<number>(`${path}.dropped`) ?? 0;
   }
 
   /** All bytes ever appended, including those that were cleared. */
@@ -36,7 +36,7 @@ export class LogFile implements Log {
   }
 
   append(bytes: Uint8Array): Promise<void> {
-    return this.#inOrder(async () => {
+    return this.#mutex.run(this.#path, async () => {
       if (this.#size >= this.#maxBytes) await this.#truncate();
       await appendFile(this.#path, bytes, { mode: 0o600 });
       this.#size += bytes.length;
@@ -45,11 +45,11 @@ export class LogFile implements Log {
   }
 
   clear(): Promise<void> {
-    return this.#inOrder(() => this.#truncate());
+    return this.#mutex.run(this.#path, () => this.#truncate());
   }
 
   size(): Promise<number> {
-    return this.#inOrder(async () => this.#size);
+    return this.#mutex.run(this.#path, async () => this.#size);
   }
 
   async *read(offset: number, length: number): AsyncGenerator<Uint8Array> {
@@ -71,12 +71,6 @@ export class LogFile implements Log {
   async #truncate(): Promise<void> {
     await writeFile(this.#path, "", { mode: 0o600 });
     [this.#dropped, this.#size] = [this.totalBytes, 0];
-    save(`${this.#path}.dropped`, this.#dropped);
-  }
-
-  #inOrder<T>(operation: () => Promise<T>): Promise<T> {
-    const result = this.#writes.then(operation);
-    this.#writes = result.catch(() => undefined);
-    return result;
+    replaceFile(`${this.#path}.dropped`, JSON.stringify(this.#dropped), 0o600);
   }
 }

@@ -1,15 +1,17 @@
 /** The catalog objects of this face. A Program has one Process for each of its processes, and a Process has one Pod. */
 import { hash } from "node:crypto";
-import type { CatalogObject, ResourceRef } from "@revoada/fabric";
+import type { CatalogObject, ObjectWrite, ResourceRef } from "@revoada/fabric";
 import {
   type InvalidObjects,
   isDecodable,
   type KubernetesObject,
   objectOf,
   type Pod,
+  refOf,
   shapeFault,
   shapes,
   storedFault,
+  valueOf,
 } from "@revoada/workload";
 import { OptionError, type Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
@@ -87,6 +89,14 @@ function objectName(name: string): string {
 
 export function programOf(spec: ProcessGroup): Program {
   return { apiVersion, kind: "Program", metadata: { name: objectName(spec.name) }, spec };
+}
+
+export function put(object: KubernetesObject): ObjectWrite {
+  return { type: "put", ref: refOf(object), value: valueOf(object) };
+}
+
+export function remove(object: KubernetesObject): ObjectWrite {
+  return { type: "delete", ref: refOf(object) };
 }
 
 /** Validates the `spec` of a Program, which may be hand-written. Throws an {@link OptionError}. */

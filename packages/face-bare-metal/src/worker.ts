@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
 import {
   controllerOf,
   type FaceWorker,
@@ -29,7 +30,6 @@ import type { WorkerCall } from "./process/calls.ts";
 import { commandError, programSpec } from "./process/command.ts";
 import { type ProcessHost, ProcessMachine } from "./process/machine.ts";
 import { ProcessOutput } from "./process/output.ts";
-import { load, save } from "./process/saved.ts";
 import type { ProcessReport, ProcessSpec } from "./process/state.ts";
 
 /** Creates the worker for the pod of a Process. */
@@ -64,11 +64,8 @@ class ProcessWorker implements FaceWorker {
     this.#context = context;
     this.#config = config;
     this.#output = new ProcessOutput(context, config);
-    this.#machine = new ProcessMachine(
-      host,
-      spec,
-      load<ProcessReport>(reportPath) ?? reportOf(context.pod()) ?? previous,
-    );
+    const saved = readJsonFile<ProcessReport>(reportPath);
+    this.#machine = new ProcessMachine(host, spec, saved ?? reportOf(context.pod()) ?? previous);
     const run = this.#latestRun();
     if (run !== undefined) this.#copying = this.#copyOutput(run);
   }
@@ -143,7 +140,7 @@ class ProcessWorker implements FaceWorker {
   #publish(path: string, report: ProcessReport): void {
     this.#context.report();
     try {
-      save(path, report);
+      replaceFile(path, JSON.stringify(report), 0o600);
     } catch (error) {
       this.#context.logger.warn("failed to save the process state", { error });
     }

@@ -1,10 +1,9 @@
-import { renameSync, writeFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { isFabricError, PodRuntimeError, type RunContainer, type RunStartOptions } from "@revoada/fabric";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
 import { credentialsFor, formatImage, type ImageReference, parseImage } from "./core/image-reference.ts";
 import type { Image } from "./core/messages.ts";
 import type { CriClient } from "./cri/client.ts";
-import { readIfPresent } from "./watchdog/cgroup.ts";
 
 /** The registry name of images that were pushed to the cluster. */
 const clusterRegistry = "revoada.internal";
@@ -30,16 +29,6 @@ interface Ledger {
   readonly lastUsedMs: Record<string, number>;
 }
 
-function readLedger(path: string): Ledger {
-  const empty = { sources: {}, lastUsedMs: {} };
-  try {
-    return { ...empty, ...(JSON.parse(readIfPresent(path)) as Partial<Ledger>) };
-  } catch {
-    // Losing it costs another pull at worst.
-    return empty;
-  }
-}
-
 /** Pulls images according to their pull policy, and deletes those that are no longer used. */
 export class Images {
   readonly #client: CriClient;
@@ -51,7 +40,8 @@ export class Images {
     this.#client = client;
     this.#path = ledgerPath;
     this.#mirror = mirror;
-    this.#ledger = readLedger(ledgerPath);
+    // Losing it costs another pull at worst.
+    this.#ledger = { sources: {}, lastUsedMs: {}, ...readJsonFile<Partial<Ledger>>(ledgerPath) };
   }
 
   async ensure(name: string, container: RunContainer, { signal, onEvent }: RunStartOptions): Promise<Image> {
@@ -152,7 +142,6 @@ export class Images {
   }
 
   #save(): void {
-    writeFileSync(`${this.#path}.new`, JSON.stringify(this.#ledger));
-    renameSync(`${this.#path}.new`, this.#path);
+    replaceFile(this.#path, JSON.stringify(this.#ledger));
   }
 }

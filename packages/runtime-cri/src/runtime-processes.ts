@@ -1,12 +1,7 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { readIfPresent } from "./watchdog/cgroup.ts";
 
-function nameOf(pid: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, "latin1").trim();
-  } catch {
-    return "";
-  }
-}
+const nameOf = (pid: string): string => readIfPresent(`/proc/${pid}/comm`).trim();
 
 /** The daemons of container runtimes on this machine. Node cannot ask a Unix socket for its peer. */
 export class RuntimeProcesses {

@@ -2,6 +2,7 @@ import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { HeldPod, RunPod, RunSpec, RunStartOptions, RunStatus } from "@revoada/fabric";
 import { isFabricError, PodRuntimeError } from "@revoada/fabric";
+import { KeyedMutex } from "@revoada/fabric/util";
 import { Container, type ContainerContext, terminationMessagePath } from "./container.ts";
 import { containerConfig } from "./core/container-config.ts";
 import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from "./core/messages.ts";
@@ -58,7 +59,7 @@ export class Sandbox {
   #attempt = -1;
   /** A start failed midway, so the runtime may have a container that is not tracked here. */
   #isUncertain = false;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #mutex = new KeyedMutex();
 
   constructor(context: SandboxContext, pod: RunPod) {
     assertName(pod.id);
@@ -84,7 +85,7 @@ export class Sandbox {
 
   /** Creates the sandbox unless a ready one exists. One that died, as after a reboot, is replaced. */
   prepare(): Promise<void> {
-    return this.#serialize(async () => {
+    return this.#mutex.run(this.pod.id, async () => {
       const existing = await this.#list();
       const ready = existing.find(({ state }) => state === sandboxReady);
       if (ready?.id === this.id) return;
@@ -112,7 +113,7 @@ export class Sandbox {
       terminationMessage: terminationMessagePath(this.#logDirectory(spec.name), spec.run),
       seccompProfiles: "/var/lib/kubelet/seccomp",
     };
-    return this.#serialize(async () => {
+    return this.#mutex.run(this.pod.id, async () => {
       options.signal?.throwIfAborted();
       if (this.#isUncertain) await this.#recoverContainers((await client.call("ListContainers")).items);
       const recovered = this.#existingRun(spec);
@@ -139,7 +140,7 @@ export class Sandbox {
 
   /** Kills the containers and frees the address. Does nothing if the sandbox `id` was replaced meanwhile. */
   stop(id: string = this.id): Promise<void> {
-    return this.#serialize(async () => {
+    return this.#mutex.run(this.pod.id, async () => {
       if (this.isStopped || id === "" || id !== this.id) return;
       await this.#context.client.call("StopPodSandbox", { id }).catch(ignoreNotFound);
       this.isStopped = true;
@@ -148,7 +149,7 @@ export class Sandbox {
 
   remove(): Promise<void> {
     for (const container of this.running()) killContainer(container.id);
-    return this.#serialize(async () => {
+    return this.#mutex.run(this.pod.id, async () => {
       await this.#removeSandboxes(await this.#list()).catch(async (error: unknown) => {
         if (!isFabricError(error, "CRI_FAILED")) throw error;
         await this.#emptyLayers().catch(() => undefined);
@@ -273,11 +274,5 @@ export class Sandbox {
 
   #logDirectory(container: string): string {
     return join(this.#directory, "logs", container);
-  }
-
-  #serialize<Result>(operation: () => Promise<Result>): Promise<Result> {
-    const result = this.#queue.then(operation);
-    this.#queue = result.catch(() => undefined);
-    return result;
   }
 }

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type Logger, type ObjectWrite } from "@revoada/fabric";
-import { objectOf, refOf, valueOf } from "@revoada/workload";
+import { objectOf } from "@revoada/workload";
 import { groupsOfConfig, readText } from "../config/config-file.ts";
 import { warningsOfGroup } from "../config/warnings.ts";
-import { configAnnotation, type Process, type ProcessGroup, programOf, programRef } from "../objects.ts";
+import { configAnnotation, type ProcessGroup, programOf, programRef, put, remove } from "../objects.ts";
 import { isStopped } from "./control.ts";
 import { Fault } from "./fault.ts";
 import type { ProcessTable } from "./process-table.ts";
@@ -59,7 +59,7 @@ export class Configuration {
   async remove(name: string): Promise<void> {
     const processes = this.#table.ofGroup(name);
     if (!processes.every(isStopped)) throw new Fault("STILL_RUNNING", name);
-    await this.#table.write({ writes: [{ type: "delete", ref: programRef(name) }, ...processes.map(deletion)] });
+    await this.#table.write({ writes: [{ type: "delete", ref: programRef(name) }, ...processes.map(remove)] });
   }
 
   /** Applies the file and deletes all Processes. The controller creates them again, as after a restart of supervisord. */
@@ -71,7 +71,7 @@ export class Configuration {
     );
     for (const group of this.#groups.values()) writes.set(group.name, [this.#put(group)]);
     for (const [name, processes] of Map.groupBy(this.#table.all(), ({ spec }) => spec.group))
-      writes.set(name, [...(writes.get(name) ?? []), ...processes.map(deletion)]);
+      writes.set(name, [...(writes.get(name) ?? []), ...processes.map(remove)]);
     if (writes.size > 0) await this.#writeGroups([...writes.values()]);
     for (const group of groups) await this.#table.created(group);
   }
@@ -104,10 +104,6 @@ export class Configuration {
   #put(group: ProcessGroup): ObjectWrite {
     const program = programOf(group);
     const metadata = { ...program.metadata, annotations: { [configAnnotation]: this.#path ?? "" } };
-    return { type: "put", ref: refOf(program), value: valueOf({ ...program, metadata }) };
+    return put({ ...program, metadata });
   }
-}
-
-function deletion(process: Process): ObjectWrite {
-  return { type: "delete", ref: refOf(process) };
 }

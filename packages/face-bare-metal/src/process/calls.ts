@@ -1,6 +1,6 @@
 /** Requests from the API and the controller to the worker of a process, on whichever node it runs. */
 import { buffer } from "node:stream/consumers";
-import type { AgentAccess, Clock, ClusterNodes } from "@revoada/fabric";
+import type { ServedFaceContext } from "@revoada/fabric";
 import type { Channel } from "../config/process-config.ts";
 import type { Log } from "../log-file.ts";
 import { podNamespace, type Process } from "../objects.ts";
@@ -26,12 +26,7 @@ export function splitText(text: string): string[] {
   return text.match(new RegExp(`.{1,${maxCallTextLength}}`, "gsu")) ?? [];
 }
 
-export interface Caller {
-  readonly agents: AgentAccess;
-  readonly nodes: ClusterNodes;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
-}
+export type Caller = Pick<ServedFaceContext, "agents" | "nodes" | "clock" | "signal">;
 
 /** Calls that wait for the process end with the caller's signal. All others have a deadline. */
 async function* stream(caller: Caller, process: Process, call: WorkerCall): AsyncGenerator<Uint8Array> {

@@ -1,4 +1,5 @@
 import type { AgentStream } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import type { FaceWorkerContext, ProgramSpec } from "@revoada/workload";
 import { type Channel, hostPlaceholder, type ProcessConfig } from "../config/process-config.ts";
 
@@ -98,7 +99,7 @@ export class LogWriter {
       this.#ended = this.#watch().catch(() => undefined);
       return input;
     } catch (error) {
-      this.#complain(error instanceof Error ? error.message : String(error));
+      this.#complain(messageOf(error));
       return undefined;
     }
   }

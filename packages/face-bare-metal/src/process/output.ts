@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
 import type { FaceWorkerContext } from "@revoada/workload";
 import type { Channel, ProcessConfig } from "../config/process-config.ts";
 import { LogFile } from "../log-file.ts";
 import { containerName } from "../objects.ts";
 import { LogWriter } from "./log-writer.ts";
-import { load, save } from "./saved.ts";
 
 /** Where the output of a run begins in each log. */
 interface Origin extends Readonly<Record<Channel, number>> {
@@ -59,10 +59,10 @@ export class ProcessOutput {
 
   #originOf({ startedMs }: RunStatus): Origin {
     const path = join(this.#context.directory, "origin.json");
-    const saved = load<Origin>(path);
+    const saved = readJsonFile<Origin>(path);
     if (saved?.startedMs === startedMs) return saved;
     const origin = { startedMs, ...this.#ends() };
-    save(path, origin);
+    replaceFile(path, JSON.stringify(origin), 0o600);
     return origin;
   }
 

@@ -115,6 +115,16 @@ export interface TaskState {
   readonly Events: readonly TaskEvent[];
 }
 
+export const pendingTask: TaskState = {
+  State: "pending",
+  Failed: false,
+  Restarts: 0,
+  LastRestart: null,
+  StartedAt: null,
+  FinishedAt: null,
+  Events: [],
+};
+
 /** Why a node was chosen, or why none was. */
 export interface PlacementMetrics {
   readonly NodesEvaluated: number;

@@ -1,10 +1,10 @@
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
 import type { FaceWorkerContext } from "@revoada/workload";
 import { reportOf } from "../scheduler/pods.ts";
 import { own } from "../decode.ts";
 import { objectName } from "../names.ts";
-import type { TaskEvent, TaskState } from "../state/records.ts";
+import { pendingTask, type TaskEvent, type TaskState } from "../state/records.ts";
 import { toNs } from "../time.ts";
 import type { RestartWindow } from "./restarts.ts";
 
@@ -21,14 +21,7 @@ interface Progress {
 const keptEvents = 10;
 const maxMessageLength = 1000;
 
-function readSaved(file: string): { readonly state?: TaskState; readonly progress?: Progress } {
-  try {
-    return JSON.parse(readFileSync(file, "utf8")) as object;
-  } catch {
-    // The file is missing before the first start, and is not synced, so a power cut may leave it empty.
-    return {};
-  }
-}
+type Saved = { readonly state?: TaskState; readonly progress?: Progress };
 
 /** The state and events of a task. Every change is saved on the node and reported to the cluster. */
 export class TaskRecord {
@@ -40,16 +33,8 @@ export class TaskRecord {
   constructor(agent: FaceWorkerContext, task: string) {
     this.#agent = agent;
     this.#file = join(agent.directory, `task-${objectName(task)}.json`);
-    const { state = own(reportOf(agent.pod())?.tasks ?? {}, task), progress } = readSaved(this.#file);
-    this.#state = state ?? {
-      State: "pending",
-      Failed: false,
-      Restarts: 0,
-      LastRestart: null,
-      StartedAt: null,
-      FinishedAt: null,
-      Events: [],
-    };
+    const { state = own(reportOf(agent.pod())?.tasks ?? {}, task), progress } = readJsonFile<Saved>(this.#file) ?? {};
+    this.#state = state ?? pendingTask;
     this.progress = progress ?? {
       window: { startMs: agent.clock.wallMs(), count: 0 },
       notBeforeMs: 0,
@@ -69,8 +54,7 @@ export class TaskRecord {
     this.#state = { ...this.#state, ...change };
     this.#agent.report();
     try {
-      writeFileSync(`${this.#file}.new`, JSON.stringify({ state: this.#state, progress: this.progress }));
-      renameSync(`${this.#file}.new`, this.#file);
+      replaceFile(this.#file, JSON.stringify({ state: this.#state, progress: this.progress }));
     } catch (error) {
       this.#agent.logger.warn("failed to save the state of a task", { error });
     }

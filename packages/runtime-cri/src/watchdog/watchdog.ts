@@ -1,8 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PodRuntimeError } from "@revoada/fabric";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
 import { killBeforeEndMs, termBeforeEndMs, type WitnessedNode } from "@revoada/fabric/runtime";
 import { readIfPresent } from "./cgroup.ts";
 
@@ -12,15 +13,6 @@ const nodeFlags = ["--max-semi-space-size=1", ...(isSource ? ["--conditions=@rev
 const startTimeoutMs = 30_000;
 /** Fixed, so that the file can be overwritten in place. */
 const deadlinesBytes = 48;
-
-function readPatience(path: string): readonly [string, number | null][] {
-  try {
-    return Object.entries(JSON.parse(readIfPresent(path)) as Record<string, number | null>);
-  } catch {
-    // Missing, or emptied by a power loss. The watchdog reads it the same way.
-    return [];
-  }
-}
 
 /** The daemon's side of the watchdog process (`main.ts`), which runs only while there are containers to guard or to witness. */
 export class Watchdog {
@@ -45,7 +37,9 @@ export class Watchdog {
     this.#directory = directory;
     mkdirSync(join(directory, "guarded"), { recursive: true });
     this.#guarded = new Set(readdirSync(join(directory, "guarded")));
-    this.#patience = new Map(readPatience(join(directory, "patience")).filter(([id]) => this.#guarded.has(id)));
+    // The watchdog too takes a damaged file for an empty one.
+    const patience = readJsonFile<Record<string, number | null>>(join(directory, "patience")) ?? {};
+    this.#patience = new Map(Object.entries(patience).filter(([id]) => this.#guarded.has(id)));
   }
 
   guarded(): readonly string[] {
@@ -72,7 +66,7 @@ export class Watchdog {
   /** Has the process confirm to other nodes that `node` runs programs, for as long as one of `pids` exists. */
   witness(node: WitnessedNode, pids: readonly number[]): void {
     const text = pids.length === 0 ? "" : JSON.stringify({ node, pids });
-    if (text !== this.#witnessed) this.#replace("witness", text);
+    if (text !== this.#witnessed) replaceFile(join(this.#directory, "witness"), text);
     this.#witnessed = text;
     if (!this.#isNeeded()) this.#end();
   }
@@ -145,25 +139,19 @@ export class Watchdog {
     rmSync(join(this.#directory, "pid"), { force: true });
   }
 
-  #replace(name: string, text: string): void {
-    const path = join(this.#directory, name);
-    writeFileSync(`${path}.new`, text);
-    renameSync(`${path}.new`, path);
-  }
-
   #writePatience(containers: readonly string[], patienceMs: number): void {
     const value = patienceMs === Infinity ? null : patienceMs;
     const changed = containers.filter((id) => (this.#patience.has(id) ? this.#patience.get(id) : 0) !== value);
     if (changed.length === 0) return;
     const next = new Map([...this.#patience, ...changed.map((id) => [id, value] as const)]);
-    this.#replace("patience", JSON.stringify(Object.fromEntries(next)));
+    replaceFile(join(this.#directory, "patience"), JSON.stringify(Object.fromEntries(next)));
     for (const id of changed) this.#patience.set(id, value);
   }
 
   #writeDeadlines(): void {
     const text = `${this.#before(this.#termBeforeMs)} ${this.#before(killBeforeEndMs)}`.padEnd(deadlinesBytes);
     try {
-      this.#replace("deadlines", text);
+      replaceFile(join(this.#directory, "deadlines"), text);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
       // Not atomic, but needs no free space. Without it, a full disk would stop all exclusive containers.
