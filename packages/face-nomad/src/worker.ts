@@ -124,18 +124,12 @@ class AllocationWorker implements FaceWorker {
     const ready = { type: "Ready", status: isReady ? "True" : "False" } as const;
     const others = (derived.conditions ?? []).filter(({ type }) => type !== ready.type);
     const before = this.#agent.pod().status?.conditions?.filter(({ type }) => type === ready.type);
+    const livePhase = this.#agent.runs().size > 0 ? "Running" : "Pending";
     const notes = new Set([derived.message ?? [], ...this.#runner.runners.map((task) => task.notes)].flat());
     return {
       ...derived,
       ...(notes.size === 0 || derived.reason !== undefined ? {} : { message: [...notes].join("; ") }),
-      phase:
-        status === "complete"
-          ? "Succeeded"
-          : status === "failed"
-            ? "Failed"
-            : this.#agent.runs().size > 0
-              ? "Running"
-              : "Pending",
+      phase: status === "complete" ? "Succeeded" : status === "failed" ? "Failed" : livePhase,
       ...(status === "complete" ? { containerStatuses: (derived.containerStatuses ?? []).map(asCompleted) } : {}),
       conditions: [...others, ...withCondition(before, ready, timestamp(this.#agent.clock.wallMs()))],
     };

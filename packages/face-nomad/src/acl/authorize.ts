@@ -63,6 +63,10 @@ export class Rights {
     if (!this.may(...asked)) denied();
   }
 
+  requireManagement(): void {
+    if (!this.isManagement) denied();
+  }
+
   /** Requires at least one of the capabilities in a namespace. */
   requireIn(namespace: string, ...capabilities: readonly string[]): void {
     if (!capabilities.some((capability) => this.may(capability, "namespace", namespace))) denied();

@@ -60,13 +60,9 @@ async function bootstrap(request: Request): Promise<object> {
   return withHash(atIndex(result, index));
 }
 
-function requireManagement({ rights }: Request): void {
-  if (!rights.isManagement) denied();
-}
-
 function deleteFrom(table: "tokens" | "policies" | "roles", whenMissing?: (id: string) => never): Handler {
   return async (request) => {
-    requireManagement(request);
+    request.rights.requireManagement();
     await request.commit("", (tx) =>
       tx.get(table, request.id) === undefined ? whenMissing?.(request.id) : tx.delete(table, request.id),
     );
@@ -79,7 +75,7 @@ const duration: Decoder<number> = (value, path) =>
     : integer(value, path);
 
 async function putToken(request: Request): Promise<object> {
-  requireManagement(request);
+  request.rights.requireManagement();
   const given = request.body({
     AccessorID: text,
     Name: text,
@@ -127,7 +123,7 @@ async function putToken(request: Request): Promise<object> {
 }
 
 async function putPolicy(request: Request): Promise<void> {
-  requireManagement(request);
+  request.rights.requireManagement();
   const given = request.body({
     Name: text,
     Description: text,
@@ -146,7 +142,7 @@ async function putPolicy(request: Request): Promise<void> {
 }
 
 async function putRole(request: Request): Promise<object> {
-  requireManagement(request);
+  request.rights.requireManagement();
   const { ID, ...given } = request.body({
     ID: text,
     Name: text,
@@ -193,7 +189,7 @@ function readRole(field: "ID" | "Name"): Handler {
 export const aclRoutes: Routes = {
   "PUT /v1/acl/bootstrap": bootstrap,
   "GET /v1/acl/tokens": blocking((request, state) => {
-    requireManagement(request);
+    request.rights.requireManagement();
     const tokens = state
       .all("tokens")
       .filter(({ Global }) => Global || !request.flag("global"))
@@ -204,7 +200,7 @@ export const aclRoutes: Routes = {
     withHash(state.get("tokens", rights.token?.AccessorID ?? "") ?? denied()),
   ),
   "GET /v1/acl/token/*": blocking((request, state) => {
-    if (request.rights.token?.AccessorID !== request.id) requireManagement(request);
+    if (request.rights.token?.AccessorID !== request.id) request.rights.requireManagement();
     return withHash(state.get("tokens", request.id) ?? notFound(request, "token"));
   }),
   "PUT /v1/acl/token": putToken,

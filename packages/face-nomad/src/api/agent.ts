@@ -50,11 +50,8 @@ function member(node: ClusterNode): object {
 
 function self({ api, rights, message }: Request): object {
   rights.require("read", "agent");
-  const {
-    settings,
-    store,
-    context: { node, nodes },
-  } = api;
+  const { settings, store } = api;
+  const { node, nodes } = api.context;
   const servers = serversOf(api);
   const isServer = servers.some(({ id }) => id === node.id);
   const isLeader = nodes.leader() === node.id;
@@ -142,10 +139,8 @@ function* gauges(state: State, mayList: (namespace: string) => boolean): Generat
 }
 
 async function metrics(request: Request): Promise<object | void> {
-  const {
-    rights,
-    api: { store, context },
-  } = request;
+  const { rights } = request;
+  const { store, context } = request.api;
   rights.require("read", "agent");
   const Gauges = [...gauges(store.state, (namespace) => rights.may("list-jobs", "namespace", namespace))];
   if (request.param("format") !== "prometheus")

@@ -1,4 +1,3 @@
-import { denied } from "../acl/authorize.ts";
 import { fail, quote } from "../errors.ts";
 import { blocking, checkedUuid, checkUuidPrefix, inNamespace, pageByCreation, sortedById } from "../http/query.ts";
 import type { Request, Routes } from "../http/request.ts";
@@ -29,7 +28,7 @@ export function targetAllocation(request: Request, ...capabilities: readonly str
   if (allocation.lineageId !== kubernetesLineage || capabilities.includes("read-job")) return allocation;
   if (!capabilities.includes("read-logs")) refuseReadOnly(allocation.Name);
   // Rights in a Nomad namespace do not extend to the output of Kubernetes' pods.
-  if (!rights.isManagement) denied();
+  rights.requireManagement();
   return allocation;
 }
 

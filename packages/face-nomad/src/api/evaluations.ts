@@ -1,4 +1,3 @@
-import { denied } from "../acl/authorize.ts";
 import { text, texts } from "../decode.ts";
 import { fail } from "../errors.ts";
 import {
@@ -56,7 +55,7 @@ function read(request: Request, state: State): object {
 }
 
 async function remove(request: Request): Promise<object> {
-  if (!request.rights.isManagement) denied();
+  request.rights.requireManagement();
   const { EvalIDs, Filter } = request.body({ EvalIDs: texts, Filter: text });
   if (EvalIDs.length > 0 && Filter !== "") fail(400, "evals cannot be deleted by both ID and filter");
   if (EvalIDs.length === 0 && Filter === "") fail(400, "evals must be deleted by either ID or filter");

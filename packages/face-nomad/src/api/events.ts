@@ -166,11 +166,8 @@ class Subscription {
 
   /** Streams from `index` on or, like Nomad, from the oldest index that is left. */
   async stream(index: number): Promise<void> {
-    const {
-      api: { context, store },
-      signal,
-      namespace,
-    } = this.#request;
+    const { api, signal, namespace } = this.#request;
+    const { context, store } = api;
     const fromRevision = (await oldestReadable(this.#request, index)) as Revision;
     const matching = (name: string): readonly string[] =>
       this.#filters.filter(({ topic }) => topic === "*" || topic === name).map(({ key }) => key);

@@ -11,6 +11,7 @@ import { findGroup } from "../job/spec.ts";
 import type { Task } from "../job/types.ts";
 import { objectName, scoped } from "../names.ts";
 import type { Allocation } from "../state/records.ts";
+import type { CommandExit } from "../worker/calls.ts";
 import { openCall, podNameOf } from "./agent-calls.ts";
 import { targetAllocation } from "./allocations.ts";
 
@@ -40,11 +41,7 @@ async function forwardInput(messages: Messages, stream: AgentStream): Promise<vo
 
 function messagesOf({ channel, bytes }: AgentFrame): readonly object[] {
   if (channel !== "exit") return [{ [channel]: { data: Buffer.from(bytes).toString("base64") } }];
-  const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as {
-    code?: number;
-    signal?: NodeJS.Signals;
-    error?: string;
-  };
+  const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as CommandExit;
   if (error !== undefined) fail(500, error);
   const exitCode = code ?? 128 + constants.signals[signal ?? "SIGKILL"];
   return [

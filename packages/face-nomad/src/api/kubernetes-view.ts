@@ -41,10 +41,8 @@ export function refuseReadOnly(name: string): never {
 }
 
 function jobOf(deployment: Deployment, index: number): Job {
-  const {
-    metadata: { name, namespace, generation = 1 },
-    spec: { replicas = 1, template },
-  } = deployment;
+  const { name, namespace, generation = 1 } = deployment.metadata;
+  const { replicas = 1, template } = deployment.spec;
   const task = (container: Container): object => {
     const { resources } = demandOf({ spec: { containers: [container] } });
     const [command, ...args] = [...(container.command ?? []), ...(container.args ?? [])];

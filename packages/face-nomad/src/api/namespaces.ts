@@ -1,9 +1,8 @@
 // Namespaces and node pools.
-import { denied } from "../acl/authorize.ts";
 import { object, optional, struct, text, textMap, texts } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
 import { blocking, inNamespace, page } from "../http/query.ts";
-import type { Request, Routes } from "../http/request.ts";
+import type { Handler, Request, Routes } from "../http/request.ts";
 import { isDnsLabel, region } from "../names.ts";
 import { newRecord, type NodePool } from "../state/records.ts";
 import type { State } from "../state/state.ts";
@@ -13,7 +12,13 @@ import { withHash } from "./views.ts";
 
 const maxDescriptionLength = 256;
 const builtInPools = new Set(["all", "default"]);
-const byName = { name: ({ Name }: NodePool): string => Name, view: withHash };
+
+function listVisible(table: "namespaces" | "pools", capability: string, type: "namespace" | "node_pool"): Handler {
+  return blocking((request, state) => {
+    const visible = state.all(table).filter(({ Name }) => request.rights.may(capability, type, Name));
+    return page(request, visible, { name: ({ Name }) => Name, view: withHash });
+  });
+}
 
 function fieldErrors(
   { Name, Description }: Pick<NodePool, "Name" | "Description">,
@@ -35,7 +40,7 @@ function checkUnused(subject: string, uses: Readonly<Record<string, boolean>>): 
 }
 
 async function putNamespace(request: Request): Promise<void> {
-  if (!request.rights.isManagement) denied();
+  request.rights.requireManagement();
   const { NodePoolConfiguration, ...given } = request.body({
     Name: text,
     Description: text,
@@ -58,7 +63,7 @@ async function putNamespace(request: Request): Promise<void> {
 
 async function deleteNamespace(request: Request): Promise<void> {
   const { id: name, rights } = request;
-  if (!rights.isManagement) denied();
+  rights.requireManagement();
   if (name === "default") fail(500, "can not delete default namespace");
   await request.commit("", (tx) => {
     checkUnused(`namespace ${quote(name)}`, {
@@ -109,13 +114,7 @@ async function deletePool(request: Request): Promise<void> {
 }
 
 export const namespaceRoutes: Routes = {
-  "GET /v1/namespaces": blocking((request, state) =>
-    page(
-      request,
-      state.all("namespaces").filter(({ Name }) => request.rights.may("any", "namespace", Name)),
-      byName,
-    ),
-  ),
+  "GET /v1/namespaces": listVisible("namespaces", "any", "namespace"),
   "GET /v1/namespace/*": blocking(({ rights, id }, state) => {
     rights.requireIn(id, "any");
     return withHash(
@@ -125,13 +124,7 @@ export const namespaceRoutes: Routes = {
   "PUT /v1/namespace": putNamespace,
   "PUT /v1/namespace/*": putNamespace,
   "DELETE /v1/namespace/*": deleteNamespace,
-  "GET /v1/node/pools": blocking((request, state) =>
-    page(
-      request,
-      state.all("pools").filter(({ Name }) => request.rights.may("read", "node_pool", Name)),
-      byName,
-    ),
-  ),
+  "GET /v1/node/pools": listVisible("pools", "read", "node_pool"),
   "GET /v1/node/pool/*": blocking((request, state) => withHash(readPool(request, state))),
   "GET /v1/node/pool/*/nodes": blocking((request, state) => {
     request.rights.require("read", "node_pool", request.id);

@@ -1,5 +1,4 @@
 // The operator and system endpoints, and the answers for the parts of Nomad that Revoada lacks.
-import { denied } from "../acl/authorize.ts";
 import { flag, struct, textOr } from "../decode.ts";
 import { fail } from "../errors.ts";
 import { blocking, queryMeta } from "../http/query.ts";
@@ -68,7 +67,7 @@ async function configureScheduler(request: Request): Promise<object> {
 
 /** Runs `change` for every job, including purged ones that still have records. */
 async function forEveryJob(request: Request, change: (tx: Transaction, key: string) => void): Promise<void> {
-  if (!request.rights.isManagement) denied();
+  request.rights.requireManagement();
   const { state } = request.api.store;
   const keys = new Set([
     ...state.all("versions").map(jobKey),

@@ -16,10 +16,7 @@ const maxWait = 10 * minute;
 
 /** Runs a query once. Returns the query itself if its index is not above `after`, so that no result is held while waiting. */
 function attempt(request: Request, read: Read, after: number): { readonly value: unknown } | Query {
-  const {
-    response,
-    api: { store },
-  } = request;
+  const { store } = request.api;
   const query = withKubernetes(store.query(), store.state);
   try {
     const value = read(request, query);
@@ -28,7 +25,7 @@ function attempt(request: Request, read: Read, after: number): { readonly value:
     if (error instanceof ApiError && error.status === 404 && query.index() <= after) return query;
     throw error;
   } finally {
-    response
+    request.response
       .setHeader("X-Nomad-Index", query.index())
       .setHeader("X-Nomad-KnownLeader", "true")
       .setHeader("X-Nomad-LastContact", "0");
@@ -38,10 +35,7 @@ function attempt(request: Request, read: Read, after: number): { readonly value:
 /** Makes a blocking query of `read`: with `?index=N` it answers once something that it reads has changed after N. */
 export function blocking(read: Read): Handler {
   return async (request) => {
-    const {
-      store,
-      context: { clock, random },
-    } = request.api;
+    const { clock, random } = request.api.context;
     const wait = parseDuration(request.param("wait") || "0") ?? fail(400, "Invalid wait time");
     const index = /^\d*$/.test(request.param("index")) ? Number(request.param("index")) : fail(400, "Invalid index");
     const deadlineMs =
@@ -50,7 +44,7 @@ export function blocking(read: Read): Handler {
       const leftMs = deadlineMs - clock.monotonicMs();
       const outcome = attempt(request, read, leftMs > 0 ? index : 0);
       if ("value" in outcome) return outcome.value;
-      await store.changed(outcome, request.signal, leftMs);
+      await request.api.store.changed(outcome, request.signal, leftMs);
     }
     return undefined;
   };

@@ -48,10 +48,8 @@ async function tlsServer({ context, settings }: Api): Promise<Server> {
 }
 
 async function listen(api: Api): Promise<Server> {
-  const {
-    settings,
-    context: { signal },
-  } = api;
+  const { settings } = api;
+  const { signal } = api.context;
   const server = settings.tls ? await tlsServer(api) : createServer();
   const sockets = new Set<Socket>();
   server.maxConnections = maxConnections;

@@ -12,7 +12,7 @@ import { portsOf } from "../job/spec.ts";
 import type { JobSpec } from "../job/types.ts";
 import { apiGroup, objectName } from "../names.ts";
 import { schedulerConfig } from "../state/defaults.ts";
-import type { Allocation, PlacementMetrics, TaskState } from "../state/records.ts";
+import { type Allocation, pendingTask, type PlacementMetrics, type TaskState } from "../state/records.ts";
 import { groupOf, type State } from "../state/state.ts";
 import { tableOf } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
@@ -74,7 +74,7 @@ export function showRefusal(tx: Transaction, allocation: Allocation, pod: Pod): 
   if (refusal === undefined || refusal === allocation.ClientDescription) return;
   const event = { Type: "Admission Refused", DisplayMessage: refusal, Time: tx.nowNs, Details: {} };
   const state: TaskState = {
-    ...{ State: "pending", Failed: false, Restarts: 0, LastRestart: null, StartedAt: null, FinishedAt: null },
+    ...pendingTask,
     Events: [{ ...event, FailsTask: false, ExitCode: 0, Signal: 0 }],
   };
   const tasks = groupOf(tx, allocation)?.Tasks ?? [];

@@ -33,21 +33,12 @@ export function deriveJob(tx: Transaction, key: string): void {
   const { Status } = tx.patch("jobs", job, { Status: statusOf(tx, job) });
   const allocations = tx.by("allocations", "job", key).filter(({ lineageId }) => lineageId === job.lineageId);
   const queued = tx.by("evaluations", "job", key).find((one) => one.Status === "blocked")?.QueuedAllocations ?? {};
+  const byGroup = Map.groupBy(allocations, ({ TaskGroup }) => TaskGroup);
   const groups = job.TaskGroups.map(
-    ({ Name }) =>
-      [
-        Name,
-        summarizeGroup(
-          allocations.filter(({ TaskGroup }) => TaskGroup === Name),
-          own(queued, Name) ?? 0,
-        ),
-      ] as const,
+    ({ Name }) => [Name, summarizeGroup(byGroup.get(Name) ?? [], own(queued, Name) ?? 0)] as const,
   );
-  const {
-    pending = [],
-    running = [],
-    dead = [],
-  } = Object.groupBy(tx.by("jobs", "parent", key), (child) => child.Status);
+  const children = tx.by("jobs", "parent", key);
+  const { pending = [], running = [], dead = [] } = Object.groupBy(children, (child) => child.Status);
   tx.put("summaries", {
     ...(tx.get("summaries", key) ?? newRecord),
     JobID: job.ID,

@@ -1,30 +1,11 @@
 import { hash } from "node:crypto";
 import { spend } from "@revoada/format";
+import type { Indexed, ServiceRegistration, Variable } from "../state/records.ts";
 import { entriesOf, listOf, ownField, type TemplateFunctions, textOf, Typed } from "./values.ts";
 
 /** A service registration, as in Nomad's API. */
-export interface TemplateService {
-  readonly ID: string;
-  readonly ServiceName: string;
-  readonly Address: string;
-  readonly Port: number;
+export interface TemplateService extends Omit<ServiceRegistration, keyof Indexed | "Tags"> {
   readonly Tags: readonly string[] | null;
-  readonly Datacenter: string;
-  readonly NodeID: string;
-  readonly JobID: string;
-  readonly AllocID: string;
-  readonly Namespace: string;
-}
-
-/** A variable, as in Nomad's API. */
-export interface TemplateVariable {
-  readonly Namespace: string;
-  readonly Path: string;
-  readonly Items: Readonly<Record<string, string>>;
-  readonly CreateIndex: number;
-  readonly ModifyIndex: number;
-  readonly CreateTime: number;
-  readonly ModifyTime: number;
 }
 
 /** What a template can read. The lists hold only what the task is allowed to see. */
@@ -32,7 +13,7 @@ export interface TemplateSources {
   readonly env: Readonly<Record<string, string>>;
   readonly nowMs: number;
   services(): readonly TemplateService[];
-  variables(): readonly TemplateVariable[];
+  variables(): readonly Variable[];
   file(path: string): string;
 }
 
@@ -42,14 +23,13 @@ export class MissingDependency extends Error {}
 /** The functions that read the task's surroundings or keep state during one rendering. */
 export function lookups(sources: TemplateSources): TemplateFunctions {
   const env = (name: unknown): unknown => ownField(sources.env, textOf(name));
-  const variables = (query: unknown, matches: (path: string, asked: string) => boolean): TemplateVariable[] => {
+  const variables = (query: unknown, matches: (path: string, asked: string) => boolean): Variable[] => {
     const [path = "", namespace] = textOf(query).trim().replace(/^\//, "").split("@");
     return sources
       .variables()
       .filter(({ Path, Namespace }) => matches(Path, path) && (namespace?.split(".")[0] ?? Namespace) === Namespace);
   };
-  const variable = (query: unknown): TemplateVariable | undefined =>
-    variables(query, (path, asked) => path === asked)[0];
+  const variable = (query: unknown): Variable | undefined => variables(query, (path, asked) => path === asked)[0];
   const nomadVarList = (prefix: unknown = ""): unknown =>
     sortedBy(
       variables(prefix, (path, asked) => path.startsWith(asked)),
@@ -111,12 +91,12 @@ function instances(services: readonly TemplateService[], args: readonly unknown[
   }));
 }
 
-function metadataOf(variable: TemplateVariable): Typed {
+function metadataOf(variable: Variable): Typed {
   const { Items: _, ...metadata } = variable;
   return new Typed(metadata.Path, metadata);
 }
 
-function itemsOf(variable: TemplateVariable): Typed {
+function itemsOf(variable: Variable): Typed {
   spend(40 * Object.keys(variable.Items).length);
   const Tuples = entriesOf(variable.Items).map(([K, V]) => ({ K, V }));
   const owner = { Metadata: metadataOf(variable), Parent: variable };

@@ -47,10 +47,8 @@ export async function succeedPrevious(
   { agent, assignment, directory }: AllocationContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const {
-    allocation: { PreviousAllocation },
-    group,
-  } = assignment;
+  const { allocation, group } = assignment;
+  const { PreviousAllocation } = allocation;
   if (PreviousAllocation === "" || agent.runs().size > 0) return;
   for (;;) {
     if (signal.aborted) return;

@@ -7,6 +7,9 @@ export type WorkerCall =
   | { readonly verb: "signal"; readonly task: string; readonly signal: string }
   | { readonly verb: "checks" };
 
+/** The JSON of an `exit` frame. */
+export type CommandExit = { readonly code?: number; readonly signal?: NodeJS.Signals; readonly error?: string };
+
 export interface FileInfo {
   readonly Name: string;
   readonly IsDir: boolean;

@@ -89,11 +89,8 @@ export class Checks {
   }
 
   #target(label: string): { readonly host: string; readonly port: number } {
-    const {
-      agent,
-      assignment: { allocation, group, node },
-    } = this.#context;
-    const { spec, status } = agent.pod();
+    const { allocation, group, node } = this.#context.assignment;
+    const { spec, status } = this.#context.agent.pod();
     const port = allocation.ports.find(({ Label }) => Label === label);
     const podAddress = spec.hostNetwork === true ? undefined : status?.podIP;
     return {

@@ -4,8 +4,9 @@ import { Budget, spend } from "@revoada/format";
 import type { Fields } from "../decode.ts";
 import type { Template } from "../job/types.ts";
 import { digest } from "../names.ts";
+import type { Variable } from "../state/records.ts";
 import { parseEnvironment } from "../template/environment.ts";
-import type { TemplateService, TemplateVariable } from "../template/lookups.ts";
+import type { TemplateService } from "../template/lookups.ts";
 import { MissingDependency, renderTemplate, type TemplateSources } from "../template/render.ts";
 import { AllocationDirectory } from "./directory.ts";
 import { resolvePath, type TaskPaths } from "./task-paths.ts";
@@ -31,7 +32,7 @@ export interface Rendered {
 /** {@link TemplateSources} as data, which can be sent to a thread. */
 export interface SourceSnapshot extends Pick<TemplateSources, "env" | "nowMs"> {
   readonly services: readonly TemplateService[];
-  readonly variables: readonly TemplateVariable[];
+  readonly variables: readonly Variable[];
   readonly directory: string;
   readonly paths: TaskPaths;
 }

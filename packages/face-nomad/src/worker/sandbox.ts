@@ -99,11 +99,8 @@ export class Sandbox {
   }
 
   variables(fromTemplates: Fields<string> = this.templateEnvironment): Fields<string> {
-    const {
-      task,
-      secrets,
-      context: { assignment },
-    } = this;
+    const { task, secrets } = this;
+    const { assignment } = this.context;
     const inputs = [assignment, task, fromTemplates, secrets];
     if (!this.#cached?.inputs.every((input, index) => input === inputs[index]))
       this.#cached = {

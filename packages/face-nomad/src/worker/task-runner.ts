@@ -8,6 +8,7 @@ import { isBatch } from "../job/spec.ts";
 import type { Task, Template } from "../job/types.ts";
 import { formatDuration, isoTime, toMs, toNs } from "../time.ts";
 import { fetchArtifact } from "./artifacts.ts";
+import type { CommandExit } from "./calls.ts";
 import { decideRestart } from "./restarts.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { TaskRecord } from "./task-record.ts";
@@ -373,11 +374,7 @@ export class TaskRunner {
     try {
       for await (const { channel, bytes } of stream.receive()) {
         if (channel !== "exit") continue;
-        const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as {
-          code?: number;
-          signal?: string;
-          error?: string;
-        };
+        const { code, signal, error } = JSON.parse(Buffer.from(bytes).toString()) as CommandExit;
         return code === 0 ? undefined : (error ?? signal ?? `exit code ${code}`);
       }
       return "timed out";

@@ -178,10 +178,8 @@ export class Templates {
   /** Costly templates are rendered in a thread, because the agent shares its own with consensus. */
   async #render(templates: readonly Template[], query: Query): Promise<Rendered> {
     const sandbox = this.#sandbox;
-    const {
-      directory,
-      assignment: { job },
-    } = sandbox.context;
+    const { directory, assignment } = sandbox.context;
+    const { job } = assignment;
     const sources: TemplateSources = {
       env: sandbox.variables({}),
       nowMs: this.#nowMs,
