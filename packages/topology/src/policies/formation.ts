@@ -1,4 +1,12 @@
-import { quorumSizeOf, replicasOf, shortId, type Candidate, type NodeId, type Transition } from "@revoada/fabric";
+import {
+  type Candidate,
+  type NodeId,
+  quorumSizeOf,
+  replicasOf,
+  type Role,
+  shortId,
+  type Transition,
+} from "@revoada/fabric";
 import { desiredShape, isFormed, recordOf, withLimited } from "../reactor/desired-shape.ts";
 import { giveRole } from "../reactor/draft.ts";
 import { failureDomainOf, placementFault } from "../reactor/placement.ts";
@@ -111,9 +119,8 @@ function reseat(context: PolicyContext): void {
   relieveArbiter(context, ready, plan);
 }
 
-function addSeats({ draft, ...rest }: PolicyContext, newcomers: readonly Candidate[], plan: SeatPlan): void {
-  const context = { draft, ...rest };
-  draft.decide({
+function addSeats(context: PolicyContext, newcomers: readonly Candidate[], plan: SeatPlan): void {
+  context.draft.decide({
     kind: "grow",
     transitions: newcomers.map((candidate) => seatTransition(context, candidate, seatRole(plan, candidate))),
     reason: `${newcomers.length} voters are added`,
@@ -154,43 +161,34 @@ function fillRoles(context: PolicyContext): void {
     const idleArbiter = record.role === "arbiter" && record.replica !== "voter";
     if (record.state === "active" && record.role === desired && !idleArbiter) continue;
     if (record.flags.length > 0) continue;
+    // A voter that came back before its seat was given away takes up its duty again.
     if (record.state === "standby" && record.replica === "voter")
-      returnToSeat(context, id, desired === "master" ? "master" : "arbiter");
+      assign(context, id, desired === "master" ? "master" : "arbiter", "is back in its seat as");
     else if (desired === "master") promoteBeyondQuorum(context, candidate);
     else if (desired !== undefined && !idleArbiter && (record.state === "standby" || record.role === "bootstrap")) {
-      context.draft.decide({
-        kind: "assign",
-        transitions: [giveRole(id, record, desired)],
-        reason: `${shortId(id)} becomes ${desired}`,
-        inputs: { node: id, role: desired },
-      });
+      assign(context, id, desired);
     } else if (record.state === "active" && (desired === undefined || record.role === "master" || idleArbiter)) {
       stepBack(context, id, candidates);
     }
   }
 }
 
-/** A voter that came back before its seat was given away takes up its duty again. */
-function returnToSeat(context: PolicyContext, id: NodeId, role: "master" | "arbiter"): void {
+function assign(context: PolicyContext, id: NodeId, role: Role, verb = "becomes"): void {
   context.draft.decide({
     kind: "assign",
     transitions: [giveRole(id, recordOf(context, id), role)],
-    reason: `${shortId(id)} is back in its seat as ${role}`,
+    reason: `${shortId(id)} ${verb} ${role}`,
     inputs: { node: id, role },
   });
 }
 
 /** Masters beyond the voters replicate without a vote; a master that should vote gets its role together with its seat. */
-function promoteBeyondQuorum({ draft, observation }: PolicyContext, { id, caughtUp }: Candidate): void {
+function promoteBeyondQuorum(context: PolicyContext, { id, caughtUp }: Candidate): void {
+  const { draft, observation } = context;
   const record = draft.record(id);
   if (replicasOf(draft.formation, "voter").length < quorumSizeOf(observation.strategy)) return;
   if (record?.replica !== "learner" || !caughtUp || (record.state === "active" && record.role === "arbiter")) return;
-  draft.decide({
-    kind: "assign",
-    transitions: [giveRole(id, record, "master")],
-    reason: `${shortId(id)} becomes master`,
-    inputs: { node: id, role: "master" },
-  });
+  assign(context, id, "master");
 }
 
 /** Moves a holder that the shape no longer includes one step towards standby, unless its vote is needed. A leader transfers its leadership first. */

@@ -38,14 +38,8 @@ export function seatPlan(context: PolicyContext): SeatPlan {
  * The voters that the topology and the quorum ask for: masters first, then arbiters, then the closest other nodes. Each must be allowed to vote
  * beside those before it.
  */
-export function chooseVoters({
-  candidates,
-  assignment,
-  quorumSize,
-  topology,
-  barred,
-  spread,
-}: SeatPlan): readonly Candidate[] {
+export function chooseVoters(plan: SeatPlan): readonly Candidate[] {
+  const { candidates, assignment, quorumSize, topology, barred, spread } = plan;
   const order = unlimited(candidates)
     .filter(({ id }) => !barred.has(id))
     .toSorted((a, b) => seatRank(a, assignment) - seatRank(b, assignment) || byPreference(a, b));
@@ -86,14 +80,8 @@ export function mayVoteBeside(
 
 /** True if the topology lets each of these vote beside the others. */
 export function mayRemain(topology: TopologyStrategy, left: readonly Candidate[]): boolean {
-  return left.every((voter) =>
-    mayVoteBeside(
-      topology,
-      voter,
-      left.filter(({ id }) => id !== voter.id),
-      left.length,
-    ),
-  );
+  const othersThan = (voter: Candidate): readonly Candidate[] => left.filter(({ id }) => id !== voter.id);
+  return left.every((voter) => mayVoteBeside(topology, voter, othersThan(voter), left.length));
 }
 
 /** The nodes that hold seats, dead ones included, except `without`. */

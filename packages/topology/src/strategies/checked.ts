@@ -1,11 +1,4 @@
-import {
-  FabricError,
-  type Assignment,
-  type Candidate,
-  type NodeId,
-  type Role,
-  type TopologyStrategy,
-} from "@revoada/fabric";
+import { FabricError, type Assignment, type Candidate, type Role, type TopologyStrategy } from "@revoada/fabric";
 
 /** A topology gave an invalid answer; nothing was decided. */
 export class BrokenTopologyError extends FabricError {
@@ -32,19 +25,15 @@ export function checkedTopology(topology: TopologyStrategy): TopologyStrategy {
     }
     return assignment;
   };
+  const mayVote = (candidate: Candidate, voters: readonly Candidate[], seats: number): boolean =>
+    topology.mayVote?.(candidate, voters, seats) === true;
   return {
     name: topology.name,
     minNodes: topology.minNodes,
     targetMasters: (eligible) => topology.targetMasters(eligible),
     assign: (eligible) => checked(topology.assign(eligible), eligible),
-    reactToLoss: (current: Assignment, lost: ReadonlySet<NodeId>, survivors: readonly Candidate[]) =>
-      checked(topology.reactToLoss(current, lost, survivors), survivors),
-    ...(topology.mayVote === undefined
-      ? {}
-      : {
-          mayVote: (candidate: Candidate, voters: readonly Candidate[], seats: number) =>
-            topology.mayVote?.(candidate, voters, seats) === true,
-        }),
+    reactToLoss: (current, lost, survivors) => checked(topology.reactToLoss(current, lost, survivors), survivors),
+    ...(topology.mayVote === undefined ? {} : { mayVote }),
     validate: (assignment) => topology.validate(assignment),
   };
 }
