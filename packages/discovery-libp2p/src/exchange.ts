@@ -29,33 +29,20 @@ export class Exchange {
   /** Sends this node's addresses to a peer and returns the peer's. Rejects if the answer is invalid or late. */
   async ask(connection: Connection, signal: AbortSignal): Promise<PeerRecord> {
     const stream = await connection.newStream(peerRecordProtocol, { signal });
-    return this.#speak(stream, connection, signal, async (words) => {
-      await words.say();
-      return words.hear();
-    });
+    return this.#exchange(stream, connection, signal, true);
   }
 
   /** Receives a peer's addresses and answers with this node's. */
   async answer(stream: Stream, connection: Connection, signal: AbortSignal): Promise<PeerRecord> {
-    return this.#speak(stream, connection, signal, async (words) => {
-      const heard = await words.hear();
-      await words.say();
-      return heard;
-    });
+    return this.#exchange(stream, connection, signal, false);
   }
 
-  async #speak(
-    stream: Stream,
-    connection: Connection,
-    signal: AbortSignal,
-    conversation: (words: { say(): Promise<void>; hear(): Promise<PeerRecord> }) => Promise<PeerRecord>,
-  ): Promise<PeerRecord> {
+  async #exchange(stream: Stream, connection: Connection, signal: AbortSignal, isFirst: boolean): Promise<PeerRecord> {
     const words = lpStream(stream, { maxDataLength: maxPeerRecordBytes, maxBufferSize: 4 * maxPeerRecordBytes });
     try {
-      const heard = await conversation({
-        say: async () => words.write(await this.#own(), { signal }),
-        hear: async () => this.#verify((await words.read({ signal })).subarray(), connection),
-      });
+      if (isFirst) await words.write(await this.#own(), { signal });
+      const heard = await this.#verify((await words.read({ signal })).subarray(), connection);
+      if (!isFirst) await words.write(await this.#own(), { signal });
       await stream.close({ signal });
       return heard;
     } catch (error) {

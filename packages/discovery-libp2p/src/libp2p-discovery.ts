@@ -11,7 +11,7 @@ import {
   type Logger,
   type Metrics,
 } from "@revoada/fabric";
-import { setBounded } from "@revoada/fabric/util";
+import { messageOf, setBounded } from "@revoada/fabric/util";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";
@@ -76,17 +76,15 @@ export function libp2pDiscovery(options: Libp2pDiscoveryOptions): Libp2pDiscover
   if (options.listen.length === 0) throw new DiscoveryOptionsError("listen", options.listen, "at least one address");
   if ((options.peers?.length ?? 0) > maxPeers)
     throw new DiscoveryOptionsError("peers", options.peers, `at most ${maxPeers}`);
-  return new Libp2pSource(options, {
-    listen: options.listen.map((address) => multiaddrOf("listen", address)),
-    peers: (options.peers ?? []).map((address) => multiaddr(multiaddrOf("peers", address))),
-  });
+  return new Libp2pSource(options);
 }
 
 class Libp2pSource implements Libp2pDiscovery {
   readonly name = "libp2p";
   readonly content: DhtRouter;
   readonly #options: Libp2pDiscoveryOptions;
-  readonly #addresses: { readonly listen: readonly string[]; readonly peers: readonly Multiaddr[] };
+  readonly #listen: readonly string[];
+  readonly #peers: readonly Multiaddr[];
   readonly #rendezvous: Rendezvous;
   readonly #cid: CID;
   readonly #logger: Logger;
@@ -111,12 +109,10 @@ class Libp2pSource implements Libp2pDiscovery {
   #providedTo = 0;
   #cancel = (): void => {};
 
-  constructor(
-    options: Libp2pDiscoveryOptions,
-    addresses: { readonly listen: readonly string[]; readonly peers: readonly Multiaddr[] },
-  ) {
+  constructor(options: Libp2pDiscoveryOptions) {
     this.#options = options;
-    this.#addresses = addresses;
+    this.#listen = options.listen.map((address) => multiaddrOf("listen", address));
+    this.#peers = (options.peers ?? []).map((address) => multiaddr(multiaddrOf("peers", address)));
     this.#rendezvous = rendezvousOf(options.group);
     this.#cid = cidOf(this.#rendezvous.providerDigest);
     this.#logger = (options.logger ?? silentLogger).child({ layer: "discovery", source: "libp2p" });
@@ -179,8 +175,8 @@ class Libp2pSource implements Libp2pDiscovery {
     return createNetwork({
       privateKey,
       rendezvous: this.#rendezvous,
-      listen: this.#addresses.listen,
-      peers: this.#addresses.peers.map(String),
+      listen: this.#listen,
+      peers: this.#peers.map(String),
       mdns: mdns === true ? {} : mdns === false ? undefined : mdns,
       dht,
       isWelcome,
@@ -218,7 +214,7 @@ class Libp2pSource implements Libp2pDiscovery {
   async #search(): Promise<void> {
     const network = this.#network;
     if (network === undefined || this.#abort.signal.aborted) return;
-    await Promise.all(this.#addresses.peers.map((address) => this.#dialBootstrapPeer(network, address)));
+    await Promise.all(this.#peers.map((address) => this.#dialBootstrapPeer(network, address)));
     this.#pruneConnections(network);
     const stale = network.getConnections().filter((connection) => !this.#isFresh(connection.remotePeer));
     await Promise.all(stale.map((connection) => this.#ask(connection)));
@@ -247,7 +243,7 @@ class Libp2pSource implements Libp2pDiscovery {
     this.#metrics.count("revoada_discovery_failures_total", 1, { source: "libp2p" });
     this.#logger[this.#unreached.has(address) ? "debug" : "warn"]("peer not reached, retrying later", {
       address: address.toString(),
-      reason: error instanceof Error ? error.message : String(error),
+      reason: messageOf(error),
     });
     this.#unreached.add(address);
   }

@@ -1,5 +1,6 @@
 import { Resolver } from "node:dns/promises";
 import { FabricError, type Address, type AddressHint, type Discovery } from "@revoada/fabric";
+import { onAbort } from "@revoada/fabric/util";
 import { addressesOf, maxAddresses, targetsOf } from "./core/answers.ts";
 import { parseDnsQuestion, type DnsQuestion } from "./core/dns-question.ts";
 import type { Pace } from "./core/pace.ts";
@@ -59,8 +60,7 @@ async function ask(
 ): Promise<readonly Address[]> {
   const resolver = new Resolver({ timeout: questionTimeoutMs, tries });
   if (servers !== undefined) resolver.setServers(servers);
-  const cancel = (): void => resolver.cancel();
-  signal.addEventListener("abort", cancel, { once: true });
+  const stopListening = onAbort(signal, () => resolver.cancel());
   try {
     signal.throwIfAborted();
     const found =
@@ -70,7 +70,7 @@ async function ask(
     if (found.length === 0) throw new DnsAnswerError(question.name, "no usable address");
     return found;
   } finally {
-    signal.removeEventListener("abort", cancel);
+    stopListening();
   }
 }
 
@@ -97,25 +97,18 @@ async function serviceAddresses(resolver: Resolver, name: string): Promise<reado
   return [...new Set(found)].slice(0, maxAddresses);
 }
 
-/** The words of resolvers, in words. */
+/** The error codes of resolvers, in words. */
+const reasons: Readonly<Record<string, string>> = {
+  ENOTFOUND: "there is no such name",
+  ENODATA: "the name has no such record",
+  ETIMEOUT: "no server answered in time",
+  ESERVFAIL: "the server could not answer",
+  EREFUSED: "the server refused to answer",
+  ECONNREFUSED: "no server could be asked",
+  EBADRESP: "the answer was malformed",
+};
+
 function reasonOf(error: unknown): string {
   const { code } = (error ?? {}) as { readonly code?: unknown };
-  switch (code) {
-    case "ENOTFOUND":
-      return "there is no such name";
-    case "ENODATA":
-      return "the name has no such record";
-    case "ETIMEOUT":
-      return "no server answered in time";
-    case "ESERVFAIL":
-      return "the server could not answer";
-    case "EREFUSED":
-      return "the server refused to answer";
-    case "ECONNREFUSED":
-      return "no server could be asked";
-    case "EBADRESP":
-      return "the answer was malformed";
-    default:
-      return typeof code === "string" ? code : String(error);
-  }
+  return typeof code === "string" ? (reasons[code] ?? code) : String(error);
 }

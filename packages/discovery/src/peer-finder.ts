@@ -3,20 +3,19 @@ import {
   silentLogger,
   silentMetrics,
   type Address,
-  type Clock,
   type Discovery,
   type Logger,
   type Metrics,
   type NodeId,
-  type Random,
 } from "@revoada/fabric";
 import { HintBook, type BookLimits } from "./core/hint-book.ts";
 import { pauseMs, type Pace } from "./core/pace.ts";
+import type { SourceOptions } from "./repeated-look.ts";
 
 /** The authenticated node at an address, or the reason for failure. */
 export type Identified = { readonly peer: NodeId } | { readonly why: string };
 
-export interface PeerFinderOptions {
+export interface PeerFinderOptions extends SourceOptions {
   readonly self: NodeId;
   /** Started and shut down by the finder. */
   readonly sources: readonly Discovery[];
@@ -25,13 +24,9 @@ export interface PeerFinderOptions {
     address: Address,
     options: { readonly signal: AbortSignal; readonly timeoutMs: number },
   ) => Promise<Identified>;
-  readonly clock: Clock;
-  readonly random: Random;
   /** Called for each new hint, with all known addresses of the node. */
   readonly onFound?: (id: NodeId, addresses: readonly Address[]) => void;
   readonly limits?: Partial<BookLimits>;
-  readonly logger?: Logger;
-  readonly metrics?: Metrics;
 }
 
 /** How many addresses are asked at once, and how long each may take. */

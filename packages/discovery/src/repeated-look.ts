@@ -9,6 +9,7 @@ import {
   type Metrics,
   type Random,
 } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { pauseMs, type Pace } from "./core/pace.ts";
 
 /** Options shared by all sources. */
@@ -85,7 +86,7 @@ export class RepeatedLook implements Discovery {
     } catch (error) {
       if (signal.aborted) return;
       this.#failures += 1;
-      this.#complain(error instanceof Error ? error.message : String(error));
+      this.#complain(messageOf(error));
     }
     this.#cancel = clock.schedule(pauseMs(pace, this.#failures, random.float()), () => this.#lookNow());
   }

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { InvalidValueError } from "@revoada/fabric";
+import { InvalidValueError, type ListedKind as FaceKind } from "@revoada/fabric";
 import type { KubernetesObject } from "@revoada/workload";
 import { fileObject, group, maxFileBytes } from "./names.ts";
 import { privilegesOf, readDefinition } from "./unit-file/definition.ts";
@@ -50,12 +50,7 @@ export function warningsOfFile(path: string, text: string): string[] {
 }
 
 /** How `revoada get` lists a kind. */
-export interface ListedKind {
-  readonly group: string;
-  readonly kind: string;
-  readonly plural: string;
-  readonly shortNames: readonly string[];
-  readonly isNamespaced: boolean;
+export interface ListedKind extends FaceKind {
   readonly columns: readonly { readonly name: string; readonly cell: (object: object) => string }[];
 }
 

@@ -1,6 +1,7 @@
 import type { Clock, NodeId, Transport, TransportEvent } from "@revoada/fabric";
 import { sleep } from "@revoada/fabric/util";
 import type { GossipCore } from "./core/core.ts";
+import type { Life } from "./core/subject.ts";
 
 const knocksNeeded = 2;
 const knockTimeoutMs = 1_000;
@@ -13,7 +14,7 @@ export interface PortProberOptions {
   /** The delay between the two probes. */
   readonly pauseMs: number;
   /** Reports a confirmed closed port to the core. */
-  readonly closed: (id: NodeId, life: { readonly generation: number; readonly incarnation: number }) => void;
+  readonly closed: (id: NodeId, life: Life) => void;
 }
 
 /**
@@ -81,7 +82,7 @@ export class PortProber {
     void this.#run(id, life).finally(() => this.#running.delete(id));
   }
 
-  async #run(id: NodeId, life: { readonly generation: number; readonly incarnation: number }): Promise<void> {
+  async #run(id: NodeId, life: Life): Promise<void> {
     for (let knock = 0; knock < knocksNeeded; knock++) {
       if (knock > 0) await sleep(this.#options.pauseMs, { clock: this.#options.clock, signal: this.#abort.signal });
       if (this.#abort.signal.aborted) return;

@@ -68,7 +68,8 @@ export class PortGuard {
       services: state.services,
       localAddresses: [...new Set([address, ...others])],
       forwarded: this.#forwarded,
-      ...{ address, range },
+      address,
+      range,
     });
     this.#forwarded = review.forwarded;
     const used = [...new Set([...review.used, ...(nowMs < inherited.untilMs ? inherited.entries : [])])].toSorted();

@@ -1,10 +1,8 @@
 import {
   parseContentHash,
-  type Clock,
   type ContentHash,
   type Duplex,
   type FieldReader,
-  type Metrics,
   type NodeId,
   type PeerContext,
 } from "@revoada/fabric";
@@ -12,7 +10,7 @@ import { sleepOrThrow } from "@revoada/fabric/util";
 import { ContentError } from "../errors.ts";
 import { groupBytes } from "../hash/blake3.ts";
 import type { BlobFile } from "../store/blob-file.ts";
-import type { BlobStore } from "../store/blob-store.ts";
+import type { FetchContext } from "./context.ts";
 import {
   decode,
   encode,
@@ -27,15 +25,12 @@ import {
 /** Serves one type of stream. */
 export type StreamHandler = (request: FieldReader, stream: MessageStream, signal: AbortSignal) => Promise<void>;
 
-export interface ServerOptions {
-  readonly store: BlobStore;
+export interface ServerOptions extends Pick<FetchContext, "store" | "clock" | "metrics"> {
   readonly uploadBytesPerSecond: number;
   readonly isFetching: (hash: ContentHash) => boolean;
   /** Called when a peer reports that this node served wrong bytes. */
   readonly onCorruptionReport: (hash: ContentHash) => void;
   readonly signal: AbortSignal;
-  readonly clock: Clock;
-  readonly metrics: Metrics;
 }
 
 /** The nodes that are fetching one blob from this node. */

@@ -1,4 +1,5 @@
 import { findResourceRef, type CatalogEntry, type ContentHash } from "@revoada/fabric";
+import type { ByteSource } from "@revoada/fabric/util";
 import { holdKey } from "../cluster/records.ts";
 import type { BlobRef } from "../store/blob-writer.ts";
 
@@ -53,8 +54,5 @@ export function parseValueHold(hold: string): { readonly hash: ContentHash; read
 export interface ValueBlobs {
   read(hash: ContentHash, signal: AbortSignal | undefined): Promise<Uint8Array>;
   /** Stores values on as many nodes as there are voters, and pins them there while `commit` runs. */
-  publish<T>(
-    values: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-    commit: (blobs: readonly BlobRef[]) => Promise<T>,
-  ): Promise<T>;
+  publish<T>(values: ByteSource, commit: (blobs: readonly BlobRef[]) => Promise<T>): Promise<T>;
 }

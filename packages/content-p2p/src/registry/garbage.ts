@@ -2,10 +2,10 @@
 import type { Repository, RepositoryRecord } from "./repositories.ts";
 
 /** The digests that can be reached from `roots`, including referrers such as signatures. */
-function reachable({ manifest }: Repository, roots: readonly string[]): Set<string> {
+function reachable({ manifest }: Repository, roots: Iterable<RepositoryRecord>): Set<string> {
   const references = new Map(manifest.map(({ value }) => [value.digest, value.references]));
   const referrers = Map.groupBy(manifest, ({ value }) => value.subject);
-  const found = new Set(roots);
+  const found = new Set(Array.from(roots, ({ value }) => value.digest));
   for (const digest of found) {
     for (const child of references.get(digest) ?? []) found.add(child);
     for (const { value } of referrers.get(digest) ?? []) found.add(value.digest);
@@ -24,20 +24,12 @@ export function selectReference(repository: Repository, reference: string): Repo
 /** An image by tag or digest, with the manifests and blobs that nothing else uses. */
 export function selectImage(repository: Repository, reference: string): RepositoryRecord[] {
   const named = new Set(selectReference(repository, reference));
-  const parts = reachable(
-    repository,
-    Array.from(named, ({ value }) => value.digest),
-  );
+  const parts = reachable(repository, named);
   const others = [
     ...repository.tag.filter((record) => !named.has(record)),
     ...repository.manifest.filter(({ value }) => !parts.has(value.digest)),
   ];
-  const unused = parts.difference(
-    reachable(
-      repository,
-      others.map(({ value }) => value.digest),
-    ),
-  );
+  const unused = parts.difference(reachable(repository, others));
   return [
     ...repository.tag.filter((record) => named.has(record)),
     ...[...repository.manifest, ...repository.blob].filter(({ value }) => unused.has(value.digest)),
@@ -48,10 +40,7 @@ export function selectImage(repository: Repository, reference: string): Reposito
 export function selectUntagged(repository: Repository, beforeMs: number): RepositoryRecord[] {
   const links = [...repository.manifest, ...repository.blob];
   const roots = [...repository.tag, ...links.filter(({ value }) => value.pushedMs >= beforeMs)];
-  const used = reachable(
-    repository,
-    roots.map(({ value }) => value.digest),
-  );
+  const used = reachable(repository, roots);
   return links.filter(({ value }) => !used.has(value.digest));
 }
 

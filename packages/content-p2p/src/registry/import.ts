@@ -187,15 +187,10 @@ function select(roots: readonly Root[], name: ImageName | undefined): (readonly 
   return [[first, name]];
 }
 
-async function publish(
-  { repositories }: Pick<Backend, "repositories">,
-  repository: string,
-  image: Image,
-  tags: readonly string[],
-): Promise<void> {
-  for (const child of image.children) await publish({ repositories }, repository, child, []);
-  for (const layer of image.layers) await repositories.putBlob(repository, layer);
-  await repositories.putManifest(repository, image.blob, image.manifest, tags);
+async function publish(backend: Backend, repository: string, image: Image, tags: readonly string[]): Promise<void> {
+  for (const child of image.children) await publish(backend, repository, child, []);
+  for (const layer of image.layers) await backend.repositories.putBlob(repository, layer);
+  await backend.repositories.putManifest(repository, image.blob, image.manifest, tags);
 }
 
 /** Checks a whole archive, then publishes its images. */

@@ -1,7 +1,6 @@
-import { readFile, rename, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { readFile, writeFile } from "node:fs/promises";
 import { parseContentHash, type ContentHash } from "@revoada/fabric";
-import { syncDirectory } from "@revoada/fabric/node";
+import { replaceDurably } from "@revoada/fabric/node";
 import { messageOf } from "@revoada/fabric/util";
 import { ContentError } from "../errors.ts";
 
@@ -22,6 +21,5 @@ export async function readTags(path: string): Promise<Map<string, ContentHash>> 
 /** Replaces the tag file atomically. */
 export async function writeTags(path: string, tags: ReadonlyMap<string, ContentHash>): Promise<void> {
   await writeFile(`${path}.tmp`, JSON.stringify({ version, tags: Object.fromEntries(tags) }), { flush: true });
-  await rename(`${path}.tmp`, path);
-  await syncDirectory(dirname(path));
+  await replaceDurably(`${path}.tmp`, path);
 }

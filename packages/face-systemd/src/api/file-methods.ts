@@ -128,6 +128,7 @@ function listFiles(view: ClusterView, states: string[] = [], patterns: string[] 
 
 /** The methods of the Manager interface that concern unit files. */
 export function fileMethods(view: ClusterView): Methods {
+  const list = (states?: string[], patterns?: string[]) => listFiles(view, states, patterns);
   const changing = (plan: Plan) => (names: string[], isRuntime?: boolean, force?: boolean) =>
     change(view, plan, names, isRuntime, force);
   const enabling = (plan: Plan) => (names: string[], isRuntime: boolean, force: boolean) =>
@@ -142,9 +143,10 @@ export function fileMethods(view: ClusterView): Methods {
       isRuntime,
       force,
     );
+  const disableWithFlags = (names: string[], bits: number) => disableFiles(view, names, (bits & 1) !== 0);
   const disableWithInfo = async (names: string[], bits: number) => [
     hasInstallRules(view.table.files, names),
-    ...(await disableFiles(view, names, (bits & 1) !== 0)),
+    ...(await disableWithFlags(names, bits)),
   ];
   const links = (name: string, isRuntime: boolean) => [
     disable(view.table.files, [name], { layer: isRuntime ? "run" : "etc" }).map(({ path }) =>
@@ -152,12 +154,8 @@ export function fileMethods(view: ClusterView): Methods {
     ),
   ];
   return {
-    ListUnitFiles: ["", "a(ss)", () => listFiles(view)],
-    ListUnitFilesByPatterns: [
-      "asas",
-      "a(ss)",
-      (states: string[], patterns: string[]) => listFiles(view, states, patterns),
-    ],
+    ListUnitFiles: ["", "a(ss)", list],
+    ListUnitFilesByPatterns: ["asas", "a(ss)", list],
     GetUnitFileState: ["s", "s", (name: string) => [stateOf(view, name)]],
     GetUnitFileLinks: ["sb", "as", links],
     GetDefaultTarget: ["", "s", () => ["default.target"]],
@@ -171,11 +169,7 @@ export function fileMethods(view: ClusterView): Methods {
     PresetUnitFiles: ["asbb", "ba(sss)", enabling(linkAndEnable)],
     PresetUnitFilesWithMode: ["assbb", "ba(sss)", preset],
     DisableUnitFiles: ["asb", "a(sss)", (names: string[], isRuntime: boolean) => disableFiles(view, names, isRuntime)],
-    DisableUnitFilesWithFlags: [
-      "ast",
-      "a(sss)",
-      (names: string[], bits: number) => disableFiles(view, names, (bits & 1) !== 0),
-    ],
+    DisableUnitFilesWithFlags: ["ast", "a(sss)", disableWithFlags],
     // Not in systemd 252, but newer versions of `systemctl disable` call nothing else.
     DisableUnitFilesWithFlagsAndInstallInfo: ["ast", "ba(sss)", disableWithInfo],
     LinkUnitFiles: ["asbb", "a(sss)", changing(link)],

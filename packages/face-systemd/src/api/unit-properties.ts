@@ -139,43 +139,24 @@ export function unitProperties({ view, table, unit }: Subject): Properties {
   };
 }
 
+function flagNames(prefixes: string): string[] {
+  return Object.entries(commandFlags).flatMap(([prefix, flag]) => (prefixes.includes(prefix) ? flag : []));
+}
+
 function commandProperties({ settings, state }: Unit): Properties {
   const runs = [state.control, state.main, ...(state.runs ?? [])];
   return Object.fromEntries(
     commandKeys.flatMap((key) => {
       const rows = (flagsOf: (prefixes: string) => unknown): unknown[] =>
         settings[key].map(({ path, argv, prefixes }, index) => {
-          const {
-            startMs = 0,
-            exitMs = 0,
-            pid = 0,
-            code = 0,
-            status = 0,
-          } = runs.find((run) => run?.key === key && run.index === index) ?? {};
-          return [
-            path,
-            argv,
-            flagsOf(prefixes),
-            startMs * 1000,
-            monotonicUs(startMs),
-            exitMs * 1000,
-            monotonicUs(exitMs),
-            pid,
-            code,
-            status,
-          ];
+          const run = runs.find((one) => one?.key === key && one.index === index);
+          const { startMs = 0, exitMs = 0, pid = 0, code = 0, status = 0 } = run ?? {};
+          const times = [startMs, exitMs].flatMap((timeMs) => [timeMs * 1000, monotonicUs(timeMs)]);
+          return [path, argv, flagsOf(prefixes), ...times, pid, code, status];
         });
       return [
         [key, ["a(sasbttttuii)", rows((prefixes) => prefixes.includes("-"))]],
-        [
-          `${key}Ex`,
-          [
-            "a(sasasttttuii)",
-            rows((prefixes) =>
-              Object.entries(commandFlags).flatMap(([prefix, flag]) => (prefixes.includes(prefix) ? flag : [])),
-            ),
-          ],
-        ],
+        [`${key}Ex`, ["a(sasasttttuii)", rows(flagNames)]],
       ];
     }),
   );

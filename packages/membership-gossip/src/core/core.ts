@@ -63,10 +63,6 @@ export class GossipCore {
     return this.#context.takeEffects();
   }
 
-  #at(now: Now): void {
-    this.#context.now = now;
-  }
-
   get generation(): number {
     return this.#context.own.generation;
   }
@@ -81,19 +77,19 @@ export class GossipCore {
 
   /** Sets a key of the local node. Throws `MEMBERSHIP_QUOTA`. */
   set(key: string, value: string, now: Now): boolean {
-    this.#at(now);
+    this.#context.now = now;
     const changed = this.#context.own.set(key, value);
     if (changed) this.#intake.publish();
     return changed;
   }
 
   setAddresses(addresses: readonly Address[], now: Now): void {
-    this.#at(now);
+    this.#context.now = now;
     if (this.#context.own.setAddresses(addresses)) this.#intake.publish();
   }
 
   raiseIncarnation(now: Now): void {
-    this.#at(now);
+    this.#context.now = now;
     this.#context.own.raiseIncarnation();
     this.#intake.publish();
     this.pushOwnRecord();
@@ -101,7 +97,7 @@ export class GossipCore {
 
   /** Announces that this node leaves. The frame goes to its observers, which would miss its heartbeats first. */
   leave(now: Now): { readonly frame: Uint8Array; readonly peers: readonly NodeId[] } {
-    this.#at(now);
+    this.#context.now = now;
     if (!this.left) {
       this.#context.own.markLeft();
       this.#intake.publish();
@@ -120,13 +116,13 @@ export class GossipCore {
 
   /** Call when the driver starts its timers. */
   begin(now: Now): void {
-    this.#at(now);
+    this.#context.now = now;
     this.#health.restart(now.nowMs);
   }
 
   /** Measures event loop lag. Returns true after a stall; the driver must then call {@link turn}. */
   tick(now: Now): boolean {
-    this.#at(now);
+    this.#context.now = now;
     return this.#health.observe(now.nowMs, true);
   }
 
@@ -137,7 +133,7 @@ export class GossipCore {
 
   /** Runs one round: sends heartbeats and checks for silent members. Returns true after a stall. */
   round(now: Now): boolean {
-    this.#at(now);
+    this.#context.now = now;
     const stalled = this.#health.observe(now.nowMs, false);
     this.#rounds += 1;
     if (this.#context.own.stale(now.wallMs)) this.#intake.publish();
@@ -195,7 +191,7 @@ export class GossipCore {
 
   /** Replaces a dead or departed node with a tombstone. Returns false for any other node. */
   forget(id: NodeId, now: Now): boolean {
-    this.#at(now);
+    this.#context.now = now;
     const subject = this.#context.store.subjects.get(id);
     if (subject === undefined || (subject.status !== "dead" && subject.status !== "left")) return false;
     this.#remove(subject, now.wallMs);
@@ -233,7 +229,7 @@ export class GossipCore {
 
   /** Answers a request, or returns the reason for refusing it. */
   answer(peer: NodeId, bytes: Uint8Array, now: Now): Uint8Array | Refusal {
-    this.#at(now);
+    this.#context.now = now;
     const frame = this.#decode(peer, bytes);
     if (frame instanceof Refusal) return frame;
     const { store } = this.#context;
@@ -267,7 +263,7 @@ export class GossipCore {
 
   /** Handles the reply to {@link openRound}. Returns the next request, or undefined if both sides are in sync. */
   digestReceived(peer: NodeId, bytes: Uint8Array, now: Now): Uint8Array | undefined {
-    this.#at(now);
+    this.#context.now = now;
     const frame = this.#decode(peer, bytes);
     if (frame instanceof Refusal) return undefined;
     if (frame.type !== "digest") {
@@ -286,7 +282,7 @@ export class GossipCore {
 
   /** Takes a one-way message, or the answer to an exchange. */
   received(peer: NodeId, bytes: Uint8Array, now: Now): void {
-    this.#at(now);
+    this.#context.now = now;
     const frame = this.#decode(peer, bytes);
     if (frame instanceof Refusal) return;
     switch (frame.type) {
@@ -344,7 +340,7 @@ export class GossipCore {
 
   /** Records that the node closed its connections and refused two redials. */
   closed(id: NodeId, life: { readonly generation: number; readonly incarnation: number }, now: Now): void {
-    this.#at(now);
+    this.#context.now = now;
     const subject = this.#context.store.subjects.get(id);
     const current = subject?.record;
     if (subject === undefined || current?.generation !== life.generation || current.incarnation !== life.incarnation)

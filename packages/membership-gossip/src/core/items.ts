@@ -1,5 +1,5 @@
 import { encodeCbor } from "@revoada/fabric/cbor";
-import { fromHex } from "@revoada/fabric/util";
+import { equalBytes, fromHex } from "@revoada/fabric/util";
 import type { Address, ClusterId, NodeId } from "@revoada/fabric";
 import { utf8Length } from "./bytes.ts";
 import { limits } from "./limits.ts";
@@ -132,9 +132,8 @@ export function encodeVerdict(clusterId: ClusterId, verdict: Verdict): Uint8Arra
 
 function checkHeader(fields: readonly unknown[], clusterId: ClusterId): void {
   if (fields[1] !== formatVersion) throw new Refusal("version", "an item of a format that is not known here");
-  const cluster = asBytes(fields[2], 32);
-  const own = fromHex(clusterId);
-  if (cluster.some((byte, index) => byte !== own[index])) throw new Refusal("cluster", "an item of another cluster");
+  if (!equalBytes(asBytes(fields[2], 32), fromHex(clusterId)))
+    throw new Refusal("cluster", "an item of another cluster");
 }
 
 function decodeKeys(value: unknown): ReadonlyMap<string, string> {

@@ -68,7 +68,7 @@ export class BeatTracker {
     const intervalMs = this.#lastBeatMs === undefined ? undefined : now.nowMs - this.#lastBeatMs;
     const stalled = now.frozen || now.lagMs - this.#lagAtLastMs > this.#strategy.gossipCadenceMs / 2;
     if (intervalMs !== undefined && this.#hearing === "heard" && this.steady && !stalled) this.#window.add(intervalMs);
-    const apart = intervalMs === undefined || this.#tooQuiet(now);
+    const apart = intervalMs === undefined || this.quiet(now);
     this.#beatsInRow = apart ? 1 : this.#beatsInRow + 1;
     this.#lastBeatMs = now.nowMs;
     this.#silentSinceMs = now.nowMs;
@@ -83,10 +83,6 @@ export class BeatTracker {
 
   /** Whether a healthy host would suspect the subject by now. */
   quiet(now: Circumstances): boolean {
-    return this.#tooQuiet(now);
-  }
-
-  #tooQuiet(now: Circumstances): boolean {
     const silenceMs = this.#silenceMs(now, this.#silentSinceMs) / now.stretch;
     return (
       silenceMs >= this.#strategy.failureDetectorTimeoutMs && this.#window.phi(silenceMs) >= this.#strategy.phiThreshold
@@ -96,7 +92,7 @@ export class BeatTracker {
   /** Judges the silence. */
   evaluate(now: Circumstances): Hearing {
     if (now.frozen) return this.#hearing;
-    if (this.#hearing === "heard" && now.maySuspect && this.#tooQuiet(now)) {
+    if (this.#hearing === "heard" && now.maySuspect && this.quiet(now)) {
       this.#hearing = "suspect";
       this.#suspectSinceMs = now.nowMs;
       this.#lagAtLastMs = now.lagMs;

@@ -63,13 +63,10 @@ export function serviceRules(services: readonly PortRules[], input: RuleInput): 
     maps[map].set(key, verdict);
     if (frontend.udpFlows !== undefined) udpFlows.set(...frontend.udpFlows);
   }
+  const byAddress = "ipv4_addr . inet_proto . inet_service : verdict";
   table.sets
-    .set("addresses", {
-      kind: "map",
-      type: "ipv4_addr . inet_proto . inet_service : verdict",
-      elements: maps.addresses,
-    })
-    .set("loopback", { kind: "map", type: "ipv4_addr . inet_proto . inet_service : verdict", elements: maps.loopback })
+    .set("addresses", { kind: "map", type: byAddress, elements: maps.addresses })
+    .set("loopback", { kind: "map", type: byAddress, elements: maps.loopback })
     .set("node-ports", { kind: "map", type: "inet_proto . inet_service : verdict", elements: maps["node-ports"] })
     .set("hairpins", { kind: "set", type: "ipv4_addr . ipv4_addr", elements: hairpins });
   return { table, udpFlows };
