@@ -79,6 +79,13 @@ describe("sources", () => {
   test("name the built-in faces in one file", () => expect(broken(rules.facesAreNamedOnce)).toEqual([]));
   test("keep functions within 70 lines", () => expect(broken(rules.functionsAreShort)).toEqual([]));
 
+  test.for(["fabric", "workload"])("import no name that is deprecated at the root of %s", (name) => {
+    const rule = rules.noDeprecatedImports(`@revoada/${name}`, readSource(`packages/${name}/src/deprecated.ts`));
+    // The examples stand for users' programs, and show that the old imports work.
+    const own = sources.filter(({ path }) => !path.startsWith("examples/"));
+    expect(broken(rule, own)).toEqual([]);
+  });
+
   test("keep pure cores pure, with everything that they import", () => {
     const pure = pureSources();
     expect(pure.length).toBeGreaterThan(20);

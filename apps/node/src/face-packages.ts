@@ -8,7 +8,7 @@ import {
   type ServedFaceSettings,
 } from "@revoada/fabric";
 import { FacePackageError } from "@revoada/host/client";
-import type { FaceWorkerModule } from "@revoada/workload";
+import type { FaceWorkerModule } from "@revoada/workload/controller";
 import { builtinFaces } from "./builtins.ts";
 import type { FaceSetting } from "./config/face-setting.ts";
 import { withFastResolution } from "./tuning/module-resolution.ts";

@@ -8,13 +8,11 @@ import {
   type Logger,
   type Messenger,
   type NodeId,
-  objectCatalog,
-  type ObjectCodec,
-  privateCatalog,
   type PrivateCatalog,
   type Random,
   type ServerCertificate,
 } from "@revoada/fabric";
+import { objectCatalog, type ObjectCodec, privateCatalog } from "@revoada/fabric/objects";
 import { Credentials } from "./credentials.ts";
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
 import { KeysUnavailableError, rotationAdvice } from "./errors.ts";

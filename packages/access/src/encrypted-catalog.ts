@@ -7,13 +7,12 @@ import {
   type Compare,
   InvalidValueError,
   isFabricError,
-  mapAsync,
   type PrivateCatalog,
-  privateKey,
-  resourceRange,
   type RestoredEntry,
   type WatchBatch,
 } from "@revoada/fabric";
+import { privateKey, resourceRange } from "@revoada/fabric/objects";
+import { mapAsync } from "@revoada/fabric/util";
 import { keyIdOfValue } from "./cipher.ts";
 
 /** Encrypts and decrypts the value of a catalog key. */

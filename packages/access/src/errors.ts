@@ -1,4 +1,5 @@
-import { FabricError, findResourceRef, formatResourceRef } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
+import { findResourceRef, formatResourceRef } from "@revoada/fabric/objects";
 
 /** No reachable node holds the cluster's encryption keys. */
 export class KeysUnavailableError extends FabricError {

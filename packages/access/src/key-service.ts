@@ -3,12 +3,13 @@ import {
   type Clock,
   type ClusterNodes,
   type FaceUser,
-  findResourceRef,
   type NodeId,
   NodeRestrictedError,
   type Random,
 } from "@revoada/fabric";
-import { isMirrorPod, objectOf, type Pod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload";
+import { findResourceRef } from "@revoada/fabric/objects";
+import { isMirrorPod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload/internal";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";

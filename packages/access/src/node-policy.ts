@@ -1,12 +1,7 @@
-import {
-  type NodePolicy,
-  type ObjectCatalog,
-  type ObjectCodec,
-  privateKey,
-  type ResourceRef,
-  type ResourceSelector,
-} from "@revoada/fabric";
-import { type KeyRange, kindsOpenToNodes, nodeAuthorizer, type PodUses } from "@revoada/workload";
+import type { NodePolicy, ObjectCatalog, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { type ObjectCodec, privateKey } from "@revoada/fabric/objects";
+import { type KeyRange, nodeAuthorizer } from "@revoada/workload";
+import { kindsOpenToNodes, type PodUses } from "@revoada/workload/internal";
 import { accessOwner } from "./encrypted-catalog.ts";
 
 const nomad = "nomad.revoada.dev";

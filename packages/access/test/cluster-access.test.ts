@@ -4,7 +4,7 @@ import { localCatalog } from "@revoada/catalog";
 import { X509Certificate } from "node:crypto";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { once } from "node:events";
-import { objectCatalog, privateKey, resourceKey } from "@revoada/fabric";
+import { objectCatalog, privateKey, resourceKey } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { createRequest } from "../src/request.ts";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";

@@ -1,5 +1,6 @@
 import { localCatalog } from "@revoada/catalog";
-import { type Catalog, privateKey, resourceKey } from "@revoada/fabric";
+import type { Catalog } from "@revoada/fabric";
+import { privateKey, resourceKey } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { accessOwner, encryptedCatalog, type ValueCipher } from "../src/encrypted-catalog.ts";
 

@@ -17,7 +17,13 @@ import type {
   Term,
   Transition,
 } from "@revoada/fabric";
-import { applyFormationCommand, applyTransition, genesisFormation, isRecovery, replicasOf } from "@revoada/fabric";
+import {
+  applyFormationCommand,
+  applyTransition,
+  genesisFormation,
+  isRecovery,
+  replicasOf,
+} from "@revoada/fabric/formation";
 import { blake3Attestor, ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
 import type { ChainRecord } from "../src/core/chain-file.ts";
 import { encodeChainFile } from "../src/core/chain-file.ts";

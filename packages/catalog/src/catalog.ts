@@ -15,7 +15,6 @@ import {
   type MachineStore,
   type Metrics,
   noLeases,
-  pacedChunks,
   parseFence,
   type ProposeOptions,
   type RangeRequest,
@@ -29,6 +28,7 @@ import {
   type TransactionResult,
   type WatchBatch,
 } from "@revoada/fabric";
+import { pacedChunks } from "@revoada/fabric/util";
 import { CompactionPacer, sweepRecords } from "./compaction-pacer.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";

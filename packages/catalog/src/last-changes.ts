@@ -1,4 +1,5 @@
-import { decodeUtf8, resourcePrefixes } from "@revoada/fabric";
+import { resourcePrefixes } from "@revoada/fabric/objects";
+import { decodeUtf8 } from "@revoada/fabric/util";
 import { commonLength } from "./core/bytes.ts";
 import type { KeySpan } from "./key-span.ts";
 import { keyOf, type RevisionEvents } from "./recent-revisions.ts";

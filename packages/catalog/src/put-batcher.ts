@@ -1,4 +1,5 @@
-import { type Clock, onAbort, type ProposeOptions, type Revision, type TransactionResult } from "@revoada/fabric";
+import type { Clock, ProposeOptions, Revision, TransactionResult } from "@revoada/fabric";
+import { onAbort } from "@revoada/fabric/util";
 import type { ConditionalPut } from "./core/conditional-put.ts";
 import type { HintReader, PutHints } from "./core/put-hints.ts";
 import type { CommandOutcome } from "./core/result.ts";

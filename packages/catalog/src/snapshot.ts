@@ -1,6 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
-import { type CatalogEntry, type ClusterId, copyBytes, type StoreReader } from "@revoada/fabric";
-import { compareBytes, concatBytes, equalBytes, readUint32, writeUint32 } from "@revoada/fabric/util";
+import type { CatalogEntry, ClusterId, StoreReader } from "@revoada/fabric";
+import { compareBytes, concatBytes, copyBytes, equalBytes, readUint32, writeUint32 } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./core/cbor.ts";
 import type { StagedEntry } from "./core/command.ts";
 import { catalogLimits, keyFault } from "./core/limits.ts";

@@ -1,5 +1,5 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
-import { copyBytes } from "@revoada/fabric";
+import { copyBytes } from "@revoada/fabric/util";
 import type { KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";

@@ -1,4 +1,5 @@
-import { resourceKey, resourceRange, type Revision } from "@revoada/fabric";
+import type { Revision } from "@revoada/fabric";
+import { resourceKey, resourceRange } from "@revoada/fabric/objects";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { spanOf } from "../src/key-span.ts";

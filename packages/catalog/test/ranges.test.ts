@@ -1,12 +1,7 @@
 import { localCatalog, memoryStore } from "@revoada/catalog";
-import {
-  resourceKey,
-  resourceRange,
-  type CatalogOperation,
-  type MachineStore,
-  type StoreReader,
-} from "@revoada/fabric";
+import type { CatalogOperation, MachineStore, StoreReader } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
+import { resourceKey, resourceRange } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { LastChanges } from "../src/last-changes.ts";
 

@@ -1,12 +1,7 @@
 import { localCatalog, memoryStore, catalog as makeCatalog, catalogMachine, type CatalogFront } from "@revoada/catalog";
-import {
-  type ApplyContext,
-  type CatalogOperation,
-  privateCatalog,
-  type Revision,
-  type WatchBatch,
-} from "@revoada/fabric";
+import type { ApplyContext, CatalogOperation, Revision, WatchBatch } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
+import { privateCatalog } from "@revoada/fabric/objects";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { encodeCommand } from "../src/core/command.ts";

@@ -1,17 +1,16 @@
 import type { Connection, Ed25519PrivateKey, Libp2p, PeerId, PeerInfo, Stream } from "@libp2p/interface";
 import { multiaddr, type Multiaddr } from "@multiformats/multiaddr";
 import {
-  HintFeed,
-  shortId,
-  silentLogger,
-  silentMetrics,
   type AddressHint,
   type ContentRouter,
   type Discovery,
   type Logger,
   type Metrics,
+  shortId,
+  silentLogger,
+  silentMetrics,
 } from "@revoada/fabric";
-import { messageOf, setBounded } from "@revoada/fabric/util";
+import { HintFeed, messageOf, setBounded } from "@revoada/fabric/util";
 import type { CID } from "multiformats/cid";
 import { multiaddrOf } from "./core/endpoint.ts";
 import { groupLength, rendezvousOf, type Rendezvous } from "./core/rendezvous.ts";

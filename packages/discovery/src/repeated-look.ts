@@ -1,15 +1,14 @@
 import {
-  HintFeed,
-  silentLogger,
-  silentMetrics,
   type AddressHint,
   type Clock,
   type Discovery,
   type Logger,
   type Metrics,
   type Random,
+  silentLogger,
+  silentMetrics,
 } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { HintFeed, messageOf } from "@revoada/fabric/util";
 import { pauseMs, type Pace } from "./core/pace.ts";
 
 /** Options shared by all sources. */

@@ -1,5 +1,6 @@
-import { HintFeed, parseNodeId, type Address, type AddressHint, type Discovery, type NodeId } from "@revoada/fabric";
+import { type Address, type AddressHint, type Discovery, type NodeId, parseNodeId } from "@revoada/fabric";
 import { seededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
+import { HintFeed } from "@revoada/fabric/util";
 import { PeerFinder, type Identified } from "@revoada/discovery";
 import { describe, expect, test } from "vitest";
 import { Complaints } from "./complaints.ts";

@@ -1,5 +1,5 @@
 import { getEventListeners } from "node:events";
-import { onAbort, reusableAbortController } from "@revoada/fabric";
+import { onAbort, reusableAbortController } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
 
 test.each([

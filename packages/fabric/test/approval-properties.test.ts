@@ -1,13 +1,5 @@
-import {
-  applyFormationCommand,
-  genesisFormation,
-  isFabricError,
-  replicasOf,
-  type Formation,
-  type NodeId,
-  type Role,
-  type Transition,
-} from "@revoada/fabric";
+import { type Formation, isFabricError, type NodeId, type Role, type Transition } from "@revoada/fabric";
+import { applyFormationCommand, genesisFormation, replicasOf } from "@revoada/fabric/formation";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { admit, commandOn, storeOf } from "./support/formations.ts";

@@ -1,14 +1,11 @@
+import type { Formation, FormationCommand, NodeId, Transition } from "@revoada/fabric";
 import {
   applyFormationCommand,
+  type FormationStep,
   genesisFormation,
   maxOperators,
   needsApproval,
-  type Formation,
-  type FormationCommand,
-  type FormationStep,
-  type NodeId,
-  type Transition,
-} from "@revoada/fabric";
+} from "@revoada/fabric/formation";
 import { describe, expect, test } from "vitest";
 import { admit, apply, commandOn, storeOf } from "./support/formations.ts";
 

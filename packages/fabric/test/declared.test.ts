@@ -1,18 +1,11 @@
+import type { ClusterId, Formation, FormationCommand, Hash, NodeId, StoreId, Term, Transition } from "@revoada/fabric";
 import {
   applyFormationCommand,
   applyTransition,
   genesisFormation,
   maxDeclarationBytes,
   maxSwitchMs,
-  type ClusterId,
-  type Formation,
-  type FormationCommand,
-  type Hash,
-  type NodeId,
-  type StoreId,
-  type Term,
-  type Transition,
-} from "@revoada/fabric";
+} from "@revoada/fabric/formation";
 import { describe, expect, test } from "vitest";
 
 const founder = "f".repeat(64) as NodeId;

@@ -1,4 +1,4 @@
-import { decodeUtf8 } from "@revoada/fabric";
+import { decodeUtf8 } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
 
 /** Decodes the text from the middle of a larger array. */

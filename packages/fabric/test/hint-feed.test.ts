@@ -1,4 +1,5 @@
-import { HintFeed, type AddressHint, type NodeId } from "@revoada/fabric";
+import type { AddressHint, NodeId } from "@revoada/fabric";
+import { HintFeed } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
 
 const id = (letter: string): NodeId => letter.repeat(64) as NodeId;

@@ -1,4 +1,4 @@
-import { mapAsync } from "@revoada/fabric";
+import { mapAsync } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
 
 async function* numbers(log: unknown[]) {

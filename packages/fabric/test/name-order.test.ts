@@ -1,5 +1,6 @@
-import { objectCatalog, resourceKey, type ObjectPage, type ResourceRef } from "@revoada/fabric";
+import type { ObjectPage, ResourceRef } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, seededRandom } from "@revoada/fabric/memory";
+import { objectCatalog, resourceKey } from "@revoada/fabric/objects";
 import { expect, test, vi } from "vitest";
 
 const pods = { group: "", kind: "Pod" };

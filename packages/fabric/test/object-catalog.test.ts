@@ -1,5 +1,6 @@
-import { objectCatalog, privateCatalog, updateObject, type ObjectWatchBatch, type Revision } from "@revoada/fabric";
+import type { ObjectWatchBatch, Revision } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
+import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 
 const pod = (name: string, namespace = "default") => ({ kind: "Pod", namespace, name }) as const;

@@ -1,4 +1,4 @@
-import { pacedChunks } from "@revoada/fabric";
+import { pacedChunks } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
 
 /** The turn of the event loop in which each chunk arrives, if consuming one takes `costMs`. */

@@ -1,5 +1,6 @@
-import { RepeatedLines, type LogFields, type Logger } from "@revoada/fabric";
+import type { LogFields, Logger } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
+import { RepeatedLines } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
 
 /** Lines over a virtual clock, and what was written. */

@@ -1,3 +1,4 @@
+import type { ResourceRef, ResourceSelector } from "@revoada/fabric";
 import {
   formatResourceRef,
   matchesSelector,
@@ -7,9 +8,7 @@ import {
   resourceKeyMatcher,
   resourceRange,
   resourceRefOfKey,
-  type ResourceRef,
-  type ResourceSelector,
-} from "@revoada/fabric";
+} from "@revoada/fabric/objects";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 

@@ -1,5 +1,5 @@
-import { SerialMap } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
+import { SerialMap } from "@revoada/fabric/util";
 import { expect, test } from "vitest";
 
 test.each([

@@ -1,14 +1,5 @@
-import {
-  applyFormationCommand,
-  genesisFormation,
-  isRecovery,
-  mayVote,
-  replicasOf,
-  type Formation,
-  type FormationCommand,
-  type NodeId,
-  type Transition,
-} from "@revoada/fabric";
+import type { Formation, FormationCommand, NodeId, Transition } from "@revoada/fabric";
+import { applyFormationCommand, genesisFormation, isRecovery, mayVote, replicasOf } from "@revoada/fabric/formation";
 import { describe, expect, test } from "vitest";
 import { admit, apply, commandOn, storeOf } from "./support/formations.ts";
 

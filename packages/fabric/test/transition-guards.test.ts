@@ -1,11 +1,5 @@
-import {
-  applyTransition,
-  genesisFormation,
-  type Formation,
-  type NodeId,
-  type StoreId,
-  type Transition,
-} from "@revoada/fabric";
+import type { Formation, NodeId, StoreId, Transition } from "@revoada/fabric";
+import { applyTransition, genesisFormation } from "@revoada/fabric/formation";
 import { expect, test } from "vitest";
 
 const [founder, other] = ["a".repeat(64), "b".repeat(64)] as [NodeId, NodeId];

@@ -1,23 +1,25 @@
 import {
-  applyFormationCommand,
-  applyTransition,
   type ClusterId,
   type Formation,
   type FormationCommand,
   type Generation,
-  genesisFormation,
   type Hash,
   isFabricError,
-  maxTransitionsPerCommand,
   type NodeId,
   type NodeRecord,
   type ReplicaKind,
-  replicasOf,
   type Role,
   type StoreId,
   type Term,
   type Transition,
 } from "@revoada/fabric";
+import {
+  applyFormationCommand,
+  applyTransition,
+  genesisFormation,
+  maxTransitionsPerCommand,
+  replicasOf,
+} from "@revoada/fabric/formation";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 

@@ -8,21 +8,16 @@ import type { CatalogObject, ObjectChange, ObjectWrite } from "@revoada/fabric";
 import {
   admissionSelectors,
   admitFacePod,
-  afterDeletion,
   cachedLister,
-  controllerOf,
   type FaceControllerContext,
   Informer,
   InvalidObjects,
   isDecodable,
-  isPodFinished,
-  objectOf,
-  type Pod,
-  timestamp,
   usableObject,
   uuidOf,
   WorkQueue,
-} from "@revoada/workload";
+} from "@revoada/workload/controller";
+import { afterDeletion, controllerOf, isPodFinished, objectOf, type Pod, timestamp } from "@revoada/workload/objects";
 import type { Options } from "./config/ini.ts";
 import { processConfig } from "./config/process-config.ts";
 import { EventDispatcher } from "./events/dispatcher.ts";

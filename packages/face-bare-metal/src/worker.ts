@@ -7,14 +7,8 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { type AgentFrame, type AgentStream, isFabricError, type RunStatus } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import {
-  controllerOf,
-  type FaceWorker,
-  type FaceWorkerContext,
-  type Pod,
-  type PodStatus,
-  retry,
-} from "@revoada/workload";
+import { type FaceWorker, type FaceWorkerContext, retry } from "@revoada/workload/controller";
+import { controllerOf, type Pod, type PodStatus } from "@revoada/workload/objects";
 import { processConfig, type ProcessConfig } from "./config/process-config.ts";
 import { ListenerProtocol } from "./events/protocol.ts";
 import {

@@ -9,7 +9,7 @@ import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-fa
 import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { defaultFormats } from "@revoada/format";
-import { refOf, valueOf } from "@revoada/workload";
+import { refOf, valueOf } from "@revoada/workload/objects";
 import { damageInTurn } from "@revoada/workload/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { assignmentAnnotation, reportAnnotation } from "../src/objects.ts";

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import type { FaceControllerContext } from "@revoada/workload";
+import type { FaceControllerContext } from "@revoada/workload/controller";
 import { runAutoscalers } from "./controllers/autoscaler.ts";
 import { trackQuotaUsage } from "./controllers/quota-usage.ts";
 

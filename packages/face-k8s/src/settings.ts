@@ -1,4 +1,5 @@
-import { FieldReader, InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
+import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { type AddressRange, parseAddressRange } from "./admission/service-addresses.ts";
 import { defaultLimits, type ServerLimits } from "./http/limits.ts";
 

@@ -5,7 +5,8 @@
  */
 import { type CatalogObject, isFabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
-import { type FaceControllerContext, InvalidObjects, isPodFinished, WorkQueue } from "@revoada/workload";
+import { type FaceControllerContext, InvalidObjects, WorkQueue } from "@revoada/workload/controller";
+import { isPodFinished } from "@revoada/workload/objects";
 import { isFields } from "./decode.ts";
 import { isSystem } from "./job/spec.ts";
 import { apiGroup, objectName, scoped } from "./names.ts";

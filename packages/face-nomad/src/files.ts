@@ -6,7 +6,7 @@
 import { dirname } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { FormatInvalidError } from "@revoada/format";
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { jobManifest } from "./job/manifest.ts";
 import { type JobspecOptions, parseJobspec } from "./jobspec/parse.ts";
 

@@ -1,4 +1,5 @@
-import { FieldReader, InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
+import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 
 /** The settings of one entry of `faces:`. */
 export interface NomadSettings {

@@ -5,17 +5,8 @@
  */
 import type { AgentFrame, RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
-import {
-  type ContainerStatus,
-  type FaceWorker,
-  type FaceWorkerContext,
-  type Pod,
-  type PodDirectory,
-  type PodStatus,
-  retry,
-  timestamp,
-  withCondition,
-} from "@revoada/workload";
+import { type FaceWorker, type FaceWorkerContext, type PodDirectory, retry } from "@revoada/workload/controller";
+import { type ContainerStatus, type Pod, type PodStatus, timestamp, withCondition } from "@revoada/workload/objects";
 import { clientStatusOf, reportAnnotation, stopAnnotation, versionAnnotation } from "./scheduler/pods.ts";
 import { AllocationRunner } from "./worker/allocation-runner.ts";
 import { readAssignment, rootOf, succeedPrevious } from "./worker/assignment.ts";

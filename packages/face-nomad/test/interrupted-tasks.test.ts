@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { PodRuntimeError, type RunStatus } from "@revoada/fabric";
 import { podWorker } from "@revoada/face-nomad/worker";
-import type { FaceWorkerContext } from "@revoada/workload";
+import type { FaceWorkerContext } from "@revoada/workload/controller";
 import { expect, test } from "vitest";
 import { reportAnnotation } from "../src/scheduler/pods.ts";
 import { job } from "./support/jobs.ts";

@@ -1,10 +1,10 @@
 import {
   type AppliedResource,
   type Catalog,
-  type Clock,
   type CatalogEntry,
   type CatalogOperation,
   type CatalogTransaction,
+  type Clock,
   type Compare,
   type Face,
   type Fence,
@@ -15,9 +15,9 @@ import {
   parseRevision,
   type ProposeOptions,
   type ReadOptions,
-  resourceKey,
   type Revision,
 } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import type { BodyReader } from "./body-reader.ts";
 import { FaceConflictError } from "./errors.ts";
 import type { EncodedResource } from "./read-body.ts";

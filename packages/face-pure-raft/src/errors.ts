@@ -1,4 +1,5 @@
-import { FabricError, formatResourceRef, type ResourceRef } from "@revoada/fabric";
+import { FabricError, type ResourceRef } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 
 /** A verb was called before `start` or after `shutdown`. */
 export class FaceNotRunningError extends FabricError {

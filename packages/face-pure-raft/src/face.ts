@@ -10,17 +10,15 @@ import {
   type FormatRegistry,
   InvalidValueError,
   parseFence,
-  parseResourceRef,
-  parseResourceSelector,
   parseRevision,
   type ResourceList,
   type ResourceRef,
-  resourceKey,
   type ResourceSelector,
   type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import { parseResourceRef, parseResourceSelector, resourceKey } from "@revoada/fabric/objects";
 import { applyBody } from "./apply.ts";
 import { BodyReader } from "./body-reader.ts";
 import { FaceConflictError, FaceNotRunningError, FaceResourceNotFoundError } from "./errors.ts";

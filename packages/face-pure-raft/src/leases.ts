@@ -1,7 +1,6 @@
 import {
   type Catalog,
   type FaceLeases,
-  findResourceRef,
   InvalidValueError,
   type LeaseId,
   type LeaseOptions,
@@ -9,8 +8,8 @@ import {
   type LeaseResourcePage,
   parseLeaseId,
   type ResourceRef,
-  resourceKey,
 } from "@revoada/fabric";
+import { findResourceRef, resourceKey } from "@revoada/fabric/objects";
 
 /** Most leases, or resources of one, that a page holds. */
 const pageLimit = 1_000;

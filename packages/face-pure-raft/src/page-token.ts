@@ -1,4 +1,5 @@
-import { decodeCbor, encodeCbor, parseRevision, type Revision } from "@revoada/fabric";
+import { parseRevision, type Revision } from "@revoada/fabric";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
 import { FaceInvalidPageTokenError } from "./errors.ts";
 
 const tokenVersion = 1;

@@ -2,19 +2,16 @@ import {
   type Catalog,
   type CatalogEntry,
   type Clock,
+  type Consistency,
   type FormatRegistry,
-  findResourceRef,
   InvalidValueError,
-  matchesSelector,
-  nextMatchingKey,
   type ResourceFormat,
   type ResourceList,
-  resourceRange,
   type ResourceSelector,
   type Revision,
-  type Consistency,
   type StoredResource,
 } from "@revoada/fabric";
+import { findResourceRef, matchesSelector, nextMatchingKey, resourceRange } from "@revoada/fabric/objects";
 import { compareBytes, keyAfter } from "@revoada/fabric/util";
 import type { BodyReader } from "./body-reader.ts";
 import { FaceInvalidPageTokenError } from "./errors.ts";

@@ -3,10 +3,10 @@ import {
   type FormatRegistry,
   isFabricError,
   type ResourceFormat,
-  resourceKey,
   type ResourceRef,
   type StoredResource,
 } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { decodeStored, encodeStoredBody, storedBody } from "@revoada/format";
 import { FaceDuplicateResourceError } from "./errors.ts";
 

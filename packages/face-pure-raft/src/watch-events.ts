@@ -1,17 +1,14 @@
 import {
   type Catalog,
   type CatalogEvent,
-  findResourceRef,
   isFabricError,
-  matchesSelector,
-  resourceKeyMatcher,
-  resourceRange,
   type ResourceFormat,
   type ResourceList,
   type ResourceSelector,
   type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
+import { findResourceRef, matchesSelector, resourceKeyMatcher, resourceRange } from "@revoada/fabric/objects";
 import type { BodyReader } from "./body-reader.ts";
 
 export type ResetEvent = Extract<ResourceWatchEvent, { type: "reset" }>;

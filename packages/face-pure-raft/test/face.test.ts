@@ -1,4 +1,5 @@
-import { FabricError, resourceKey, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
+import { FabricError, type ResourceWatchEvent, type Revision } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { defaultFormats, encodeStored } from "@revoada/format";
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";

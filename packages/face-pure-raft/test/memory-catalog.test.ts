@@ -1,4 +1,4 @@
-import { resourceKey } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { bytesOf } from "./support/fixtures.ts";
 import { MemoryCatalog } from "./support/memory-catalog.ts";

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import { type Pod, workerAnnotation } from "@revoada/workload";
+import { type Pod, workerAnnotation } from "@revoada/workload/objects";
 import { graceSecondsOf } from "./controller/pods.ts";
 import { runsOnMachine, withAllFiles } from "./core/placement.ts";
 import { UnitTable } from "./core/unit-table.ts";

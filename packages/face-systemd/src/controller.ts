@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import type { FaceControllerContext } from "@revoada/workload";
+import type { FaceControllerContext } from "@revoada/workload/controller";
 import { Driver } from "./controller/driver.ts";
 
 /** Starts the manager. It runs until the context's signal aborts. */

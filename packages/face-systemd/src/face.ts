@@ -1,5 +1,6 @@
 import { isAbsolute, resolve } from "node:path";
-import { FieldReader, InvalidValueError, type ServedFace, type ServedFaceSettings } from "@revoada/fabric";
+import { InvalidValueError, type ServedFace, type ServedFaceSettings } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { serveBus } from "./api/server.ts";
 
 /**

@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import { InvalidValueError, type ListedKind as FaceKind } from "@revoada/fabric";
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { fileObject, group, maxFileBytes } from "./names.ts";
 import { privilegesOf, readDefinition } from "./unit-file/definition.ts";
 import { rootWarnings } from "./unit-file/sandbox.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { ResourceRef } from "@revoada/fabric";
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import type { FileEntry } from "./unit-file/file-set.ts";
 
 export const group = "systemd.revoada.dev";

@@ -6,7 +6,7 @@ import type {
   ObjectWrite,
   ResourceRef,
 } from "@revoada/fabric";
-import { changedRef, type Informer, uuidOf, withoutNulls } from "@revoada/workload";
+import { changedRef, type Informer, uuidOf, withoutNulls } from "@revoada/workload/controller";
 import type { ManagerState } from "./core/machine.ts";
 import type { Notice } from "./core/manager.ts";
 import type { QueuedJob } from "./core/requests.ts";

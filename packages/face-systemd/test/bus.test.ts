@@ -12,7 +12,7 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { servedFace } from "@revoada/face-systemd";
 import { start } from "@revoada/face-systemd/controller";
 import { objectsOfFile } from "@revoada/face-systemd/files";
-import { refOf, valueOf } from "@revoada/workload";
+import { refOf, valueOf } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ClusterView } from "../src/api/cluster-view.ts";
 import { decodeMessage, encodeMessage, messageLength } from "../src/bus/wire.ts";

@@ -3,7 +3,7 @@ import { memoryCatalog, memoryFaceContext, seededRandom } from "@revoada/fabric/
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { start } from "@revoada/face-systemd/controller";
 import { objectsOfFile } from "@revoada/face-systemd/files";
-import { refOf, valueOf } from "@revoada/workload";
+import { refOf, valueOf } from "@revoada/workload/objects";
 import { damageInTurn } from "@revoada/workload/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterView } from "../src/api/cluster-view.ts";

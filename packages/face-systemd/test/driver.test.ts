@@ -1,5 +1,6 @@
 import { memoryFaceContext, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { type FaceWorkerContext, objectOf, refOf, valueOf } from "@revoada/workload";
+import type { FaceWorkerContext } from "@revoada/workload/controller";
+import { objectOf, refOf, valueOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { start } from "../src/controller.ts";
 import { shimConfigMap } from "../src/controller/pods.ts";

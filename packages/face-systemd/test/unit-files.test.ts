@@ -1,7 +1,7 @@
+import { parseResourceRef } from "@revoada/fabric/objects";
 import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
 import { podsOfUnitFiles } from "@revoada/face-systemd/boot";
 import { isUnitFile, objectsOfFile, warningsOfFile } from "@revoada/face-systemd/files";
-import { parseResourceRef } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
 import { renderProperties } from "../src/api/transient.ts";
 import { formatCalendar, nextElapseMs, parseCalendar } from "../src/unit-file/calendar.ts";

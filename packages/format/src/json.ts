@@ -1,5 +1,6 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
-import { encodeUtf8, formatResourceRef } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
+import { encodeUtf8 } from "@revoada/fabric/util";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { isNativeJson, parseJsonNatively } from "./json-native.ts";
 import { JsonReader } from "./json-text.ts";

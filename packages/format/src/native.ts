@@ -1,5 +1,12 @@
-import type { FormatAdapter, PlainValue, ResourceDocument, ResourceRef } from "@revoada/fabric";
-import { describeValue, formatResourceRef, InvalidValueError, parseResourceRef } from "@revoada/fabric";
+import {
+  describeValue,
+  type FormatAdapter,
+  InvalidValueError,
+  type PlainValue,
+  type ResourceDocument,
+  type ResourceRef,
+} from "@revoada/fabric";
+import { formatResourceRef, parseResourceRef } from "@revoada/fabric/objects";
 import { decode as decodeCbor, encode as encodeCbor } from "cborg";
 import { envelopeEnd } from "./cbor-shape.ts";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";

@@ -1,4 +1,5 @@
-import { parseObjectValue, type FormatRegistry, type ObjectCodec } from "@revoada/fabric";
+import type { FormatRegistry } from "@revoada/fabric";
+import { type ObjectCodec, parseObjectValue } from "@revoada/fabric/objects";
 import { decodeStored, encodeStored, storedMayHaveField, storedValue } from "./stored.ts";
 
 /** The encoding of `revoada apply`, shared by all faces. */

@@ -1,5 +1,11 @@
-import type { PlainValue, ResourceDocument, ResourceRef } from "@revoada/fabric";
-import { describeValue, InvalidValueError, parseResourceRef } from "@revoada/fabric";
+import {
+  describeValue,
+  InvalidValueError,
+  type PlainValue,
+  type ResourceDocument,
+  type ResourceRef,
+} from "@revoada/fabric";
+import { parseResourceRef } from "@revoada/fabric/objects";
 import { isPlainObject, PlainFault } from "./plain.ts";
 
 type Fields = Readonly<Record<string, PlainValue>>;

@@ -1,13 +1,6 @@
-import {
-  decodeCbor,
-  encodeCbor,
-  type FormatRegistry,
-  formatResourceRef,
-  type PlainValue,
-  type ResourceDocument,
-  type ResourceFormat,
-  type ResourceRef,
-} from "@revoada/fabric";
+import type { FormatRegistry, PlainValue, ResourceDocument, ResourceFormat, ResourceRef } from "@revoada/fabric";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import { deflateSync, inflateSync } from "fflate";
 import { FormatInvalidError, StoredEncryptedError, StoredInvalidError, StoredNewerError } from "./errors.ts";
 import { maxDocumentBytes, setField } from "./plain.ts";

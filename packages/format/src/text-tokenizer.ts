@@ -1,4 +1,4 @@
-import { beginsWithByteOrderMark } from "@revoada/fabric";
+import { beginsWithByteOrderMark } from "@revoada/fabric/cbor";
 import { type DecodeOptions, type Token, Tokenizer } from "cborg";
 
 /** Reads texts whole: cborg drops a U+FEFF at their start. */

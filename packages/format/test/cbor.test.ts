@@ -1,4 +1,5 @@
-import { allocateBytes, decodeCbor, encodeCbor, encodeUtf8 } from "@revoada/fabric";
+import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
+import { allocateBytes, encodeUtf8 } from "@revoada/fabric/util";
 import { encode, rfc8949EncodeOptions } from "cborg";
 import fc from "fast-check";
 import { expect, test } from "vitest";

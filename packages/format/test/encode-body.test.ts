@@ -1,4 +1,4 @@
-import { encodeCbor } from "@revoada/fabric";
+import { encodeCbor } from "@revoada/fabric/cbor";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeStored, encodeStoredBody, jsonFormat } from "../src/index.ts";

@@ -1,7 +1,8 @@
-import { decodeCbor, InvalidValueError } from "@revoada/fabric";
+import { InvalidValueError } from "@revoada/fabric";
+import { decodeCbor } from "@revoada/fabric/cbor";
 import { FieldReader } from "@revoada/fabric/util";
 
-export { encodeCbor as encodeCanonical } from "@revoada/fabric";
+export { encodeCbor as encodeCanonical } from "@revoada/fabric/cbor";
 
 /** Decodes untrusted CBOR. Throws `FABRIC_INVALID_VALUE`, naming `path`. */
 export function decodeCanonical(bytes: Uint8Array, path: string): unknown {

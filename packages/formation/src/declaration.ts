@@ -1,14 +1,14 @@
 import {
-  FieldReader,
+  type FabricFace,
+  type FabricStrategy,
   InvalidValueError,
   parseFace,
   parseStrategy,
   proveLiveness,
   quorumSizeOf,
-  type FabricFace,
-  type FabricStrategy,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "./codec.ts";
 import { SignaturePromiseError, StandaloneTopologyError, TopologyTooSmallError } from "./errors.ts";
 

@@ -1,12 +1,12 @@
 import {
-  isFabricError,
-  replicasOf,
   type ConsensusStatus,
   type Formation,
+  isFabricError,
   type Membership,
   type MembershipView,
   type NodeId,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 
 /**
  * Publishes a value in gossip if it has changed. Does nothing once the node has left, which is normal during shutdown.

@@ -1,8 +1,4 @@
 import {
-  mayVote,
-  quorumSizeOf,
-  replicasOf,
-  shortId,
   type ConsensusRole,
   type ConsensusStatus,
   type Face,
@@ -11,7 +7,10 @@ import {
   type MemberStatus,
   type NodeId,
   type NodeState,
+  quorumSizeOf,
+  shortId,
 } from "@revoada/fabric";
+import { mayVote, replicasOf } from "@revoada/fabric/formation";
 import { memberKeys, placementFault } from "@revoada/topology";
 import type { ClusterDeclaration } from "./declaration.ts";
 import { declarationId, type ActiveDeclaration } from "./active-declaration.ts";

@@ -1,4 +1,5 @@
-import { replicasOf, type Protocol } from "@revoada/fabric";
+import type { Protocol } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";

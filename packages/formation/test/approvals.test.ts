@@ -1,5 +1,6 @@
 import type { PendingApprovals } from "@revoada/formation";
-import { prescribedHomelab, replicasOf, type ApprovalStatement, type NodeId, type Transition } from "@revoada/fabric";
+import { type ApprovalStatement, type NodeId, prescribedHomelab, type Transition } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { quorum } from "@revoada/topology";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";

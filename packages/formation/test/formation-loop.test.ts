@@ -1,4 +1,5 @@
-import { replicasOf, silentLogger, type Formation, type Logger, type NodeId, type Transition } from "@revoada/fabric";
+import { type Formation, type Logger, type NodeId, silentLogger, type Transition } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import type { Policy } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
 import { ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";

@@ -1,4 +1,5 @@
-import { replicasOf, type NodeId } from "@revoada/fabric";
+import type { NodeId } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { memoryAddress } from "@revoada/fabric/memory";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";

@@ -1,5 +1,6 @@
 import { shiftVerbs, type ShiftOrder, type ShiftOutcome, type ShiftVerb } from "@revoada/formation";
-import { replicasOf, type NodeId, type NodeRecord } from "@revoada/fabric";
+import type { NodeId, NodeRecord } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";
 import { formed, type ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";

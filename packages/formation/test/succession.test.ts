@@ -1,4 +1,5 @@
-import { replicasOf, type NodeId, type Protocol } from "@revoada/fabric";
+import type { NodeId, Protocol } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { encode } from "cborg";
 import { describe, expect, test } from "vitest";
 import { formed, TestNode, type ClusterKit } from "./doubles/cluster-kit.ts";

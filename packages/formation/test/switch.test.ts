@@ -1,13 +1,13 @@
 import { ClusterDeclaration, openEnvelope } from "@revoada/formation";
 import {
+  type FabricStrategy,
   prescribedDatacenter,
   prescribedHomelab,
   prescribedKubernetes,
   prescribedSolo,
-  replicasOf,
-  type FabricStrategy,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { cluster3mnw, pair, quorum, solo, topologyByName } from "@revoada/topology";
 import { decode, encode } from "cborg";
 import { describe, expect, test } from "vitest";

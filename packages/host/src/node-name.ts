@@ -1,17 +1,16 @@
 import { hostname } from "node:os";
-import { waitAtMost } from "@revoada/fabric/util";
-import { nameKey, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
 import {
-  FabricError,
-  isFabricError,
-  mapAsync,
   type Catalog,
   type Clock,
+  FabricError,
+  isFabricError,
   type Logger,
   type NodeId,
   type ReadOptions,
 } from "@revoada/fabric";
-import { sleep } from "@revoada/workload";
+import { mapAsync, waitAtMost } from "@revoada/fabric/util";
+import { nameKey, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
+import { sleep } from "@revoada/workload/controller";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError } from "./errors.ts";
 import { defaultNodeName } from "./faces/cluster-nodes.ts";

@@ -4,7 +4,7 @@ import type { ReleaseStack } from "@revoada/fabric/util";
 import { controlRegistry, controlServer } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import { isFabricError, shortId, type FabricError, type NodeId } from "@revoada/fabric";
-import { sleep } from "@revoada/workload";
+import { sleep } from "@revoada/workload/controller";
 import { issueKubeconfig } from "./control/access-control.ts";
 import { registerControl } from "./control/control.ts";
 import type { UserOrder } from "./control/credential-control.ts";

@@ -1,21 +1,22 @@
 import { join } from "node:path";
 import { Encryption, followsKeysFact, nodePolicy, type ClusterKeys, type PolicySources } from "@revoada/access";
-import { ReleaseStack } from "@revoada/fabric/util";
-import type { ClusterMember } from "@revoada/formation";
 import {
-  FabricError,
-  objectCatalog,
-  sessionTimings,
   type Catalog,
   type ClusterNodes,
   type Control,
   type Duty,
+  FabricError,
   type FacePlugin,
   type NodePolicy,
+  sessionTimings,
 } from "@revoada/fabric";
+import { objectCatalog } from "@revoada/fabric/objects";
 import { askWitness } from "@revoada/fabric/runtime";
+import { ReleaseStack } from "@revoada/fabric/util";
+import type { ClusterMember } from "@revoada/formation";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { PodUses, WitnessedNodes } from "@revoada/workload";
+import { WitnessedNodes } from "@revoada/workload";
+import { PodUses } from "@revoada/workload/internal";
 import { defaultPodRange } from "./defaults.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";

@@ -5,7 +5,7 @@ import { silentLogger, type FacePlugin } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { Informer } from "@revoada/workload";
+import { Informer } from "@revoada/workload/controller";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { runFaceControllers } from "../src/faces/face-controllers.ts";
 import { staticManifests } from "../src/faces/static-manifests.ts";

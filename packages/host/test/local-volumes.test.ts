@@ -1,16 +1,11 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { objectCatalog, silentLogger } from "@revoada/fabric";
+import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import {
-  type KubernetesObject,
-  localVolume,
-  type PersistentVolume,
-  refOf,
-  selectedNodeAnnotation,
-  valueOf,
-} from "@revoada/workload";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { localVolume, type PersistentVolume, selectedNodeAnnotation } from "@revoada/workload/internal";
+import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { claimDirectory, keepVolumes, reclaimVolumes } from "../src/workloads/local-volumes.ts";
 import { temporaryDirectory } from "./helpers.ts";

@@ -9,12 +9,11 @@ import {
   type NodeId,
   type PeerContext,
   type Protocol,
-  RepeatedLines,
   shortId,
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
+import { RepeatedLines, waitAtMost } from "@revoada/fabric/util";
 import { ChangeFeed } from "./change-feed.ts";
 import { GossipCore } from "./core/core.ts";
 import type { Effect } from "./core/effects.ts";

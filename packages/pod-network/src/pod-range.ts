@@ -1,4 +1,5 @@
-import { type CatalogObject, FabricError, type ObjectCatalog, type ObjectValue, updateObject } from "@revoada/fabric";
+import { type CatalogObject, FabricError, type ObjectCatalog, type ObjectValue } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import { field, text } from "./core/fields.ts";
 import { type Cidr, formatCidr, isWithin, overlaps, parseCidr, subnets } from "./core/ipv4.ts";
 import { gatewayOf, modeAnnotation, type RoutingMode, underlayAnnotation } from "./core/nodes.ts";

@@ -1,5 +1,5 @@
-import { objectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
 import { expect, test } from "vitest";
 import { type Cidr, formatCidr, parseCidr } from "../src/core/ipv4.ts";
 import { readNodes } from "../src/core/nodes.ts";

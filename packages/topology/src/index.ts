@@ -5,15 +5,14 @@
  *
  * @packageDocumentation
  */
+export { FormationRefusedError, IllegalTransitionError } from "@revoada/fabric";
 export {
   applyFormationCommand,
   applyTransition,
-  FormationRefusedError,
-  genesisFormation,
-  IllegalTransitionError,
-  replicasOf,
   type FormationStep,
-} from "@revoada/fabric";
+  genesisFormation,
+  replicasOf,
+} from "@revoada/fabric/formation";
 export { autopilotPolicy } from "./policies/autopilot.ts";
 export { formationPolicy } from "./policies/formation.ts";
 export type { Policy, PolicyContext, PolicyDecision, PolicyDraft } from "./policies/policy.ts";

@@ -1,4 +1,5 @@
-import { prescribedHomelab, replicasOf, type NodeId } from "@revoada/fabric";
+import { type NodeId, prescribedHomelab } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { cluster3mnw, meshAllPeers, quorum3m } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
 import { FormationModel, modelNode as nodeId } from "@revoada/topology/testing";

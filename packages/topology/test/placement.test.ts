@@ -1,5 +1,6 @@
-import { prescribedDatacenter, prescribedHomelab, replicasOf, type FabricStrategy } from "@revoada/fabric";
+import { type FabricStrategy, prescribedDatacenter, prescribedHomelab } from "@revoada/fabric";
 import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
+import { replicasOf } from "@revoada/fabric/formation";
 import { cluster3mnw, placementFault, quorum, shapedTopology } from "@revoada/topology";
 import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { describe, expect, test } from "vitest";

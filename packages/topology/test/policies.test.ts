@@ -1,12 +1,12 @@
 import {
-  prescribedDatacenter,
-  prescribedHomelab,
-  replicasOf,
   type FabricStrategy,
   type NodeId,
+  prescribedDatacenter,
+  prescribedHomelab,
   type ShiftDecision,
   type TopologyStrategy,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import {
   cluster3mnw,
   compareVersions,

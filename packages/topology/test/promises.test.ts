@@ -1,15 +1,15 @@
 import {
-  prescribedDatacenter,
-  prescribedHomelab,
-  prescribedSolo,
-  replicasOf,
   type Candidate,
   type FabricStrategy,
   type NodeId,
+  prescribedDatacenter,
+  prescribedHomelab,
+  prescribedSolo,
   type ShiftDecision,
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import {
   cluster3mnw,
   meshAllPeers,

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import { prescribedDatacenter, prescribedHomelab, prescribedSolo, replicasOf, type NodeId } from "@revoada/fabric";
+import { type NodeId, prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { cluster3mnw, meshAllPeers, pair, phalanx, quorum, quorum3m, shapedTopology, solo } from "@revoada/topology";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -7,9 +7,9 @@ import {
   type Metrics,
   type NodeId,
   type Protocol,
-  type RepeatedLines,
   type TransportChannel,
 } from "@revoada/fabric";
+import type { RepeatedLines } from "@revoada/fabric/util";
 import {
   decodeFrame,
   encodeControl,

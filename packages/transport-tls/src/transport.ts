@@ -15,14 +15,13 @@ import {
   type Protocol,
   type ProtocolHandler,
   type Random,
-  RepeatedLines,
   silentLogger,
   silentMetrics,
   type Transport,
   type TransportChannel,
   type TransportEvent,
 } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import { parseAddress, RepeatedLines } from "@revoada/fabric/util";
 import { loadPrivateKey, nodeIdOfKey, selfSigned } from "./certificate.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { sessionBytes } from "./core/greeting.ts";

@@ -8,8 +8,8 @@ import {
 } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { isPodReady, type PodUsage, reachedPort } from "@revoada/workload";
 import { agentAccess, serveAgentCalls, type ServedAgentCalls } from "@revoada/workload/agent";
+import { isPodReady, type PodUsage, reachedPort } from "@revoada/workload/objects";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { processesWith, nodeForPods, SharedRuntime } from "./support/process-fixture.ts";

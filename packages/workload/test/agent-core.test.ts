@@ -1,5 +1,5 @@
 import type { PodNetwork } from "@revoada/fabric";
-import { type Container, type Pod, type PodSpec, withDefaults } from "@revoada/workload";
+import { type Container, type Pod, type PodSpec, withDefaults } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { defaultBackOff, nextPauseMs } from "../src/core/agent/back-off.ts";
 import { sandboxOf } from "../src/core/agent/container-spec.ts";

@@ -1,12 +1,5 @@
-import {
-  autoscale,
-  type AutoscalerMemory,
-  type HorizontalPodAutoscalerSpec,
-  type MetricReading,
-  type MetricSpec,
-  type Pod,
-  type PodLoad,
-} from "@revoada/workload";
+import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/internal";
+import type { HorizontalPodAutoscalerSpec, MetricSpec, Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 
 const nothing: AutoscalerMemory = { recommendations: [], changes: [] };

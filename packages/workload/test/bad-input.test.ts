@@ -1,6 +1,6 @@
 import { createServer } from "node:net";
-import { type Container, isPodReady, type Pod, reachedPort } from "@revoada/workload";
 import type { ProcessRuntime } from "@revoada/workload/agent";
+import { type Container, isPodReady, type Pod, reachedPort } from "@revoada/workload/objects";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { processesWith, SharedRuntime } from "./support/process-fixture.ts";

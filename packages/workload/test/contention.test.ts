@@ -1,4 +1,4 @@
-import { type Deployment, type Pod, type Service, singletonAnnotation } from "@revoada/workload";
+import { type Deployment, type Pod, type Service, singletonAnnotation } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 

@@ -6,7 +6,7 @@ import {
   objectOf,
   type Pod,
   refOf,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { controllers } from "../src/core/engine/controllers.ts";

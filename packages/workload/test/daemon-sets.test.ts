@@ -1,4 +1,4 @@
-import { type DaemonSet, type Pod, refOf } from "@revoada/workload";
+import { type DaemonSet, type Pod, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, startedCluster, type TestCluster } from "./support.ts";
 

@@ -1,5 +1,7 @@
-import { type CatalogObject, type ObjectValue, resourceKey } from "@revoada/fabric";
-import { type Endpoints, type Event, faultOf, type Job, type Pod, refOf } from "@revoada/workload";
+import type { CatalogObject, ObjectValue } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
+import { faultOf } from "@revoada/workload/internal";
+import { type Endpoints, type Event, type Job, type Pod, refOf } from "@revoada/workload/objects";
 import { mutantsOf } from "@revoada/workload/testing";
 import fc from "fast-check";
 import { expect, test } from "vitest";

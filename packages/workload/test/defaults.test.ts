@@ -1,11 +1,11 @@
 import {
-  withDefaults,
   type Container,
   type Deployment,
   type Pod,
   type Service,
   type StatefulSet,
-} from "@revoada/workload";
+  withDefaults,
+} from "@revoada/workload/objects";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 

@@ -1,5 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { derivedUid } from "@revoada/workload";
+import { derivedUid } from "@revoada/workload/controller";
 import { expect, test } from "vitest";
 
 test.each([

@@ -1,4 +1,5 @@
-import { controllerReference, judgeEviction, refOf, type Pod, type PodDisruptionBudget } from "@revoada/workload";
+import { judgeEviction } from "@revoada/workload/internal";
+import { controllerReference, type Pod, type PodDisruptionBudget, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, startedCluster } from "./support.ts";
 

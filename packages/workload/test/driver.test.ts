@@ -1,12 +1,12 @@
+import { foundWorkloads } from "@revoada/workload";
 import {
-  foundWorkloads,
-  isPodReady,
   type Deployment,
   type Event,
+  isPodReady,
   type Node,
   type Pod,
   type ReplicaSet,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 

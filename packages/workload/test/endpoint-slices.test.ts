@@ -1,4 +1,4 @@
-import { type Endpoints, type EndpointSlice, refOf, type Service } from "@revoada/workload";
+import { type Endpoints, type EndpointSlice, refOf, type Service } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, startedCluster, type TestCluster } from "./support.ts";
 

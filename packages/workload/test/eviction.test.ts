@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, promises, readdirSync, symlinkSync, writeFileSyn
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { systemClock } from "@revoada/fabric/node";
-import { conditionOf, isPodFinished, isPodReady, type Pod } from "@revoada/workload";
+import { conditionOf, isPodFinished, isPodReady, type Pod } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { chooseVictim, exceededLimit } from "../src/core/agent/eviction.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";

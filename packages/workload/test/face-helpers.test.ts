@@ -1,6 +1,7 @@
-import { type Clock, FabricError, objectCatalog, type ObjectCatalog, silentLogger } from "@revoada/fabric";
-import { jsonObjectCodec, memoryCatalog, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
-import { changedRef, Informer, WorkQueue } from "@revoada/workload";
+import { type Clock, FabricError, type ObjectCatalog, silentLogger } from "@revoada/fabric";
+import { jsonObjectCodec, memoryCatalog, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { changedRef, Informer, WorkQueue } from "@revoada/workload/controller";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 function setUp() {

@@ -1,4 +1,4 @@
-import { controllerReference, type KubernetesObject, refOf } from "@revoada/workload";
+import { controllerReference, type KubernetesObject, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
 

@@ -1,18 +1,18 @@
 import {
   countedEvent,
   eventName,
+  type EventRecord,
   isSingletonPod,
+  type LabelSelector,
   matchesLabels,
   objectOf,
   parseQuantity,
+  type Pod,
   reachedPort,
   resolveIntOrPercent,
   timeOf,
   timestamp,
-  type EventRecord,
-  type LabelSelector,
-  type Pod,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 

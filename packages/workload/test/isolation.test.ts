@@ -1,4 +1,4 @@
-import type { Pod } from "@revoada/workload";
+import type { Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { seLinuxNotes } from "../src/core/agent/isolation-notes.ts";
 import { processOptionsOf } from "../src/core/agent/process-options.ts";

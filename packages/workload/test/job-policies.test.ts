@@ -1,4 +1,4 @@
-import { isPodActive, type Job, type JobSpec, type Pod, refOf } from "@revoada/workload";
+import { isPodActive, type Job, type JobSpec, type Pod, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { indexOf } from "../src/core/controllers/job/indexes.ts";
 import { TestCluster } from "./support.ts";

@@ -1,16 +1,16 @@
 import {
-  isPodActive,
-  refOf,
-  timestamp,
   type Condition,
   type CronJob,
   type DaemonSet,
   type Event,
+  isPodActive,
   type Job,
   type JobSpec,
   type Node,
   type Pod,
-} from "@revoada/workload";
+  refOf,
+  timestamp,
+} from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { nextTime } from "../src/driver/next-time.ts";
 import { TestCluster } from "./support.ts";

@@ -1,4 +1,11 @@
-import { type Job, type KubernetesObject, type Node, type Pod, refOf, type ReplicaSet } from "@revoada/workload";
+import {
+  type Job,
+  type KubernetesObject,
+  type Node,
+  type Pod,
+  refOf,
+  type ReplicaSet,
+} from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { PodRuntime } from "@revoada/fabric";
 import { isMemoryMount, unmountMemory } from "@revoada/fabric/runtime";
 import { systemClock } from "@revoada/fabric/node";
-import { isPodReady, type Pod, type PodSpec } from "@revoada/workload";
+import { isPodReady, type Pod, type PodSpec } from "@revoada/workload/objects";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { unenforcedOnNode } from "../src/agent/processes/isolator.ts";
 import { memoryVolumeBytes } from "../src/core/agent/memory-volumes.ts";

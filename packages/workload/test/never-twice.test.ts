@@ -1,5 +1,5 @@
 import { seededRandom } from "@revoada/fabric/memory";
-import { fencingTokenVariable, type Event, type Pod, type StatefulSet } from "@revoada/workload";
+import { type Event, fencingTokenVariable, type Pod, type StatefulSet } from "@revoada/workload/objects";
 import { describe, expect, test, vi } from "vitest";
 import type { VirtualRun } from "./support/virtual-runtime.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";

@@ -1,5 +1,12 @@
-import { conditionOf, type Container, isPodReady, type Pod, portsAnnotation, reachedPort } from "@revoada/workload";
 import type { ProcessRuntime } from "@revoada/workload/agent";
+import {
+  conditionOf,
+  type Container,
+  isPodReady,
+  type Pod,
+  portsAnnotation,
+  reachedPort,
+} from "@revoada/workload/objects";
 import { afterAll, afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunLogOptions } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";

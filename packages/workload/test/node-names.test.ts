@@ -1,4 +1,4 @@
-import { isConditionTrue, type Node } from "@revoada/workload";
+import { isConditionTrue, type Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { TestCluster } from "./support.ts";
 

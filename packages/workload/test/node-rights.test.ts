@@ -4,27 +4,17 @@ import {
   type Lease,
   type LeaseId,
   type Leases,
-  objectCatalog,
   parseNodeId,
-  privateKey,
   type ResourceRef,
-  resourceKey,
   type Revision,
   silentLogger,
-  updateObject,
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import {
-  countedEvent,
-  encodeClaim,
-  encodeSession,
-  localVolume,
-  nodeAuthorizer,
-  PodUses,
-  refOf,
-  registeredNode,
-} from "@revoada/workload";
+import { objectCatalog, privateKey, resourceKey, updateObject } from "@revoada/fabric/objects";
+import { nodeAuthorizer } from "@revoada/workload";
+import { encodeClaim, encodeSession, localVolume, PodUses, registeredNode } from "@revoada/workload/internal";
+import { countedEvent, refOf } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 const id = parseNodeId("ab".repeat(32));

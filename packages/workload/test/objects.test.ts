@@ -1,8 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { foundWorkloads } from "@revoada/workload";
 import {
-  foundWorkloads,
-  refOf,
-  valueOf,
   type ConfigMap,
   type Endpoints,
   type EndpointSlice,
@@ -11,9 +9,11 @@ import {
   type ObjectMeta,
   type OwnerReference,
   type Pod,
+  refOf,
   type ReplicaSet,
   type Service,
-} from "@revoada/workload";
+  valueOf,
+} from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 

@@ -1,14 +1,7 @@
-import { privateKey } from "@revoada/fabric";
-import {
-  afterDeletion,
-  conditionOf,
-  type Job,
-  type Node,
-  type Pod,
-  refOf,
-  sessionKey,
-  workloadKeys,
-} from "@revoada/workload";
+import { privateKey } from "@revoada/fabric/objects";
+import { workloadKeys } from "@revoada/workload";
+import { sessionKey } from "@revoada/workload/internal";
+import { afterDeletion, conditionOf, type Job, type Node, type Pod, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { deployment, statefulSet } from "./support.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";

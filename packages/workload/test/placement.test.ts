@@ -1,5 +1,5 @@
+import { claimRange, withRuntimeProblem } from "@revoada/workload/internal";
 import {
-  claimRange,
   controllerReference,
   type Deployment,
   type Event,
@@ -11,8 +11,7 @@ import {
   type PodSpec,
   refOf,
   valueOf,
-  withRuntimeProblem,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 

@@ -2,16 +2,16 @@ import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import type { AgentCall } from "@revoada/fabric";
+import type { ProcessRuntime } from "@revoada/workload/agent";
+import type { FaceWorkerModule } from "@revoada/workload/controller";
 import {
-  type FaceWorkerModule,
   isPodFinished,
   isPodReady,
   type Pod,
   processAnnotation,
   refOf,
   workerAnnotation,
-} from "@revoada/workload";
-import type { ProcessRuntime } from "@revoada/workload/agent";
+} from "@revoada/workload/objects";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { isRoot, processesWith, SharedRuntime } from "./support/process-fixture.ts";

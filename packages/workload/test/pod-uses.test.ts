@@ -1,7 +1,8 @@
-import { objectCatalog, silentLogger } from "@revoada/fabric";
+import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
-import { PodUses } from "@revoada/workload";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { PodUses } from "@revoada/workload/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 function setUp() {

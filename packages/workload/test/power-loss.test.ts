@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { isPodReady, type Node, objectOf, runtimeProblemOf, withRuntimeProblem } from "@revoada/workload";
+import { runtimeProblemOf, withRuntimeProblem } from "@revoada/workload/internal";
+import { isPodReady, type Node, objectOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { SharedRuntime } from "./support/process-fixture.ts";

@@ -1,5 +1,6 @@
 import type { NodeId } from "@revoada/fabric";
-import { firstIdOf, type Node, registeredNode } from "@revoada/workload";
+import { firstIdOf, registeredNode } from "@revoada/workload/internal";
+import type { Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 
 function register(node: Node | undefined, id: string, ...formerIds: string[]): Node {

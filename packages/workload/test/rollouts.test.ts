@@ -1,12 +1,12 @@
 import {
+  type Deployment,
   isPodActive,
   isPodReady,
-  resolveIntOrPercent,
-  type Deployment,
   type KubernetesObject,
   type Pod,
   type ReplicaSet,
-} from "@revoada/workload";
+  resolveIntOrPercent,
+} from "@revoada/workload/objects";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";

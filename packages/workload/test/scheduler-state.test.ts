@@ -1,6 +1,6 @@
 import type { NodeId, NodeRecord, PlacementStrategy, Random } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { type KubernetesObject, type Node, type Pod, refOf } from "@revoada/workload";
+import { type KubernetesObject, type Node, type Pod, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import type { Moment, Plan } from "../src/core/controllers/plan.ts";
 import { ClusterState } from "../src/core/engine/cluster-state.ts";

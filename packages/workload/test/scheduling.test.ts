@@ -12,7 +12,7 @@ import {
   type PodSpec,
   refOf,
   type StatefulSet,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { deployment, refOfDeployment, statefulSet, TestCluster } from "./support.ts";
 

@@ -1,14 +1,13 @@
+import { localVolume, type PersistentVolume } from "@revoada/workload/internal";
 import {
   type KubernetesObject,
-  localVolume,
   type Node,
-  type PersistentVolume,
   type PersistentVolumeClaim,
   type Pod,
   refOf,
   type Secret,
   type Service,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { containerOf } from "../src/core/agent/container-spec.ts";
 import { TestCluster } from "./support.ts";

@@ -1,14 +1,6 @@
 import type { Lease } from "@revoada/fabric";
-import {
-  claimKey,
-  epochKey,
-  isPodReady,
-  sessionKey,
-  sessionRestartTtlMs,
-  sessionTtlMs,
-  type Event,
-  type Pod,
-} from "@revoada/workload";
+import { claimKey, epochKey, sessionKey, sessionRestartTtlMs, sessionTtlMs } from "@revoada/workload/internal";
+import { type Event, isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 

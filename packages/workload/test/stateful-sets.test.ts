@@ -1,12 +1,12 @@
 import {
-  isPodReady,
-  refOf,
   type ControllerRevision,
   type Event,
+  isPodReady,
   type PersistentVolumeClaim,
   type Pod,
+  refOf,
   type StatefulSet,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { startedCluster, statefulSet, TestCluster } from "./support.ts";
 

@@ -1,22 +1,17 @@
 import { setImmediate } from "node:timers/promises";
 import {
-  compareTokens,
-  FabricError,
-  objectCatalog,
-  privateCatalog,
-  silentLogger,
-  silentMetrics,
-  updateObject,
   type ClusterNode,
   type ClusterNodes,
+  compareTokens,
   type DutyCatalog,
   type DutyContext,
+  FabricError,
   type FencingToken,
   type Formation,
   type Generation,
   type Lease,
-  type LogIndex,
   type Logger,
+  type LogIndex,
   type NodeId,
   type NodeRecord,
   type ObjectCatalog,
@@ -26,31 +21,30 @@ import {
   type ResourceRef,
   type Revision,
   type SessionStrategy,
+  silentLogger,
+  silentMetrics,
   type StoreId,
   type Term,
 } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
+import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
+import { workloadDuty, workloadKeys } from "@revoada/workload";
+import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/internal";
 import {
-  claimKey,
-  encodeSession,
-  isPodActive,
-  objectOf,
-  refOf,
-  refText,
-  registeredNode,
-  sessionKey,
-  timestamp,
-  valueOf,
-  workloadDuty,
-  workloadKeys,
   type Condition,
   type Deployment,
+  isPodActive,
   type KubernetesObject,
   type Node,
+  objectOf,
   type Pod,
   type PodSpec,
+  refOf,
+  refText,
   type StatefulSet,
-} from "@revoada/workload";
+  timestamp,
+  valueOf,
+} from "@revoada/workload/objects";
 
 export interface TestNode {
   readonly name: string;

@@ -1,6 +1,6 @@
 import type { Random } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { type Endpoints, type KubernetesObject, type Node, type Pod, refOf, refText } from "@revoada/workload";
+import { type Endpoints, type KubernetesObject, type Node, type Pod, refOf, refText } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, statefulSet, TestCluster } from "./support.ts";
 

@@ -1,4 +1,4 @@
-import { type PersistentVolumeClaim, type Pod, refOf } from "@revoada/workload";
+import { type PersistentVolumeClaim, type Pod, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, startedCluster, statefulSet, type TestCluster } from "./support.ts";
 

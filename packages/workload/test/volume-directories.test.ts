@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Pod } from "@revoada/workload";
+import type { Pod } from "@revoada/workload/objects";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PodVolumes } from "../src/agent/volumes/pod-volumes.ts";
 import { isRoot } from "./support/process-fixture.ts";

@@ -1,18 +1,17 @@
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
-import {
-  applyFormationCommand,
-  genesisFormation,
-  type Attestor,
-  type ChainTip,
-  type ClusterId,
-  type Formation,
-  type Genesis,
-  type Hash,
-  type LogIndex,
-  type StoreId,
-  type Term,
-  type Transition,
+import type {
+  Attestor,
+  ChainTip,
+  ClusterId,
+  Formation,
+  Genesis,
+  Hash,
+  LogIndex,
+  StoreId,
+  Term,
+  Transition,
 } from "@revoada/fabric";
+import { applyFormationCommand, genesisFormation } from "@revoada/fabric/formation";
 
 /** A generated chain, with a node and a time to prove. */
 export interface MadeChain {

@@ -1,6 +1,6 @@
 /** How long a cluster takes to recover from the end of a daemon. */
 import { type Daemon, type Fleet, until } from "@revoada/node/unstable/fleet";
-import { refOf } from "@revoada/workload";
+import { refOf } from "@revoada/workload/objects";
 import { workload } from "../workloads/manifests.ts";
 
 const withinMs = 60_000;

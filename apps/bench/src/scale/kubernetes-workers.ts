@@ -1,5 +1,5 @@
 /** Hundreds of stand-ins for kubelets in one process. Each renews its lease, watches its own pods, and writes one status and one event for a pod. */
-import type { Pod } from "@revoada/workload";
+import type { Pod } from "@revoada/workload/objects";
 import { ApiClient } from "../k8s/api-client.ts";
 import { capacity, workerAt } from "./cluster.ts";
 

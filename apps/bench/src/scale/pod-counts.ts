@@ -1,4 +1,4 @@
-import { isPodReady, type Pod } from "@revoada/workload";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { pause } from "../host.ts";
 import type { ApiClient } from "../k8s/api-client.ts";
 

@@ -8,20 +8,20 @@ import {
   type FabricStrategy,
   type Membership,
   type NodeId,
-  objectCatalog,
-  privateCatalog,
   silentLogger,
   type StoreId,
   type Transport,
 } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { gossipMembership, type SeedHint } from "@revoada/membership-gossip";
 import { until } from "@revoada/node/unstable/fleet";
 import { tlsTransport } from "@revoada/transport-tls";
-import { Informer, workloadKeys } from "@revoada/workload";
+import { workloadKeys } from "@revoada/workload";
 import { nodeAgent } from "@revoada/workload/agent";
+import { Informer } from "@revoada/workload/controller";
 import { recordingRuntime } from "../workloads/recording-runtime.ts";
 import { capacity, inParallel, workerAt } from "./cluster.ts";
 

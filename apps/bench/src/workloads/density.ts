@@ -1,20 +1,14 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type PodRuntime, privateCatalog, type Revision, type RunStatus } from "@revoada/fabric";
+import type { PodRuntime, Revision, RunStatus } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, memoryFaceContext } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 import { until } from "@revoada/node/unstable/fleet";
-import {
-  type Deployment,
-  foundWorkloads,
-  objectOf,
-  refOf,
-  valueOf,
-  workloadDuty,
-  workloadKeys,
-} from "@revoada/workload";
+import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
 import { nodeAgent, processRuntime } from "@revoada/workload/agent";
+import { type Deployment, objectOf, refOf, valueOf } from "@revoada/workload/objects";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { workload } from "./manifests.ts";
 import { recordingRuntime } from "./recording-runtime.ts";

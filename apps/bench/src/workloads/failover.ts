@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Daemon, Fleet, until } from "@revoada/node/unstable/fleet";
-import { isPodReady, type Node, type Pod, reachedPort, refOf } from "@revoada/workload";
+import { isPodReady, type Node, type Pod, reachedPort, refOf } from "@revoada/workload/objects";
 import { makeNetwork, type Network } from "../chaos/network.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
 import { type FaultName, faults } from "./faults.ts";

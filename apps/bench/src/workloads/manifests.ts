@@ -1,4 +1,4 @@
-import type { KubernetesObject, PodSpec } from "@revoada/workload";
+import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
 
 /** Answers with the pid of its supervisor. */
 const webServer = `require("node:http").createServer((_, response) => response.end(String(process.ppid))).listen(process.env.PORT)`;

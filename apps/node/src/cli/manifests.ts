@@ -1,6 +1,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { formatResourceRef, type ResourceReader } from "@revoada/fabric";
+import type { ResourceReader } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import { maxDocumentBytes, maxDocuments } from "@revoada/format";
 import { CliFileError } from "@revoada/host/client";
 import { builtinFaces } from "../builtins.ts";

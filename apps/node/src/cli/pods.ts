@@ -1,5 +1,5 @@
 import { isFabricError, type AgentCall, type AgentStream } from "@revoada/fabric";
-import { matchesLabels, objectOf, type Container, type LabelSelector, type Pod } from "@revoada/workload";
+import { type Container, type LabelSelector, matchesLabels, objectOf, type Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
 import { CliUsageError, CliValueError } from "../errors.ts";
 import type { ArgumentSpec, FlagSpec, Invocation } from "./command.ts";

@@ -1,11 +1,5 @@
-import {
-  isFabricError,
-  type FaceReadOptions,
-  parseResourceRef,
-  parseResourceSelector,
-  type ResourceRef,
-  type ResourceSelector,
-} from "@revoada/fabric";
+import { type FaceReadOptions, isFabricError, type ResourceRef, type ResourceSelector } from "@revoada/fabric";
+import { parseResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
 import type { NodeClient } from "../client.ts";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";

@@ -1,13 +1,13 @@
 /** Checks resources before `apply` stores them, with the code of the faces that will act on them. */
-import {
-  type FaceKinds,
-  type FaceKindsContext,
-  type FacePlugin,
-  formatResourceRef,
-  type ObjectValue,
-  type ResourceDocument,
-  type ResourceReview,
+import type {
+  FaceKinds,
+  FaceKindsContext,
+  FacePlugin,
+  ObjectValue,
+  ResourceDocument,
+  ResourceReview,
 } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import { ambiguousScalars, writeJson } from "@revoada/format";
 import type { Manifest } from "./file-formats.ts";
 import { loadKinds } from "./kinds.ts";

@@ -2,9 +2,7 @@ import {
   type CatalogObject,
   type Face,
   type FaceReadOptions,
-  formatResourceRef,
   isFabricError,
-  parseResourceRef,
   type PlainValue,
   type ResourceReader,
   type ResourceRef,
@@ -12,6 +10,7 @@ import {
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import { formatResourceRef, parseResourceRef } from "@revoada/fabric/objects";
 import { defaultFormats } from "@revoada/format";
 
 const pageSize = 500;

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import type { Pod } from "@revoada/workload";
+import type { Pod } from "@revoada/workload/objects";
 import { DemonstrationError } from "./failure.ts";
 import type { Daemon, Fleet } from "./fleet.ts";
 import { PodWatch } from "./pod-watch.ts";

@@ -1,6 +1,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { formatResourceRef, type ResourceRef } from "@revoada/fabric";
+import type { ResourceRef } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import type { Daemon } from "./process.ts";
 import { until } from "./waiting.ts";
 

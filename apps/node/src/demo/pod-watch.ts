@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { ResourceWatchEvent, Revision } from "@revoada/fabric";
-import { isPodReady, reachedPort, type Pod } from "@revoada/workload";
+import { isPodReady, type Pod, reachedPort } from "@revoada/workload/objects";
 import type { NodeClient } from "../client.ts";
 
 const decoder = new TextDecoder();

@@ -1,6 +1,6 @@
 import { Agent, get } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Pod } from "@revoada/workload";
+import type { Pod } from "@revoada/workload/objects";
 import { addressOf } from "./pod-watch.ts";
 
 const visitorCount = 4;

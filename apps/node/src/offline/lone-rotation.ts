@@ -1,9 +1,11 @@
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { localCatalog } from "@revoada/catalog";
 import { planLoneRotation } from "@revoada/formation";
-import { isFabricError, objectCatalog, type MachineStore, type NodeId } from "@revoada/fabric";
+import { isFabricError, type MachineStore, type NodeId } from "@revoada/fabric";
+import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { objectOf, providerPrefix, type Node } from "@revoada/workload";
+import { providerPrefix } from "@revoada/workload/internal";
+import { type Node, objectOf } from "@revoada/workload/objects";
 import { openStoppedNode } from "./stopped-node.ts";
 
 /**

@@ -3,9 +3,10 @@ import { buffer } from "node:stream/consumers";
 import { localCatalog } from "@revoada/catalog";
 import { openClusterContent } from "@revoada/content-p2p/cluster";
 import { withLargeValues } from "@revoada/content-p2p/large-values";
-import { parseNodeId, privateKey, resourceKey, resourceRange, type Catalog, type CatalogEntry } from "@revoada/fabric";
+import { type Catalog, type CatalogEntry, parseNodeId } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
+import { privateKey, resourceKey, resourceRange } from "@revoada/fabric/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { temporaryDirectory } from "../helpers.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { isPodReady, type Node, type Pod } from "@revoada/workload";
+import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { patientStrategy, until } from "./revoada.ts";
 

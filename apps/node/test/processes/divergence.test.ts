@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileStore } from "@revoada/catalog/file";
-import { resourceKey } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { Fleet, until, Writers } from "@revoada/node/unstable/fleet";
 import { expect, test } from "vitest";
 

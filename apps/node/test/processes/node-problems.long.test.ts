@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { Node, Pod } from "@revoada/workload";
+import type { Node, Pod } from "@revoada/workload/objects";
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { ContainerCluster, type NodeName, patienceMs } from "./container-cluster.ts";
 

@@ -1,7 +1,4 @@
 import {
-  afterBlock,
-  afterSeal,
-  applyTransition,
   type ChainHead,
   type ChainRecovery,
   type ClusterId,
@@ -9,9 +6,7 @@ import {
   type FollowOptions,
   type Formation,
   type FormationCommand,
-  type FormationStep,
   type Genesis,
-  isRecovery,
   type LogIndex,
   type NodeId,
   type Seal,
@@ -20,6 +15,7 @@ import {
   type Term,
   type Transition,
 } from "@revoada/fabric";
+import { afterBlock, afterSeal, applyTransition, type FormationStep, isRecovery } from "@revoada/fabric/formation";
 import { type BlockFields, readBlock } from "./block.ts";
 import { copyBytes } from "./canonical.ts";
 import type { ChainRecord } from "./chain-file.ts";

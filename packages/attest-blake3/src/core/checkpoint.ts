@@ -1,17 +1,17 @@
-import {
-  type ChainHead,
-  type ChainState,
-  type ChainTip,
-  type Formation,
-  type Generation,
-  type Genesis,
-  type Hash,
-  maxOperators,
-  type NodeId,
-  type NodeRecord,
-  type Seal,
-  type SignatureVerifier,
+import type {
+  ChainHead,
+  ChainState,
+  ChainTip,
+  Formation,
+  Generation,
+  Genesis,
+  Hash,
+  NodeId,
+  NodeRecord,
+  Seal,
+  SignatureVerifier,
 } from "@revoada/fabric";
+import { maxOperators } from "@revoada/fabric/formation";
 import { NotCanonicalError } from "../errors.ts";
 import { type HeaderFields, readHeader } from "./block.ts";
 import type { CanonicalValue } from "./canonical-value.ts";

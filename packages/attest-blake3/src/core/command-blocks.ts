@@ -1,15 +1,15 @@
-import type {
-  AllowedCommand,
-  ChainFault,
-  ChainHead,
-  ChainRecovery,
-  ClusterId,
-  Formation,
-  FormationCommand,
-  Hash,
-  SignatureVerifier,
+import {
+  type ChainFault,
+  type ChainHead,
+  type ChainRecovery,
+  type ClusterId,
+  type Formation,
+  type FormationCommand,
+  type Hash,
+  isFabricError,
+  type SignatureVerifier,
 } from "@revoada/fabric";
-import { allowCommand, isFabricError } from "@revoada/fabric";
+import { allowCommand, type AllowedCommand } from "@revoada/fabric/formation";
 import { checkApproval } from "./approval.ts";
 import type { BlockFields } from "./block.ts";
 import type { CommittedState } from "./chain-state.ts";

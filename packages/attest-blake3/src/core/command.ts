@@ -6,7 +6,6 @@ import {
   type Identity,
   InvalidValueError,
   type LimitedRole,
-  maxTransitionsPerCommand,
   type NodeId,
   type ReplicaKind,
   type Role,
@@ -17,6 +16,7 @@ import {
   type Transition,
   type TransitionVerb,
 } from "@revoada/fabric";
+import { maxTransitionsPerCommand } from "@revoada/fabric/formation";
 import type { CanonicalValue } from "./canonical-value.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";

@@ -1,5 +1,5 @@
 import type { ChainFault, ChainHead, ClusterId, NodeId, SignatureVerifier } from "@revoada/fabric";
-import { replicasOf } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { decodeViews } from "./canonical.ts";
 import { beginsAsExport } from "./chain-export.ts";
 import { beginsAsJson } from "./export-json.ts";

@@ -1,6 +1,6 @@
 import type { ClusterId, Genesis, GenesisInput, Identity, NodeId, SignatureVerifier, StoreId } from "@revoada/fabric";
+import { maxOperators } from "@revoada/fabric/formation";
 import { copyBytes, encodeCanonical } from "./canonical.ts";
-import { maxOperators } from "@revoada/fabric";
 import { NotCanonicalError } from "../errors.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, idList, openRecord } from "./fields.ts";

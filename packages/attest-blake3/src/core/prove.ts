@@ -1,5 +1,5 @@
-import type { ClusterId, FormationCommand, Hash, NodeId } from "@revoada/fabric";
-import { genesisFormation, isFabricError, replicasOf } from "@revoada/fabric";
+import { type ClusterId, type FormationCommand, type Hash, isFabricError, type NodeId } from "@revoada/fabric";
+import { genesisFormation, replicasOf } from "@revoada/fabric/formation";
 import { equalBytes } from "@revoada/fabric/util";
 import { ChainInvalidError } from "../errors.ts";
 import { splitBlock } from "./block.ts";

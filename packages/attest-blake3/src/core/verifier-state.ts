@@ -1,8 +1,6 @@
 import type {
-  AllowedCommand,
   ChainHead,
   ChainRecovery,
-  ChainRuleState,
   Formation,
   Genesis,
   Hash,
@@ -11,7 +9,7 @@ import type {
   Term,
   Transition,
 } from "@revoada/fabric";
-import { genesisRuleState, replicasOf } from "@revoada/fabric";
+import { type AllowedCommand, type ChainRuleState, genesisRuleState, replicasOf } from "@revoada/fabric/formation";
 import type { CommittedState } from "./chain-state.ts";
 import type { CheckpointParts, OpenedCheckpoint } from "./checkpoint.ts";
 

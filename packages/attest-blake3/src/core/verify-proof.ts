@@ -1,5 +1,12 @@
-import type { ClusterId, Hash, NodeId, NodeRecord, SignatureVerifier } from "@revoada/fabric";
-import { genesisFormation, shortId } from "@revoada/fabric";
+import {
+  type ClusterId,
+  type Hash,
+  type NodeId,
+  type NodeRecord,
+  shortId,
+  type SignatureVerifier,
+} from "@revoada/fabric";
+import { genesisFormation } from "@revoada/fabric/formation";
 import { equalBytes } from "@revoada/fabric/util";
 import type { HeaderFields } from "./block.ts";
 import { readHeader } from "./block.ts";

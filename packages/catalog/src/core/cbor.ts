@@ -1,6 +1,7 @@
-import { decodeCbor, InvalidValueError } from "@revoada/fabric";
+import { InvalidValueError } from "@revoada/fabric";
+import { decodeCbor } from "@revoada/fabric/cbor";
 
-export { encodeCbor as encodeCanonical } from "@revoada/fabric";
+export { encodeCbor as encodeCanonical } from "@revoada/fabric/cbor";
 
 /** Decodes exactly one value. Returns undefined for malformed bytes. */
 export function decodeCanonical(bytes: Uint8Array, decode: typeof decodeCbor = decodeCbor): unknown {

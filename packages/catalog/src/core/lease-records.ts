@@ -1,15 +1,14 @@
 import {
-  copyBytes,
-  InvariantError,
   type Fence,
   type FencingToken,
   type HeldDuty,
+  InvariantError,
   type Lease,
   type LeaseId,
   type StoreReader,
   type StoreTransaction,
 } from "@revoada/fabric";
-import { readCounter, writeCounter } from "@revoada/fabric/util";
+import { copyBytes, readCounter, writeCounter } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isCounter } from "./cbor.ts";
 import { decodeLease, leaseFields, type Refusal } from "./result.ts";
 import { dutiesTree, leaseKeysTree, leasesKey, leasesTree, metaTree } from "./store-keys.ts";

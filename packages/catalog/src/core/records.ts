@@ -1,5 +1,5 @@
-import { allocateBytes, InvariantError } from "@revoada/fabric";
-import { readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
+import { InvariantError } from "@revoada/fabric";
+import { allocateBytes, readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./cbor.ts";
 import type { Slot } from "./store-keys.ts";
 

@@ -1,5 +1,4 @@
-import { allocateBytes, copyBytes } from "@revoada/fabric";
-import { readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
+import { allocateBytes, copyBytes, readCounter, readUint32, writeCounter, writeUint32 } from "@revoada/fabric/util";
 import { countZeros } from "./bytes.ts";
 
 /**

@@ -1,4 +1,5 @@
-import { allocateBytes, InvariantError, type StoreTransaction } from "@revoada/fabric";
+import { InvariantError, type StoreTransaction } from "@revoada/fabric";
+import { allocateBytes } from "@revoada/fabric/util";
 import type { Change, PutChange } from "./evaluate.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { attachKey, readLease, writeLease } from "./lease-records.ts";

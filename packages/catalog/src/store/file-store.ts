@@ -1,7 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import {
-  copyBytes,
   type FabricError,
   InvalidValueError,
   InvariantError,
@@ -18,6 +17,7 @@ import {
   type StoreView,
 } from "@revoada/fabric";
 import { type DirectoryLock, lockDirectory, makeDirectories } from "@revoada/fabric/node";
+import { copyBytes } from "@revoada/fabric/util";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreBackpressureError, CatalogStoreClosedError, CatalogStoreCorruptError } from "../errors.ts";
 import { FileReplacement } from "./file-replacement.ts";

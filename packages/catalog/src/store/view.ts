@@ -1,4 +1,5 @@
-import { copyBytes, type StoreRange, type StoreReader, type StoreView } from "@revoada/fabric";
+import type { StoreRange, StoreReader, StoreView } from "@revoada/fabric";
+import { copyBytes } from "@revoada/fabric/util";
 import type { SortedEntry } from "../core/sorted-map.ts";
 import { CatalogStoreClosedError } from "../errors.ts";
 import { countOf, countStepsOf } from "./layer.ts";

@@ -1,9 +1,7 @@
 import {
-  isFabricError,
-  onAbort,
-  SerialMap,
   type Clock,
   type Committed,
+  isFabricError,
   type LogEntry,
   type LogIndex,
   type Metrics,
@@ -11,6 +9,7 @@ import {
   type ResultDetail,
   type Term,
 } from "@revoada/fabric";
+import { onAbort, SerialMap } from "@revoada/fabric/util";
 import type { Effect, Event } from "../core/types.ts";
 import {
   RaftBackpressureError,

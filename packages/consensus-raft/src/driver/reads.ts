@@ -1,4 +1,5 @@
-import { isFabricError, onAbort, SerialMap, type Clock, type LogIndex, type NodeId } from "@revoada/fabric";
+import { type Clock, isFabricError, type LogIndex, type NodeId } from "@revoada/fabric";
+import { onAbort, SerialMap } from "@revoada/fabric/util";
 import type { Effect, Event } from "../core/types.ts";
 import { RaftBackpressureError, RaftNoQuorumError, type RaftStoppedError } from "../errors.ts";
 

@@ -1,6 +1,7 @@
 import { createHash, type Hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { isFabricError, pacedChunks, type Clock, type Disk, type DiskFile, type LogBase } from "@revoada/fabric";
+import { type Clock, type Disk, type DiskFile, isFabricError, type LogBase } from "@revoada/fabric";
+import { pacedChunks } from "@revoada/fabric/util";
 import { decodeConfiguration, encodeConfiguration } from "../core/configuration-codec.ts";
 import { asIndex, asTerm } from "../core/types.ts";
 import { RaftBadSnapshotError } from "../errors.ts";

@@ -1,5 +1,6 @@
 import type { Effect } from "../core/types.ts";
-import { type LogBase, type NodeId, pacedChunks, type PeerContext, type Random } from "@revoada/fabric";
+import type { LogBase, NodeId, PeerContext, Random } from "@revoada/fabric";
+import { pacedChunks } from "@revoada/fabric/util";
 import { RaftBadFrameError } from "../errors.ts";
 import type { MachineRunner } from "./machine-runner.ts";
 import { bytesPerTurn, readSnapshot, removeOldSnapshots, removeUnfinished } from "./snapshot-files.ts";

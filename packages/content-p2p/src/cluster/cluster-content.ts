@@ -1,5 +1,6 @@
 import type { RequestListener } from "node:http";
-import { privateCatalog, type Catalog, type PrivateCatalog } from "@revoada/fabric";
+import type { Catalog, PrivateCatalog } from "@revoada/fabric";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
 import type { ContentOptions, PeerContent } from "../api.ts";
 import { ContentNode } from "../content-node.ts";

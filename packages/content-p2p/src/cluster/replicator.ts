@@ -1,5 +1,5 @@
-import { parseContentHash, shortId, type ContentHash, type FieldReader, type NodeId } from "@revoada/fabric";
-import { messageOf, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
+import { type ContentHash, type NodeId, parseContentHash, shortId } from "@revoada/fabric";
+import { type FieldReader, messageOf, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import type { ContentNode } from "../content-node.ts";
 import { ContentError } from "../errors.ts";
 import { encode, withStream, type MessageStream } from "../exchange/wire.ts";

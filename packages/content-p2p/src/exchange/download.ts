@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
-import type { ContentHash, FieldReader, NodeId } from "@revoada/fabric";
-import { unlessAborted } from "@revoada/fabric/util";
+import type { ContentHash, NodeId } from "@revoada/fabric";
+import { type FieldReader, unlessAborted } from "@revoada/fabric/util";
 import { ContentError } from "../errors.ts";
 import { maxBlobBytes } from "../hash/tree.ts";
 import type { BlobFile } from "../store/blob-file.ts";

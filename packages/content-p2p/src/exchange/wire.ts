@@ -12,18 +12,17 @@
  * Both streams may also be answered with `{type: "busy"}` or `{type: "missing"}`. Unknown fields are ignored.
  */
 import {
-  contentProtocol,
-  FieldReader,
-  InvalidValueError,
-  isFabricError,
-  parseNodeId,
   type Clock,
   type ContentHash,
+  contentProtocol,
   type Duplex,
+  InvalidValueError,
+  isFabricError,
   type NodeId,
+  parseNodeId,
   type Transport,
 } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import { FieldReader, whenAborted } from "@revoada/fabric/util";
 import { Watchdog } from "../async.ts";
 import { ContentError } from "../errors.ts";
 import type { BlobFile } from "../store/blob-file.ts";

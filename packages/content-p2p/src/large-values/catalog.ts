@@ -1,17 +1,17 @@
 import {
-  FabricError,
-  mapAsync,
-  privateKey,
   type Catalog,
   type CatalogEntry,
   type CatalogEvent,
   type CatalogOperation,
   type CatalogTransaction,
+  FabricError,
   type OperationResult,
   type RangeResult,
   type TransactionResult,
   type WatchBatch,
 } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
+import { mapAsync } from "@revoada/fabric/util";
 import { recordOwner } from "../cluster/records.ts";
 import type { BlobRef } from "../store/blob-writer.ts";
 import {

@@ -1,4 +1,5 @@
-import { findResourceRef, type CatalogEntry, type ContentHash } from "@revoada/fabric";
+import type { CatalogEntry, ContentHash } from "@revoada/fabric";
+import { findResourceRef } from "@revoada/fabric/objects";
 import type { ByteSource } from "@revoada/fabric/util";
 import { holdKey } from "../cluster/records.ts";
 import type { BlobRef } from "../store/blob-writer.ts";

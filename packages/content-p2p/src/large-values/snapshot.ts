@@ -3,8 +3,9 @@
  * then the catalog's own snapshot. Without large values it is the catalog's snapshot unchanged.
  */
 import { hash } from "node:crypto";
-import { FabricError, privateCatalog, type Catalog, type Revision } from "@revoada/fabric";
+import { type Catalog, FabricError, type Revision } from "@revoada/fabric";
 import { ByteReader } from "@revoada/fabric/node";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { uint32Bytes } from "@revoada/fabric/util";
 import { recordOwner, Records } from "../cluster/records.ts";
 import { maxLargeValueBytes, parseValueHold, type ValueBlobs } from "./reference.ts";

@@ -1,6 +1,6 @@
+import { type Address, InvalidValueError, type NodeId, parseNodeId } from "@revoada/fabric";
 import { decodeCbor, encodeCbor } from "@revoada/fabric/cbor";
-import { FieldReader, InvalidValueError, parseNodeId, type Address, type NodeId } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import { FieldReader, parseAddress } from "@revoada/fabric/util";
 
 /** The addresses that a node publishes. */
 export interface PeerRecord {

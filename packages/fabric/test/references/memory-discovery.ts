@@ -1,7 +1,7 @@
-import { HintFeed, type AddressHint, type Discovery, type NodeId } from "@revoada/fabric";
-import type { DiscoveryFixture } from "@revoada/fabric/contract/discovery";
+import type { AddressHint, Discovery, NodeId } from "@revoada/fabric";
+import { type DiscoveryFixture, virtualTime } from "@revoada/fabric/contract/discovery";
 import { virtualClock } from "@revoada/fabric/memory";
-import { virtualTime } from "@revoada/fabric/contract/discovery";
+import { HintFeed } from "@revoada/fabric/util";
 
 /** Ways in which a source can be wrong. */
 export type DiscoveryDefect =

@@ -11,19 +11,21 @@ import {
   isFabricError,
   type LeaseId,
   LeasesUnsupportedError,
-  matchesSelector,
-  parseResourceRef,
   type ResourceFormat,
   type ResourceList,
   type ResourceRef,
-  resourceKey,
-  resourceRange,
-  resourceRefOfKey,
   type ResourceSelector,
   type ResourceWatchEvent,
   type Revision,
   type StoredResource,
 } from "@revoada/fabric";
+import {
+  matchesSelector,
+  parseResourceRef,
+  resourceKey,
+  resourceRange,
+  resourceRefOfKey,
+} from "@revoada/fabric/objects";
 
 /** Ways in which the reference can be broken on purpose. */
 export type FaceDefect =

@@ -1,11 +1,5 @@
-import {
-  applyTransition,
-  type Formation,
-  type FormationCommand,
-  type NodeId,
-  type StoreId,
-  type Transition,
-} from "@revoada/fabric";
+import type { Formation, FormationCommand, NodeId, StoreId, Transition } from "@revoada/fabric";
+import { applyTransition } from "@revoada/fabric/formation";
 
 /** The store that a node of these tests votes from. */
 export function storeOf(node: NodeId): StoreId {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { isFabricError, type Logger, type ObjectWrite } from "@revoada/fabric";
-import { objectOf } from "@revoada/workload";
+import { objectOf } from "@revoada/workload/objects";
 import { groupsOfConfig, readText } from "../config/config-file.ts";
 import { warningsOfGroup } from "../config/warnings.ts";
 import { configAnnotation, type ProcessGroup, programOf, programRef, put, remove } from "../objects.ts";

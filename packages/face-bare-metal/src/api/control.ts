@@ -1,5 +1,6 @@
-import { type ServedFaceContext, updateObject } from "@revoada/fabric";
-import { refOf, valueOf } from "@revoada/workload";
+import type { ServedFaceContext } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
+import { refOf, valueOf } from "@revoada/workload/objects";
 import { processConfig } from "../config/process-config.ts";
 import { findSignal } from "../config/values.ts";
 import { fullName, type Process, storedProcess } from "../objects.ts";

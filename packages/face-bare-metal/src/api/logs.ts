@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import type { ServedFaceContext } from "@revoada/fabric";
-import type { Informer } from "@revoada/workload";
+import type { Informer } from "@revoada/workload/controller";
 import { type Channel, processConfig } from "../config/process-config.ts";
 import { type Log, LogFile } from "../log-file.ts";
 import { newTransitions, type Process, storedProcess } from "../objects.ts";

@@ -1,7 +1,8 @@
 import { EventEmitter, once } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { CatalogObject, ObjectTransaction, ResourceRef, ServedFaceContext } from "@revoada/fabric";
-import { changedRef, Informer, refOf, refText } from "@revoada/workload";
+import { changedRef, Informer } from "@revoada/workload/controller";
+import { refOf, refText } from "@revoada/workload/objects";
 import {
   apiGroup,
   fullName,

@@ -1,6 +1,12 @@
 import { StringDecoder } from "node:string_decoder";
 import type { ObjectChange } from "@revoada/fabric";
-import { changedRef, type FaceControllerContext, type Informer, keepWatching, sleep } from "@revoada/workload";
+import {
+  changedRef,
+  type FaceControllerContext,
+  type Informer,
+  keepWatching,
+  sleep,
+} from "@revoada/workload/controller";
 import { type Channel, channels, processConfig } from "../config/process-config.ts";
 import {
   newTransitions,

@@ -1,5 +1,5 @@
 import { isFabricError, type RunStatus } from "@revoada/fabric";
-import type { TaskContext } from "@revoada/workload";
+import type { TaskContext } from "@revoada/workload/controller";
 import { processConfig, type ProcessConfig } from "../config/process-config.ts";
 import { type ProcessReport, type ProcessSpec, type ProcessState, shouldRun } from "./state.ts";
 

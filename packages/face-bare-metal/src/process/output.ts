@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { RunStatus } from "@revoada/fabric";
 import { readJsonFile, replaceFile } from "@revoada/fabric/node";
-import type { FaceWorkerContext } from "@revoada/workload";
+import type { FaceWorkerContext } from "@revoada/workload/controller";
 import type { Channel, ProcessConfig } from "../config/process-config.ts";
 import { LogFile } from "../log-file.ts";
 import { containerName } from "../objects.ts";

@@ -1,5 +1,5 @@
+import { admissionRefusalOf } from "@revoada/workload/controller";
 import {
-  admissionRefusalOf,
   controllerReference,
   pendingPod,
   type Pod,
@@ -7,7 +7,7 @@ import {
   singletonAnnotation,
   timestamp,
   workerAnnotation,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { processConfig } from "../config/process-config.ts";
 import {
   apiGroup,

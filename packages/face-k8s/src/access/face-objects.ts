@@ -1,5 +1,5 @@
 /** Other faces keep pods, Secrets and ConfigMaps in namespaces. Rights in a namespace do not extend to them; rights in the whole cluster do. */
-import { faceOfName, faceOfPod } from "@revoada/workload";
+import { faceOfName, faceOfPod } from "@revoada/workload/internal";
 import { type KubeObject, typed } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Kind } from "../kinds/kind.ts";

@@ -1,4 +1,5 @@
-import { faceMarksOf, type Pod, processAnnotation, userPodRefusals } from "@revoada/workload";
+import { faceMarksOf, userPodRefusals } from "@revoada/workload/internal";
+import { type Pod, processAnnotation } from "@revoada/workload/objects";
 import type { Authorizer } from "../access/authorizer.ts";
 import { faceOf, requireClusterWide } from "../access/face-objects.ts";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";

@@ -1,5 +1,5 @@
 import { isFabricError, type ClusterAccess, type ClusterNodes, type NodeId } from "@revoada/fabric";
-import { providerPrefix } from "@revoada/workload";
+import { providerPrefix } from "@revoada/workload/internal";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";
 import type { AdmissionPlugin } from "./admission.ts";

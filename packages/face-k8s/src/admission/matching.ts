@@ -1,4 +1,4 @@
-import { type LabelSelector, matchesLabels } from "@revoada/workload";
+import { type LabelSelector, matchesLabels } from "@revoada/workload/objects";
 import { type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
 import { scaled, scaleOf } from "../kinds/scale.ts";

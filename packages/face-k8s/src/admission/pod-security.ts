@@ -1,4 +1,6 @@
-import { admissionGate, type Pod, podSecurityViolation, type PodSpec } from "@revoada/workload";
+import { admissionGate } from "@revoada/workload/controller";
+import { podSecurityViolation } from "@revoada/workload/internal";
+import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { at, equal, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";

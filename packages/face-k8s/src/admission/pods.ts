@@ -1,13 +1,12 @@
+import { admissionGate } from "@revoada/workload/controller";
 import {
-  admissionGate,
   completePod,
   defaultAccount,
-  isBuiltInRuntime,
   limitRangeRefusal,
-  type Pod,
   type RuntimeChoice,
   serviceAccountNameOf,
-} from "@revoada/workload";
+} from "@revoada/workload/internal";
+import { isBuiltInRuntime, type Pod } from "@revoada/workload/objects";
 import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";

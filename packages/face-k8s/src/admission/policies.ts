@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { type LabelSelector, matchesLabels } from "@revoada/workload";
+import { type LabelSelector, matchesLabels } from "@revoada/workload/objects";
 import { equal, isMap, type Json, jsonValue, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { forbiddenStatus, StatusError } from "../api/status.ts";
 import { jsonPatch } from "../api/patch-json.ts";

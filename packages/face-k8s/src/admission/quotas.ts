@@ -1,5 +1,7 @@
 import type { CatalogObject, Clock, Revision } from "@revoada/fabric";
-import { chargeQuotas, objectOf, quotaResource, type ResourceQuota, sleep } from "@revoada/workload";
+import { sleep } from "@revoada/workload/controller";
+import { chargeQuotas, quotaResource, type ResourceQuota } from "@revoada/workload/internal";
+import { objectOf } from "@revoada/workload/objects";
 import { type KubeObject, mapAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import { qualifiedPlural, resourceName } from "../kinds/kind.ts";

@@ -1,4 +1,4 @@
-import type { Labels } from "@revoada/workload";
+import type { Labels } from "@revoada/workload/objects";
 import { badRequest } from "./status.ts";
 import { checkLabelValue, checkQualifiedName } from "./names.ts";
 

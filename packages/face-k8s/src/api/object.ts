@@ -1,5 +1,5 @@
 import { spend } from "@revoada/format";
-import type { KubernetesObject, OwnerReference } from "@revoada/workload";
+import type { KubernetesObject, OwnerReference } from "@revoada/workload/objects";
 
 /** A JSON object. Objects from the store are shared: copy one before changing it. */
 export type Json = { [key: string]: unknown };

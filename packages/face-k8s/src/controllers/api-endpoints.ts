@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import type { ClusterNode, ServedFaceContext } from "@revoada/fabric";
-import { WorkQueue } from "@revoada/workload";
+import { WorkQueue } from "@revoada/workload/controller";
 import { frontProxyName } from "../access/user.ts";
 import type { AddressRange } from "../admission/service-addresses.ts";
 import { copy, equal, type KubeObject, textAt } from "../api/object.ts";

@@ -1,24 +1,23 @@
 import type { CatalogObject, ObjectWrite } from "@revoada/fabric";
 import {
-  autoscale,
-  type AutoscalerMemory,
   changedRef,
-  type Condition,
   type FaceControllerContext,
-  groupOf,
-  type HorizontalPodAutoscaler,
   Informer,
   isDecodable,
-  type MetricReading,
+  storedFault,
+  WorkQueue,
+} from "@revoada/workload/controller";
+import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/internal";
+import {
+  type Condition,
+  groupOf,
+  type HorizontalPodAutoscaler,
   objectOf,
   type Pod,
-  type PodLoad,
-  storedFault,
   timestamp,
   valueOf,
   withCondition,
-  WorkQueue,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { parseLabelSelector } from "../api/label-selector.ts";
 import { at, equal, numberAt, textAt, typed, untyped } from "../api/object.ts";
 import { builtinKinds } from "../kinds/builtin.ts";

@@ -1,5 +1,5 @@
 import { formatIpv4 } from "@revoada/fabric/util";
-import { timestamp } from "@revoada/workload";
+import { timestamp } from "@revoada/workload/objects";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";
 import { addressObject, type AddressRange } from "../admission/service-addresses.ts";

@@ -1,5 +1,6 @@
 import { KeyedMutex } from "@revoada/fabric/util";
-import { timestamp, type TaskContext, WorkQueue } from "@revoada/workload";
+import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import { timestamp } from "@revoada/workload/objects";
 import { equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { cleanupFinalizer, customKinds, isEstablished } from "../kinds/custom-kinds.ts";
 import type { KindRegistry } from "../kinds/registry.ts";

@@ -1,4 +1,5 @@
-import { type ServedFaceContext, updateObject } from "@revoada/fabric";
+import type { ServedFaceContext } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import {
   countedEvent,
   type Event,
@@ -7,7 +8,7 @@ import {
   type EventRecord,
   objectOf,
   valueOf,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 
 /** Writes an Event, or increments the count of an equal one. */
 export async function recordEvent(

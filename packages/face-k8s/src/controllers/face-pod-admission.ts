@@ -1,5 +1,7 @@
 import type { Revision } from "@revoada/fabric";
-import { faceMarksOf, type Pod, processAnnotation, refusalAnnotation } from "@revoada/workload";
+import { refusalAnnotation } from "@revoada/workload/controller";
+import { faceMarksOf } from "@revoada/workload/internal";
+import { type Pod, processAnnotation } from "@revoada/workload/objects";
 import type { Admission } from "../admission/admission.ts";
 import { copy, type KubeObject, typed } from "../api/object.ts";
 import type { Found, Store } from "../store/store.ts";

@@ -1,12 +1,7 @@
 import { messageOf } from "@revoada/fabric/util";
-import {
-  type CustomMetricSource,
-  type FaceControllerContext,
-  formatSelector,
-  type MetricReading,
-  type MetricSpec,
-  parseQuantity,
-} from "@revoada/workload";
+import type { FaceControllerContext } from "@revoada/workload/controller";
+import type { MetricReading } from "@revoada/workload/internal";
+import { type CustomMetricSource, formatSelector, type MetricSpec, parseQuantity } from "@revoada/workload/objects";
 import { mastersGroup, type User } from "../access/user.ts";
 import { at, isMap, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
 import { requestJson, type ServiceDialer } from "../http/backend.ts";

@@ -1,5 +1,7 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { admissionGate, controllerOf, faceOfPod } from "@revoada/workload";
+import { admissionGate } from "@revoada/workload/controller";
+import { faceOfPod } from "@revoada/workload/internal";
+import { controllerOf } from "@revoada/workload/objects";
 import { serviceAccountUser } from "../access/user.ts";
 import { awaitsAdmission } from "../admission/pods.ts";
 import { copy, listAt, mapAt, textAt, typed } from "../api/object.ts";

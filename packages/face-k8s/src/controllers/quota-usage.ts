@@ -2,20 +2,20 @@ import type { CatalogObject, ResourceRef, ResourceSelector, Revision } from "@re
 import {
   changedRef,
   type FaceControllerContext,
-  isCountedOnly,
   keepWatching,
-  type KubernetesObject,
-  objectOf,
-  quotaResource,
-  quotaStatus,
-  type ResourceQuota,
   sleep,
   storedFault,
   usableObject,
-  valueOf,
-  withLaterCharges,
   WorkQueue,
-} from "@revoada/workload";
+} from "@revoada/workload/controller";
+import {
+  isCountedOnly,
+  quotaResource,
+  quotaStatus,
+  type ResourceQuota,
+  withLaterCharges,
+} from "@revoada/workload/internal";
+import { type KubernetesObject, objectOf, valueOf } from "@revoada/workload/objects";
 import { equal, textAt } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
 import { builtinKinds } from "../kinds/builtin.ts";

@@ -1,4 +1,5 @@
-import { type LabelSelector, matchesLabels, type TaskContext, WorkQueue } from "@revoada/workload";
+import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import { type LabelSelector, matchesLabels } from "@revoada/workload/objects";
 import { equal, type KubeObject, listAt } from "../api/object.ts";
 import type { Informer } from "../store/informer.ts";
 import { ignoreGone, type Writer } from "../write/writer.ts";

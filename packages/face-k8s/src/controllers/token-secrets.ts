@@ -1,5 +1,5 @@
 import type { ClusterAccess, ServedFaceContext } from "@revoada/fabric";
-import { WorkQueue } from "@revoada/workload";
+import { WorkQueue } from "@revoada/workload/controller";
 import { serviceAccountUser } from "../access/user.ts";
 import { copy, equal, type Json, mapAt, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";

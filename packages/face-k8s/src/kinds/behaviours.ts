@@ -1,4 +1,5 @@
-import { qosClassOf, withJobSelector } from "@revoada/workload";
+import { withJobSelector } from "@revoada/workload/internal";
+import { qosClassOf } from "@revoada/workload/objects";
 import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";
 import { cleanupFinalizer } from "./custom-kinds.ts";

@@ -1,4 +1,4 @@
-import { type KubernetesObject, withDefaults } from "@revoada/workload";
+import { type KubernetesObject, withDefaults } from "@revoada/workload/objects";
 import { at, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 
 /** Sets defaults in place. */

@@ -1,4 +1,4 @@
-import { formatSelector } from "@revoada/workload";
+import { formatSelector } from "@revoada/workload/objects";
 import { at, listAt, mapAt, numberAt, textAt, type KubeObject, scalarText } from "../api/object.ts";
 import { autoscalerTargets } from "./autoscaler.ts";
 import {

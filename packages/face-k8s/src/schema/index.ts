@@ -21,5 +21,5 @@ export { completeCustomValue, pruneStored, shapeCustomResource } from "./custom/
 export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
 export { decodeProtobuf } from "./protobuf-decode.ts";
-export { compareQuantities, readQuantity } from "@revoada/workload";
+export { compareQuantities, readQuantity } from "@revoada/workload/objects";
 export { completeShape, shapeBody } from "./shape.ts";

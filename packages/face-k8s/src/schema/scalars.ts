@@ -2,7 +2,7 @@
 import { readDuration, writeDuration } from "@revoada/fabric/util";
 import { BodyInvalidError } from "./errors.ts";
 import { isMap } from "../api/object.ts";
-import { readQuantity, writeQuantity } from "@revoada/workload";
+import { readQuantity, writeQuantity } from "@revoada/workload/objects";
 import { normalMicroTime, normalTime } from "./times.ts";
 import type { ScalarName } from "./type-table.ts";
 

@@ -1,5 +1,6 @@
 import { messageOf } from "@revoada/fabric/util";
-import { type Condition, type TaskContext, timestamp, withCondition, WorkQueue } from "@revoada/workload";
+import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import { type Condition, timestamp, withCondition } from "@revoada/workload/objects";
 import { mastersGroup, type User } from "../access/user.ts";
 import { at, equal, isMap, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";

@@ -1,5 +1,5 @@
-import type { CatalogObject, Revision } from "@revoada/fabric";
-import { formatResourceRef, isFabricError } from "@revoada/fabric";
+import { type CatalogObject, isFabricError, type Revision } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";

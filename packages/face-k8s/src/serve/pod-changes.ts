@@ -1,4 +1,5 @@
-import { judgeEviction, matchesLabels, type LabelSelector, timestamp } from "@revoada/workload";
+import { judgeEviction } from "@revoada/workload/internal";
+import { type LabelSelector, matchesLabels, timestamp } from "@revoada/workload/objects";
 import { negotiate } from "../api/accept.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt, typed } from "../api/object.ts";
 import { deleteOptions } from "../api/options.ts";

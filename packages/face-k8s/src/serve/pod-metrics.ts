@@ -1,5 +1,5 @@
 import type { Clock, ClusterNodes, ServedFaceContext } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload";
+import { timestamp } from "@revoada/workload/objects";
 import type { Json, KubeObject } from "../api/object.ts";
 import { listOptions } from "../api/options.ts";
 import { methodNotAllowed, notFound } from "../api/status.ts";

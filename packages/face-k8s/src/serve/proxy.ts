@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { matchesLabels } from "@revoada/workload";
+import { matchesLabels } from "@revoada/workload/objects";
 import { apiServerUser } from "../access/user.ts";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";

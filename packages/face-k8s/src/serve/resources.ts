@@ -1,5 +1,5 @@
 import type { ClusterAccess, ResourceRef, Revision } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload";
+import { timestamp } from "@revoada/workload/objects";
 import type { Authenticator } from "../access/authenticator.ts";
 import type { Authorizer } from "../access/authorizer.ts";
 import type { Admission } from "../admission/admission.ts";

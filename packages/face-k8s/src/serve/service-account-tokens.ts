@@ -1,4 +1,5 @@
-import { timestamp, tokenLifetime } from "@revoada/workload";
+import { tokenLifetime } from "@revoada/workload/internal";
+import { timestamp } from "@revoada/workload/objects";
 import { negotiate } from "../api/accept.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, listAt, numberAt, textAt } from "../api/object.ts";

@@ -1,5 +1,5 @@
 import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
-import { sleep } from "@revoada/workload";
+import { sleep } from "@revoada/workload/controller";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
 import { endOfRevision, parseVersion, positionOf, type ResourceVersion } from "../api/resource-version.ts";

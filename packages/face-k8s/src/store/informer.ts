@@ -1,12 +1,5 @@
-import {
-  type CatalogObject,
-  formatResourceRef,
-  type Logger,
-  type ObjectChange,
-  type ObjectValue,
-  type ResourceRef,
-  type Revision,
-} from "@revoada/fabric";
+import type { CatalogObject, Logger, ObjectChange, ObjectValue, ResourceRef, Revision } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import { mapAsync } from "@revoada/fabric/util";
 import {
   changedRef,

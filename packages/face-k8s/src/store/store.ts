@@ -11,7 +11,7 @@ import {
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
-import { derivedUid, isDecodable, type TaskContext } from "@revoada/workload";
+import { derivedUid, isDecodable, type TaskContext } from "@revoada/workload/controller";
 import { isMap, type Json, type KubeObject } from "../api/object.ts";
 import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";

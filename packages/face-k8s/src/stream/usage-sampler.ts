@@ -1,5 +1,6 @@
 import type { ClusterNode, ServedFaceContext } from "@revoada/fabric";
-import { type PodUsage, sleep } from "@revoada/workload";
+import { sleep } from "@revoada/workload/controller";
+import type { PodUsage } from "@revoada/workload/objects";
 import { apiServerUser } from "../access/user.ts";
 
 const sampleTimeoutMs = 5_000;

@@ -1,5 +1,5 @@
 /** The fields of a pod that this cluster stores but does not honour. Writing one returns a warning. */
-import { type Pod, runtimeOfPod } from "@revoada/workload";
+import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import { at, isMap, listAt, mapAt, typed } from "../api/object.ts";
 
 /** A path, in which `*` stands for each item of a list, and the values that matter. Without any, each value that is not empty does. */

@@ -1,4 +1,4 @@
-import type { OwnerReference } from "@revoada/workload";
+import type { OwnerReference } from "@revoada/workload/objects";
 import { forbidden, invalid, tooLong, type FieldError } from "../api/field-error.ts";
 import { equal, isMap, type KubeObject, type ObjectMeta } from "../api/object.ts";
 import { checkQualifiedName, type NameCheck } from "../api/names.ts";

@@ -1,5 +1,6 @@
 /** Warnings about deprecated or ineffective fields. */
-import { type PodSpec, unenforcedFields } from "@revoada/workload";
+import { unenforcedFields } from "@revoada/workload/internal";
+import type { PodSpec } from "@revoada/workload/objects";
 import { readQuantity } from "../schema/index.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
 import { ineffectiveFieldWarnings } from "./ineffective-fields.ts";

@@ -1,4 +1,4 @@
-import { matchesLabels } from "@revoada/workload";
+import { matchesLabels } from "@revoada/workload/objects";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName } from "../api/names.ts";

@@ -1,4 +1,4 @@
-import { timestamp } from "@revoada/workload";
+import { timestamp } from "@revoada/workload/objects";
 import { copy, type KubeObject, listAt, numberAt, textAt } from "../api/object.ts";
 import type { DeleteOptions } from "../api/options.ts";
 import { behaviourOf, namespaceFinalizers } from "../kinds/behaviours.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload";
+import { timestamp } from "@revoada/workload/objects";
 import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";

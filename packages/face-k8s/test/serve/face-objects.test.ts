@@ -1,4 +1,5 @@
-import { admissionGate, pendingPod, refOf, refusalAnnotation, valueOf } from "@revoada/workload";
+import { admissionGate, refusalAnnotation } from "@revoada/workload/controller";
+import { pendingPod, refOf, valueOf } from "@revoada/workload/objects";
 import { afterAll, expect, test, vi } from "vitest";
 import { adminClient, type Call, clientOf, created, eventually, mergePatch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";

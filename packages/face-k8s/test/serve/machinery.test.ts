@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { objectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
 import { at, listAt, textAt } from "../../src/api/object.ts";
 import { revisionOfVersion } from "../../src/api/resource-version.ts";
 import { adminClient, type Answer, type Client, clientOf, watch, type WatchEvent } from "../support/client.ts";

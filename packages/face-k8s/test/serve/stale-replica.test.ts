@@ -1,4 +1,5 @@
-import { FabricError, resourceKey } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { adminClient, created, mergePatch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";

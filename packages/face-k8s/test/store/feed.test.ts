@@ -1,6 +1,6 @@
-import { objectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, virtualClock } from "@revoada/fabric/memory";
-import { changedRef } from "@revoada/workload";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { changedRef } from "@revoada/workload/controller";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KindFeed } from "../../src/store/feed.ts";
 

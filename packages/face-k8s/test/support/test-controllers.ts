@@ -1,13 +1,13 @@
 import {
-  privateCatalog,
-  silentLogger,
-  silentMetrics,
   type DutyCatalog,
   type NodeId,
   type Revision,
   type ServedFaceContext,
+  silentLogger,
+  silentMetrics,
 } from "@revoada/fabric";
 import { jsonObjectCodec, type MemoryCatalog } from "@revoada/fabric/memory";
+import { privateCatalog } from "@revoada/fabric/objects";
 import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
 import { start } from "../../src/controller.ts";
 

@@ -2,7 +2,8 @@
 import { statfs } from "node:fs/promises";
 import { cpus, freemem, totalmem, uptime } from "node:os";
 import { json } from "node:stream/consumers";
-import { type PodUsage, sleep } from "@revoada/workload";
+import { sleep } from "@revoada/workload/controller";
+import type { PodUsage } from "@revoada/workload/objects";
 import { flag, text } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
 import type { Request, Routes } from "../http/request.ts";

@@ -1,14 +1,14 @@
 // Shows each Kubernetes Deployment as a read-only service job, and its pods as allocations.
+import { demandOf } from "@revoada/workload/internal";
 import {
   type Container,
   type ContainerStatus,
-  demandOf,
   type Deployment,
   type KubernetesObject,
   type Pod,
   runtimeOfPod,
   timeOf,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { ApiError, fail, quote } from "../errors.ts";
 import { canonicalize } from "../job/canonicalize.ts";
 import { compareText } from "../names.ts";

@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject } from "@revoada/workload/objects";
 import { apiVersion, objectName } from "../names.ts";
 import { canonicalize } from "./canonicalize.ts";
 import { checkJob } from "./support.ts";

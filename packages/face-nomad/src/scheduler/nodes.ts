@@ -1,12 +1,5 @@
-import {
-  conditionOf,
-  diskPressureTaint,
-  firstIdOf,
-  type Node,
-  parseQuantity,
-  providerPrefix,
-  unreachableTaint,
-} from "@revoada/workload";
+import { firstIdOf, providerPrefix } from "@revoada/workload/internal";
+import { conditionOf, diskPressureTaint, type Node, parseQuantity, unreachableTaint } from "@revoada/workload/objects";
 import { type Fields, mapValues } from "../decode.ts";
 import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";
 import { type ClientNode, isLive, newRecord } from "../state/records.ts";

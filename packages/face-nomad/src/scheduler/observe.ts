@@ -1,5 +1,6 @@
 // Follows the pods of a job: the status, health and service registrations of its allocations.
-import { hasAdmissionGate, type Pod, unreachableTaint } from "@revoada/workload";
+import { hasAdmissionGate } from "@revoada/workload/controller";
+import { type Pod, unreachableTaint } from "@revoada/workload/objects";
 import { type Fields, own } from "../decode.ts";
 import { taskVariables } from "./environment.ts";
 import { disconnectOf } from "../job/disconnect.ts";

@@ -1,5 +1,6 @@
 // Chooses the node for one allocation: filter by constraints, check capacity, then score.
-import { demandOf, isPodFinished, reachedPort } from "@revoada/workload";
+import { demandOf } from "@revoada/workload/internal";
+import { isPodFinished, reachedPort } from "@revoada/workload/objects";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";
 import { matchesGlob, portsOf } from "../job/spec.ts";

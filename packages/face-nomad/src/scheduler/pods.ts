@@ -1,15 +1,15 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
+import { shapeFault } from "@revoada/workload/controller";
+import { capabilityName } from "@revoada/workload/internal";
 import {
-  capabilityName,
   type Container,
   pendingPod,
   type Pod,
   type PodSpec,
-  shapeFault,
   singletonAnnotation,
   unreachableTaint,
   workerAnnotation,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { type Fields, own } from "../decode.ts";
 import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";

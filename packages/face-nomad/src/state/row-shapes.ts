@@ -1,6 +1,6 @@
 // What the scheduler and the lists rely on in a stored row. Fields that an earlier release did not write are optional.
 import type { CatalogObject } from "@revoada/fabric";
-import { type Shape, shapeFault, shapes } from "@revoada/workload";
+import { type Shape, shapeFault, shapes } from "@revoada/workload/controller";
 import { isFields, omit } from "../decode.ts";
 import { canonicalize } from "../job/canonicalize.ts";
 import { type Rows, schemas, type TableName } from "./tables.ts";

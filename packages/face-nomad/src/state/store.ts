@@ -1,6 +1,5 @@
 import type { ObjectCatalog, ObjectTransaction, ObjectWrite, Random, Revision } from "@revoada/fabric";
-import { sleep, type TaskContext } from "@revoada/workload";
-import type { BurstLimit } from "@revoada/workload/controller";
+import { type BurstLimit, sleep, type TaskContext } from "@revoada/workload/controller";
 import { fail } from "../errors.ts";
 import { apiVersion } from "../names.ts";
 import { deriveJobRows } from "./derive.ts";

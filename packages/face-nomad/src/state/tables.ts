@@ -1,19 +1,17 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
+import { isDecodable, usableObject } from "@revoada/workload/controller";
+import { faultOf, type ResourceQuota } from "@revoada/workload/internal";
 import {
   controllerOf,
   type Deployment as KubeDeployment,
-  faultOf,
-  isDecodable,
   type KubernetesObject,
   type Node,
   objectOf,
   type Pod,
   refOf,
-  type ResourceQuota,
   type Secret,
-  usableObject,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { isFields } from "../decode.ts";
 
 import type { JobManifest } from "../job/manifest.ts";

@@ -1,7 +1,7 @@
 // What a worker reads from the cluster before it starts an allocation.
 import { existsSync, renameSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { type FaceWorkerContext, sleep } from "@revoada/workload";
+import { type FaceWorkerContext, sleep } from "@revoada/workload/controller";
 import { findGroup } from "../job/spec.ts";
 import { objectName } from "../names.ts";
 import type { Assignment } from "../scheduler/environment.ts";

@@ -3,7 +3,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { connect } from "node:net";
 import { messageOf } from "@revoada/fabric/util";
-import { sleep } from "@revoada/workload";
+import { sleep } from "@revoada/workload/controller";
 import { type Fields, mapValues } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { interpolate, servicesOf } from "../job/spec.ts";

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join, posix } from "node:path";
 import type { RunMount } from "@revoada/fabric";
 import { isMemoryMount } from "@revoada/fabric/runtime";
-import { type FaceWorkerContext, keepInMemory, type ProgramSpec } from "@revoada/workload";
+import { type FaceWorkerContext, keepInMemory, type ProgramSpec } from "@revoada/workload/controller";
 import { type Fields, own } from "../decode.ts";
 import { quote } from "../errors.ts";
 import { driverConfig } from "../job/driver-config.ts";

@@ -1,7 +1,7 @@
 import { constants } from "node:os";
 import { isFabricError, type RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
-import { type FaceWorkerContext, retry, sleep } from "@revoada/workload";
+import { type FaceWorkerContext, retry, sleep } from "@revoada/workload/controller";
 import { quote } from "../errors.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { isBatch } from "../job/spec.ts";

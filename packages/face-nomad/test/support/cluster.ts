@@ -9,8 +9,8 @@ import { systemClock } from "@revoada/fabric/node";
 import { servedFace } from "@revoada/face-nomad";
 import { start } from "@revoada/face-nomad/controller";
 import { defaultFormats } from "@revoada/format";
-import { objectOf, refOf, valueOf } from "@revoada/workload";
-import { type NodeAgent, nodeAgent, type NodeAgentOptions, processRuntime } from "@revoada/workload/agent";
+import { nodeAgent, type NodeAgent, type NodeAgentOptions, processRuntime } from "@revoada/workload/agent";
+import { objectOf, refOf, valueOf } from "@revoada/workload/objects";
 import { expect, onTestFinished } from "vitest";
 import { readyNode } from "./jobs.ts";
 

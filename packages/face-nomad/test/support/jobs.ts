@@ -1,5 +1,6 @@
 import type { NodeId } from "@revoada/fabric";
-import { type Node, registeredNode } from "@revoada/workload";
+import { registeredNode } from "@revoada/workload/internal";
+import type { Node } from "@revoada/workload/objects";
 
 export const second = 1e9;
 

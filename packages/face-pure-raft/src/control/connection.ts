@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
-import { type Clock, InvalidValueError, onAbort, SerialMap } from "@revoada/fabric";
-import { Settlement } from "@revoada/fabric/util";
+import { type Clock, InvalidValueError } from "@revoada/fabric";
+import { onAbort, SerialMap, Settlement } from "@revoada/fabric/util";
 import { OutcomeUnknownError } from "../errors.ts";
 import { carriedError } from "../wire/failure.ts";
 import { writeVerbs } from "../wire/answer.ts";

@@ -1,5 +1,4 @@
-import { viewBytes } from "@revoada/fabric";
-import { readUint32 } from "@revoada/fabric/util";
+import { readUint32, viewBytes } from "@revoada/fabric/util";
 import { ControlProtocolError } from "./errors.ts";
 
 /** Magic and version, sent first by both sides. */

@@ -1,5 +1,5 @@
 import type { ControlHandler, Face, Logger, PlainValue, ResourceWatchEvent } from "@revoada/fabric";
-import { reusableAbortController, SerialMap } from "@revoada/fabric";
+import { reusableAbortController, SerialMap } from "@revoada/fabric/util";
 import { writeVerbs } from "../wire/answer.ts";
 import { failureOf } from "../wire/failure.ts";
 import { inPieces, runUnary, runWatch, type UnaryVerb, unaryVerbNames } from "../wire/verbs.ts";

@@ -5,13 +5,13 @@ import {
   isFabricError,
   type Messenger,
   type NodeId,
-  parseResourceSelector,
   parseRevision,
   type ResourceFormat,
   type ResourceSelector,
   type ResourceWatchEvent,
   type Revision,
 } from "@revoada/fabric";
+import { parseResourceSelector } from "@revoada/fabric/objects";
 import { mapAsync, type ReplicaPool } from "@revoada/fabric/util";
 import { FaceLifecycle } from "../face-lifecycle.ts";
 import { linkSignals } from "../link-signals.ts";

@@ -1,6 +1,5 @@
 import {
   type FaceLeases,
-  FieldReader,
   InvalidValueError,
   type Lease,
   type LeaseOptions,
@@ -10,10 +9,11 @@ import {
   parseDutyName,
   parseLeaseId,
   parseLogIndex,
-  parseResourceRef,
   parseRevision,
   parseTerm,
 } from "@revoada/fabric";
+import { parseResourceRef } from "@revoada/fabric/objects";
+import { FieldReader } from "@revoada/fabric/util";
 import { parseAnswer, parseItems } from "./answer.ts";
 import { compact } from "./encode.ts";
 

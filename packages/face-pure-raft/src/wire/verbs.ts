@@ -1,19 +1,17 @@
 import {
   type AppliedResource,
-  copyBytes,
   type Face,
-  FieldReader,
   InvalidValueError,
   parseFence,
   parseLeaseId,
-  parseResourceRef,
-  parseResourceSelector,
   parseRevision,
   type ResourceFormat,
   type ResourceList,
   type ResourceWatchEvent,
   type StoredResource,
 } from "@revoada/fabric";
+import { parseResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
+import { copyBytes, FieldReader } from "@revoada/fabric/util";
 import { parseAnswer, parseItems } from "./answer.ts";
 import { compact } from "./encode.ts";
 import { isLeaseVerb, type LeaseVerb, leaseVerbNames, leaseVerbs, runLease, takeLimit } from "./leases.ts";

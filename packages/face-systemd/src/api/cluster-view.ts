@@ -1,6 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import type { ObjectChange, ObjectWrite, ServedFaceContext } from "@revoada/fabric";
-import { changedRef, Informer, retry, storedFault, valueOf } from "@revoada/workload";
+import { changedRef, Informer, retry, storedFault } from "@revoada/workload/controller";
+import { valueOf } from "@revoada/workload/objects";
 import { relayTo } from "../controller/pods.ts";
 import { busError, CallError } from "../core/errors.ts";
 import type { ManagerState } from "../core/machine.ts";

@@ -1,31 +1,34 @@
 import { isDeepStrictEqual } from "node:util";
-import { FabricError, isFabricError, type ObjectWrite, type Revision, updateObject } from "@revoada/fabric";
+import { FabricError, isFabricError, type ObjectWrite, type Revision } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import {
   admissionRefusalOf,
   admissionSelectors,
   admitFacePod,
-  afterDeletion,
   cachedLister,
   changedRef,
-  conditionOf,
-  type ConfigMap,
-  controllerOf,
   type FaceControllerContext,
   Informer,
   InvalidObjects,
+  refusedPod,
+  usableObject,
+  WorkQueue,
+} from "@revoada/workload/controller";
+import type { ResourceQuota } from "@revoada/workload/internal";
+import {
+  afterDeletion,
+  conditionOf,
+  type ConfigMap,
+  controllerOf,
   isPodFinished,
   isPodReady,
   type Node,
   objectOf,
   type Pod,
   refOf,
-  refusedPod,
-  type ResourceQuota,
   timeOf,
-  usableObject,
   valueOf,
-  WorkQueue,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { CallError } from "../core/errors.ts";
 import { initialState, Manager } from "../core/manager.ts";
 import { withAllFiles } from "../core/placement.ts";

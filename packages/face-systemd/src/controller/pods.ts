@@ -1,10 +1,10 @@
 import type { AgentAccess, ClusterNodes, RunLimits, RunProcess } from "@revoada/fabric";
+import { isRefusedPod, uuidOf } from "@revoada/workload/controller";
+import { isolationAnnotation } from "@revoada/workload/internal";
 import {
   conditionOf,
   type ConfigMap,
-  isolationAnnotation,
   isPodFinished,
-  isRefusedPod,
   type NodeSelectorRequirement,
   pendingPod,
   type Pod,
@@ -13,8 +13,7 @@ import {
   processAnnotation,
   singletonAnnotation,
   timestamp,
-  uuidOf,
-} from "@revoada/workload";
+} from "@revoada/workload/objects";
 import { companionsOf, ownerOf } from "../core/placement.ts";
 import type { PodEnd } from "../core/pod-events.ts";
 import type { ShimLink } from "../core/shim-link.ts";

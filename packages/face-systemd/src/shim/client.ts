@@ -1,5 +1,5 @@
 import type { AgentStream } from "@revoada/fabric";
-import { sleep, type TaskContext } from "@revoada/workload";
+import { sleep, type TaskContext } from "@revoada/workload/controller";
 import type { Manager } from "../core/manager.ts";
 import { applyShimEvent } from "../core/pod-events.ts";
 import type { ShimEvent, ShimLink } from "../core/shim-link.ts";

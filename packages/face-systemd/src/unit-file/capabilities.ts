@@ -1,4 +1,4 @@
-import { capabilityName, capabilityNames } from "@revoada/workload";
+import { capabilityName, capabilityNames } from "@revoada/workload/internal";
 import { rawWords, SettingError } from "./words.ts";
 
 /** The defaults of the settings that hold a set of capabilities. */

@@ -8,10 +8,9 @@ import {
   type NodeId,
   parseClusterId,
   type Random,
-  RepeatedLines,
   shortId,
 } from "@revoada/fabric";
-import { messageOf, unlessAborted } from "@revoada/fabric/util";
+import { messageOf, RepeatedLines, unlessAborted } from "@revoada/fabric/util";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
 import { type CommandRefusedError, refusedForNow } from "../errors.ts";

@@ -4,7 +4,6 @@ import {
   type ChainRecord,
   type Clock,
   type ClusterId,
-  FieldReader,
   type Formation,
   type Genesis,
   type Hash,
@@ -16,6 +15,7 @@ import {
   type NodeId,
   type Random,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { sealedRecords, type KnownUpTo } from "../machine/kept-chain.ts";
 import type { ClusterMachine } from "../machine/machine.ts";

@@ -1,7 +1,6 @@
 import {
   type ChainHead,
   type Clock,
-  FieldReader,
   InvalidValueError,
   isFabricError,
   type Logger,
@@ -13,7 +12,7 @@ import {
   type SealAttestor,
   type SealSignature,
 } from "@revoada/fabric";
-import { sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
+import { FieldReader, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { CommandRefusedError, refusedForNow, SealIncompleteError } from "../errors.ts";
 import { sealEnvelope } from "../machine/envelope.ts";

@@ -1,11 +1,5 @@
-import {
-  onAbort,
-  type Consensus,
-  type FabricError,
-  type Leadership,
-  type LeaseOptions,
-  type Term,
-} from "@revoada/fabric";
+import type { Consensus, FabricError, Leadership, LeaseOptions, Term } from "@revoada/fabric";
+import { onAbort } from "@revoada/fabric/util";
 import { askLeader, type LeaderLink } from "../ask-leader.ts";
 import { refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";

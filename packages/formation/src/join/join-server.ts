@@ -5,9 +5,9 @@ import {
   InvalidValueError,
   isFabricError,
   type MachineStore,
-  RepeatedLines,
   shortId,
 } from "@revoada/fabric";
+import { RepeatedLines } from "@revoada/fabric/util";
 import { askLeader } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

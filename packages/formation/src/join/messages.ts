@@ -1,14 +1,14 @@
 import {
-  FieldReader,
+  type Address,
+  type ClusterId,
   InvalidValueError,
+  type NodeId,
   parseClusterId,
   parseNodeId,
   parseStoreId,
-  type Address,
-  type ClusterId,
-  type NodeId,
   type StoreId,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { parseNodeName } from "../machine/names.ts";
 

@@ -1,14 +1,13 @@
 import {
   type Clock,
   type Consensus,
-  FieldReader,
   InvalidValueError,
   type Logger,
   type Messenger,
   type Metrics,
   type NodeId,
 } from "@revoada/fabric";
-import { Notifier } from "@revoada/fabric/util";
+import { FieldReader, Notifier } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { protocols } from "../protocols.ts";
 import { maxTimeMs } from "../time.ts";

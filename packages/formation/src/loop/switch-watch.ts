@@ -1,15 +1,15 @@
 import {
-  quorumSizeOf,
-  replicasOf,
   type Clock,
   type ConsensusStatus,
   type Declared,
   type Formation,
   type NodeId,
+  quorumSizeOf,
   type Role,
   type ShiftDecision,
   type Transition,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { isFormed } from "@revoada/topology";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { declarationId, type ActiveDeclaration } from "../active-declaration.ts";

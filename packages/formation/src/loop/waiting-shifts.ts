@@ -1,13 +1,13 @@
 import {
-  isFabricError,
-  needsApproval,
   type ApprovalStatement,
   type Attestor,
   type Clock,
   type Formation,
+  isFabricError,
   type ShiftDecision,
   type Transition,
 } from "@revoada/fabric";
+import { needsApproval } from "@revoada/fabric/formation";
 import { CommandRefusedError } from "../errors.ts";
 import type { FormationState } from "../machine/formation-state.ts";
 import { orderId, stepsOf, type WaitingOrder } from "../machine/orders.ts";

@@ -1,13 +1,13 @@
 import {
-  FieldReader,
+  type Hash,
   InvalidValueError,
   isFabricError,
-  type Hash,
   type ShiftDecision,
   type StoreReader,
   type StoreTransaction,
   type Transition,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, orderedKey } from "../codec.ts";
 import { trees } from "./trees.ts";
 

@@ -1,12 +1,5 @@
-import {
-  dealsRolesOrSeats,
-  isFabricError,
-  quorumSizeOf,
-  replicasOf,
-  type Formation,
-  type FormationCommand,
-  type FormationStep,
-} from "@revoada/fabric";
+import { type Formation, type FormationCommand, isFabricError, quorumSizeOf } from "@revoada/fabric";
+import { dealsRolesOrSeats, type FormationStep, replicasOf } from "@revoada/fabric/formation";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { readDeclaration } from "../active-declaration.ts";
 import { MachineRefusal } from "./result.ts";

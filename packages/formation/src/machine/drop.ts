@@ -3,7 +3,6 @@ import {
   type ChainAttestor,
   type ChainHead,
   type ClusterId,
-  FieldReader,
   type Hash,
   InvalidValueError,
   type NodeId,
@@ -13,6 +12,7 @@ import {
   type Signer,
   type StoreReader,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import type { FormationState } from "./formation-state.ts";
 import { dropBlocks, keptBase, keptRecords, sealedHeights } from "./kept-chain.ts";

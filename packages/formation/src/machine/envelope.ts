@@ -1,4 +1,4 @@
-import { allocateBytes } from "@revoada/fabric";
+import { allocateBytes } from "@revoada/fabric/util";
 import { NewerCommandError } from "../errors.ts";
 
 /** Which part of the one machine a command is for. The numbers are the wire format and never change their meaning. */

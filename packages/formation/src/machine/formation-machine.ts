@@ -1,22 +1,24 @@
+import type {
+  ApplyContext,
+  Attestor,
+  Block,
+  ChainTip,
+  ClusterId,
+  Configuration,
+  FormationCommand,
+  Hash,
+  NodeId,
+  StoreReader,
+  StoreTransaction,
+  SubMachine,
+} from "@revoada/fabric";
 import {
   afterBlock,
   allowCommand,
-  isRecovery,
   type AllowedCommand,
-  type ApplyContext,
-  type Attestor,
-  type Block,
   type ChainRuleState,
-  type ChainTip,
-  type ClusterId,
-  type Configuration,
-  type FormationCommand,
-  type Hash,
-  type NodeId,
-  type StoreReader,
-  type StoreTransaction,
-  type SubMachine,
-} from "@revoada/fabric";
+  isRecovery,
+} from "@revoada/fabric/formation";
 import { isFormed } from "@revoada/topology";
 import { orderedKey } from "../codec.ts";
 import { checkTime } from "../time.ts";

@@ -1,18 +1,16 @@
-import {
-  type BlockAttestor,
-  type ChainHead,
-  type ChainRuleState,
-  type Declared,
-  type Formation,
-  type Generation,
-  type Genesis,
-  genesisRuleState,
-  type Hash,
-  type NodeId,
-  type SealingVoters,
-  type StoreReader,
-  type StoreTransaction,
+import type {
+  BlockAttestor,
+  ChainHead,
+  Declared,
+  Formation,
+  Generation,
+  Genesis,
+  Hash,
+  NodeId,
+  StoreReader,
+  StoreTransaction,
 } from "@revoada/fabric";
+import { type ChainRuleState, genesisRuleState, type SealingVoters } from "@revoada/fabric/formation";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
 import type { FullRights } from "./full-rights.ts";
 import { baseHead } from "./kept-chain.ts";
@@ -21,7 +19,7 @@ import { noOrders, type Orders } from "./orders.ts";
 import { decodeRecord, encodeRecord } from "./state-codec.ts";
 import { trees } from "./trees.ts";
 
-export type { SealingVoters } from "@revoada/fabric";
+export type { SealingVoters } from "@revoada/fabric/formation";
 
 /** Formation, chain and seals as they are committed. Replaced as a whole, never changed in place. */
 export interface FormationState extends ChainRuleState {

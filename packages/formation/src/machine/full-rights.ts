@@ -1,13 +1,13 @@
 import {
-  FieldReader,
+  type Formation,
   InvalidValueError,
+  type NodeId,
   parseNodeId,
   shortId,
-  type Formation,
-  type FormationStep,
-  type NodeId,
   type TokenRecord,
 } from "@revoada/fabric";
+import type { FormationStep } from "@revoada/fabric/formation";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { isSameNode } from "./names.ts";
 import { MachineRefusal } from "./result.ts";

@@ -1,14 +1,14 @@
 import {
-  FieldReader,
+  type Formation,
   InvalidValueError,
+  type NodeId,
   parseNodeId,
   shortId,
-  type Formation,
-  type FormationStep,
-  type NodeId,
   type StoreReader,
   type StoreTransaction,
 } from "@revoada/fabric";
+import type { FormationStep } from "@revoada/fabric/formation";
+import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
 import { MachineRefusal } from "./result.ts";
 import { trees } from "./trees.ts";

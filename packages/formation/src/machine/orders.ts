@@ -1,15 +1,14 @@
 import {
-  applyTransition,
-  InvalidValueError,
   type ApplyContext,
   type ApprovalStatement,
   type Attestor,
   type ClusterId,
   type Formation,
-  type FormationStep,
   type Hash,
+  InvalidValueError,
   type Transition,
 } from "@revoada/fabric";
+import { applyTransition, type FormationStep } from "@revoada/fabric/formation";
 import type { FieldReader } from "@revoada/fabric/util";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { checkTime } from "../time.ts";

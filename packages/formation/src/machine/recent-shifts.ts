@@ -1,4 +1,5 @@
-import type { FormationCommand, FormationStep, Transition } from "@revoada/fabric";
+import type { FormationCommand, Transition } from "@revoada/fabric";
+import type { FormationStep } from "@revoada/fabric/formation";
 
 /** One transition that was committed. */
 export interface CommittedShift {

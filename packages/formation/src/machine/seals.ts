@@ -1,5 +1,4 @@
 import {
-  afterSeal,
   type ApprovalAttestor,
   type BlockAttestor,
   type Hash,
@@ -7,6 +6,7 @@ import {
   shortId,
   type StoreReader,
 } from "@revoada/fabric";
+import { afterSeal } from "@revoada/fabric/formation";
 import { orderedKey } from "../codec.ts";
 import type { FormationState } from "./formation-state.ts";
 import { MachineRefusal, type StateChange } from "./result.ts";

@@ -1,18 +1,17 @@
 import {
-  allocateBytes,
-  FieldReader,
-  InvalidValueError,
-  parseGeneration,
-  parseNodeId,
-  parseStoreId,
   type Configuration,
+  InvalidValueError,
   type LimitedRole,
   type NodeFlag,
   type NodeRecord,
+  parseGeneration,
+  parseNodeId,
+  parseStoreId,
   type ReplicaId,
   type ReplicaKind,
   type Role,
 } from "@revoada/fabric";
+import { allocateBytes, FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 
 const roles: readonly Role[] = ["master", "worker", "observer", "arbiter", "bootstrap"];

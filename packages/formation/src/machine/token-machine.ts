@@ -1,14 +1,14 @@
 import {
-  parseNodeId,
   type ApplyContext,
   type Formation,
-  type FormationStep,
   type LimitedRole,
+  parseNodeId,
   type StoreReader,
   type StoreTransaction,
   type SubMachine,
   type TokenRecord,
 } from "@revoada/fabric";
+import type { FormationStep } from "@revoada/fabric/formation";
 import { decodeCanonical, encodeCanonical, textKey, textOfKey } from "../codec.ts";
 import { MachineRefusal, readStored, settle, type CheckedCommand } from "./result.ts";
 import { trees } from "./trees.ts";

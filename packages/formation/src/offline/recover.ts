@@ -1,12 +1,12 @@
 import {
-  replicasOf,
-  shortId,
   type Configuration,
   type Formation,
   type Generation,
   type LogBatch,
   type NodeId,
+  shortId,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
 /** The effect that a recovery would have. */

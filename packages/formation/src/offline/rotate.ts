@@ -1,4 +1,5 @@
-import { replicasOf, shortId, type LogBatch, type NodeId } from "@revoada/fabric";
+import { type LogBatch, type NodeId, shortId } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
 /**

@@ -1,15 +1,15 @@
 import {
-  FieldReader,
+  type ApprovalStatement,
+  type ChainHead,
   InvalidValueError,
+  type NodeId,
   NodeRestrictedError,
+  type OperatorSignature,
   parseHash,
   parseNodeId,
   shortId,
-  type ApprovalStatement,
-  type ChainHead,
-  type NodeId,
-  type OperatorSignature,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,4 +1,5 @@
-import { isFabricError, parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
+import { isFabricError, type NodeId, parseNodeId, shortId } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { unlessAborted } from "@revoada/fabric/util";
 import { askLeader, pause } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";

@@ -1,12 +1,6 @@
-import {
-  FieldReader,
-  InvalidValueError,
-  parseNodeId,
-  replicasOf,
-  shortId,
-  type NodeId,
-  type Transition,
-} from "@revoada/fabric";
+import { InvalidValueError, type NodeId, parseNodeId, shortId, type Transition } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
+import { FieldReader } from "@revoada/fabric/util";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,4 +1,5 @@
-import { parseNodeId, replicasOf, shortId, type NodeId } from "@revoada/fabric";
+import { type NodeId, parseNodeId, shortId } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { askLeader, retryWhileRetryable } from "../ask-leader.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";

@@ -1,4 +1,5 @@
-import { mayVote, type NodeId, type Transition } from "@revoada/fabric";
+import type { NodeId, Transition } from "@revoada/fabric";
+import { mayVote } from "@revoada/fabric/formation";
 import { equalBytes } from "@revoada/fabric/util";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { CommandRefusedError } from "../errors.ts";

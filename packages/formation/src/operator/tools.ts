@@ -1,18 +1,17 @@
 import {
-  isFabricError,
-  mayVote,
-  replicasOf,
-  shortId,
   type Attestor,
   type Clock,
   type Consensus,
+  isFabricError,
   type Logger,
   type Membership,
   type NodeId,
   type NodeRecord,
+  shortId,
   type Transition,
   type Transport,
 } from "@revoada/fabric";
+import { mayVote, replicasOf } from "@revoada/fabric/formation";
 import type { LeaderLink } from "../ask-leader.ts";
 import type { FormationView } from "../chain/formation-view.ts";
 import type { Sealer } from "../chain/sealer.ts";

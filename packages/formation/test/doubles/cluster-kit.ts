@@ -8,21 +8,21 @@ import {
   type ServedCatalog,
 } from "@revoada/formation";
 import {
-  prescribedHomelab,
-  replicasOf,
   type Attestor,
   type FabricFace,
   type FormatRegistry,
   type Genesis,
   type JoinToken,
+  prescribedHomelab,
   type Transport,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import {
   memoryAddress,
   memoryNetwork,
+  type MemoryNetwork,
   seededRandom,
   virtualClock,
-  type MemoryNetwork,
   type VirtualClock,
   type VirtualHost,
 } from "@revoada/fabric/memory";

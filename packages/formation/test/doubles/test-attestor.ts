@@ -1,7 +1,4 @@
 import {
-  applyFormationCommand,
-  FabricError,
-  genesisFormation,
   type ApprovalStatement,
   type Attestor,
   type Block,
@@ -12,9 +9,9 @@ import {
   type ChainVerdict,
   type ClusterId,
   type Cosignature,
+  FabricError,
   type Formation,
   type FormationCommand,
-  type FormationStep,
   type Generation,
   type Genesis,
   type GenesisInput,
@@ -25,6 +22,7 @@ import {
   type Seal,
   type TokenRecord,
 } from "@revoada/fabric";
+import { applyFormationCommand, type FormationStep, genesisFormation } from "@revoada/fabric/formation";
 import { digest, hashOf, identityOf, jsonBytes, jsonValue, sameBytes, signatureOf } from "./keys.ts";
 
 class ChainInvalid extends FabricError {}

@@ -1,7 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ContentError, type ByteSource, type ClusterContent } from "@revoada/content-p2p/cluster";
-import { FieldReader, InvalidValueError, parseContentHash, type PlainValue } from "@revoada/fabric";
+import { InvalidValueError, parseContentHash, type PlainValue } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { toPlain } from "../control/plain.ts";
 import { BlobVerbs } from "./blob-verbs.ts";
 import type { ContentServiceOptions } from "./options.ts";

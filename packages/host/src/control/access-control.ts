@@ -1,5 +1,5 @@
 import { createKubeconfig, kubernetesEndpointKey } from "@revoada/access";
-import { FieldReader } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { NoKubernetesError } from "../errors.ts";
 import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
 import type { NodeServices } from "../services.ts";

@@ -1,5 +1,6 @@
 import type { ClusterMember, DroppedShift, WaitingShift } from "@revoada/formation";
-import { type ApprovalAttestor, FieldReader, type NodeId, type OperatorSignature, parseNodeId } from "@revoada/fabric";
+import { type ApprovalAttestor, type NodeId, type OperatorSignature, parseNodeId } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import type { Answer } from "./plain.ts";
 
 /** The result of `chain.pending`. Statements are canonical bytes. */

@@ -8,16 +8,16 @@ import {
   type ClusterHealth,
 } from "@revoada/formation";
 import {
-  FieldReader,
-  InvalidValueError,
-  shortId,
   type ArchivedSegment,
   type Attestor,
   type Control,
+  InvalidValueError,
   type LimitedRole,
   type NodeId,
   type PlainValue,
+  shortId,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { tokenDefaults } from "../defaults.ts";
 import { registerAccessControl } from "./access-control.ts";
 import { registerApprovalControl } from "./approval-control.ts";

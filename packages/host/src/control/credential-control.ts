@@ -1,5 +1,6 @@
 import { dayMs, keyKinds, type RevocationOrder } from "@revoada/access";
-import { FieldReader, InvalidValueError } from "@revoada/fabric";
+import { InvalidValueError } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import type { NodeServices } from "../services.ts";
 import type { Answer } from "./plain.ts";
 

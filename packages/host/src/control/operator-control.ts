@@ -2,17 +2,17 @@ import { shiftRoles, shiftVerbs, type ClusterMember } from "@revoada/formation";
 import {
   type ClusterNode,
   FabricError,
-  FieldReader,
   InvalidValueError,
   type NodeId,
   NodeRestrictedError,
-  objectCatalog,
   type PlainValue,
   type TokenRecord,
   type Transition,
 } from "@revoada/fabric";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { FieldReader } from "@revoada/fabric/util";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { objectOf, type Node } from "@revoada/workload";
+import { type Node, objectOf } from "@revoada/workload/objects";
 import { UnknownIdError } from "../errors.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
 import { type Answer, wholeNumber } from "./plain.ts";

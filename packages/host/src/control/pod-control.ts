@@ -5,12 +5,12 @@ import {
   type Control,
   FabricError,
   type FaceUser,
-  FieldReader,
   InvalidValueError,
   type PlainValue,
   type PodName,
   type ServedFaceContext,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { UnknownIdError } from "../errors.ts";
 import { answerOn } from "./plain.ts";
 

@@ -1,14 +1,14 @@
 import { declarationId, type ClusterMember, type ClusterHealth } from "@revoada/formation";
 import {
-  FieldReader,
-  InvalidValueError,
-  maxSwitchMs,
-  parseStrategy,
   type FabricStrategy,
+  InvalidValueError,
+  parseStrategy,
   type PlainValue,
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
+import { maxSwitchMs } from "@revoada/fabric/formation";
+import { FieldReader } from "@revoada/fabric/util";
 import { type Answer, wholeNumber } from "./plain.ts";
 
 /** The result of a declaration switch, or of its dry run. */

@@ -1,17 +1,17 @@
 import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
 import {
-  FieldReader,
+  type ClusterId,
+  type Hash,
   InvalidValueError,
   isFabricError,
+  type NodeId,
   parseClusterId,
   parseHash,
   parseNodeId,
   parseStoreId,
-  type ClusterId,
-  type Hash,
-  type NodeId,
   type StoreId,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { NodeFileCorruptError } from "../errors.ts";
 import { maxBodyBytes, openFile, sealFile, type FileFormat } from "./sealed-file.ts";
 

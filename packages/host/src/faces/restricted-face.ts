@@ -1,12 +1,6 @@
 import { kindsListedByNodes } from "@revoada/access";
-import {
-  type Face,
-  FabricError,
-  formatResourceRef,
-  isFabricError,
-  NodeRestrictedError,
-  type ResourceSelector,
-} from "@revoada/fabric";
+import { FabricError, type Face, isFabricError, NodeRestrictedError, type ResourceSelector } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 
 function refusal(action: string): () => never {
   return () => {

@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
-import { parseObjectValue, type FacePlugin, type Logger } from "@revoada/fabric";
+import type { FacePlugin, Logger } from "@revoada/fabric";
+import { parseObjectValue } from "@revoada/fabric/objects";
 import { defaultFormats, isEmptyBody, maxDocumentBytes } from "@revoada/format";
-import { objectOf, type Pod } from "@revoada/workload";
 import { staticPodProblem } from "@revoada/workload/agent";
+import { objectOf, type Pod } from "@revoada/workload/objects";
 import { readBounded } from "../files.ts";
 
 const manifestPattern = /\.(?:ya?ml|json)$/i;

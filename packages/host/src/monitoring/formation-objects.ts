@@ -2,19 +2,19 @@ import type { ChainVerifier } from "@revoada/attest-blake3";
 import { storedObjectCodec } from "@revoada/format";
 import type { ClusterMember } from "@revoada/formation";
 import {
-  isFabricError,
-  objectCatalog,
   type ClusterNodes,
   type Duty,
   type DutyContext,
   type FormatRegistry,
+  isFabricError,
   type NodeId,
   type ObjectCatalog,
   type ObjectValue,
   type ObjectWrite,
   type ResourceRef,
 } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { timestamp } from "@revoada/workload/objects";
 import { verifierAtBase } from "../control/chain-report.ts";
 
 const group = "revoada.dev";

@@ -4,26 +4,19 @@ import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
+import { keepWatching, storedFault, type TaskContext, usableObject, uuidOf } from "@revoada/workload/controller";
 import {
   isReclaimable,
-  keepWatching,
   localVolume,
   localVolumeName,
   nodeOfClaim,
   nodeOfVolume,
-  objectOf,
   pathOfVolume,
   type PersistentVolume,
-  type PersistentVolumeClaim,
   type StorageClass,
   storageClassRef,
-  storedFault,
-  type TaskContext,
-  timestamp,
-  usableObject,
-  uuidOf,
-  valueOf,
-} from "@revoada/workload";
+} from "@revoada/workload/internal";
+import { objectOf, type PersistentVolumeClaim, timestamp, valueOf } from "@revoada/workload/objects";
 
 export interface LocalVolumeOptions extends TaskContext {
   readonly node: string;

@@ -14,16 +14,8 @@ import {
   withdrawNode,
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
-import {
-  changedRef,
-  Informer,
-  isDecodable,
-  type Pod,
-  runtimeOfPod,
-  sleep,
-  type TaskContext,
-  WorkQueue,
-} from "@revoada/workload";
+import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import { defaultPodRange } from "../defaults.ts";
 import type { RuntimeReport } from "../service.ts";
 import type { PodNetworkOptions } from "./options.ts";

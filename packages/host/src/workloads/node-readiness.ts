@@ -1,6 +1,6 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { sleep, type TaskContext } from "@revoada/workload";
+import { sleep, type TaskContext } from "@revoada/workload/controller";
 
 const pollMs = 2_000;
 /** A problem is reported after this many checks in a row, so that a restart of containerd moves nothing. */

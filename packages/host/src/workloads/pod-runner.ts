@@ -3,28 +3,21 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
-import { privateCatalog, updateObject, type AgentAccess, type Formation, type NodeId } from "@revoada/fabric";
+import type { AgentAccess, Formation, NodeId } from "@revoada/fabric";
+import { privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { removeTree } from "@revoada/fabric/runtime";
 import { waitAtMost } from "@revoada/fabric/util";
-import {
-  nodeProblemKeys,
-  objectOf,
-  retry,
-  timestamp,
-  valueOf,
-  withRuntimeProblem,
-  workloadKeys,
-  type FaceWorkerModule,
-  type Node,
-  type TaskContext,
-} from "@revoada/workload";
+import { workloadKeys } from "@revoada/workload";
 import {
   agentAccess,
   nodeAgent,
-  serveAgentCalls,
   type NodeAgent,
+  serveAgentCalls,
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
+import { type FaceWorkerModule, retry, type TaskContext } from "@revoada/workload/controller";
+import { withRuntimeProblem } from "@revoada/workload/internal";
+import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { FacePackageError } from "../errors.ts";
 import { staticManifests } from "../faces/static-manifests.ts";
 import { hostOf } from "../peers/addresses.ts";

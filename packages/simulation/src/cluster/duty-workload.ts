@@ -1,12 +1,12 @@
 import {
-  isFabricError,
-  resourceKey,
   type CatalogTransaction,
   type Duty,
   type DutyContext,
   type Fence,
   type FencingToken,
+  isFabricError,
 } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { sleep } from "@revoada/fabric/util";
 import { fencedValue } from "./fenced-writes.ts";
 import type { SimulatedNode } from "./node.ts";

@@ -1,11 +1,12 @@
 import { ed25519Verifier, joinChain, verifySequenceWith } from "@revoada/attest-blake3";
 import { ClusterDeclaration, controllersDuty } from "@revoada/formation";
-import { isFabricError, prescribedHomelab, replicasOf, type FabricStrategy, type WatchBatch } from "@revoada/fabric";
+import { type FabricStrategy, isFabricError, prescribedHomelab, type WatchBatch } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import {
   memoryNetwork,
   seededRandom,
-  virtualClock,
   type SeededRandom,
+  virtualClock,
   type VirtualClock,
 } from "@revoada/fabric/memory";
 import { cluster3mnw } from "@revoada/topology";

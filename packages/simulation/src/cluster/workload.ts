@@ -1,4 +1,5 @@
-import { isFabricError, resourceKey, type Revision } from "@revoada/fabric";
+import { isFabricError, type Revision } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import type { WriteRecord } from "./history.ts";
 import type { ActorOptions, SimulatedNode } from "./node.ts";
 import { require } from "../violation.ts";

@@ -1,4 +1,5 @@
-import { replicasOf, type NodeId } from "@revoada/fabric";
+import type { NodeId } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import type { SeededRandom } from "@revoada/fabric/memory";
 import type { SimulatedMachine } from "./machine.ts";
 import type { FormationWorld } from "./world.ts";

@@ -1,4 +1,5 @@
-import { type Formation, mayVote, type NodeId, quorumSizeOf, replicasOf, type TopologyStrategy } from "@revoada/fabric";
+import { type Formation, type NodeId, quorumSizeOf, type TopologyStrategy } from "@revoada/fabric";
+import { mayVote, replicasOf } from "@revoada/fabric/formation";
 import { isFormed, memberKeys, compareVersions, reactorLimits, type Observation } from "@revoada/topology";
 import { require } from "../violation.ts";
 

@@ -1,16 +1,14 @@
-import {
-  hasFollowed,
-  replicasOf,
-  sameReplicas,
-  type Configuration,
-  type Formation,
-  type Hash,
-  type LogIndex,
-  type NodeId,
-  type ShiftDecision,
-  type TopologyStrategy,
-  type Transition,
+import type {
+  Configuration,
+  Formation,
+  Hash,
+  LogIndex,
+  NodeId,
+  ShiftDecision,
+  TopologyStrategy,
+  Transition,
 } from "@revoada/fabric";
+import { hasFollowed, replicasOf, sameReplicas } from "@revoada/fabric/formation";
 import { SwitchWatch, type ClusterDeclaration } from "@revoada/formation";
 import {
   givenUpBy,

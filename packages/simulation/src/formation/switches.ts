@@ -1,16 +1,16 @@
 import { ClusterDeclaration } from "@revoada/formation";
 import {
-  isFabricError,
-  quorumSizeOf,
-  replicasOf,
   type Configuration,
   type Declared,
   type FabricStrategy,
   type Formation,
-  type Role,
+  isFabricError,
   type NodeId,
+  quorumSizeOf,
+  type Role,
   type Transition,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { equalBytes } from "@revoada/fabric/util";
 import { require } from "../violation.ts";

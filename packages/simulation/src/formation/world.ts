@@ -2,15 +2,14 @@ import { isDeepStrictEqual } from "node:util";
 import { ed25519Verifier, joinChain, verifySequenceWith } from "@revoada/attest-blake3";
 import { chainParts, type ClusterDeclaration } from "@revoada/formation";
 import {
-  applyTransition,
-  isFabricError,
-  mayVote,
-  quorumSizeOf,
   type ChainVerdict,
+  isFabricError,
   type NodeId,
+  quorumSizeOf,
   type Term,
   type Transition,
 } from "@revoada/fabric";
+import { applyTransition, mayVote } from "@revoada/fabric/formation";
 import type { SeededRandom } from "@revoada/fabric/memory";
 import { Trace } from "../trace.ts";
 import { require } from "../violation.ts";

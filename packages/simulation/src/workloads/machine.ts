@@ -1,13 +1,6 @@
-import {
-  noLeases,
-  objectCatalog,
-  privateCatalog,
-  sessionTimings,
-  silentLogger,
-  type Logger,
-  type NodeId,
-} from "@revoada/fabric";
+import { type Logger, type NodeId, noLeases, sessionTimings, silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, type SeededRandom, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
+import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import type { WitnessAnswer } from "@revoada/fabric/runtime";
 import { WitnessedNodes, workloadDuty, workloadKeys } from "@revoada/workload";
 import { nodeAgent, type NodeAgent } from "@revoada/workload/agent";

@@ -1,21 +1,22 @@
-import { objectCatalog, updateObject, type ObjectCatalog } from "@revoada/fabric";
+import type { ObjectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec, type SeededRandom } from "@revoada/fabric/memory";
+import { objectCatalog, updateObject } from "@revoada/fabric/objects";
 import {
-  objectOf,
-  refOf,
-  singletonAnnotation,
-  timestamp,
-  unreachableTaint,
-  valueOf,
   type ConfigMap,
   type Deployment,
   type KubernetesObject,
   type Node,
+  objectOf,
   type Pod,
   type PodSpec,
   type PodTemplateSpec,
+  refOf,
+  singletonAnnotation,
   type StatefulSet,
-} from "@revoada/workload";
+  timestamp,
+  unreachableTaint,
+  valueOf,
+} from "@revoada/workload/objects";
 import type { NodeCatalog } from "./node-catalog.ts";
 
 /** How many pods of each kind are wanted. */

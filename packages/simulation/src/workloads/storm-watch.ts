@@ -1,6 +1,6 @@
-import { objectCatalog } from "@revoada/fabric";
 import { jsonObjectCodec } from "@revoada/fabric/memory";
-import { refText } from "@revoada/workload";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { refText } from "@revoada/workload/objects";
 import type { Monitor } from "./monitor.ts";
 import type { SharedLog } from "./shared-log.ts";
 

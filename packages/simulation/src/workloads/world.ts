@@ -1,6 +1,8 @@
-import { isFabricError, parseNodeId, privateCatalog, type Logger } from "@revoada/fabric";
-import { virtualClock, type SeededRandom, type VirtualClock } from "@revoada/fabric/memory";
-import { foundWorkloads, sessionTtlMs, workloadKeys } from "@revoada/workload";
+import { isFabricError, type Logger, parseNodeId } from "@revoada/fabric";
+import { type SeededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
+import { privateCatalog } from "@revoada/fabric/objects";
+import { foundWorkloads, workloadKeys } from "@revoada/workload";
+import { sessionTtlMs } from "@revoada/workload/internal";
 import { Trace } from "../trace.ts";
 import { InvariantViolation } from "../violation.ts";
 import { Machine } from "./machine.ts";

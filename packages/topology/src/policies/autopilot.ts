@@ -1,4 +1,5 @@
-import { mayVote, replicasOf, shortId, type NodeId } from "@revoada/fabric";
+import { type NodeId, shortId } from "@revoada/fabric";
+import { mayVote, replicasOf } from "@revoada/fabric/formation";
 import { isFormed } from "../reactor/desired-shape.ts";
 import { dropLearners, giveUpLearners, keepLearners } from "../reactor/learners.ts";
 import { nextMove } from "../reactor/moves.ts";

@@ -1,12 +1,5 @@
-import {
-  type Candidate,
-  type NodeId,
-  quorumSizeOf,
-  replicasOf,
-  type Role,
-  shortId,
-  type Transition,
-} from "@revoada/fabric";
+import { type Candidate, type NodeId, quorumSizeOf, type Role, shortId, type Transition } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { desiredShape, isFormed, recordOf, withLimited } from "../reactor/desired-shape.ts";
 import { giveRole } from "../reactor/draft.ts";
 import { failureDomainOf, placementFault } from "../reactor/placement.ts";

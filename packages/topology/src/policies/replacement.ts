@@ -1,4 +1,5 @@
-import { replicasOf, shortId, type Candidate, type NodeId, type Transition } from "@revoada/fabric";
+import { type Candidate, type NodeId, shortId, type Transition } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { isFormed, recordOf } from "../reactor/desired-shape.ts";
 import { departLeft, evictLost, readmit } from "../reactor/losses.ts";
 import {

@@ -1,13 +1,5 @@
-import {
-  replicasOf,
-  type Assignment,
-  type Candidate,
-  type Formation,
-  type NodeId,
-  type NodeRecord,
-  type Role,
-  type TopologyStrategy,
-} from "@revoada/fabric";
+import type { Assignment, Candidate, Formation, NodeId, NodeRecord, Role, TopologyStrategy } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import type { PolicyContext } from "../policies/policy.ts";
 import { ranked } from "./ranking.ts";
 import { candidateOf, candidatesOf, isSettled, unlimited } from "./situation.ts";

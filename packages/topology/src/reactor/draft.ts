@@ -1,16 +1,14 @@
 import {
-  applyTransition,
   FabricError,
-  isFabricError,
-  needsApproval,
-  quorumSizeOf,
-  replicasOf,
   type Formation,
+  isFabricError,
   type NodeId,
   type NodeRecord,
+  quorumSizeOf,
   type ShiftDecision,
   type Transition,
 } from "@revoada/fabric";
+import { applyTransition, needsApproval, replicasOf } from "@revoada/fabric/formation";
 import type { PolicyDecision, PolicyDraft } from "../policies/policy.ts";
 import type { ReactorLimits } from "./limits.ts";
 import { configurationFollows, isReachable, type Observation } from "./situation.ts";

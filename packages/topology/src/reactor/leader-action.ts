@@ -1,4 +1,5 @@
-import { configurationOf, type Configuration, type NodeId, type ShiftDecision } from "@revoada/fabric";
+import type { Configuration, NodeId, ShiftDecision } from "@revoada/fabric";
+import { configurationOf } from "@revoada/fabric/formation";
 import type { TopologyReactor } from "./reactor.ts";
 import { memberKeys, type Observation } from "./situation.ts";
 

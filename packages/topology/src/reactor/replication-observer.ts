@@ -1,12 +1,12 @@
-import {
-  hasFollowed,
-  type ConsensusStatus,
-  type FabricStrategy,
-  type Formation,
-  type NodeId,
-  type ReplicaProgress,
-  type ReplicationView,
+import type {
+  ConsensusStatus,
+  FabricStrategy,
+  Formation,
+  NodeId,
+  ReplicaProgress,
+  ReplicationView,
 } from "@revoada/fabric";
+import { hasFollowed } from "@revoada/fabric/formation";
 import { reactorLimits } from "./limits.ts";
 import { isWithinBound } from "./situation.ts";
 

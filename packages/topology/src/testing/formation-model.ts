@@ -1,13 +1,10 @@
 import {
-  applyFormationCommand,
-  FabricError,
-  genesisFormation,
-  InvalidValueError,
-  replicasOf,
   type ClusterId,
+  FabricError,
   type FabricStrategy,
   type Formation,
   type Hash,
+  InvalidValueError,
   type LimitedRole,
   type LogIndex,
   type Member,
@@ -18,9 +15,10 @@ import {
   type ShiftDecision,
   type StoreId,
   type Term,
-  type Transition,
   type TopologyStrategy,
+  type Transition,
 } from "@revoada/fabric";
+import { applyFormationCommand, genesisFormation, replicasOf } from "@revoada/fabric/formation";
 import type { Policy } from "../policies/policy.ts";
 import type { ReactorLimits } from "../reactor/limits.ts";
 import { nextLeaderAction } from "../reactor/leader-action.ts";

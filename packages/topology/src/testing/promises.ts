@@ -1,13 +1,5 @@
-import {
-  applyTransition,
-  FabricError,
-  mayVote,
-  quorumSizeOf,
-  replicasOf,
-  type Formation,
-  type NodeId,
-  type ShiftDecision,
-} from "@revoada/fabric";
+import { FabricError, type Formation, type NodeId, quorumSizeOf, type ShiftDecision } from "@revoada/fabric";
+import { applyTransition, mayVote, replicasOf } from "@revoada/fabric/formation";
 import { reactorLimits, type ReactorLimits } from "../reactor/limits.ts";
 import type { Observation } from "../reactor/situation.ts";
 

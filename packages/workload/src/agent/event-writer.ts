@@ -1,4 +1,5 @@
-import { type Clock, isFabricError, type Logger, type ObjectCatalog, updateObject } from "@revoada/fabric";
+import { type Clock, isFabricError, type Logger, type ObjectCatalog } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import { sleep } from "@revoada/fabric/util";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../events/event-record.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";

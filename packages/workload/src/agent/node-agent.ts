@@ -15,9 +15,9 @@ import {
   type SessionStrategy,
   sessionTimings,
   silentLogger,
-  updateObject,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
+import { updateObject } from "@revoada/fabric/objects";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";

@@ -1,13 +1,12 @@
-import {
-  resourceKey,
-  type CatalogEntry,
-  type CatalogObject,
-  type CatalogOperation,
-  type Compare,
-  type ObjectCatalog,
-  type ObjectCodec,
-  type PrivateCatalog,
+import type {
+  CatalogEntry,
+  CatalogObject,
+  CatalogOperation,
+  Compare,
+  ObjectCatalog,
+  PrivateCatalog,
 } from "@revoada/fabric";
+import { type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
 import { dormant } from "../contract/dormant.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import { readObject } from "../core/engine/indexed.ts";

@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
-import { type CatalogObject, formatResourceRef } from "@revoada/fabric";
+import type { CatalogObject } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 
 /** The stable uid (a version 8 UUID) under which faces and events show an object that was stored without one. */
 export function derivedUid({ ref, createRevision }: CatalogObject): string {

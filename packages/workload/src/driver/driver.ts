@@ -1,15 +1,14 @@
 import {
-  isFabricError,
-  objectCatalog,
-  privateCatalog,
-  sessionTimings,
   type Compare,
   type DutyContext,
+  isFabricError,
   type ObjectCatalog,
   type PrivateCatalog,
   type Revision,
+  sessionTimings,
   type TransactionResult,
 } from "@revoada/fabric";
+import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { patienceRange } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionRange, workloadKeys } from "../contract/session.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";

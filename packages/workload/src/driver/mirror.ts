@@ -1,4 +1,3 @@
-import { resourceKey } from "@revoada/fabric";
 import type {
   CatalogEntry,
   CatalogEvent,
@@ -9,6 +8,7 @@ import type {
   ResourceRef,
   Revision,
 } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 import { parsePatience } from "../contract/patience.ts";
 import { type NodeSession, parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";

@@ -1,4 +1,5 @@
-import type { ClusterNodes, Leases, ObjectCodec, PlacementStrategy, Random, SessionStrategy } from "@revoada/fabric";
+import type { ClusterNodes, Leases, PlacementStrategy, Random, SessionStrategy } from "@revoada/fabric";
+import type { ObjectCodec } from "@revoada/fabric/objects";
 
 /** Options of {@link workloadDuty}. */
 export interface WorkloadDutyOptions {

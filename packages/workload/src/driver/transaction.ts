@@ -1,11 +1,5 @@
-import {
-  privateKey,
-  resourceKey,
-  type CatalogOperation,
-  type CatalogTransaction,
-  type Compare,
-  type ObjectCodec,
-} from "@revoada/fabric";
+import type { CatalogOperation, CatalogTransaction, Compare } from "@revoada/fabric";
+import { type ObjectCodec, privateKey, resourceKey } from "@revoada/fabric/objects";
 import { patienceKey } from "../contract/patience.ts";
 import { claimKey, encodeClaim, sessionKey, workloadKeys } from "../contract/session.ts";
 import type { Staged } from "../core/engine/engine.ts";

@@ -1,12 +1,12 @@
-import {
-  type CatalogObject,
-  matchesSelector,
-  type ObjectCatalog,
-  type ObjectChange,
-  type ResourceRef,
-  type ResourceSelector,
-  type Revision,
+import type {
+  CatalogObject,
+  ObjectCatalog,
+  ObjectChange,
+  ResourceRef,
+  ResourceSelector,
+  Revision,
 } from "@revoada/fabric";
+import { matchesSelector } from "@revoada/fabric/objects";
 import { mapAsync, Notifier } from "@revoada/fabric/util";
 import { refText } from "../helpers/objects.ts";
 import { keepWatching, type TaskContext } from "../helpers/retry.ts";

@@ -6,10 +6,10 @@ import {
   type LeaseOptions,
   type Leases,
   type LimitedPeer,
-  mapAsync,
   type NodePolicy,
   NodeRestrictedError,
 } from "@revoada/fabric";
+import { mapAsync } from "@revoada/fabric/util";
 import { NodeLeases } from "./leases.ts";
 import { isWithinPods, mayConcern } from "./pod-audience.ts";
 import { NodeReads } from "./reads.ts";

@@ -1,5 +1,6 @@
 /** Which nodes a change of a pod concerns. Every node watches all pods, so a replica works this out once for all of them. */
-import { type CatalogEntry, type CatalogEvent, type ObjectCodec, resourceRange } from "@revoada/fabric";
+import type { CatalogEntry, CatalogEvent } from "@revoada/fabric";
+import { type ObjectCodec, resourceRange } from "@revoada/fabric/objects";
 import type { Pod } from "../types/pod.ts";
 import { contains, decodeEntry, type KeyRange } from "./scope.ts";
 

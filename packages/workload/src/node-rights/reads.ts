@@ -3,16 +3,14 @@ import {
   type CatalogEntry,
   type CatalogEvent,
   FabricError,
-  findResourceRef,
   NodeRestrictedError,
-  privateKey,
   type RangeRequest,
   type RangeResult,
   type ReadOptions,
-  resourceRange,
   type ResourceSelector,
   type WatchBatch,
 } from "@revoada/fabric";
+import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
 import { patienceKey } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionKey, workloadKeys } from "../contract/session.ts";
 import type { Event } from "../types/core.ts";

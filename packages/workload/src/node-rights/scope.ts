@@ -1,13 +1,5 @@
-import {
-  type CatalogEntry,
-  findResourceRef,
-  formatResourceRef,
-  type NodeId,
-  type ObjectCatalog,
-  type ObjectCodec,
-  type ResourceRef,
-  type ResourceSelector,
-} from "@revoada/fabric";
+import type { CatalogEntry, NodeId, ObjectCatalog, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { findResourceRef, formatResourceRef, type ObjectCodec } from "@revoada/fabric/objects";
 import { objectOf } from "../helpers/objects.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { PodUses } from "./pod-uses.ts";

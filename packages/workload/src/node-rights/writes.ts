@@ -3,15 +3,13 @@ import {
   type CatalogEntry,
   type CatalogOperation,
   type CatalogTransaction,
-  findResourceRef,
   NodeRestrictedError,
-  objectCatalog,
   type ObjectValue,
-  privateKey,
   type ProposeOptions,
   type ResourceRef,
   type TransactionResult,
 } from "@revoada/fabric";
+import { findResourceRef, objectCatalog, privateKey } from "@revoada/fabric/objects";
 import { parsePatience, patienceKey } from "../contract/patience.ts";
 import { claimRange, parseClaim, parseSession, sessionKey, workloadKeys } from "../contract/session.ts";
 import { faultOf } from "../core/engine/check-object.ts";

@@ -1,11 +1,5 @@
-import {
-  type Catalog,
-  type CatalogObject,
-  type ObjectCatalog,
-  type ObjectValue,
-  type Random,
-  resourceKey,
-} from "@revoada/fabric";
+import type { Catalog, CatalogObject, ObjectCatalog, ObjectValue, Random } from "@revoada/fabric";
+import { resourceKey } from "@revoada/fabric/objects";
 
 /** An object with one field removed or replaced. */
 export interface Mutant {

@@ -1,15 +1,9 @@
 import { join } from "node:path";
-import {
-  type CatalogObject,
-  type NodeId,
-  objectCatalog,
-  type ObjectCatalog,
-  type PodRuntime,
-  type ResourceRef,
-} from "@revoada/fabric";
+import type { CatalogObject, NodeId, ObjectCatalog, PodRuntime, ResourceRef } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
-import { type Event, objectOf, type Pod, type PodSpec, refOf, valueOf, withDefaults } from "@revoada/workload";
-import { type NodeAgent, nodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { nodeAgent, type NodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
+import { type Event, objectOf, type Pod, type PodSpec, refOf, valueOf, withDefaults } from "@revoada/workload/objects";
 
 /** One agent over a catalog in memory, with helpers to wait for changes. */
 export class AgentFixture implements AsyncDisposable {

@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "@revoada/workload";
+import type { KubernetesObject } from "@revoada/workload/objects";
 
 const labels = { app: "seed" };
 const selector = { matchLabels: labels, matchExpressions: [{ key: "app", operator: "In", values: ["seed"] }] };

@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { objectCatalog, privateCatalog, sessionTimings } from "@revoada/fabric";
+import { sessionTimings } from "@revoada/fabric";
 import { jsonObjectCodec, type VirtualHost } from "@revoada/fabric/memory";
+import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import type { WitnessAnswer } from "@revoada/fabric/runtime";
 import { WitnessedNodes, workloadKeys } from "@revoada/workload";
 import { type NodeAgent, nodeAgent } from "@revoada/workload/agent";

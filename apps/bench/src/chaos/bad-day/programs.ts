@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import type { KubernetesObject, PodSpec } from "@revoada/workload";
+import type { KubernetesObject, PodSpec } from "@revoada/workload/objects";
 import { workload } from "../../workloads/manifests.ts";
 
 /** A program's own record of its start. The cluster's view of its pods is not trusted. */

@@ -2,7 +2,14 @@ import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { until, type Daemon } from "@revoada/node/unstable/fleet";
-import { isConditionTrue, refOf, type Job, type KubernetesObject, type Node, type Pod } from "@revoada/workload";
+import {
+  isConditionTrue,
+  type Job,
+  type KubernetesObject,
+  type Node,
+  type Pod,
+  refOf,
+} from "@revoada/workload/objects";
 import { isSchedulable, list } from "../../workloads/objects.ts";
 import { postgresDirectory } from "../host.ts";
 import type { Scenario } from "../scenario.ts";

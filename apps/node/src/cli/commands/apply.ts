@@ -1,14 +1,7 @@
 import { catalogLimits } from "@revoada/catalog";
 import { maxLargeValueBytes, mayBeLarge } from "@revoada/content-p2p/large-values";
-import {
-  formatResourceRef,
-  resourceKey,
-  type AppliedResource,
-  type ObjectValue,
-  type ResourceDocument,
-  type ResourceFormat,
-  type ResourceRef,
-} from "@revoada/fabric";
+import type { AppliedResource, ObjectValue, ResourceDocument, ResourceFormat, ResourceRef } from "@revoada/fabric";
+import { formatResourceRef, resourceKey } from "@revoada/fabric/objects";
 import { defaultFormats, encodeStored, inNamespace } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";

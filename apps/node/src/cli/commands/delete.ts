@@ -1,4 +1,5 @@
-import { formatResourceRef, isFabricError, type ResourceRef, type Revision } from "@revoada/fabric";
+import { isFabricError, type ResourceRef, type Revision } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";

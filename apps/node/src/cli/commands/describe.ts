@@ -1,7 +1,7 @@
 import { type ResourceRef, type StoredResource } from "@revoada/fabric";
 import { writeYaml } from "@revoada/format";
 import { toPlain } from "@revoada/host/client";
-import { objectOf, type Condition, type ContainerStatus, type Event, type Pod } from "@revoada/workload";
+import { type Condition, type ContainerStatus, type Event, objectOf, type Pod } from "@revoada/workload/objects";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliUsageError } from "../../errors.ts";

@@ -1,4 +1,5 @@
-import { formatResourceRef, type ResourceFormat, type Revision, type StoredResource } from "@revoada/fabric";
+import type { ResourceFormat, Revision, StoredResource } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import type { NodeClient } from "../../client.ts";
 import { dataDirectoryFlag } from "../../config/settings.ts";
 import { CliValueError } from "../../errors.ts";

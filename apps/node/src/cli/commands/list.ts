@@ -1,12 +1,5 @@
-import {
-  formatResourceRef,
-  parseResourceSelector,
-  type PlainValue,
-  type ResourceSelector,
-  type ResourceWatchEvent,
-  type Revision,
-  type StoredResource,
-} from "@revoada/fabric";
+import type { PlainValue, ResourceSelector, ResourceWatchEvent, Revision, StoredResource } from "@revoada/fabric";
+import { formatResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
 import { writeJson } from "@revoada/format";
 import { toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";

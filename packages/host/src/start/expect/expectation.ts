@@ -1,6 +1,7 @@
 import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
 import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
-import { FieldReader, isFabricError, parseNodeId, type Address, type NodeId } from "@revoada/fabric";
+import { type Address, isFabricError, type NodeId, parseNodeId } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { ExpectInvalidError } from "../../errors.ts";
 
 /** The id and addresses of a bootstrap node. */

@@ -1,5 +1,6 @@
 import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
-import { FieldReader, isFabricError } from "@revoada/fabric";
+import { isFabricError } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 import { maxBodyBytes, openFile, sealFile, type FileFormat } from "../../data-directory/sealed-file.ts";
 import { NodeFileCorruptError } from "../../errors.ts";
 

@@ -1,11 +1,5 @@
-import {
-  type CatalogObject,
-  type ObjectCatalog,
-  type ObjectValue,
-  type ResourceRef,
-  type Revision,
-  updateObject,
-} from "@revoada/fabric";
+import type { CatalogObject, ObjectCatalog, ObjectValue, ResourceRef, Revision } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { readObject } from "../../core/engine/indexed.ts";
 import { objectOf, refText, valueOf } from "../../helpers/objects.ts";

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { type Logger, type ObjectCatalog, type ResourceRef, updateObject } from "@revoada/fabric";
+import type { Logger, ObjectCatalog, ResourceRef } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import { isSingletonPod, isStaticUid, mirrorAnnotation, staticUidPrefix } from "../../contract/pod-marks.ts";
 import { pendingPod } from "../../core/controllers/new-pod.ts";
 import { faultOf } from "../../core/engine/check-object.ts";

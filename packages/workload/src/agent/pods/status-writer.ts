@@ -1,12 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import {
-  type CatalogObject,
-  type Clock,
-  type Logger,
-  type ObjectCatalog,
-  type ObjectValue,
-  updateObject,
-} from "@revoada/fabric";
+import type { CatalogObject, Clock, Logger, ObjectCatalog, ObjectValue } from "@revoada/fabric";
+import { updateObject } from "@revoada/fabric/objects";
 import { sleep } from "@revoada/fabric/util";
 
 /** The most statuses in one transaction. */

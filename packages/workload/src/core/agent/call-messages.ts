@@ -1,12 +1,12 @@
 import {
   type AgentCall,
   type AgentFrame,
-  type FaceUser,
   FabricError,
-  FieldReader,
+  type FaceUser,
   InvalidValueError,
   type PodName,
 } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
 
 /**
  * The first message of a call between nodes. The agent answers `accepted` or an error, then both sides send frames.

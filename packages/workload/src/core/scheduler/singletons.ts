@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { formatResourceRef } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
 import { isSingletonPod, singletonAnnotation, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
 import { faceOfPrefix } from "../admission/face-objects.ts";
