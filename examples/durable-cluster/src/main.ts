@@ -22,7 +22,7 @@ const watchman: Duty = {
   name: "example.watchman",
   kind: "singleton",
   async start({ token }) {
-    console.log(`on duty with token ${token}`);
+    console.log("on duty with the fencing token", token);
     return { [Symbol.asyncDispose]: async () => console.log("off duty") };
   },
 };

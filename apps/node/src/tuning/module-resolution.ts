@@ -1,7 +1,7 @@
 import { registerHooks, type ResolveFnOutput, type ResolveHookSync } from "node:module";
 
 /** The scope of the packages that are built from this repository. */
-export const ownScope = "@revoada/";
+const ownScope = "@revoada/";
 
 /** For each `dist` directory, the `@revoada` packages that were imported from it. */
 type Directories = Map<string, Map<string, ResolveFnOutput>>;

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import type { NodeStatus } from "../../../../packages/host/src/monitoring/status.ts";
+import type { NodeStatus } from "@revoada/host/client";
 import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon } from "../../src/demo/process.ts";
 import { patientStrategy, revoada, until, workspace, type Finished } from "./revoada.ts";

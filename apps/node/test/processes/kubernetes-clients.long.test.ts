@@ -5,8 +5,7 @@ import { promisify } from "node:util";
 import { CoreV1Api, CustomObjectsApi, KubeConfig, makeInformer } from "@kubernetes/client-node";
 import { systemRandom } from "@revoada/fabric/node";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Authority, createAuthority } from "../../../../packages/access/src/authority.ts";
-import { createRequest } from "../../../../packages/access/src/request.ts";
+import { Authority, createAuthority, createRequest } from "@revoada/access/certificates";
 import { Daemon, patientStrategy, until, workspace } from "./revoada.ts";
 
 const serving = ["--listen", "127.0.0.1:0", "--face", "kubernetes?listen=127.0.0.1:0"];

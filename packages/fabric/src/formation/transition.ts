@@ -14,8 +14,6 @@ import {
   UnapprovedShiftError,
 } from "./transition-errors.ts";
 
-export { dealsRolesOrSeats, needsApproval } from "./approval.ts";
-export { maxOperators } from "./operators.ts";
 export { FormationRefusedError, IllegalTransitionError, NotAnOperatorError, UnapprovedShiftError };
 
 /** Most transitions in one command. */
