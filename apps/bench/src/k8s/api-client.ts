@@ -10,7 +10,12 @@ export class ApiClient implements Disposable {
 
   constructor(kubeconfig: string) {
     const field = (name: string): string => new RegExp(`${name}: "?([^\\s"]+)`).exec(kubeconfig)?.[1] ?? "";
-    this.#agent = new Agent({ keepAlive: true, ca: Buffer.from(field("certificate-authority-data"), "base64") });
+    // Drops an idle connection before kube-apiserver does, which could cross with a request.
+    this.#agent = new Agent({
+      keepAlive: true,
+      timeout: 60_000,
+      ca: Buffer.from(field("certificate-authority-data"), "base64"),
+    });
     this.#server = new URL(field("server"));
     this.#authorization = `Bearer ${field("token")}`;
   }

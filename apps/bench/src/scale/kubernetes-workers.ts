@@ -31,6 +31,7 @@ async function followPods(api: ApiClient, node: string): Promise<void> {
     `/api/v1/pods?watch&resourceVersion=0&fieldSelector=spec.nodeName=${node}`,
   ))
     if (!killed.has(node)) await report(api, object);
+  throw new Error(`the server ended the watch of ${node}`);
 }
 
 async function startWorker(index: number, api: ApiClient): Promise<void> {
@@ -40,10 +41,11 @@ async function startWorker(index: number, api: ApiClient): Promise<void> {
     metadata: { name, labels },
     status: { capacity, conditions: met("Ready") },
   });
-  await api.send("POST", leases, { metadata: { name }, spec: { holderIdentity: name, leaseDurationSeconds: 40 } });
+  // The node controller takes no renewal as newer than a lease without a time.
+  const spec = (): object => ({ holderIdentity: name, renewTime: new Date().toISOString().replace("Z", "000Z") });
+  await api.send("POST", leases, { metadata: { name }, spec: spec() });
   setInterval(() => {
-    const renewTime = new Date().toISOString().replace("Z", "000Z");
-    if (!killed.has(name)) void api.send("PATCH", `${leases}/${name}`, { spec: { renewTime } });
+    if (!killed.has(name)) void api.send("PATCH", `${leases}/${name}`, { spec: spec() });
   }, renewMs);
   void followPods(api, name);
 }
