@@ -1,7 +1,17 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import type { AppliedEntry, Configuration, Generation, LogIndex, MachinePosition } from "@revoada/fabric";
-import type { MachineSnapshot, NodeId, ReplicaId, StateMachine, Term } from "@revoada/fabric";
+import type {
+  AppliedEntry,
+  Configuration,
+  Generation,
+  LogIndex,
+  MachinePosition,
+  MachineSnapshot,
+  NodeId,
+  ReplicaId,
+  StateMachine,
+  Term,
+} from "@revoada/fabric";
 import { memoryDisk, memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { raft } from "@revoada/consensus-raft";
 

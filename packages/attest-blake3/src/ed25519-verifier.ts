@@ -1,5 +1,4 @@
-import type { KeyObject } from "node:crypto";
-import { createPublicKey, verify } from "node:crypto";
+import { createPublicKey, type KeyObject, verify } from "node:crypto";
 // Types alone: the threads that check signatures load this file and nothing else.
 import type { NodeId, SignatureVerifier } from "@revoada/fabric";
 import { setBounded } from "@revoada/fabric/util";

@@ -1,5 +1,4 @@
-import type { ChainFault } from "@revoada/fabric";
-import { FabricError } from "@revoada/fabric";
+import { type ChainFault, FabricError } from "@revoada/fabric";
 
 /** Bytes are not canonically encoded, or a value has no canonical encoding. */
 export class NotCanonicalError extends FabricError {

@@ -1,6 +1,5 @@
 import { createPrivateKey, createPublicKey, sign } from "node:crypto";
-import type { Identity, NodeId } from "@revoada/fabric";
-import { InvalidValueError } from "@revoada/fabric";
+import { type Identity, InvalidValueError, type NodeId } from "@revoada/fabric";
 import { spkiPrefix } from "./ed25519-verifier.ts";
 
 /** Length of an ed25519 seed: what RFC 8032 calls the private key. */

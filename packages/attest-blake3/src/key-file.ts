@@ -1,9 +1,7 @@
 import { randomBytes } from "node:crypto";
-import type { FileHandle } from "node:fs/promises";
-import { link, open, unlink } from "node:fs/promises";
+import { type FileHandle, link, open, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { Identity } from "@revoada/fabric";
-import { isFabricError } from "@revoada/fabric";
+import { type Identity, isFabricError } from "@revoada/fabric";
 import { syncDirectory } from "@revoada/fabric/node";
 import { equalBytes } from "@revoada/fabric/util";
 import { copyBytes } from "./core/canonical.ts";

@@ -1,7 +1,5 @@
-import type { ChainVerdict, ClusterId } from "@revoada/fabric";
-import { InvalidValueError } from "@revoada/fabric";
-import { type ReplayInput, replayWhole } from "./core/verify-chain.ts";
-import { replayChain, verifyChainWith } from "./core/verify-chain.ts";
+import { type ChainVerdict, type ClusterId, InvalidValueError } from "@revoada/fabric";
+import { replayChain, type ReplayInput, replayWhole, verifyChainWith } from "./core/verify-chain.ts";
 import type { VerifyOptions } from "./core/verify-options.ts";
 import { ed25519Verifier } from "./ed25519-verifier.ts";
 import { SignatureThreads } from "./signature-threads.ts";

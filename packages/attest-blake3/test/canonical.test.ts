@@ -1,5 +1,4 @@
-import type { CanonicalValue } from "@revoada/attest-blake3";
-import { decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
+import { type CanonicalValue, decodeCanonical, encodeCanonical } from "@revoada/attest-blake3";
 import { decode } from "cborg";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,7 +1,6 @@
 import type { Attestor, ChainHead, Formation, NodeId, Transition } from "@revoada/fabric";
 import { applyTransition } from "@revoada/fabric/formation";
-import type { ChainRecord } from "@revoada/attest-blake3";
-import { ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
+import { type ChainRecord, ChainVerifier, ed25519Verifier } from "@revoada/attest-blake3";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {

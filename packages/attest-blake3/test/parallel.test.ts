@@ -1,8 +1,7 @@
 import type { ChainVerdict } from "@revoada/fabric";
 import { ed25519Verifier, readChainFile, verifyChainInParallel, verifyChainWith } from "@revoada/attest-blake3";
 import { afterAll, describe, expect, test } from "vitest";
-import type { ReplayInput } from "../src/core/verify-chain.ts";
-import { replayChain } from "../src/core/verify-chain.ts";
+import { replayChain, type ReplayInput } from "../src/core/verify-chain.ts";
 import { SignatureThreads } from "../src/signature-threads.ts";
 import { type ChainWriter, id, node, testGenesis, trailerBytes, withFittingTrailer, writeStory } from "./support.ts";
 

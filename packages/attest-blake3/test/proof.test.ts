@@ -1,8 +1,7 @@
 import type { NodeId } from "@revoada/fabric";
 import { checkpointOf, ed25519Verifier, proveNode, verifyChainWith, verifyProofWith } from "@revoada/attest-blake3";
 import { describe, expect, test } from "vitest";
-import type { ChainRecord } from "../src/core/chain-file.ts";
-import { encodeChainFile } from "../src/core/chain-file.ts";
+import { type ChainRecord, encodeChainFile } from "../src/core/chain-file.ts";
 import { encodeProof, readProof } from "../src/core/proof.ts";
 import { admit, attestorOf, ChainWriter, id, rememberingVerifier, testGenesis, writeStory } from "./support.ts";
 

@@ -25,8 +25,7 @@ import {
   replicasOf,
 } from "@revoada/fabric/formation";
 import { blake3Attestor, ed25519Verifier, identityFromSeed } from "@revoada/attest-blake3";
-import type { ChainRecord } from "../src/core/chain-file.ts";
-import { encodeChainFile } from "../src/core/chain-file.ts";
+import { type ChainRecord, encodeChainFile } from "../src/core/chain-file.ts";
 
 /** An attestor whose key follows from one letter. */
 export function attestorOf(letter: string): Attestor {

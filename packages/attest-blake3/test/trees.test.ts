@@ -3,8 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hashPair, hasherFor } from "../src/core/hash.ts";
 import { appendLeaf, historyRoot, inclusionPath, peakCount, rootFromPath } from "../src/core/history.ts";
-import type { IdTree } from "../src/core/id-tree.ts";
-import { rootFromWay, treeRoot, wayTo, withId, withoutId } from "../src/core/id-tree.ts";
+import { type IdTree, rootFromWay, treeRoot, wayTo, withId, withoutId } from "../src/core/id-tree.ts";
 
 const leaves = Array.from({ length: 70 }, (_, index) => Buffer.alloc(32, index + 1).toString("hex") as Hash);
 

@@ -9,10 +9,9 @@ import {
   walLogStore,
   type WalLogStore,
 } from "@revoada/consensus-raft";
-import { decodeEntries, encodeEntries } from "../src/wire/entries.ts";
+import { decodeEntries, encodeEntries, EntriesEncoder } from "../src/wire/entries.ts";
 import { decodeForward, decodeOutcomes } from "../src/wire/forward.ts";
 import { decodeMessages, encodeMessages } from "../src/wire/messages.ts";
-import { EntriesEncoder } from "../src/wire/entries.ts";
 import { mergeWrites, WriteQueue, type Persist } from "../src/driver/write-queue.ts";
 import { entry, storeIdOf } from "./support/cluster.ts";
 import { Counts, small } from "./support/snapshots.ts";

@@ -1,7 +1,15 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { AppliedEntry, LogIndex, MachinePosition, MachineSnapshot, StateMachine, Term } from "@revoada/fabric";
-import { silentLogger, silentMetrics } from "@revoada/fabric";
+import {
+  type AppliedEntry,
+  type LogIndex,
+  type MachinePosition,
+  type MachineSnapshot,
+  silentLogger,
+  silentMetrics,
+  type StateMachine,
+  type Term,
+} from "@revoada/fabric";
 import type { Answer } from "../src/sessions/answer.ts";
 import { decodeEnvelope, encodeEnvelope, type Envelope } from "../src/sessions/core/envelope.ts";
 import {

@@ -1,5 +1,4 @@
-import type { PlainValue } from "@revoada/fabric";
-import { describeValue } from "@revoada/fabric";
+import { describeValue, type PlainValue } from "@revoada/fabric";
 import { FormatInvalidError } from "./errors.ts";
 import { doubleOf, integerOf, maxDepth, setField, textFault } from "./plain.ts";
 import { positionOf } from "./text.ts";

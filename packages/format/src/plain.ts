@@ -1,5 +1,4 @@
-import type { PlainValue } from "@revoada/fabric";
-import { describeValue } from "@revoada/fabric";
+import { describeValue, type PlainValue } from "@revoada/fabric";
 
 /** Largest text or sequence of envelopes that is decoded. */
 export const maxDocumentBytes: number = 12 * 1024 * 1024;

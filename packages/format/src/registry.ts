@@ -1,5 +1,4 @@
-import type { FormatAdapter, FormatRegistry, ResourceFormat } from "@revoada/fabric";
-import { InvalidValueError } from "@revoada/fabric";
+import { type FormatAdapter, type FormatRegistry, InvalidValueError, type ResourceFormat } from "@revoada/fabric";
 import { FormatUnsupportedError } from "./errors.ts";
 import { jsonFormat } from "./json.ts";
 import { nativeFormat } from "./native.ts";

@@ -1,5 +1,4 @@
-import type { TextPosition } from "./errors.ts";
-import { FormatInvalidError } from "./errors.ts";
+import { FormatInvalidError, type TextPosition } from "./errors.ts";
 import { maxDocumentBytes } from "./plain.ts";
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });

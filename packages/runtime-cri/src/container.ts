@@ -2,8 +2,15 @@ import { existsSync } from "node:fs";
 import { open, rename, stat } from "node:fs/promises";
 import { constants } from "node:os";
 import { join } from "node:path";
-import type { AgentFrame, AgentStream, RunExecOptions, RunLimits, RunLogOptions, RunStatus } from "@revoada/fabric";
-import { PodRuntimeError } from "@revoada/fabric";
+import {
+  type AgentFrame,
+  type AgentStream,
+  PodRuntimeError,
+  type RunExecOptions,
+  type RunLimits,
+  type RunLogOptions,
+  type RunStatus,
+} from "@revoada/fabric";
 import { countLines, readLog, type RunEnd } from "@revoada/fabric/runtime";
 import { resourcesOf, stdinLabel, ttyLabel } from "./core/container-config.ts";
 import { containerState, type ContainerStatus } from "./core/messages.ts";

@@ -1,7 +1,14 @@
 import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { HeldPod, RunPod, RunSpec, RunStartOptions, RunStatus } from "@revoada/fabric";
-import { isFabricError, PodRuntimeError } from "@revoada/fabric";
+import {
+  type HeldPod,
+  isFabricError,
+  PodRuntimeError,
+  type RunPod,
+  type RunSpec,
+  type RunStartOptions,
+  type RunStatus,
+} from "@revoada/fabric";
 import { KeyedMutex } from "@revoada/fabric/util";
 import { Container, type ContainerContext, terminationMessagePath } from "./container.ts";
 import { containerConfig } from "./core/container-config.ts";

@@ -1,5 +1,11 @@
-import type { NodeId, PeerContext, Protocol, ProtocolHandler, TransportChannel } from "@revoada/fabric";
-import { InvalidValueError } from "@revoada/fabric";
+import {
+  InvalidValueError,
+  type NodeId,
+  type PeerContext,
+  type Protocol,
+  type ProtocolHandler,
+  type TransportChannel,
+} from "@revoada/fabric";
 import { isProtocolName } from "./core/frame.ts";
 import { ProtocolViolationError } from "./errors.ts";
 

@@ -1,7 +1,6 @@
 import { type Duplex, isFabricError, type NodeId, type ReceiveOptions } from "@revoada/fabric";
 import { Notifier } from "@revoada/fabric/util";
-import type { Failure, SegmentHead } from "./core/frame.ts";
-import { maxPayloadBytes } from "./core/frame.ts";
+import { type Failure, maxPayloadBytes, type SegmentHead } from "./core/frame.ts";
 import { messageCost, segmentBytes, segmentCost } from "./core/segment.ts";
 import { ReceiveWindow, SendWindow } from "./core/window.ts";
 import { BackpressureError, ClosedError, ProtocolViolationError, RemoteError, TooLargeError } from "./errors.ts";

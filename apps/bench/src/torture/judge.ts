@@ -1,6 +1,5 @@
 import { checkLinearizable } from "@revoada/simulation";
-import type { History } from "./register-machine.ts";
-import { nextHash } from "./register-machine.ts";
+import { type History, nextHash } from "./register-machine.ts";
 
 /** What became of an operation. `refused`: the caller was told for certain that it has not happened. */
 export type Outcome = "pending" | "acknowledged" | "unknown" | "refused";

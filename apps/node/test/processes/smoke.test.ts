@@ -1,7 +1,6 @@
 import { closeSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { Daemon, patientStrategy, revoada, revoadaInto, stableListen, workspace } from "./revoada.ts";

@@ -1,8 +1,7 @@
 import type { Block, BlockInput, FormationCommand, Generation, Hash, LogIndex, Term } from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
 import { copyBytes, decodeViews, encodeCanonical } from "./canonical.ts";
-import { stateCommitter } from "./chain-state.ts";
-import type { StateCommitter } from "./chain-state.ts";
+import { stateCommitter, type StateCommitter } from "./chain-state.ts";
 import { readCommand } from "./command.ts";
 import { decodingAt, refuse } from "./faults.ts";
 import { domainOf, FieldList, openRecord } from "./fields.ts";

@@ -1,11 +1,9 @@
 import type { ChainBase, ChainHop, ClusterId } from "@revoada/fabric";
-import type { ChainRecord } from "./chain-file.ts";
-import { encodeChainFile } from "./chain-file.ts";
+import { type ChainRecord, encodeChainFile } from "./chain-file.ts";
 import type { CommittedState } from "./chain-state.ts";
 import { ChainVerifier, committedBy } from "./chain-verifier.ts";
-import { readCheckpoint } from "./checkpoint.ts";
+import { genesisOfCheckpoint, readCheckpoint } from "./checkpoint.ts";
 import { faultOf, refuse } from "./faults.ts";
-import { genesisOfCheckpoint } from "./checkpoint.ts";
 import { hashOf } from "./hash.ts";
 import { encodeHop, openHop } from "./hop.ts";
 import { ChainInvalidError } from "../errors.ts";

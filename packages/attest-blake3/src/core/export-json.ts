@@ -1,8 +1,7 @@
 import { describeValue } from "@revoada/fabric";
 import { fromBase64url, toBase64url } from "./base64url.ts";
 import { readBlock } from "./block.ts";
-import type { ChainExport } from "./chain-export.ts";
-import { encodeExport, readExport, recordKinds } from "./chain-export.ts";
+import { type ChainExport, encodeExport, readExport, recordKinds } from "./chain-export.ts";
 import type { ChainRecord, ChainRecordKind } from "./chain-file.ts";
 import { openCheckpoint } from "./checkpoint.ts";
 import { readCommand } from "./command.ts";

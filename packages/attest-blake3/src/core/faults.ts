@@ -1,5 +1,4 @@
-import type { ChainFault } from "@revoada/fabric";
-import { isFabricError } from "@revoada/fabric";
+import { type ChainFault, isFabricError } from "@revoada/fabric";
 import { ChainInvalidError } from "../errors.ts";
 
 /** Throws `CHAIN_INVALID` with a fault. */

@@ -1,5 +1,4 @@
-import type { Hash } from "@revoada/fabric";
-import { InvariantError } from "@revoada/fabric";
+import { type Hash, InvariantError } from "@revoada/fabric";
 import { hashPair, hexOf, idBytes, hasherFor } from "./hash.ts";
 
 /**

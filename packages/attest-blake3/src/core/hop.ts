@@ -1,7 +1,12 @@
-import type { ChainHead, ClusterId, NodeId, Seal, SignatureVerifier } from "@revoada/fabric";
-import { shortId } from "@revoada/fabric";
-import type { HeaderFields } from "./block.ts";
-import { readHeader } from "./block.ts";
+import {
+  type ChainHead,
+  type ClusterId,
+  type NodeId,
+  type Seal,
+  shortId,
+  type SignatureVerifier,
+} from "@revoada/fabric";
+import { type HeaderFields, readHeader } from "./block.ts";
 import { encodeCanonical } from "./canonical.ts";
 import type { StateFields } from "./chain-state.ts";
 import { decodingAt, refuse } from "./faults.ts";

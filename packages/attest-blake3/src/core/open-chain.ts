@@ -1,7 +1,5 @@
-import type { ChainExport } from "./chain-export.ts";
-import { beginsAsExport, readExport } from "./chain-export.ts";
-import type { ChainRecord } from "./chain-file.ts";
-import { ChainFileReader, readChainFile } from "./chain-file.ts";
+import { beginsAsExport, type ChainExport, readExport } from "./chain-export.ts";
+import { ChainFileReader, type ChainRecord, readChainFile } from "./chain-file.ts";
 import { beginsAsJson, exportFromJson } from "./export-json.ts";
 
 /** Yields the records of a chain in any form. Throws `CHAIN_INVALID` with the caller's height. */

@@ -1,14 +1,14 @@
-import type {
-  ChainHead,
-  ClusterId,
-  Hash,
-  Identity,
-  NodeId,
-  Seal,
-  SealSignature,
-  SignatureVerifier,
+import {
+  type ChainHead,
+  type ClusterId,
+  type Hash,
+  type Identity,
+  type NodeId,
+  type Seal,
+  type SealSignature,
+  shortId,
+  type SignatureVerifier,
 } from "@revoada/fabric";
-import { shortId } from "@revoada/fabric";
 import { NotCanonicalError } from "../errors.ts";
 import { encodeCanonical } from "./canonical.ts";
 import { decodingAt, refuse } from "./faults.ts";

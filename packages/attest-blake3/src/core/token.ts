@@ -1,5 +1,14 @@
-import type { ClusterId, Hash, Identity, JoinToken, NodeId, SignatureVerifier, TokenRecord } from "@revoada/fabric";
-import { InvalidValueError, isFabricError } from "@revoada/fabric";
+import {
+  type ClusterId,
+  type Hash,
+  type Identity,
+  InvalidValueError,
+  isFabricError,
+  type JoinToken,
+  type NodeId,
+  type SignatureVerifier,
+  type TokenRecord,
+} from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
 import { NotCanonicalError, TokenInvalidError } from "../errors.ts";
 import { fromBase64url, toBase64url } from "./base64url.ts";

@@ -8,10 +8,8 @@ import {
 } from "@revoada/fabric";
 import { genesisFormation } from "@revoada/fabric/formation";
 import { equalBytes } from "@revoada/fabric/util";
-import type { HeaderFields } from "./block.ts";
-import { readHeader } from "./block.ts";
-import type { StateFields } from "./chain-state.ts";
-import { stateCommitter } from "./chain-state.ts";
+import { type HeaderFields, readHeader } from "./block.ts";
+import { stateCommitter, type StateFields } from "./chain-state.ts";
 import { openCheckpoint } from "./checkpoint.ts";
 import { openCommand, shiftsNode } from "./command.ts";
 import { decodingAt, faultOf, refuse } from "./faults.ts";
@@ -19,8 +17,15 @@ import { openGenesis } from "./genesis.ts";
 import { hashOf, hexOf, idBytes } from "./hash.ts";
 import { rootFromPath } from "./history.ts";
 import { rootFromWay } from "./id-tree.ts";
-import type { ProofParts, ProofVerdict, ProvenHeader, ProvenShift, ProvenWay } from "./proof.ts";
-import { readProof, timeBoundMs } from "./proof.ts";
+import {
+  type ProofParts,
+  type ProofVerdict,
+  type ProvenHeader,
+  type ProvenShift,
+  type ProvenWay,
+  readProof,
+  timeBoundMs,
+} from "./proof.ts";
 import { countSealers, readSeal } from "./seal.ts";
 import { readNodeRecord, readStateRecord } from "./state-record.ts";
 import type { VerifyOptions } from "./verify-options.ts";

@@ -1,5 +1,11 @@
-import type { Configuration, NodeId, ReplicaId, StoreId } from "@revoada/fabric";
-import { InvalidValueError, parseGeneration } from "@revoada/fabric";
+import {
+  type Configuration,
+  InvalidValueError,
+  type NodeId,
+  parseGeneration,
+  type ReplicaId,
+  type StoreId,
+} from "@revoada/fabric";
 import { toHex, writeHex } from "@revoada/fabric/util";
 import { checkConfiguration, maxReplicas } from "./configuration.ts";
 

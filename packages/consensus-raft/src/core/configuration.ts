@@ -1,5 +1,11 @@
-import type { Configuration, Generation, NodeId, ReplicaId, StoreId } from "@revoada/fabric";
-import { InvalidValueError } from "@revoada/fabric";
+import {
+  type Configuration,
+  type Generation,
+  InvalidValueError,
+  type NodeId,
+  type ReplicaId,
+  type StoreId,
+} from "@revoada/fabric";
 import type { IndexedConfiguration } from "./types.ts";
 
 /** The most replicas that one configuration may name. */

@@ -1,5 +1,11 @@
-import type { Configuration, LogBase, LogEntry, NodeId, ReplicaId } from "@revoada/fabric";
-import { InvariantError } from "@revoada/fabric";
+import {
+  type Configuration,
+  InvariantError,
+  type LogBase,
+  type LogEntry,
+  type NodeId,
+  type ReplicaId,
+} from "@revoada/fabric";
 import { decodeConfiguration } from "./configuration-codec.ts";
 import { campaign } from "./election.ts";
 import { configurationFollowed } from "./membership.ts";

@@ -1,5 +1,4 @@
-import type { LogEntry } from "@revoada/fabric";
-import { InvariantError } from "@revoada/fabric";
+import { InvariantError, type LogEntry } from "@revoada/fabric";
 import { entryOverheadBytes, type CoreLogState } from "./types.ts";
 
 /** A write in flight, which makes the entries up to `upTo` durable. */

@@ -1,5 +1,4 @@
-import type { NodeId, Protocol } from "@revoada/fabric";
-import { isFabricError, shortId } from "@revoada/fabric";
+import { isFabricError, type NodeId, type Protocol, shortId } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { RaftBadCommandError, RaftOutcomeUnknownError } from "../errors.ts";
 import {

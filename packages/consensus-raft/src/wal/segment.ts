@@ -1,6 +1,5 @@
 import type { Disk, DiskFile } from "@revoada/fabric";
-import type { SegmentHeader } from "./format.ts";
-import { segmentName } from "./format.ts";
+import { type SegmentHeader, segmentName } from "./format.ts";
 
 /** An open segment: header, file handle and reference counts. */
 export class Segment {

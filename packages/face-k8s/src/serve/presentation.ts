@@ -1,5 +1,4 @@
-import type { ResponseFormat } from "../api/accept.ts";
-import { notAcceptable } from "../api/accept.ts";
+import { notAcceptable, type ResponseFormat } from "../api/accept.ts";
 import type { Json, KubeObject } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
 import { customPrinter } from "../print/custom.ts";

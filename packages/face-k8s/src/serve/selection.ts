@@ -1,5 +1,4 @@
-import type { FieldMatcher, FieldReader } from "../api/field-selector.ts";
-import { parseFieldSelector } from "../api/field-selector.ts";
+import { type FieldMatcher, type FieldReader, parseFieldSelector } from "../api/field-selector.ts";
 import { type LabelMatcher, parseLabelSelector } from "../api/label-selector.ts";
 import { at, type KubeObject, scalarText } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";

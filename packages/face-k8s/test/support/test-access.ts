@@ -1,5 +1,4 @@
-import { createPrivateKey, randomBytes, sign, verify } from "node:crypto";
-import type { webcrypto } from "node:crypto";
+import { createPrivateKey, randomBytes, sign, verify, type webcrypto } from "node:crypto";
 import { isIP } from "node:net";
 import type { ClusterAccess, FaceUser, ServerCertificate } from "@revoada/fabric";
 import {

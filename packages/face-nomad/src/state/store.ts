@@ -6,8 +6,7 @@ import { deriveJobRows } from "./derive.ts";
 import { Mirror } from "./mirror.ts";
 import { PendingCommits } from "./pending-commits.ts";
 import type { State } from "./state.ts";
-import { lastCommitRef, storedForm } from "./tables.ts";
-import type { TableName } from "./tables.ts";
+import { lastCommitRef, storedForm, type TableName } from "./tables.ts";
 import { Transaction } from "./transaction.ts";
 
 export interface StoreContext extends TaskContext {

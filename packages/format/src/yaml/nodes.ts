@@ -1,5 +1,4 @@
-import type { PlainValue } from "@revoada/fabric";
-import { describeValue } from "@revoada/fabric";
+import { describeValue, type PlainValue } from "@revoada/fabric";
 import { isPlainObject, setField, textFault } from "../plain.ts";
 import { YamlFault } from "./fault.ts";
 import { valueOfPlain } from "./scalar-value.ts";

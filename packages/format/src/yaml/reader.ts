@@ -1,5 +1,4 @@
-import type { PlainValue } from "@revoada/fabric";
-import { describeValue } from "@revoada/fabric";
+import { describeValue, type PlainValue } from "@revoada/fabric";
 import { spend } from "../budget.ts";
 import { maxDepth } from "../plain.ts";
 import { YamlFault } from "./fault.ts";

@@ -1,13 +1,13 @@
-import type {
-  CatalogEvent,
-  CatalogObject,
-  Clock,
-  ObjectCatalog,
-  ObjectChange,
-  PrivateCatalog,
-  Revision,
+import {
+  type CatalogEvent,
+  type CatalogObject,
+  type Clock,
+  FabricError,
+  type ObjectCatalog,
+  type ObjectChange,
+  type PrivateCatalog,
+  type Revision,
 } from "@revoada/fabric";
-import { FabricError } from "@revoada/fabric";
 
 /** A batch from one of the two watches. */
 export type WatchBatch =

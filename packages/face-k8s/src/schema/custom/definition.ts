@@ -1,9 +1,8 @@
 /** Validates CustomResourceDefinitions. */
 import { type FieldError, forbidden, invalid, required, unsupported } from "../../api/field-error.ts";
 import { checkDns1035Name, checkSubdomainName } from "../../api/names.ts";
-import { at, listAt, mapAt, textAt } from "../../api/object.ts";
+import { at, equal, isMap, type Json, listAt, mapAt, textAt } from "../../api/object.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
-import { isMap, type Json, equal } from "../../api/object.ts";
 import { ruleSchemaErrors } from "./rule-definitions.ts";
 import { schemaErrors } from "./schema-values.ts";
 import { structuralErrors } from "./structural-schema.ts";
