@@ -89,6 +89,16 @@ export function contractCases<Fixture extends AsyncDisposable>(
   }));
 }
 
+/** Runs `setUp` before each body, which also gets its result. */
+export function withSetUp<Fixture, Made>(
+  setUp: (fixture: Fixture) => Promise<Made>,
+  bodies: Readonly<Record<string, (fixture: Fixture, made: Made) => Promise<void>>>,
+): Readonly<Record<string, (fixture: Fixture) => Promise<void>>> {
+  return Object.fromEntries(
+    Object.entries(bodies).map(([name, body]) => [name, async (fixture) => body(fixture, await setUp(fixture))]),
+  );
+}
+
 /** Fails if `condition` is false. */
 export function check(condition: boolean, message: string): asserts condition {
   if (!condition) throw new ContractViolation(message);

@@ -11,7 +11,7 @@
 import { type ContractCase, contractCases, ContractViolation } from "./case.ts";
 import { baseCases } from "./log-store/bases.ts";
 import { durabilityCases } from "./log-store/durability.ts";
-import { entryCases } from "./log-store/entries.ts";
+import { entryCases, openingCases } from "./log-store/entries.ts";
 import type { LogStoreFixture } from "./log-store/kit.ts";
 
 export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
@@ -29,5 +29,5 @@ export function logStoreContract(create: () => Promise<LogStoreFixture>): readon
       if (first.storeId === second.storeId) throw new ContractViolation("both have the same store id");
     },
   };
-  return [...contractCases(create, { ...entryCases, ...baseCases, ...durabilityCases }), distinct];
+  return [...contractCases(create, { ...openingCases, ...entryCases, ...baseCases, ...durabilityCases }), distinct];
 }

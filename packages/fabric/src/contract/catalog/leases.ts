@@ -162,11 +162,7 @@ const dutyCases: Readonly<Record<string, Body>> = {
     for (let round = 0; round < 3; round += 1) {
       const lease = await grant(fixture, { duty: "contract", holder: `holder ${round}` });
       check(compareTokens(before.token, lease.token) < 0, `token ${lease.token.index} follows ${before.token.index}`);
-      await rejects(
-        time.run(catalog.leases.grant({ ttlMs: longMs, duty: "contract" })),
-        ["CATALOG_DUTY_HELD"],
-        "a second holder",
-      );
+      await rejects(grant(fixture, { duty: "contract" }), ["CATALOG_DUTY_HELD"], "a second holder");
       const { id, token } = lease;
       equal(catalog.leases.duties(), [{ duty: "contract", lease: id, token, holder: `holder ${round}` }], "duties");
       await time.run(catalog.leases.revoke(id));

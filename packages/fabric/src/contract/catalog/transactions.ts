@@ -1,9 +1,26 @@
+import type { Compare } from "../../seams/catalog.ts";
 import { bytesOf, check, equal, rejects, textOf } from "../case.ts";
-import { type Body, brief, find, put, read, remove, valueIs, where, write, writeIf } from "./kit.ts";
+import {
+  type Body,
+  brief,
+  type CatalogFixture,
+  find,
+  put,
+  read,
+  remove,
+  valueIs,
+  where,
+  write,
+  writeIf,
+} from "./kit.ts";
 
 /** 1 MiB, the largest value; and the most operations of one transaction. */
 const maxValueBytes = 1024 * 1024;
 const maxOperations = 1024;
+
+async function holds(fixture: CatalogFixture, compare: Compare): Promise<boolean> {
+  return (await writeIf(fixture, [compare], [])).succeeded;
+}
 
 /** Transactions. */
 export const transactionCases: Readonly<Record<string, Body>> = {
@@ -89,20 +106,11 @@ export const transactionCases: Readonly<Record<string, Body>> = {
 
   "then runs where every comparison holds, else where one does not": async (fixture) => {
     await write(fixture, put("a", "1"));
-    const yes = await writeIf(
-      fixture,
-      [valueIs("a", "=", "1"), where("a", "version", "=", 1)],
-      [put("r", "then")],
-      [put("r", "else")],
-    );
+    const branches = [[put("r", "then")], [put("r", "else")]] as const;
+    const yes = await writeIf(fixture, [valueIs("a", "=", "1"), where("a", "version", "=", 1)], ...branches);
     equal(yes.succeeded, true, "where all hold");
     equal(textOf((await find(fixture, "r"))?.value ?? new Uint8Array()), "then", "what ran");
-    const no = await writeIf(
-      fixture,
-      [valueIs("a", "=", "1"), where("a", "version", "=", 2)],
-      [put("r", "then")],
-      [put("r", "else")],
-    );
+    const no = await writeIf(fixture, [valueIs("a", "=", "1"), where("a", "version", "=", 2)], ...branches);
     equal(no.succeeded, false, "where one does not hold");
     equal(textOf((await find(fixture, "r"))?.value ?? new Uint8Array()), "else", "what ran instead");
     equal(no.results.length, 1, "the results of what ran");
@@ -111,24 +119,22 @@ export const transactionCases: Readonly<Record<string, Body>> = {
   "comparisons look at creation, change, version and value with each of their relations": async (fixture) => {
     const { revision: created } = await write(fixture, put("a", "1"));
     const { revision: changed } = await write(fixture, put("a", "2"));
-    const holds = async (...compare: Parameters<typeof writeIf>[1]): Promise<boolean> =>
-      (await writeIf(fixture, compare, [])).succeeded;
     const numbers = [
       ["createRevision", created],
       ["modRevision", changed],
       ["version", 2],
     ] as const;
     for (const [target, value] of numbers) {
-      equal(await holds(where("a", target, "=", value)), true, `${target} = ${value}`);
-      equal(await holds(where("a", target, "=", value + 1)), false, `${target} = ${value + 1}`);
-      equal(await holds(where("a", target, "!=", value)), false, `${target} != ${value}`);
-      equal(await holds(where("a", target, "<", value + 1)), true, `${target} < ${value + 1}`);
-      equal(await holds(where("a", target, "<", value)), false, `${target} < ${value}`);
-      equal(await holds(where("a", target, ">", value - 1)), true, `${target} > ${value - 1}`);
-      equal(await holds(where("a", target, ">", value)), false, `${target} > ${value}`);
+      equal(await holds(fixture, where("a", target, "=", value)), true, `${target} = ${value}`);
+      equal(await holds(fixture, where("a", target, "=", value + 1)), false, `${target} = ${value + 1}`);
+      equal(await holds(fixture, where("a", target, "!=", value)), false, `${target} != ${value}`);
+      equal(await holds(fixture, where("a", target, "<", value + 1)), true, `${target} < ${value + 1}`);
+      equal(await holds(fixture, where("a", target, "<", value)), false, `${target} < ${value}`);
+      equal(await holds(fixture, where("a", target, ">", value - 1)), true, `${target} > ${value - 1}`);
+      equal(await holds(fixture, where("a", target, ">", value)), false, `${target} > ${value}`);
     }
-    equal(await holds(valueIs("a", "=", "2")), true, "value = 2");
-    equal(await holds(valueIs("a", "!=", "2")), false, "value != 2");
+    equal(await holds(fixture, valueIs("a", "=", "2")), true, "value = 2");
+    equal(await holds(fixture, valueIs("a", "!=", "2")), false, "value != 2");
   },
 
   "a missing key compares as 0, so that create-if-absent is one transaction": async (fixture) => {
@@ -140,16 +146,8 @@ export const transactionCases: Readonly<Record<string, Body>> = {
     const [held] = second.results;
     equal(held?.type === "get" ? brief(held.entries) : held, ["lock=mine"], "what the second found");
     for (const target of ["createRevision", "modRevision", "version"] as const) {
-      equal(
-        (await writeIf(fixture, [where("missing", target, "=", 0)], [])).succeeded,
-        true,
-        `${target} = 0 of a missing key`,
-      );
-      equal(
-        (await writeIf(fixture, [where("missing", target, ">", 0)], [])).succeeded,
-        false,
-        `${target} > 0 of a missing key`,
-      );
+      equal(await holds(fixture, where("missing", target, "=", 0)), true, `${target} = 0 of a missing key`);
+      equal(await holds(fixture, where("missing", target, ">", 0)), false, `${target} > 0 of a missing key`);
     }
   },
 
@@ -200,11 +198,7 @@ export const transactionCases: Readonly<Record<string, Body>> = {
       key: bytesOf(`five ${index}`),
       value: new Uint8Array(maxValueBytes),
     }));
-    await rejects(
-      time.run(catalog.txn({ compare: [], then: fives, else: [] })),
-      ["CATALOG_TOO_LARGE"],
-      "5 MiB in one transaction",
-    );
+    await rejects(write(fixture, ...fives), ["CATALOG_TOO_LARGE"], "5 MiB in one transaction");
     equal(
       catalog.revision(),
       (await time.run(large(maxValueBytes))).revision - 1,

@@ -65,11 +65,10 @@ export const agreementCases: Readonly<Record<string, Body>> = {
   },
 
   "a read barrier on any replica lets it see every write that was acknowledged before": async (replicas) => {
-    const leader = await replicas.leader();
-    const reader = replicas.others(leader)[0];
+    const [leader, reader] = await replicas.leaderAndFollower();
     for (let round = 0; round < 5; round += 1) {
       const { index } = await replicas.propose(leader, `write ${round}`);
-      for (const { consensus, machine } of [leader, ...(reader === undefined ? [] : [reader])]) {
+      for (const { consensus, machine } of [leader, reader]) {
         const barrier = await replicas.time.run(consensus.readBarrier());
         check(barrier >= index, `the barrier is ${barrier}, below the write at ${index}`);
         check(machine.position().index >= barrier, "the machine is behind the barrier");
@@ -106,9 +105,7 @@ export const agreementCases: Readonly<Record<string, Body>> = {
   },
 
   "listeners are notified of leader changes until they unsubscribe": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
-    if (follower === undefined) return;
+    const [leader, follower] = await replicas.leaderAndFollower();
     const roles: string[] = [];
     let unwanted = 0;
     const stop = follower.consensus.onChange(({ leader: seen }) => roles.push(String(seen)));
@@ -121,9 +118,8 @@ export const agreementCases: Readonly<Record<string, Body>> = {
   },
 
   "a command beyond any bound is RAFT_TOO_LARGE and never applied": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
-    for (const at of [leader, ...(follower === undefined ? [] : [follower])]) {
+    const [leader, follower] = await replicas.leaderAndFollower();
+    for (const at of [leader, follower]) {
       const proposal = at.consensus.propose(new Uint8Array(oversizeBytes));
       await rejects(replicas.time.run(proposal), ["RAFT_TOO_LARGE"], "the proposal");
     }
@@ -142,9 +138,7 @@ export const agreementCases: Readonly<Record<string, Body>> = {
   },
 
   "a replica that was shut down refuses with RAFT_STOPPED, and the others continue": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
-    if (follower === undefined) return;
+    const [leader, follower] = await replicas.leaderAndFollower();
     await replicas.time.run(follower.consensus.shutdown());
     equal(follower.consensus.status().role, "stopped", "the role");
     await rejects(replicas.time.run(follower.consensus.propose(bytesOf("late"))), ["RAFT_STOPPED"], "propose");

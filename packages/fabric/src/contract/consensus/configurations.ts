@@ -1,5 +1,6 @@
 import type { Generation, NodeId } from "../../ids.ts";
 import { bytesOf, check, equal, rejects } from "../case.ts";
+import { withoutQuorum } from "./failures.ts";
 import type { Body, Running } from "./replicas.ts";
 
 const next = (generation: number): Generation => (generation + 1) as Generation;
@@ -14,9 +15,7 @@ function voterIds({ consensus }: Running): readonly NodeId[] {
 /** Cases for membership changes and leadership. */
 export const configurationCases: Readonly<Record<string, Body>> = {
   "leadership is handed over to the voter that was named": async (replicas) => {
-    const leader = await replicas.leader();
-    const [heir] = replicas.others(leader);
-    if (heir === undefined) return;
+    const [leader, heir] = await replicas.leaderAndFollower();
     await replicas.propose(leader, "before");
     await replicas.time.run(leader.consensus.transferLeadership(heir.member.id));
     await replicas.time.until(() => heir.consensus.status().role === "leader");
@@ -26,10 +25,8 @@ export const configurationCases: Readonly<Record<string, Body>> = {
   },
 
   "leadership cannot be handed over by a follower, nor to one that does not vote": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
+    const [leader, follower] = await replicas.leaderAndFollower();
     const { spare } = replicas.fixture;
-    if (follower === undefined) return;
     const byFollower = follower.consensus.transferLeadership(follower.member.id);
     await rejects(replicas.time.run(byFollower), ["RAFT_NOT_LEADER"], "a follower's transfer");
     await rejects(
@@ -41,9 +38,7 @@ export const configurationCases: Readonly<Record<string, Body>> = {
   },
 
   "a transfer to a voter that is gone fails, and the leader keeps leading": async (replicas) => {
-    const leader = await replicas.leader();
-    const [victim] = replicas.others(leader);
-    if (victim === undefined) return;
+    const [leader, victim] = await replicas.leaderAndFollower();
     await replicas.crash(victim.member.id);
     const transfer = leader.consensus.transferLeadership(victim.member.id);
     await rejects(replicas.time.run(transfer), ["RAFT_TRANSFER_FAILED"], "the transfer");
@@ -65,11 +60,7 @@ export const configurationCases: Readonly<Record<string, Body>> = {
     equal(status.configuration.learners, [spare], "the learners that it knows");
     for (const { member } of replicas.others(leader)) await replicas.crash(member.id);
     const alone = replicas.time.run(leader.consensus.propose(bytesOf("with a learner's help")));
-    await rejects(
-      alone,
-      ["RAFT_NO_QUORUM", "RAFT_NOT_LEADER", "RAFT_OUTCOME_UNKNOWN"],
-      "a proposal without a majority of voters",
-    );
+    await rejects(alone, withoutQuorum, "a proposal without a majority of voters");
   },
 
   "a dead voter is replaced in one change, and the new voter's vote counts": async (replicas) => {
@@ -121,10 +112,8 @@ export const configurationCases: Readonly<Record<string, Body>> = {
   },
 
   "only the leader changes voters": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
+    const [leader, follower] = await replicas.leaderAndFollower();
     const { spare, voters } = replicas.fixture;
-    if (follower === undefined) return;
     const generation = next(leader.consensus.status().configuration.generation);
     const change = follower.consensus.changeVoters({ voters, learners: [spare], generation });
     await rejects(replicas.time.run(change), ["RAFT_NOT_LEADER"], "the change");

@@ -1,14 +1,9 @@
 import { bytesOf, check, ContractViolation, equal, rejects, started } from "../case.ts";
 import { ListMachine, poison } from "./list-machine.ts";
-import type { Body, Replicas } from "./replicas.ts";
+import type { Body } from "./replicas.ts";
 
 /** The errors that a proposal may fail with when there is no quorum. */
-const withoutQuorum = ["RAFT_NO_QUORUM", "RAFT_NOT_LEADER", "RAFT_OUTCOME_UNKNOWN"];
-
-/** Waits until one of the connected replicas leads. */
-async function leaderApartFrom(replicas: Replicas, id: string): ReturnType<Replicas["leader"]> {
-  return replicas.leader(({ member }) => member.id !== id);
-}
+export const withoutQuorum: readonly string[] = ["RAFT_NO_QUORUM", "RAFT_NOT_LEADER", "RAFT_OUTCOME_UNKNOWN"];
 
 /** Crashes and partitions. */
 export const failureCases: Readonly<Record<string, Body>> = {
@@ -24,9 +19,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
   },
 
   "a crashed replica comes back and catches up": async (replicas) => {
-    const leader = await replicas.leader();
-    const [victim] = replicas.others(leader);
-    if (victim === undefined) return;
+    const [leader, victim] = await replicas.leaderAndFollower();
     await replicas.propose(leader, "before");
     await replicas.crash(victim.member.id);
     for (let round = 0; round < 20; round += 1) await replicas.propose(leader, `meanwhile ${round}`);
@@ -67,7 +60,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
     await replicas.propose(leader, "before");
     replicas.fixture.isolate(leader.member.id);
     const lost = started(leader.consensus.propose(bytesOf("maybe")));
-    const next = await leaderApartFrom(replicas, leader.member.id);
+    const next = await replicas.leader(({ member }) => member.id !== leader.member.id);
     await replicas.propose(next, "meanwhile");
     const outcome = await replicas.time.run(
       lost.then(
@@ -90,9 +83,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
   },
 
   "a follower that is cut off neither blocks commits nor deposes the leader on its return": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
-    if (follower === undefined) return;
+    const [leader, follower] = await replicas.leaderAndFollower();
     replicas.fixture.isolate(follower.member.id);
     await replicas.propose(leader, "without it");
     await replicas.time.until(() => !follower.consensus.status().quorum);
@@ -113,9 +104,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
   },
 
   "proposals during a failover are applied at most once, and resolved ones exactly once": async (replicas) => {
-    const leader = await replicas.leader();
-    const [follower] = replicas.others(leader);
-    if (follower === undefined) return;
+    const [leader, follower] = await replicas.leaderAndFollower();
     const names = Array.from({ length: 40 }, (_, index) => `command ${index}`);
     const proposals = names.map((name) => started(follower.consensus.propose(bytesOf(name))));
     await replicas.crash(leader.member.id);
@@ -133,9 +122,7 @@ export const failureCases: Readonly<Record<string, Body>> = {
   },
 
   "a machine that throws stops its own replica and no other": async (replicas) => {
-    const leader = await replicas.leader();
-    const [victim] = replicas.others(leader);
-    if (victim === undefined) return;
+    const [leader, victim] = await replicas.leaderAndFollower();
     await replicas.crash(victim.member.id);
     const fragile = await replicas.start(victim.member, new ListMachine({ isFragile: true }));
     await replicas.propose(leader, poison);

@@ -80,8 +80,15 @@ export class Replicas implements AsyncDisposable {
 
   /** The voters of the first configuration that run, without `excepted`. */
   others(excepted: Running): readonly Running[] {
-    const voters = new Set(this.fixture.voters.map(({ id }) => id));
-    return this.all.filter(({ member }) => voters.has(member.id) && member.id !== excepted.member.id);
+    return this.voting().filter(({ member }) => member.id !== excepted.member.id);
+  }
+
+  /** Waits for a leader, and returns it with one of the other voters. */
+  async leaderAndFollower(): Promise<readonly [Running, Running]> {
+    const leader = await this.leader();
+    const [follower] = this.others(leader);
+    check(follower !== undefined, "no other voter runs");
+    return [leader, follower];
   }
 
   propose(at: Running, command: string): Promise<Committed<Uint8Array>> {

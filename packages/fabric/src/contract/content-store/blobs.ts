@@ -1,3 +1,4 @@
+import { concatBytes } from "../../util/bytes.ts";
 import { bytesOf, check, collect, equal, rejects, started, streamOf } from "../case.ts";
 import { type Body, load, never, pattern, store, unknownHash } from "./kit.ts";
 
@@ -128,11 +129,7 @@ export const blobCases: Readonly<Record<string, Body>> = {
     equal(await time.run(left.collect()), 0, "how many were dropped while one is read");
     for (let next = await time.run(stream.next()); next.done !== true; next = await time.run(stream.next()))
       chunks.push(next.value);
-    equal(
-      chunks.reduce((sum, { length }) => sum + length, 0),
-      bytes.length,
-      "how many bytes were read",
-    );
+    equal(concatBytes(chunks).length, bytes.length, "how many bytes were read");
     equal(await time.run(left.collect()), 1, "how many were dropped afterwards");
   },
 

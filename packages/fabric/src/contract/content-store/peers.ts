@@ -1,3 +1,4 @@
+import { concatBytes } from "../../util/bytes.ts";
 import { check, collect, equal, rejects } from "../case.ts";
 import { type Body, load, never, pattern, store } from "./kit.ts";
 
@@ -19,11 +20,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     const hash = await store(fixture, right, bytes);
     const reads = [left, left, third, third, right].map((at) => collect(at.read(hash, { signal: never })));
     for (const chunks of await fixture.time.run(Promise.all(reads))) {
-      equal(
-        chunks.reduce((sum, { length }) => sum + length, 0),
-        bytes.length,
-        "how many bytes were read",
-      );
+      equal(concatBytes(chunks).length, bytes.length, "how many bytes were read");
     }
   },
 

@@ -2,7 +2,7 @@ import type { ResourceRef } from "../../objects/resource.ts";
 import type { AppliedResource } from "../../seams/face.ts";
 import type { Fence, Lease, LeaseId, LeaseRequest } from "../../seams/lease.ts";
 import { check, equal, rejects } from "../case.ts";
-import { type Body, defaultFormat, type FaceFixture, FaceWatcher, get, running } from "./kit.ts";
+import { type Body, defaultFormat, type FaceFixture, FaceWatcher, get, namesOf, running } from "./kit.ts";
 
 /** Longer than any case takes. */
 const longMs = 600_000;
@@ -89,11 +89,7 @@ export const leaseCases: Readonly<Record<string, Body>> = {
     );
     equal(new Set(ends.map(({ revision }) => revision)).size, 1, "how many revisions that takes");
     await watcher.stop();
-    equal(
-      (await time.run(face.list(selector))).items.map(({ ref }) => ref.name),
-      ["c"],
-      "what is left",
-    );
+    equal(namesOf(await time.run(face.list(selector))), ["c"], "what is left");
   }),
 
   "changing only the lease is an update, and applying without one detaches the resource": leased(async (fixture) => {

@@ -1,14 +1,13 @@
 import type { Revision } from "../../ids.ts";
 import type { ResourceFormat } from "../../objects/resource.ts";
-import { check, equal, rejects } from "../case.ts";
+import { check, equal, rejects, withSetUp } from "../case.ts";
 import { apply, type Body, defaultFormat, get, namesOf, running } from "./kit.ts";
 
 const plainFormats: readonly ResourceFormat[] = ["yaml", "json", "hcl", "native"];
 
 /** Applying, reading, listing and deleting. */
-export const resourceCases: Readonly<Record<string, Body>> = {
+export const resourceCases: Readonly<Record<string, Body>> = withSetUp(running, {
   "applying creates, applying another content updates, applying the same again changes nothing": async (fixture) => {
-    await running(fixture);
     const first = fixture.sample("a", 1);
     const created = await apply(fixture, first);
     equal([created.outcome, created.ref], ["created", first.ref], "the first");
@@ -21,7 +20,6 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   },
 
   "applying the output of get changes nothing": async (fixture) => {
-    await running(fixture);
     const sample = fixture.sample("a", 1);
     const { revision } = await apply(fixture, sample);
     const stored = await get(fixture, sample.ref);
@@ -30,7 +28,6 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   },
 
   "only a stale read reports its age": async (fixture) => {
-    await running(fixture);
     const { ref } = await apply(fixture, fixture.sample("a", 1)).then(() => fixture.sample("a", 1));
     for (const consistency of ["stale", "linearizable"] as const) {
       const found = await fixture.time.run(fixture.face.get(ref, { consistency }));
@@ -45,14 +42,12 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   "a native body comes back byte for byte": async (fixture) => {
     // Samples in other formats keep their content, but not their exact bytes.
     if (defaultFormat(fixture) !== "native") return;
-    await running(fixture);
     const sample = fixture.sample("a", 1);
     await apply(fixture, sample);
     equal((await get(fixture, sample.ref)).body, sample.body, "the bytes");
   },
 
   "every format of the manifest can be read": async (fixture) => {
-    await running(fixture);
     const sample = fixture.sample("a", 1);
     await apply(fixture, sample);
     for (const format of fixture.face.manifest.formats) {
@@ -63,26 +58,17 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   },
 
   "a format that the face does not speak is FORMAT_UNSUPPORTED, applying and reading": async (fixture) => {
-    await running(fixture);
+    const { face, time } = fixture;
     const sample = fixture.sample("a", 1);
     await apply(fixture, sample);
-    const foreign = plainFormats.filter((format) => !fixture.face.manifest.formats.includes(format));
+    const foreign = plainFormats.filter((format) => !face.manifest.formats.includes(format));
     for (const format of [...foreign, "toml" as ResourceFormat]) {
-      await rejects(
-        fixture.time.run(fixture.face.apply({ format, body: sample.body })),
-        ["FORMAT_UNSUPPORTED"],
-        `apply ${format}`,
-      );
-      await rejects(
-        fixture.time.run(fixture.face.get(sample.ref, { format })),
-        ["FORMAT_UNSUPPORTED"],
-        `get ${format}`,
-      );
+      await rejects(time.run(face.apply({ format, body: sample.body })), ["FORMAT_UNSUPPORTED"], `apply ${format}`);
+      await rejects(time.run(face.get(sample.ref, { format })), ["FORMAT_UNSUPPORTED"], `get ${format}`);
     }
   },
 
   "a body that cannot be read is FORMAT_INVALID, and nothing changes": async (fixture) => {
-    await running(fixture);
     const broken = fixture.face.apply({
       format: defaultFormat(fixture),
       body: fixture.malformed,
@@ -94,7 +80,6 @@ export const resourceCases: Readonly<Record<string, Body>> = {
 
   "a missing or deleted resource is FACE_RESOURCE_NOT_FOUND on get and delete": async (fixture) => {
     const { face, time } = fixture;
-    await running(fixture);
     const { ref } = fixture.sample("a", 1);
     await rejects(time.run(face.get(ref)), ["FACE_RESOURCE_NOT_FOUND"], "reading before");
     await rejects(time.run(face.delete(ref)), ["FACE_RESOURCE_NOT_FOUND"], "deleting before");
@@ -108,7 +93,6 @@ export const resourceCases: Readonly<Record<string, Body>> = {
 
   "ifRevision lets the holder of the newest write, and refuses others with FACE_CONFLICT": async (fixture) => {
     const { face, time } = fixture;
-    await running(fixture);
     const created = await apply(fixture, fixture.sample("a", 1));
     const updated = await apply(fixture, fixture.sample("a", 2), created.revision);
     await rejects(
@@ -128,7 +112,6 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   "a body of several resources is applied in order, in one revision": async (fixture) => {
     // Not applicable to single-resource formats.
     if (fixture.bundle === undefined) return;
-    await running(fixture);
     const samples = ["c", "a", "b"].map((name) => fixture.sample(name, 1));
     const body = fixture.bundle(samples);
     const applied = await fixture.time.run(fixture.face.apply({ format: defaultFormat(fixture), body }));
@@ -142,20 +125,14 @@ export const resourceCases: Readonly<Record<string, Body>> = {
 
   "a body whose last resource is wrong changes nothing": async (fixture) => {
     if (fixture.bundle === undefined) return;
-    await running(fixture);
     const wrong = { ref: fixture.sample("z", 1).ref, body: fixture.malformed };
     const body = fixture.bundle([fixture.sample("a", 1), wrong]);
-    await rejects(
-      fixture.time.run(fixture.face.apply({ format: defaultFormat(fixture), body })),
-      ["FORMAT_INVALID"],
-      "applying it",
-    );
+    await rejects(apply(fixture, { body }), ["FORMAT_INVALID"], "applying it");
     equal(fixture.face.counts().resources, 0, "how many resources there are");
   },
 
   "a list holds the matching resources, each with its body and revision": async (fixture) => {
     const { face, selector, time } = fixture;
-    await running(fixture);
     equal((await time.run(face.list(selector))).items, [], "an empty list");
     const applied = [];
     for (const name of ["b", "a", "c"]) applied.push(await apply(fixture, fixture.sample(name, 1)));
@@ -177,7 +154,6 @@ export const resourceCases: Readonly<Record<string, Body>> = {
 
   "pages of a list show one revision despite concurrent writes": async (fixture) => {
     const { face, selector, time } = fixture;
-    await running(fixture);
     const names = Array.from({ length: 10 }, (_, index) => `name-${index}`);
     for (const name of names) await apply(fixture, fixture.sample(name, 1));
     const seen: string[] = [];
@@ -198,8 +174,7 @@ export const resourceCases: Readonly<Record<string, Body>> = {
   },
 
   "an invalid page token is refused": async (fixture) => {
-    await running(fixture);
     await apply(fixture, fixture.sample("a", 1));
     await rejects(fixture.time.run(fixture.face.list(fixture.selector, { next: "not a token" })), [], "the list");
   },
-};
+});

@@ -1,14 +1,13 @@
 import type { Revision } from "../../ids.ts";
 import { formatResourceRef } from "../../objects/resource-key.ts";
-import { check, equal } from "../case.ts";
+import { check, equal, withSetUp } from "../case.ts";
 import { apply, type Body, type FaceFixture, FaceWatcher, get, running } from "./kit.ts";
 
 const label = (fixture: FaceFixture, name: string): string => formatResourceRef(fixture.sample(name, 1).ref);
 
 /** Watching. */
-export const watchCases: Readonly<Record<string, Body>> = {
+export const watchCases: Readonly<Record<string, Body>> = withSetUp(running, {
   "a watch yields the existing resources as added, then the changes": async (fixture) => {
-    await running(fixture);
     await apply(fixture, fixture.sample("a", 1));
     const watcher = new FaceWatcher(fixture);
     await watcher.until(1);
@@ -22,7 +21,6 @@ export const watchCases: Readonly<Record<string, Body>> = {
   },
 
   "events carry the body and the revision that get would give": async (fixture) => {
-    await running(fixture);
     const watcher = new FaceWatcher(fixture);
     await apply(fixture, fixture.sample("a", 1));
     await watcher.until(1);
@@ -34,7 +32,6 @@ export const watchCases: Readonly<Record<string, Body>> = {
   },
 
   "a no-op apply causes no event": async (fixture) => {
-    await running(fixture);
     const watcher = new FaceWatcher(fixture);
     await apply(fixture, fixture.sample("a", 1));
     await apply(fixture, fixture.sample("a", 1));
@@ -45,7 +42,6 @@ export const watchCases: Readonly<Record<string, Body>> = {
   },
 
   "a watch from a revision yields the changes since, in revision order": async (fixture) => {
-    await running(fixture);
     const { revision } = await apply(fixture, fixture.sample("a", 1));
     await apply(fixture, fixture.sample("b", 1));
     await apply(fixture, fixture.sample("a", 2));
@@ -65,7 +61,6 @@ export const watchCases: Readonly<Record<string, Body>> = {
   },
 
   "a watch sees what its selector matches and nothing else": async (fixture) => {
-    await running(fixture);
     const { face, time } = fixture;
     const other = new FaceWatcher({ face, time, selector: { ...fixture.selector, kind: "NoSuchKind" } });
     const watcher = new FaceWatcher(fixture);
@@ -79,7 +74,6 @@ export const watchCases: Readonly<Record<string, Body>> = {
   "a gap in history is a reset, followed by the current resources as added": async (fixture) => {
     // A fixture that cannot compact cannot make a gap.
     if (fixture.compact === undefined) return;
-    await running(fixture);
     const { revision } = await apply(fixture, fixture.sample("a", 1));
     await apply(fixture, fixture.sample("b", 1));
     await fixture.time.run(fixture.face.delete(fixture.sample("b", 1).ref));
@@ -94,7 +88,6 @@ export const watchCases: Readonly<Record<string, Body>> = {
   },
 
   "a watch that is aborted ends, and so does every watch when the face shuts down": async (fixture) => {
-    await running(fixture);
     const [aborted, left] = [new FaceWatcher(fixture), new FaceWatcher(fixture)];
     await fixture.time.until(() => fixture.face.counts().subscribers === 2);
     await aborted.stop();
@@ -103,4 +96,4 @@ export const watchCases: Readonly<Record<string, Body>> = {
     await fixture.time.run(fixture.face.shutdown());
     await fixture.time.until(() => left.isOver);
   },
-};
+});

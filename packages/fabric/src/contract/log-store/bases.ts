@@ -1,6 +1,6 @@
 import type { Generation, NodeId, StoreId } from "../../ids.ts";
 import type { Configuration } from "../../seams/consensus.ts";
-import { equal } from "../case.ts";
+import { equal, withSetUp } from "../case.ts";
 import { at, type Body, entries, expectLog, inTerm, opened, reopened } from "./kit.ts";
 
 const configuration: Configuration = {
@@ -15,9 +15,8 @@ const configuration: Configuration = {
 const joint: Configuration = { ...configuration, outgoing: configuration.voters.slice(0, 1) };
 
 /** Compaction and replacement. */
-export const baseCases: Readonly<Record<string, Body>> = {
-  "compaction forgets entries up to its base and keeps the rest": async (fixture) => {
-    const store = await opened(fixture);
+export const baseCases: Readonly<Record<string, Body>> = withSetUp(opened, {
+  "compaction forgets entries up to its base and keeps the rest": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: [...entries(1, 5, 1), ...entries(6, 10, 2)] }));
     await fixture.time.run(store.compact({ index: at(6), term: inTerm(2) }));
     await expectLog(fixture, store, { index: 6, term: 2 }, entries(7, 10, 2));
@@ -28,8 +27,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 6, term: 2 }, entries(7, 10, 2));
   },
 
-  "compaction up to the last entry leaves an empty log that accepts appends": async (fixture) => {
-    const store = await opened(fixture);
+  "compaction up to the last entry leaves an empty log that accepts appends": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 4, 3) }));
     await fixture.time.run(store.compact({ index: at(4), term: inTerm(3) }));
     await expectLog(fixture, store, { index: 4, term: 3 }, []);
@@ -39,8 +37,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 4, term: 3 }, entries(5, 6, 4));
   },
 
-  "repeated compaction keeps the latest base": async (fixture) => {
-    let store = await opened(fixture);
+  "repeated compaction keeps the latest base": async (fixture, store) => {
     for (let round = 0; round < 10; round += 1) {
       await fixture.time.run(store.append({ entries: entries(round * 10 + 1, round * 10 + 10, round + 1) }));
       if (round > 0) await fixture.time.run(store.compact({ index: at(round * 10), term: inTerm(round) }));
@@ -49,8 +46,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, store, { index: 90, term: 9 }, entries(91, 100, 10));
   },
 
-  "compacting to the base once more changes nothing": async (fixture) => {
-    const store = await opened(fixture);
+  "compacting to the base once more changes nothing": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 8, 1) }));
     for (let round = 0; round < 2; round += 1)
       await fixture.time.run(store.compact({ index: at(5), term: inTerm(1), configuration }));
@@ -60,16 +56,14 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 5, term: 1 }, entries(6, 8, 1));
   },
 
-  "compaction keeps the hard state": async (fixture) => {
-    const store = await opened(fixture);
+  "compaction keeps the hard state": async (fixture, store) => {
     const hardState = { term: inTerm(4), vote: "d".repeat(64), commitIndex: at(5) };
     await fixture.time.run(store.append({ hardState, entries: entries(1, 5, 4) }));
     await fixture.time.run(store.compact({ index: at(5), term: inTerm(4) }));
     equal((await reopened(fixture, store)).recovered.hardState, hardState, "the hard state");
   },
 
-  "a base's configuration comes back whole, joint ones too": async (fixture) => {
-    let store = await opened(fixture);
+  "a base's configuration comes back whole, joint ones too": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));
     for (const [index, expected] of [
       [2, configuration],
@@ -82,8 +76,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a reset to a base ahead of the log leaves nothing but the base and its hard state": async (fixture) => {
-    const store = await opened(fixture);
+  "a reset to a base ahead of the log leaves nothing but the base and its hard state": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));
     const base = { index: at(100), term: inTerm(7), configuration };
     const hardState = { term: inTerm(8), vote: "e".repeat(64), commitIndex: at(100) };
@@ -97,8 +90,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 100, term: 7 }, entries(101, 103, 8));
   },
 
-  "a reset to a base within the log drops the entries after it too": async (fixture) => {
-    const store = await opened(fixture);
+  "a reset to a base within the log drops the entries after it too": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 50, 1) }));
     await fixture.time.run(store.reset({ index: at(10), term: inTerm(2) }, { term: inTerm(3), commitIndex: at(10) }));
     await expectLog(fixture, store, { index: 10, term: 2 }, []);
@@ -108,8 +100,7 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 10, term: 2 }, entries(11, 12, 3));
   },
 
-  "a reset of a fresh store is how a founder writes down the first configuration": async (fixture) => {
-    const store = await opened(fixture);
+  "a reset of a fresh store is how a founder writes down the first configuration": async (fixture, store) => {
     await fixture.time.run(
       store.reset({ index: at(0), term: inTerm(0), configuration }, { term: inTerm(0), commitIndex: at(0) }),
     );
@@ -119,4 +110,4 @@ export const baseCases: Readonly<Record<string, Body>> = {
     await fixture.time.run(again.append({ entries: entries(1, 2, 1) }));
     await expectLog(fixture, again, { index: 0, term: 0 }, entries(1, 2, 1));
   },
-};
+});

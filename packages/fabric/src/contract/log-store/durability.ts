@@ -1,5 +1,5 @@
 import type { LogStore } from "../../seams/log-store.ts";
-import { check, equal, rejects, started } from "../case.ts";
+import { check, equal, rejects, started, withSetUp } from "../case.ts";
 import { afterCrash, at, type Body, entries, expectLog, inTerm, opened, plenty } from "./kit.ts";
 
 /** Appends batches of five entries without waiting, and counts how many of them were acknowledged in order. */
@@ -16,9 +16,8 @@ function flood(store: LogStore, batches: number): () => number {
 }
 
 /** Cases for crash durability. */
-export const durabilityCases: Readonly<Record<string, Body>> = {
-  "an acknowledged append survives a crash": async (fixture) => {
-    const store = await opened(fixture);
+export const durabilityCases: Readonly<Record<string, Body>> = withSetUp(opened, {
+  "an acknowledged append survives a crash": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));
     await fixture.time.run(store.append({ truncateFrom: at(4), entries: entries(4, 9, 2) }));
     const { store: again, recovered } = await afterCrash(fixture);
@@ -26,8 +25,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 0, term: 0 }, [...entries(1, 3, 1), ...entries(4, 9, 2)]);
   },
 
-  "a vote survives a crash together with its term": async (fixture) => {
-    const store = await opened(fixture);
+  "a vote survives a crash together with its term": async (fixture, store) => {
     for (const term of [1, 2, 3]) {
       const hardState = { term: inTerm(term), vote: String(term).repeat(64), commitIndex: at(0) };
       await fixture.time.run(store.append({ hardState, entries: [] }));
@@ -36,8 +34,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     equal(recovered.hardState, { term: inTerm(3), vote: "3".repeat(64), commitIndex: at(0) }, "the hard state");
   },
 
-  "a batch interrupted by a crash is atomic, and no earlier batch is lost": async (fixture) => {
-    const store = await opened(fixture);
+  "a batch interrupted by a crash is atomic, and no earlier batch is lost": async (fixture, store) => {
     const acknowledged = flood(store, 20);
     await fixture.time.until(() => acknowledged() > 0);
     const atLeast = acknowledged();
@@ -50,8 +47,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 0, term: 0 }, expected.flat());
   },
 
-  "unacknowledged entries may be lost, and the log still accepts appends": async (fixture) => {
-    const store = await opened(fixture);
+  "unacknowledged entries may be lost, and the log still accepts appends": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 3, 1) }));
     void started(store.append({ entries: entries(4, 6, 1) }));
     const { store: again, recovered } = await afterCrash(fixture);
@@ -61,8 +57,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, last.store, { index: 0, term: 0 }, [...entries(1, 3, 1), ...entries(4, 8, 2)]);
   },
 
-  "a crash after a truncation does not bring the old entries back": async (fixture) => {
-    const store = await opened(fixture);
+  "a crash after a truncation does not bring the old entries back": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 100, 1) }));
     await fixture.time.run(store.append({ truncateFrom: at(50), entries: entries(50, 50, 2) }));
     const first = await afterCrash(fixture);
@@ -72,8 +67,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, second.store, { index: 0, term: 0 }, [...entries(1, 49, 1), ...entries(50, 60, 2)]);
   },
 
-  "a finished compaction and later appends survive a crash": async (fixture) => {
-    const store = await opened(fixture);
+  "a finished compaction and later appends survive a crash": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 20, 1) }));
     await fixture.time.run(store.compact({ index: at(15), term: inTerm(1) }));
     await fixture.time.run(store.append({ entries: entries(21, 22, 2) }));
@@ -82,8 +76,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 15, term: 1 }, [...entries(16, 20, 1), ...entries(21, 22, 2)]);
   },
 
-  "a compaction that a crash interrupts is atomic": async (fixture) => {
-    const store = await opened(fixture);
+  "a compaction that a crash interrupts is atomic": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 20, 1) }));
     void started(store.compact({ index: at(15), term: inTerm(1) }));
     const { store: again, recovered } = await afterCrash(fixture);
@@ -92,8 +85,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: base, term: base === 0 ? 0 : 1 }, entries(base + 1, 20, 1));
   },
 
-  "a finished reset survives a crash, and the replaced entries do not return": async (fixture) => {
-    const store = await opened(fixture);
+  "a finished reset survives a crash, and the replaced entries do not return": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 40, 1) }));
     const hardState = { term: inTerm(6), vote: "f".repeat(64), commitIndex: at(30) };
     await fixture.time.run(store.reset({ index: at(30), term: inTerm(5) }, hardState));
@@ -103,8 +95,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again, { index: 30, term: 5 }, []);
   },
 
-  "a reset that a crash interrupts is atomic": async (fixture) => {
-    const store = await opened(fixture);
+  "a reset that a crash interrupts is atomic": async (fixture, store) => {
     const before = { term: inTerm(1), vote: "a".repeat(64), commitIndex: at(10) };
     const after = { term: inTerm(9), commitIndex: at(99) };
     await fixture.time.run(store.append({ hardState: before, entries: entries(1, 10, 1) }));
@@ -119,8 +110,7 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a second crash after opening does not damage the log": async (fixture) => {
-    const store = await opened(fixture);
+  "a second crash after opening does not damage the log": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 10, 1) }));
     void started(store.append({ entries: entries(11, 15, 1) }));
     for (let round = 0; round < 3; round += 1) {
@@ -130,10 +120,12 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     }
   },
 
-  "a failed sync rejects with LOG_FAILED, and so does every append until the store is reopened": async (fixture) => {
+  "a failed sync rejects with LOG_FAILED, and so does every append until the store is reopened": async (
+    fixture,
+    store,
+  ) => {
     // Not applicable without fault injection.
     if (fixture.failNextSync === undefined) return;
-    const store = await opened(fixture);
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));
     fixture.failNextSync();
     await rejects(
@@ -147,4 +139,4 @@ export const durabilityCases: Readonly<Record<string, Body>> = {
     const next = recovered.lastIndex + 1;
     await fixture.time.run(again.append({ entries: entries(next, next, 2) }));
   },
-};
+});

@@ -1,9 +1,9 @@
 import type { HardState, LogEntry, LogStore } from "../../seams/log-store.ts";
-import { bytesOf, check, equal } from "../case.ts";
+import { bytesOf, check, equal, withSetUp } from "../case.ts";
 import { at, type Body, entries, entry, expectLog, inTerm, opened, plenty, reopened } from "./kit.ts";
 
-/** Reading and writing entries and the hard state. */
-export const entryCases: Readonly<Record<string, Body>> = {
+/** The first opening of a medium. */
+export const openingCases: Readonly<Record<string, Body>> = {
   "an empty store opens in its initial state": async (fixture) => {
     const recovered = await fixture.time.run(fixture.store().open());
     equal(recovered.hardState.term, 0, "the term");
@@ -24,14 +24,15 @@ export const entryCases: Readonly<Record<string, Body>> = {
     const { recovered } = await reopened(fixture, store);
     equal(recovered.storeId, first.storeId, "the store id");
   },
+};
 
-  "an empty store knows the term before the log and no other": async (fixture) => {
-    const store = await opened(fixture);
+/** Reading and writing entries and the hard state. */
+export const entryCases: Readonly<Record<string, Body>> = withSetUp(opened, {
+  "an empty store knows the term before the log and no other": async (fixture, store) => {
     await expectLog(fixture, store, { index: 0, term: 0 }, []);
   },
 
-  "entries are read back as they were appended: indexes, terms, kinds and bytes": async (fixture) => {
-    const store = await opened(fixture);
+  "entries are read back as they were appended: indexes, terms, kinds and bytes": async (fixture, store) => {
     const written: readonly LogEntry[] = [
       { ...entry(1, 1, new Uint8Array()), kind: "noop" },
       { ...entry(2, 1, bytesOf("a configuration")), kind: "configuration" },
@@ -50,8 +51,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again.store, { index: 0, term: 0 }, written);
   },
 
-  "a read begins at from and ends before to": async (fixture) => {
-    const store = await opened(fixture);
+  "a read begins at from and ends before to": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 10, 1) }));
     const indexes = async (from: number, to: number): Promise<readonly number[]> =>
       (await fixture.time.run(store.read(at(from), at(to), plenty))).map(({ index }) => index);
@@ -60,8 +60,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     equal(await indexes(5, 5), [], "nothing");
   },
 
-  "a read stops before maxBytes would be passed, and gives at least one entry": async (fixture) => {
-    const store = await opened(fixture);
+  "a read stops before maxBytes would be passed, and gives at least one entry": async (fixture, store) => {
     const sized = [1, 2, 3, 4].map((index) => entry(index, 1, new Uint8Array(1000)));
     await fixture.time.run(store.append({ entries: sized }));
     const counts = async (from: LogStore): Promise<readonly number[]> => {
@@ -75,8 +74,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     equal(await counts((await reopened(fixture, store)).store), [1, 1, 2, 4], "the same after opening anew");
   },
 
-  "many entries over several appends, with payloads up to 1 MiB, are all there": async (fixture) => {
-    const store = await opened(fixture);
+  "many entries over several appends, with payloads up to 1 MiB, are all there": async (fixture, store) => {
     const written: LogEntry[] = [];
     for (let index = 1; index <= 300; index += 1) {
       const length = index % 100 === 0 ? 1024 * 1024 : (index * 37) % 2000;
@@ -89,8 +87,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, (await reopened(fixture, store)).store, { index: 0, term: 0 }, written);
   },
 
-  "the last hard state holds, with or without entries beside it": async (fixture) => {
-    const store = await opened(fixture);
+  "the last hard state holds, with or without entries beside it": async (fixture, store) => {
     const states = [
       { term: inTerm(1), vote: "b".repeat(64), commitIndex: at(0) },
       { term: inTerm(2), vote: "c".repeat(64), commitIndex: at(1) },
@@ -111,8 +108,10 @@ export const entryCases: Readonly<Record<string, Body>> = {
     equal(third.recovered.lastIndex, 3, "the last index");
   },
 
-  "truncateFrom drops an entry and all after it, and the batch's own entries take their place": async (fixture) => {
-    const store = await opened(fixture);
+  "truncateFrom drops an entry and all after it, and the batch's own entries take their place": async (
+    fixture,
+    store,
+  ) => {
     await fixture.time.run(store.append({ entries: entries(1, 10, 1) }));
     await fixture.time.run(store.append({ truncateFrom: at(6), entries: entries(6, 7, 3) }));
     const expected = [...entries(1, 5, 1), ...entries(6, 7, 3)];
@@ -122,8 +121,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again.store, { index: 0, term: 0 }, expected);
   },
 
-  "truncateFrom without entries shortens the log, down to nothing": async (fixture) => {
-    const store = await opened(fixture);
+  "truncateFrom without entries shortens the log, down to nothing": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 5, 1) }));
     await fixture.time.run(store.append({ truncateFrom: at(4), entries: [] }));
     await expectLog(fixture, store, { index: 0, term: 0 }, entries(1, 3, 1));
@@ -135,8 +133,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, again.store, { index: 0, term: 0 }, entries(1, 2, 4));
   },
 
-  "truncateFrom behind the last entry cuts nothing": async (fixture) => {
-    const store = await opened(fixture);
+  "truncateFrom behind the last entry cuts nothing": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 3, 1) }));
     await fixture.time.run(store.append({ truncateFrom: at(4), entries: entries(4, 5, 2) }));
     await fixture.time.run(store.append({ truncateFrom: at(9), entries: [] }));
@@ -145,8 +142,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, (await reopened(fixture, store)).store, { index: 0, term: 0 }, expected);
   },
 
-  "a vote outlives truncations and appends that bring none": async (fixture) => {
-    const store = await opened(fixture);
+  "a vote outlives truncations and appends that bring none": async (fixture, store) => {
     const hardState = { term: inTerm(3), vote: "b".repeat(64), commitIndex: at(2) };
     await fixture.time.run(store.append({ hardState, entries: entries(1, 5, 3) }));
     await fixture.time.run(store.append({ truncateFrom: at(3), entries: [] }));
@@ -156,9 +152,8 @@ export const entryCases: Readonly<Record<string, Body>> = {
     equal(recovered.lastIndex, 4, "the last index");
   },
 
-  "the configurations reported on opening match the stored ones": async (fixture) => {
+  "the configurations reported on opening match the stored ones": async (fixture, store) => {
     const configuration = (index: number, term: number): LogEntry => ({ ...entry(index, term), kind: "configuration" });
-    const store = await opened(fixture);
     const first = [configuration(1, 1), entry(2, 1), configuration(3, 1), entry(4, 1), configuration(5, 1)];
     await fixture.time.run(store.append({ entries: first }));
     await fixture.time.run(store.append({ truncateFrom: at(5), entries: [entry(5, 2), configuration(6, 2)] }));
@@ -169,8 +164,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     if (after.configurations !== undefined) equal([...after.configurations], [6], "the configurations behind the base");
   },
 
-  "repeated truncation leaves the last entries written": async (fixture) => {
-    const store = await opened(fixture);
+  "repeated truncation leaves the last entries written": async (fixture, store) => {
     for (let term = 1; term <= 30; term += 1) {
       await fixture.time.run(store.append({ truncateFrom: at(term), entries: entries(term, term + 5, term) }));
     }
@@ -179,8 +173,7 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, (await reopened(fixture, store)).store, { index: 0, term: 0 }, expected);
   },
 
-  "overlapping appends are kept in the order of their calls": async (fixture) => {
-    const store = await opened(fixture);
+  "overlapping appends are kept in the order of their calls": async (fixture, store) => {
     const appends = Array.from({ length: 50 }, (_, index) =>
       store.append({ entries: entries(index * 2 + 1, index * 2 + 2, 1) }),
     );
@@ -189,12 +182,11 @@ export const entryCases: Readonly<Record<string, Body>> = {
     await expectLog(fixture, (await reopened(fixture, store)).store, { index: 0, term: 0 }, entries(1, 100, 1));
   },
 
-  "closing twice and disposing after closing is no error": async (fixture) => {
-    const store = await opened(fixture);
+  "closing twice and disposing after closing is no error": async (fixture, store) => {
     await fixture.time.run(store.append({ entries: entries(1, 1, 1) }));
     await fixture.time.run(store.close());
     await fixture.time.run(store.close());
     await fixture.time.run(Promise.resolve(store[Symbol.asyncDispose]()));
     await expectLog(fixture, await opened(fixture), { index: 0, term: 0 }, entries(1, 1, 1));
   },
-};
+});

@@ -46,26 +46,24 @@ export async function opened(fixture: LogStoreFixture): Promise<LogStore> {
   return store;
 }
 
+interface Reopened {
+  readonly store: LogStore;
+  readonly recovered: RecoveredLog;
+}
+
 /** Closes the store and opens another over the same medium. */
-export async function reopened(
-  fixture: LogStoreFixture,
-  store: LogStore,
-): Promise<{ readonly store: LogStore; readonly recovered: RecoveredLog }> {
+export async function reopened(fixture: LogStoreFixture, store: LogStore): Promise<Reopened> {
   await fixture.time.run(store.close());
   return recoveredStore(fixture);
 }
 
 /** Opens a store after a crash. */
-export async function afterCrash(
-  fixture: LogStoreFixture,
-): Promise<{ readonly store: LogStore; readonly recovered: RecoveredLog }> {
+export async function afterCrash(fixture: LogStoreFixture): Promise<Reopened> {
   await fixture.time.run(fixture.crash());
   return recoveredStore(fixture);
 }
 
-async function recoveredStore(
-  fixture: LogStoreFixture,
-): Promise<{ readonly store: LogStore; readonly recovered: RecoveredLog }> {
+async function recoveredStore(fixture: LogStoreFixture): Promise<Reopened> {
   const store = fixture.store();
   const recovered = await fixture.time.run(store.open());
   equal(recovered.integrity, "ok", "integrity");

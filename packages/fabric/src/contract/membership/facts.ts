@@ -1,13 +1,12 @@
 import type { NodeId } from "../../ids.ts";
-import { check, equal, throws } from "../case.ts";
+import { check, equal, throws, withSetUp } from "../case.ts";
 import { type Body, ChangeReader, nodeAt, seenBy, untilAllAlive } from "./kit.ts";
 
 const stranger = "f".repeat(64) as NodeId;
 
 /** Cases for the dissemination of gossip keys. */
-export const factCases: Readonly<Record<string, Body>> = {
+export const factCases: Readonly<Record<string, Body>> = withSetUp(untilAllAlive, {
   "every node eventually sees all nodes alive, including itself": async (fixture) => {
-    await untilAllAlive(fixture);
     for (const id of fixture.ids) {
       const view = fixture.member(id).view();
       equal(view.self, id, "self");
@@ -16,7 +15,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "members have generations, addresses and times that make sense": async (fixture) => {
-    await untilAllAlive(fixture);
     for (const member of fixture.member(nodeAt(fixture, 0)).view().members.values()) {
       check(Number.isSafeInteger(member.generation) && member.generation > 0, `generation ${member.generation}`);
       check(Number.isSafeInteger(member.incarnation) && member.incarnation >= 0, `incarnation ${member.incarnation}`);
@@ -27,7 +25,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "a view is a snapshot that later changes do not affect": async (fixture) => {
-    await untilAllAlive(fixture);
     const one = fixture.member(nodeAt(fixture, 0));
     const before = one.view();
     const size = before.members.size;
@@ -39,7 +36,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "a node's keys reach all members, and the latest value wins": async (fixture) => {
-    await untilAllAlive(fixture);
     const [speaker, ...others] = fixture.ids as [NodeId, ...NodeId[]];
     const heard = (key: string): readonly (string | undefined)[] =>
       [speaker, ...others].map((id) => seenBy(fixture, id, speaker)?.keys.get(key));
@@ -78,7 +74,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "a stream of changes begins with a snapshot, followed by updates": async (fixture) => {
-    await untilAllAlive(fixture);
     const [observer, subject] = [nodeAt(fixture, 0), nodeAt(fixture, 1)];
     const reader = new ChangeReader(fixture.member(observer), fixture.time);
     await fixture.time.until(() => reader.items.length > 0);
@@ -97,7 +92,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "a consumer that falls behind gets a new snapshot, not a backlog": async (fixture) => {
-    await untilAllAlive(fixture);
     const member = fixture.member(nodeAt(fixture, 0));
     const controller = new AbortController();
     const stream = member.changes({ signal: controller.signal })[Symbol.asyncIterator]();
@@ -122,7 +116,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "raising the incarnation is seen by all members and affects only that node": async (fixture) => {
-    await untilAllAlive(fixture);
     const subject = nodeAt(fixture, 0);
     const before = fixture.ids.map((id) => seenBy(fixture, subject, id)?.incarnation ?? -1);
     fixture.member(subject).raiseIncarnation();
@@ -137,7 +130,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "phi is 0 for an unknown member and small for a recently heard one": async (fixture) => {
-    await untilAllAlive(fixture);
     const member = fixture.member(nodeAt(fixture, 0));
     equal(member.phi(stranger), 0, "the phi of a stranger");
     const phi = member.phi(nodeAt(fixture, 1));
@@ -145,7 +137,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "a healthy node reports itself healthy": async (fixture) => {
-    await untilAllAlive(fixture);
     const { score, lastStallMs, frozen } = fixture.member(nodeAt(fixture, 0)).health();
     check(score >= 0 && score <= 7, `the score is ${score}`);
     check(lastStallMs >= 0, `the last stall is ${lastStallMs} ms`);
@@ -153,7 +144,6 @@ export const factCases: Readonly<Record<string, Body>> = {
   },
 
   "shutting down ends streams and may be done twice": async (fixture) => {
-    await untilAllAlive(fixture);
     const member = fixture.member(nodeAt(fixture, 0));
     const reader = new ChangeReader(member, fixture.time);
     await fixture.time.until(() => reader.items.length > 0);
@@ -162,4 +152,4 @@ export const factCases: Readonly<Record<string, Body>> = {
     await fixture.time.run(member.shutdown());
     await fixture.time.run(Promise.resolve(member[Symbol.asyncDispose]()));
   },
-};
+});

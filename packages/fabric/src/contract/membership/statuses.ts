@@ -1,10 +1,9 @@
-import { check, equal } from "../case.ts";
+import { check, equal, withSetUp } from "../case.ts";
 import { type Body, ChangeReader, nodeAt, othersThan, seenBy, statusOf, untilAllAlive, untilStatus } from "./kit.ts";
 
 /** Cases for failure detection and leaving. */
-export const statusCases: Readonly<Record<string, Body>> = {
+export const statusCases: Readonly<Record<string, Body>> = withSetUp(untilAllAlive, {
   "a killed node is dead on closed evidence everywhere, and no other node is accused": async (fixture) => {
-    await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     const others = othersThan(fixture, victim);
     const readers = others.map((id) => new ChangeReader(fixture.member(id), fixture.time));
@@ -26,7 +25,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a silent node is suspected first and dead on silent evidence later": async (fixture) => {
-    await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     const others = othersThan(fixture, victim);
     const reader = new ChangeReader(fixture.member(nodeAt(fixture, 0)), fixture.time);
@@ -41,7 +39,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "phi grows with silence": async (fixture) => {
-    await untilAllAlive(fixture);
     const [observer, victim] = [nodeAt(fixture, 0), nodeAt(fixture, 4)];
     const before = fixture.member(observer).phi(victim);
     fixture.silence(victim);
@@ -51,7 +48,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a suspect that is heard again is alive, and was never dead": async (fixture) => {
-    await untilAllAlive(fixture);
     const [observer, victim] = [nodeAt(fixture, 0), nodeAt(fixture, 4)];
     const reader = new ChangeReader(fixture.member(observer), fixture.time);
     fixture.silence(victim);
@@ -63,7 +59,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a node declared dead for silence recovers by itself": async (fixture) => {
-    await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     fixture.silence(victim);
     await untilStatus(fixture, othersThan(fixture, victim), victim, "dead");
@@ -73,7 +68,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a restarted node is alive in a newer generation": async (fixture) => {
-    await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     const others = othersThan(fixture, victim);
     const before = seenBy(fixture, nodeAt(fixture, 0), victim)?.generation ?? 0;
@@ -88,7 +82,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a restarted node's keys replace its earlier ones": async (fixture) => {
-    await untilAllAlive(fixture);
     const [observer, victim] = [nodeAt(fixture, 0), nodeAt(fixture, 4)];
     for (let count = 0; count < 20; count += 1) fixture.member(victim).set("life", `first ${count}`);
     await fixture.time.until(() => seenBy(fixture, observer, victim)?.keys.get("life") === "first 19");
@@ -101,7 +94,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a node that leaves is reported as left, never as failed": async (fixture) => {
-    await untilAllAlive(fixture);
     const leaver = nodeAt(fixture, 4);
     const others = othersThan(fixture, leaver);
     const reader = new ChangeReader(fixture.member(nodeAt(fixture, 0)), fixture.time);
@@ -118,7 +110,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a node that has left may come back": async (fixture) => {
-    await untilAllAlive(fixture);
     const leaver = nodeAt(fixture, 4);
     await fixture.time.run(fixture.member(leaver).leave({ timeoutMs: 2000 }));
     await fixture.time.run(fixture.member(leaver).shutdown());
@@ -128,7 +119,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a forgotten member is gone from the view, and stale gossip does not revive it": async (fixture) => {
-    await untilAllAlive(fixture);
     const victim = nodeAt(fixture, 4);
     const [observer, ...others] = othersThan(fixture, victim);
     if (observer === undefined) return;
@@ -148,7 +138,6 @@ export const statusCases: Readonly<Record<string, Body>> = {
   },
 
   "a minority that is cut off loses the other members, and all reconverge after healing": async (fixture) => {
-    await untilAllAlive(fixture);
     const lonely = nodeAt(fixture, 4);
     fixture.silence(lonely);
     await fixture.time.until(() =>
@@ -161,4 +150,4 @@ export const statusCases: Readonly<Record<string, Body>> = {
     fixture.heal();
     await untilAllAlive(fixture);
   },
-};
+});

@@ -1,5 +1,5 @@
 import { bytesOf, equal, rejects, textOf } from "../case.ts";
-import { allFrames, type Body, pod, textOn, untilLogged, untilText, withStream } from "./kit.ts";
+import { allFrames, type Body, pod, textOn, untilLogged, untilText } from "./kit.ts";
 
 const sleeper = "echo ready; exec sleep 3600";
 
@@ -9,14 +9,13 @@ export const callCases: Readonly<Record<string, Body>> = {
     await runtime.prepare(pod);
     await runtime.start(pod.id, { ...fixture.shell("main", sleeper), environment: { COLOUR: "green" } });
     const command = ["sh", "-c", "cat; echo $COLOUR; echo oops >&2; exit 4"];
-    await withStream(runtime.exec(pod.id, "main", { command, stdin: true, tty: false }), async (stream) => {
-      await stream.send({ channel: "stdin", bytes: bytesOf("typed ") });
-      await stream.send({ channel: "stdin", bytes: new Uint8Array() });
-      const frames = await allFrames(fixture, stream.receive());
-      equal(textOn("stdout", frames), "typed green\n", "standard output");
-      equal(textOn("stderr", frames), "oops\n", "error output");
-      equal(JSON.parse(textOf(frames.at(-1)?.bytes ?? new Uint8Array())), { code: 4 }, "last frame");
-    });
+    await using stream = await runtime.exec(pod.id, "main", { command, stdin: true, tty: false });
+    await stream.send({ channel: "stdin", bytes: bytesOf("typed ") });
+    await stream.send({ channel: "stdin", bytes: new Uint8Array() });
+    const frames = await allFrames(fixture, stream.receive());
+    equal(textOn("stdout", frames), "typed green\n", "standard output");
+    equal(textOn("stderr", frames), "oops\n", "error output");
+    equal(JSON.parse(textOf(frames.at(-1)?.bytes ?? new Uint8Array())), { code: 4 }, "last frame");
   },
 
   async "a command that exec started ends when its stream is disposed of"(fixture) {
@@ -24,9 +23,10 @@ export const callCases: Readonly<Record<string, Body>> = {
     await runtime.prepare(pod);
     await runtime.start(pod.id, fixture.shell("main", sleeper));
     const command = ["sleep", "3600.75"];
-    await withStream(runtime.exec(pod.id, "main", { command, stdin: false, tty: false }), () =>
-      time.until(() => fixture.processes("3600.75") > 0),
-    );
+    {
+      await using _stream = await runtime.exec(pod.id, "main", { command, stdin: false, tty: false });
+      await time.until(() => fixture.processes("3600.75") > 0);
+    }
     await time.until(() => fixture.processes("3600.75") === 0);
   },
 
@@ -42,11 +42,10 @@ export const callCases: Readonly<Record<string, Body>> = {
     const script = 'echo ready; while read -r line; do echo "got $line"; done';
     await runtime.start(pod.id, { ...fixture.shell("main", script), stdin: true });
     await untilLogged(fixture, "main", "ready");
-    await withStream(runtime.attach(pod.id, "main", { stdin: true }), async (stream) => {
-      const read = untilText(fixture, stream.receive(), "got it\n");
-      await stream.send({ channel: "stdin", bytes: bytesOf("it\n") });
-      await read;
-    });
+    await using stream = await runtime.attach(pod.id, "main", { stdin: true });
+    const read = untilText(fixture, stream.receive(), "got it\n");
+    await stream.send({ channel: "stdin", bytes: bytesOf("it\n") });
+    await read;
   },
 
   async "a connection to a port of the pod reaches the program"(fixture) {
@@ -56,12 +55,9 @@ export const callCases: Readonly<Record<string, Body>> = {
     const port = String(network.ports[0]?.port);
     await runtime.start(pod.id, { ...fixture.echo("main"), environment: { PORT: port } });
     await untilLogged(fixture, "main", "listening");
-    await time.run(
-      withStream(runtime.forward(pod.id, 80), async (stream) => {
-        await stream.send({ channel: "stdin", bytes: bytesOf("hello") });
-        await untilText(fixture, stream.receive(), "hello");
-      }),
-    );
+    await using stream = await time.run(runtime.forward(pod.id, 80));
+    await time.run(stream.send({ channel: "stdin", bytes: bytesOf("hello") }));
+    await untilText(fixture, stream.receive(), "hello");
   },
 
   async "a port that the pod does not have rejects"(fixture) {

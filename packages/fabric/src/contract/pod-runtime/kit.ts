@@ -1,7 +1,7 @@
-import type { AgentFrame, AgentStream } from "../../seams/agent.ts";
+import type { AgentFrame } from "../../seams/agent.ts";
 import type { PodRuntime, RunPod, RunSpec, RunStatus } from "../../seams/pod-runtime.ts";
 import { concatBytes } from "../../util/bytes.ts";
-import { check, type ContractTime, textOf } from "../case.ts";
+import { check, collect, type ContractTime, textOf } from "../case.ts";
 
 /** A runtime that holds no pods, on a machine with a POSIX shell. */
 export interface PodRuntimeFixture extends AsyncDisposable {
@@ -54,16 +54,11 @@ export function textOn(channel: AgentFrame["channel"], frames: readonly AgentFra
 }
 
 /** All frames, each within bounded time. */
-export async function allFrames(
+export function allFrames(
   fixture: PodRuntimeFixture,
   source: AsyncIterable<AgentFrame>,
 ): Promise<readonly AgentFrame[]> {
-  const frames: AgentFrame[] = [];
-  const read = async (): Promise<void> => {
-    for await (const frame of source) frames.push(frame);
-  };
-  await fixture.time.run(read());
-  return frames;
+  return fixture.time.run(collect(source));
 }
 
 /** Reads frames until their output contains `text`. */
@@ -101,18 +96,5 @@ export async function untilLogged(fixture: PodRuntimeFixture, program: string, t
     await untilText(fixture, fixture.runtime.logs(pod.id, program, { follow: true }, stop.signal), text);
   } finally {
     stop.abort();
-  }
-}
-
-/** Uses a stream and disposes of it. */
-export async function withStream<T>(
-  opened: Promise<AgentStream>,
-  use: (stream: AgentStream) => Promise<T>,
-): Promise<T> {
-  const stream = await opened;
-  try {
-    return await use(stream);
-  } finally {
-    await stream[Symbol.asyncDispose]();
   }
 }

@@ -1,8 +1,6 @@
 import { isFabricError } from "../../errors.ts";
 import { bytesOf, check, equal, rejects, started, textOf } from "../case.ts";
-import { kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
-
-type Body = (fixture: TransportFixture) => Promise<void>;
+import { ask, type Body, echo, kitProtocol, untilAborted } from "./kit.ts";
 
 /** 16 MiB, the largest payload. */
 const maxPayloadBytes = 16 * 1024 * 1024;
@@ -15,8 +13,8 @@ const floodBytes = 256 * 1024;
 export const boundCases: Readonly<Record<string, Body>> = {
   "messages that no queue can hold are refused, not buffered": async ({ left, right, time }) => {
     const protocol = kitProtocol("gossip");
-    right.handle(protocol, { onMessage() {}, onRequest: async (payload) => payload });
-    await time.run(left.request(right.localId, protocol, bytesOf("")));
+    right.handle(protocol, { onMessage() {}, onRequest: echo });
+    await time.run(ask(left, right, protocol));
     const message = new Uint8Array(floodBytes);
     let taken = 0;
     // All in one turn, so that nothing can be sent in between.
@@ -30,7 +28,7 @@ export const boundCases: Readonly<Record<string, Body>> = {
     const { left, right, time } = fixture;
     const protocol = kitProtocol("bulk");
     right.handle(protocol, { onRequest: async (payload) => Uint8Array.of(payload.length & 0xff) });
-    await time.run(left.request(right.localId, protocol, bytesOf("")));
+    await time.run(ask(left, right, protocol));
     const payload = new Uint8Array(4 * floodBytes);
     const outcomes = Promise.allSettled(
       Array.from({ length: 256 }, () => left.request(right.localId, protocol, payload, { timeoutMs: 60_000 })),
@@ -42,11 +40,7 @@ export const boundCases: Readonly<Record<string, Body>> = {
     for (const { reason } of refused) {
       check(isFabricError(reason, "TRANSPORT_BACKPRESSURE"), `expected TRANSPORT_BACKPRESSURE, got ${String(reason)}`);
     }
-    equal(
-      textOf(await time.run(left.request(right.localId, protocol, bytesOf("")))).length,
-      1,
-      "an answer after the flood",
-    );
+    equal((await time.run(ask(left, right, protocol))).length, 1, "an answer after the flood");
   },
 
   "a payload of 16 MiB passes, a larger one is refused in every way of sending": async ({ left, right, time }) => {
@@ -66,13 +60,13 @@ export const boundCases: Readonly<Record<string, Body>> = {
     equal(left.send(right.localId, protocol, tooLarge), false, "send");
     const stream = await time.run(left.open(right.localId, protocol));
     await rejects(time.run(stream.send(tooLarge)), [], "the stream");
-    await time.run(left.request(right.localId, protocol, bytesOf("")));
+    await time.run(ask(left, right, protocol));
     equal(sizes, [maxPayloadBytes, 0], "the sizes that arrived");
   },
 
   "an unread stream does not block another channel": async ({ left, right, time }) => {
     right.handle(kitProtocol("bulk"), { onStream: (_stream, context) => untilAborted(context).then(() => {}) });
-    right.handle(kitProtocol("consensus"), { onRequest: async (payload) => payload });
+    right.handle(kitProtocol("consensus"), { onRequest: echo });
     const stream = await time.run(left.open(right.localId, kitProtocol("bulk")));
     for (let sent = 0; sent < 16; sent += 1) void started(stream.send(new Uint8Array(floodBytes)));
     const answer = left.request(right.localId, kitProtocol("consensus"), bytesOf("through"));

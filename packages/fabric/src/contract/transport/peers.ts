@@ -1,11 +1,7 @@
 import type { NodeId } from "../../ids.ts";
 import type { TransportChannel, TransportEvent } from "../../seams/transport.ts";
-import { bytesOf, check, equal, rejects, started, textOf } from "../case.ts";
-import { kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
-
-type Body = (fixture: TransportFixture) => Promise<void>;
-
-const echo = async (payload: Uint8Array): Promise<Uint8Array> => payload;
+import { bytesOf, check, equal, rejects, started } from "../case.ts";
+import { ask, type Body, echo, kitProtocol, neverAnswer, untilAborted } from "./kit.ts";
 
 const nobody = "0".repeat(64) as NodeId;
 
@@ -22,20 +18,20 @@ export const peerCases: Readonly<Record<string, Body>> = {
     const { left, stranger, time } = fixture;
     const protocol = kitProtocol();
     stranger.handle(protocol, { onRequest: echo });
-    await rejects(time.run(left.request(stranger.localId, protocol, bytesOf(""))), ["TRANSPORT_NO_ADDRESS"], "request");
+    await rejects(time.run(ask(left, stranger, protocol)), ["TRANSPORT_NO_ADDRESS"], "request");
     await rejects(time.run(left.open(stranger.localId, protocol)), ["TRANSPORT_NO_ADDRESS"], "open");
     left.setAddresses(stranger.localId, stranger.listening());
-    equal(textOf(await time.run(left.request(stranger.localId, protocol, bytesOf("there")))), "there", "the answer");
+    equal(await time.run(ask(left, stranger, protocol, "there")), "there", "the answer");
   },
 
   "an empty list of addresses forgets a peer, and its open connections stay": async ({ left, right, time }) => {
     const protocol = kitProtocol("consensus");
     right.handle(protocol, { onRequest: echo });
     right.handle(kitProtocol("gossip"), { onRequest: echo });
-    await time.run(left.request(right.localId, protocol, bytesOf("")));
+    await time.run(ask(left, right, protocol));
     left.setAddresses(right.localId, []);
-    equal(textOf(await time.run(left.request(right.localId, protocol, bytesOf("open")))), "open", "the answer");
-    const elsewhere = left.request(right.localId, kitProtocol("gossip"), bytesOf(""));
+    equal(await time.run(ask(left, right, protocol, "open")), "open", "the answer");
+    const elsewhere = ask(left, right, kitProtocol("gossip"));
     await rejects(time.run(elsewhere), ["TRANSPORT_NO_ADDRESS"], "a channel without a connection");
   },
 
@@ -57,7 +53,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
   "an address without a listener is TRANSPORT_UNREACHABLE": async ({ left, stranger, time }) => {
     left.setAddresses(stranger.localId, stranger.listening());
     await time.run(stranger.shutdown());
-    const request = left.request(stranger.localId, kitProtocol(), bytesOf(""));
+    const request = ask(left, stranger, kitProtocol());
     await rejects(time.run(request), ["TRANSPORT_UNREACHABLE"], "the request");
   },
 
@@ -73,11 +69,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
       onMessage: () => void (heard += 1),
     });
     right.setAdmission((peer) => peer !== left.localId);
-    await rejects(
-      time.run(left.request(right.localId, protocol, bytesOf(""))),
-      ["TRANSPORT_NOT_ADMITTED"],
-      "the request",
-    );
+    await rejects(time.run(ask(left, right, protocol)), ["TRANSPORT_NOT_ADMITTED"], "the request");
     left.send(right.localId, protocol, bytesOf(""));
     await rejects(time.run(left.open(right.localId, protocol)), ["TRANSPORT_NOT_ADMITTED"], "open");
     equal(heard, 0, "how much was heard");
@@ -86,11 +78,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
   "a peer that this side does not admit is not spoken to": async ({ left, right, time }) => {
     right.handle(kitProtocol(), { onRequest: echo });
     left.setAdmission(() => false);
-    await rejects(
-      time.run(left.request(right.localId, kitProtocol(), bytesOf(""))),
-      ["TRANSPORT_NOT_ADMITTED"],
-      "the request",
-    );
+    await rejects(time.run(ask(left, right, kitProtocol())), ["TRANSPORT_NOT_ADMITTED"], "the request");
   },
 
   "admission is asked for each channel": async ({ left, right, time }) => {
@@ -100,8 +88,8 @@ export const peerCases: Readonly<Record<string, Body>> = {
       return channel === "join";
     });
     for (const channel of ["join", "consensus"] as const) right.handle(kitProtocol(channel), { onRequest: echo });
-    equal(textOf(await time.run(left.request(right.localId, kitProtocol("join"), bytesOf("in")))), "in", "on join");
-    const other = left.request(right.localId, kitProtocol("consensus"), bytesOf(""));
+    equal(await time.run(ask(left, right, kitProtocol("join"), "in")), "in", "on join");
+    const other = ask(left, right, kitProtocol("consensus"));
     await rejects(time.run(other), ["TRANSPORT_NOT_ADMITTED"], "on consensus");
     equal([...asked].toSorted(), ["consensus", "join"], "the channels that were asked about");
   },
@@ -110,7 +98,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     const events: TransportEvent[] = [];
     for (const channel of ["gossip", "consensus"] as const) {
       right.handle(kitProtocol(channel), { onRequest: echo });
-      await time.run(left.request(right.localId, kitProtocol(channel), bytesOf("")));
+      await time.run(ask(left, right, kitProtocol(channel)));
     }
     left.onEvent((event) => events.push(event));
     right.setAdmission((_peer, channel) => channel === "gossip");
@@ -120,23 +108,19 @@ export const peerCases: Readonly<Record<string, Body>> = {
       ["disconnected consensus"],
       "what left saw",
     );
-    const refused = left.request(right.localId, kitProtocol("consensus"), bytesOf(""));
+    const refused = ask(left, right, kitProtocol("consensus"));
     await rejects(time.run(refused), ["TRANSPORT_NOT_ADMITTED"], "the next request");
-    equal(textOf(await time.run(left.request(right.localId, kitProtocol("gossip"), bytesOf("on")))), "on", "on gossip");
+    equal(await time.run(ask(left, right, kitProtocol("gossip"), "on")), "on", "on gossip");
     right.setAdmission(() => true);
-    equal(
-      textOf(await time.run(left.request(right.localId, kitProtocol("consensus"), bytesOf("back")))),
-      "back",
-      "let in again",
-    );
+    equal(await time.run(ask(left, right, kitProtocol("consensus"), "back")), "back", "let in again");
   },
 
   "redial reconnects only the channels that were lost": async (fixture) => {
     const { left, right, time } = fixture;
     for (const channel of ["gossip", "consensus", "bulk"] as const)
       right.handle(kitProtocol(channel), { onRequest: echo });
-    await time.run(left.request(right.localId, kitProtocol("gossip"), bytesOf("")));
-    await time.run(left.request(right.localId, kitProtocol("consensus"), bytesOf("")));
+    await time.run(ask(left, right, kitProtocol("gossip")));
+    await time.run(ask(left, right, kitProtocol("consensus")));
     left.redial(right.localId);
     const events: TransportEvent[] = [];
     left.onEvent((event) => events.push(event));
@@ -151,7 +135,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
       ["disconnected gossip", "connected gossip"],
       "what left saw",
     );
-    equal(textOf(await time.run(left.request(right.localId, kitProtocol("gossip"), bytesOf("on")))), "on", "on gossip");
+    equal(await time.run(ask(left, right, kitProtocol("gossip"), "on")), "on", "on gossip");
     equal(left.statistics()[0]?.connected.toSorted(), ["consensus", "gossip"], "the connections then");
   },
 
@@ -162,16 +146,14 @@ export const peerCases: Readonly<Record<string, Body>> = {
     let requests = 0;
     right.handle(gossip, { onRequest: echo });
     right.handle(bulk, { onRequest: async (payload, context) => (++requests === 1 ? untilAborted(context) : payload) });
-    await time.run(left.request(right.localId, gossip, bytesOf("")));
-    const request = started(
-      rejects(left.request(right.localId, bulk, bytesOf("")), ["TRANSPORT_CLOSED"], "the request"),
-    );
+    await time.run(ask(left, right, gossip));
+    const request = started(rejects(ask(left, right, bulk), ["TRANSPORT_CLOSED"], "the request"));
     await time.until(() => requests === 1);
     left.disconnect(fixture.stranger.localId, "bulk");
     left.disconnect(right.localId, "bulk");
     await time.run(request);
     equal(left.statistics()[0]?.connected, ["gossip"], "the remaining connections");
-    equal(textOf(await time.run(left.request(right.localId, bulk, bytesOf("again")))), "again", "the next response");
+    equal(await time.run(ask(left, right, bulk, "again")), "again", "the next response");
   },
 
   "both sides report connections with peer and channel, until the listener unsubscribes": async (fixture) => {
@@ -181,7 +163,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
     right.onEvent((event) => seenRight?.push(event));
     left.onEvent((event) => unwanted?.push(event))();
     right.handle(kitProtocol("gossip"), { onRequest: echo });
-    await time.run(left.request(right.localId, kitProtocol("gossip"), bytesOf("")));
+    await time.run(ask(left, right, kitProtocol("gossip")));
     await time.until(() => seenRight?.length === 1);
     equal(seenLeft, [{ type: "connected", peer: right.localId, channel: "gossip" }], "what left saw");
     equal(seenRight, [{ type: "connected", peer: left.localId, channel: "gossip" }], "what right saw");
@@ -193,19 +175,11 @@ export const peerCases: Readonly<Record<string, Body>> = {
   ) => {
     const { left, right, time } = fixture;
     const protocol = kitProtocol();
-    let asked = false;
-    right.handle(protocol, {
-      onRequest: (_payload, context) => {
-        asked = true;
-        return untilAborted(context);
-      },
-    });
+    const requests = neverAnswer(right, protocol);
     const events: TransportEvent[] = [];
     left.onEvent((event) => events.push(event));
-    const request = started(
-      rejects(left.request(right.localId, protocol, bytesOf("")), ["TRANSPORT_CLOSED"], "the request"),
-    );
-    await time.until(() => asked);
+    const request = started(rejects(ask(left, right, protocol), ["TRANSPORT_CLOSED"], "the request"));
+    await time.until(() => requests() > 0);
     await time.run(right.shutdown());
     await time.run(request);
     await time.until(() => events.length === 2);
@@ -227,7 +201,7 @@ export const peerCases: Readonly<Record<string, Body>> = {
         return new Uint8Array();
       },
     });
-    void started(left.request(right.localId, kitProtocol(), bytesOf("")));
+    void started(ask(left, right, kitProtocol()));
     await time.until(() => asked);
     await time.run(left.shutdown());
     await time.until(() => aborted);
@@ -259,27 +233,19 @@ export const peerCases: Readonly<Record<string, Body>> = {
   ) => {
     const { left, right, time } = fixture;
     right.handle(kitProtocol(), { onRequest: echo });
-    await time.run(left.request(right.localId, kitProtocol(), bytesOf("")));
+    await time.run(ask(left, right, kitProtocol()));
     await time.run(left.shutdown());
     equal(left.listening(), [], "where it listens");
-    await rejects(time.run(left.request(right.localId, kitProtocol(), bytesOf(""))), ["TRANSPORT_CLOSED"], "request");
+    await rejects(time.run(ask(left, right, kitProtocol())), ["TRANSPORT_CLOSED"], "request");
     await rejects(time.run(left.open(right.localId, kitProtocol())), ["TRANSPORT_CLOSED"], "open");
     await time.run(left.shutdown());
     await time.run(Promise.resolve(left[Symbol.asyncDispose]()));
   },
 
   "shutting down rejects pending outbound requests with TRANSPORT_CLOSED": async ({ left, right, time }) => {
-    let asked = false;
-    right.handle(kitProtocol(), {
-      onRequest: (_payload, context) => {
-        asked = true;
-        return untilAborted(context);
-      },
-    });
-    const request = started(
-      rejects(left.request(right.localId, kitProtocol(), bytesOf("")), ["TRANSPORT_CLOSED"], "the request"),
-    );
-    await time.until(() => asked);
+    const requests = neverAnswer(right, kitProtocol());
+    const request = started(rejects(ask(left, right, kitProtocol()), ["TRANSPORT_CLOSED"], "the request"));
+    await time.until(() => requests() > 0);
     await time.run(left.shutdown());
     await time.run(request);
   },

@@ -1,11 +1,7 @@
 import { FabricError } from "../../errors.ts";
 import type { NodeId } from "../../ids.ts";
 import { bytesOf, check, ContractViolation, equal, rejects, started, textOf, throws } from "../case.ts";
-import { kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
-
-type Body = (fixture: TransportFixture) => Promise<void>;
-
-const echo = async (payload: Uint8Array): Promise<Uint8Array> => payload;
+import { ask, type Body, echo, kitProtocol, neverAnswer } from "./kit.ts";
 
 /** Requests and one-way messages. */
 export const requestCases: Readonly<Record<string, Body>> = {
@@ -27,8 +23,8 @@ export const requestCases: Readonly<Record<string, Body>> = {
     const protocol = kitProtocol();
     left.handle(protocol, { onRequest: async () => bytesOf("from left") });
     right.handle(protocol, { onRequest: async () => bytesOf("from right") });
-    equal(textOf(await time.run(left.request(right.localId, protocol, bytesOf("")))), "from right", "right's answer");
-    equal(textOf(await time.run(right.request(left.localId, protocol, bytesOf("")))), "from left", "left's answer");
+    equal(await time.run(ask(left, right, protocol)), "from right", "right's answer");
+    equal(await time.run(ask(right, left, protocol)), "from left", "left's answer");
   },
 
   "requests in flight at once each get their own answer, in whatever order they are answered": async (fixture) => {
@@ -77,11 +73,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
     );
     for (const error of thrown) {
       const withdraw = right.handle(protocol, { onRequest: () => Promise.reject(error) });
-      const got = await rejects(
-        time.run(left.request(right.localId, protocol, bytesOf(""))),
-        [error.code],
-        "the request",
-      );
+      const got = await rejects(time.run(ask(left, right, protocol)), [error.code], "the request");
       check(got.message.includes(error.message), `the message is "${got.message}", expected "${error.message}" in it`);
       equal(got.retryable, error.retryable, `${error.code}.retryable`);
       withdraw();
@@ -96,7 +88,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
         return payload;
       },
     });
-    const bad = left.request(right.localId, protocol, bytesOf(""));
+    const bad = ask(left, right, protocol);
     const good = left.request(right.localId, protocol, bytesOf("good"));
     await rejects(time.run(bad), [], "the request whose handler threw");
     equal(textOf(await time.run(good)), "good", "the other answer");
@@ -107,11 +99,7 @@ export const requestCases: Readonly<Record<string, Body>> = {
     const half = kitProtocol("consensus", "/contract/half/1");
     right.handle(half, { onMessage() {} });
     for (const protocol of [missing, half]) {
-      await rejects(
-        time.run(left.request(right.localId, protocol, bytesOf(""))),
-        ["TRANSPORT_UNSUPPORTED"],
-        `request ${protocol.name}`,
-      );
+      await rejects(time.run(ask(left, right, protocol)), ["TRANSPORT_UNSUPPORTED"], `request ${protocol.name}`);
       await rejects(time.run(left.open(right.localId, protocol)), ["TRANSPORT_UNSUPPORTED"], `open ${protocol.name}`);
     }
   },
@@ -122,53 +110,37 @@ export const requestCases: Readonly<Record<string, Body>> = {
     const withdraw = right.handle(protocol, { onRequest: async () => bytesOf("first") });
     throws(() => right.handle(protocol, { onRequest: echo }), ["TRANSPORT_DUPLICATE_PROTOCOL"], "the second offer");
     withdraw();
-    await rejects(
-      time.run(left.request(right.localId, protocol, bytesOf(""))),
-      ["TRANSPORT_UNSUPPORTED"],
-      "a withdrawn protocol",
-    );
+    await rejects(time.run(ask(left, right, protocol)), ["TRANSPORT_UNSUPPORTED"], "a withdrawn protocol");
     right.handle(protocol, { onRequest: async () => bytesOf("second") });
     withdraw();
-    equal(textOf(await time.run(left.request(right.localId, protocol, bytesOf("")))), "second", "the answer");
+    equal(await time.run(ask(left, right, protocol)), "second", "the answer");
   },
 
   "a request without an answer rejects with TRANSPORT_TIMEOUT at its deadline": async ({ left, right, time }) => {
     const protocol = kitProtocol();
-    let asked = false;
-    right.handle(protocol, {
-      onRequest: (_payload, context) => {
-        asked = true;
-        return untilAborted(context);
-      },
-    });
+    const requests = neverAnswer(right, protocol);
     const request = left.request(right.localId, protocol, bytesOf(""), { timeoutMs: 300 });
     await rejects(time.run(request), ["TRANSPORT_TIMEOUT"], "the request");
-    check(asked, "the handler was never asked");
+    check(requests() > 0, "the handler was never asked");
   },
 
   "a request that is aborted rejects at once with the signal's reason": async ({ left, right, time }) => {
     const protocol = kitProtocol();
-    let asked = 0;
-    right.handle(protocol, {
-      onRequest: (_payload, context) => {
-        asked += 1;
-        return untilAborted(context);
-      },
-    });
+    const requests = neverAnswer(right, protocol);
     const controller = new AbortController();
     const reason = new Error("changed my mind");
     const outcome = left.request(right.localId, protocol, bytesOf(""), { signal: controller.signal }).then(
       () => "an answer",
       (error: unknown) => error,
     );
-    await time.until(() => asked === 1);
+    await time.until(() => requests() === 1);
     controller.abort(reason);
     check((await time.run(outcome)) === reason, "the request under way did not reject with the reason");
     const late = left
       .request(right.localId, protocol, bytesOf(""), { signal: controller.signal })
       .catch((error: unknown) => error);
     check((await time.run(late)) === reason, "a request with an aborted signal did not reject with the reason");
-    equal(asked, 1, "how often the handler was asked");
+    equal(requests(), 1, "how often the handler was asked");
   },
 
   "messages of one peer on one channel arrive in order": async ({ left, right, time }) => {
@@ -218,10 +190,6 @@ export const requestCases: Readonly<Record<string, Body>> = {
     });
     for (const number of [1, 2]) left.send(right.localId, protocol, Uint8Array.of(number));
     await time.until(() => got.length === 2);
-    equal(
-      textOf(await time.run(left.request(right.localId, protocol, bytesOf("still there")))),
-      "still there",
-      "the answer",
-    );
+    equal(await time.run(ask(left, right, protocol, "still there")), "still there", "the answer");
   },
 };

@@ -1,8 +1,6 @@
 import type { Duplex } from "../../seams/transport.ts";
 import { bytesOf, check, collect, equal, rejects, started, textOf } from "../case.ts";
-import { kitProtocol, type TransportFixture } from "./kit.ts";
-
-type Body = (fixture: TransportFixture) => Promise<void>;
+import { ask, type Body, echo, kitProtocol, type TransportFixture } from "./kit.ts";
 
 /** Opens a stream and gives both of its ends. */
 async function openPair(fixture: TransportFixture): Promise<{ readonly ours: Duplex; readonly theirs: Duplex }> {
@@ -102,7 +100,7 @@ export const streamCases: Readonly<Record<string, Body>> = {
   "a sender cannot run ahead of a consumer that does not read, and nothing is lost when it does": async (fixture) => {
     const { left, right, time } = fixture;
     const barrier = kitProtocol("consensus");
-    right.handle(barrier, { onRequest: async (payload) => payload });
+    right.handle(barrier, { onRequest: echo });
     const { ours, theirs } = await openPair(fixture);
     const message = new Uint8Array(256 * 1024);
     const count = 512;
@@ -113,7 +111,7 @@ export const streamCases: Readonly<Record<string, Body>> = {
     };
     const sending = started(send());
     // Round trips on another channel give an unthrottled sender enough time to run ahead.
-    for (let round = 0; round < 50; round += 1) await time.run(left.request(right.localId, barrier, bytesOf("")));
+    for (let round = 0; round < 50; round += 1) await time.run(ask(left, right, barrier));
     await time.until(() => sent > 0);
     check(sent < count, `${sent} messages of 256 KiB were taken while nobody read`);
     const received = await time.run(collect(theirs.receive()));
