@@ -1,25 +1,19 @@
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket, type TlsOptions } from "node:tls";
-import type { Address, Clock, Logger, Metrics, NodeId } from "@revoada/fabric";
+import type { Address, NodeId } from "@revoada/fabric";
 import { formatAddress, parseAddress } from "@revoada/fabric/util";
 import { sourceOf } from "./address.ts";
 import { proofOf } from "./certificate.ts";
-import type { TrafficLoad } from "./core/traffic-load.ts";
+import type { ConnectionHost } from "./connection.ts";
 import { AddressInUseError, ListenFailedError, systemCode } from "./errors.ts";
 import { HandshakeGate } from "./handshake-gate.ts";
 import { Inbound } from "./inbound.ts";
-import type { TransportLimits } from "./limits.ts";
 import type { SocketSet } from "./socket-set.ts";
 import { alpnOfChannel, channelOf, type EndReason, Wire } from "./wire.ts";
 
-export interface ListenerOptions {
+export interface ListenerOptions extends Pick<ConnectionHost, "clock" | "limits" | "logger" | "metrics" | "load"> {
   readonly localId: NodeId;
-  readonly clock: Clock;
-  readonly limits: TransportLimits;
-  readonly logger: Logger;
-  readonly metrics: Metrics;
   readonly sockets: SocketSet;
-  readonly load: TrafficLoad;
 }
 
 /** The metric label for a connection that ended during its greeting. */

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 /** Delay and jitter. */
@@ -32,10 +33,7 @@ export class SlowLink implements Disposable {
       handOn(near, far, wait);
       handOn(far, near, wait);
     });
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen(0, at, resolve);
-    });
+    await once(server.listen(0, at), "listening");
     return link;
   }
 

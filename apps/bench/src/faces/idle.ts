@@ -3,12 +3,12 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { type Daemon, type Fleet, stablePort, until } from "@revoada/node/unstable/fleet";
 import { EtcdCluster } from "../etcd/cluster.ts";
-import { pause } from "../host.ts";
+import { elapsedMs, pause } from "../host.ts";
 import { ApiClient } from "../k8s/api-client.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
-import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
+import { figure, markdownTable, mebibytes, milliseconds, ratio, words } from "../table.ts";
 import type { Member } from "../turns.ts";
 import { compiledMain, Daemons } from "./daemons.ts";
 import { followerOf } from "./recovery.ts";
@@ -42,10 +42,8 @@ async function idleRows(daemons: Daemons, { quick, etcd }: Scope): Promise<Rows>
   ];
 }
 
-async function nodeMs(...args: readonly string[]): Promise<number> {
-  const startMs = performance.now();
-  await promisify(execFile)(process.execPath, args, { timeout: 30_000 });
-  return performance.now() - startMs;
+function nodeMs(...args: readonly string[]): Promise<number> {
+  return elapsedMs(() => promisify(execFile)(process.execPath, args, { timeout: 30_000 }));
 }
 
 /** Kills a daemon, and measures from the start of its next process until its own API answers a read. */
@@ -86,5 +84,5 @@ export async function measure(scope: Scope): Promise<string> {
   await using daemons = new Daemons(directory.path, (at) => ["--face", `kubernetes?listen=127.0.0.1:${ports[at]}`]);
   await daemons.form();
   const rows = [...(await idleRows(daemons, scope)), ...(await startRows(daemons, ports, scope))];
-  return markdownTable([{ heading: "", words: true }, "measured", "baseline", "ratio", "aim"], rows);
+  return markdownTable([words(""), "measured", "baseline", "ratio", "aim"], rows);
 }

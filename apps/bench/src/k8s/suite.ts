@@ -6,7 +6,7 @@ import { elapsedMs, residentBytesOf } from "../host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
-import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
+import { figure, markdownTable, mebibytes, milliseconds, ratio, words } from "../table.ts";
 import { ApiClient } from "./api-client.ts";
 
 const callers = 64;
@@ -97,13 +97,9 @@ export async function measure({ quick, etcd, say }: Scope): Promise<string> {
   const client = await daemon.client();
   const native = client.face;
   const api = stack.use(new ApiClient(await client.kubeconfig()));
-  const memory = (when: string): Row => [
-    `leader's memory, ${when}`,
-    mebibytes(residentBytesOf(daemon.pid ?? 0)),
-    "–",
-    "–",
-    "–",
-  ];
+  const uncompared = (name: string, value: string): Row => [name, value, "–", "–", "–"];
+  const memory = (when: string): Row =>
+    uncompared(`leader's memory, ${when}`, mebibytes(residentBytesOf(daemon.pid ?? 0)));
   const rate = (name: string, ours: number, theirs: number): Row => [
     name,
     figure(ours),
@@ -131,24 +127,15 @@ export async function measure({ quick, etcd, say }: Scope): Promise<string> {
     ),
     ...smallLists,
     ...(await listRows(api, native, large)),
-    [
+    uncompared(
       `${watchedCreates} events to each of ${figure(watchers)} watchers`,
       milliseconds(await fanOutMs(api, native, watchers)),
-      "–",
-      "–",
-      "–",
-    ],
+    ),
     idle,
     memory("at the end"),
   ];
   return markdownTable(
-    [
-      { heading: "", words: true },
-      "Kubernetes API",
-      "native API",
-      "speed against native",
-      `against etcd's ${figure(etcdRate)} writes/s`,
-    ],
+    [words(""), "Kubernetes API", "native API", "speed against native", `against etcd's ${figure(etcdRate)} writes/s`],
     rows,
   );
 }

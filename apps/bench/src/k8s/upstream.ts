@@ -5,7 +5,7 @@ import { Daemons } from "../faces/daemons.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { runCallers } from "../load.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, mebibytes, ratio, ratioOfRounds } from "../table.ts";
+import { figure, markdownTable, mebibytes, ratio, ratioOfRounds, words } from "../table.ts";
 import { type Member, type Program, takeTurns } from "../turns.ts";
 import { ApiClient } from "./api-client.ts";
 import { KubeApiServer, kubernetesVersion } from "./kube-apiserver.ts";
@@ -91,13 +91,6 @@ export async function measure({ quick, etcd, say }: Scope): Promise<string> {
   const memory = servers.map(({ members }) =>
     mebibytes(members.reduce((sum, { residentBytes }) => sum + residentBytes, 0)),
   );
-  const headings = [
-    { heading: "", words: true } as const,
-    "callers",
-    "per second",
-    `${theirs} ${version}`,
-    "ratio",
-    "CPU of all processes",
-  ];
+  const headings = [words(""), "callers", "per second", `${theirs} ${version}`, "ratio", "CPU of all processes"];
   return `${markdownTable(headings, rows)}\n\nMemory of all processes at the end: ${memory.join(", beside ")}. ${figure(totals.failed)} of ${figure(totals.all)} operations failed.`;
 }

@@ -3,7 +3,7 @@ import { Daemons } from "../faces/daemons.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { runCallers } from "../load.ts";
 import type { Scope } from "../scope.ts";
-import { figure, markdownTable, ratio, ratioOfRounds } from "../table.ts";
+import { figure, markdownTable, ratio, ratioOfRounds, words } from "../table.ts";
 import { type Program, takeTurns } from "../turns.ts";
 import { ApiClient } from "./api-client.ts";
 
@@ -14,18 +14,14 @@ const baseline = "patch";
 const namespaces = "/api/v1/namespaces";
 
 function create(api: ApiClient, path: string, name: string, fields: object = {}): Promise<void> {
-  return api.call("POST", path, Buffer.from(JSON.stringify({ metadata: { name }, ...fields })));
+  return api.send("POST", path, { metadata: { name }, ...fields });
 }
 
 function operations(api: ApiClient): Readonly<Record<string, Operation>> {
   const patch =
     (namespace: string): Operation =>
     (caller, serial) =>
-      api.call(
-        "PATCH",
-        `${namespaces}/${namespace}/configmaps/caller-${caller}`,
-        Buffer.from(`{"data":{"serial":"${serial}"}}`),
-      );
+      api.send("PATCH", `${namespaces}/${namespace}/configmaps/caller-${caller}`, { data: { serial: String(serial) } });
   const churn =
     (collection: string, fields?: object): Operation =>
     async (_, serial) => {
@@ -77,11 +73,6 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     ratio(ratios[baseline]),
     ratioOfRounds(cpuRatios?.[baseline]),
   ]);
-  const headings = [
-    { heading: `${callers} callers`, words: true } as const,
-    "per second",
-    "to patches",
-    "CPU, to patches",
-  ];
+  const headings = [words(`${callers} callers`), "per second", "to patches", "CPU, to patches"];
   return `${markdownTable(headings, rows)}\n\n${figure(totals.failed)} of ${figure(totals.all)} operations failed.`;
 }

@@ -1,4 +1,5 @@
 import {
+  type Attestor,
   type ChainRecovery,
   type ChainVerdict,
   type ClusterId,
@@ -282,13 +283,7 @@ function addRecord(verifier: ChainVerifier, record: ChainRecord, height: number)
  * Encodes genesis, blocks, seals and cosignatures as a file, each seal right after its block and each cosignature after its seal. With a base, its
  * hops and checkpoint come first. Throws `CHAIN_INVALID` if the heights have gaps or a seal covers none of the blocks; signatures are not checked.
  */
-export function exportChainFile(parts: {
-  readonly genesis: Uint8Array;
-  readonly base?: { readonly hops: readonly Uint8Array[]; readonly checkpoint: Uint8Array };
-  readonly blocks: readonly Uint8Array[];
-  readonly seals: readonly Uint8Array[];
-  readonly cosignatures?: readonly Uint8Array[];
-}): Uint8Array {
+export function exportChainFile(parts: Parameters<Attestor["exportChain"]>[0]): Uint8Array {
   const { base } = parts;
   const below = base === undefined ? 0 : readCheckpoint(base.checkpoint).head.height;
   const sealOf = new Map<number, Uint8Array>();

@@ -1,4 +1,4 @@
-import type { Configuration, Generation, ReplicaId } from "@revoada/fabric";
+import type { Configuration } from "@revoada/fabric";
 import { firstStep, leaveJoint, replicasOf, sameConfiguration } from "./configuration.ts";
 import { encodeConfiguration } from "./configuration-codec.ts";
 import { Progress } from "./progress.ts";
@@ -40,15 +40,7 @@ function appendConfiguration(core: CoreState, configuration: Configuration): num
 }
 
 /** Starts a configuration change. Changes of voters use joint consensus (dissertation §4.3). */
-export function handleChange(
-  core: CoreState,
-  id: number,
-  change: {
-    readonly voters: readonly ReplicaId[];
-    readonly learners: readonly ReplicaId[];
-    readonly generation: Generation;
-  },
-): void {
+export function handleChange(core: CoreState, id: number, change: Omit<Configuration, "outgoing">): void {
   const current = core.configuration;
   if (!core.isLeader || current === undefined) return core.reject(id, "not-leader");
   if (core.transfer !== undefined) return core.reject(id, "transferring");

@@ -1,4 +1,4 @@
-import type { HardState, LogBase, LogEntry, LogIndex, Random } from "@revoada/fabric";
+import type { LogBase, LogBatch, LogEntry, Random } from "@revoada/fabric";
 import { crcOfUint32 } from "./crc.ts";
 import {
   alignUp,
@@ -23,12 +23,9 @@ import {
 } from "./format.ts";
 
 /** One caller's records, written in field order. */
-export interface WalStep {
+export interface WalStep extends LogBatch {
   readonly reset?: LogBase;
-  readonly truncateFrom?: LogIndex;
-  readonly entries: readonly LogEntry[];
   readonly base?: LogBase;
-  readonly hardState?: HardState;
   readonly suspect?: boolean;
   /** The entries are rewritten so that their old segment can be deleted. */
   readonly moved?: boolean;

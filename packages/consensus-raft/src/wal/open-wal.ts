@@ -1,4 +1,4 @@
-import type { Disk, Logger, Random, StoreId } from "@revoada/fabric";
+import type { Disk, StoreId } from "@revoada/fabric";
 import { LogCorruptError, LogOtherClusterError } from "./errors.ts";
 import { WalImage } from "./log-image.ts";
 import { recover, type Recovery, type WalFault } from "./recovery.ts";
@@ -12,18 +12,7 @@ import {
   type Survey,
 } from "./survey.ts";
 
-export interface OpenRequest {
-  readonly disk: Disk;
-  readonly directory: string;
-  readonly random: Random;
-  /** Names the cluster, or the group of a log of one. */
-  readonly groupId: Uint8Array;
-  readonly shared: boolean;
-  readonly segmentBytes: number;
-  readonly allocateBytes: number;
-  readonly logger: Logger;
-  readonly onFailure: (what: string, cause: unknown) => void;
-}
+export type OpenRequest = Omit<SegmentWriterOptions, "storeId">;
 
 export interface OpenedWal {
   readonly storeId: StoreId;

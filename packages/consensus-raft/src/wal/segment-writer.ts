@@ -23,6 +23,7 @@ export interface SegmentWriterOptions {
   /** By how much a segment is extended with zeros at a time, ahead of need. */
   readonly allocateBytes: number;
   readonly storeId: StoreId;
+  /** Names the cluster, or the group of a log of one. */
   readonly groupId: Uint8Array;
   readonly shared: boolean;
   /** Called once with the first failure that may have left the files in an unknown state. */

@@ -1,33 +1,17 @@
-import {
-  isFabricError,
-  type Clock,
-  type Disk,
-  type Logger,
-  type Metrics,
-  type Random,
-  type StoreId,
-} from "@revoada/fabric";
+import { type Clock, isFabricError, type Metrics, type StoreId } from "@revoada/fabric";
 import type { WalStep } from "./batch-encoder.ts";
 import { CacheBudget } from "./entry-cache.ts";
 import { LogClosedError, LogFailedError } from "./errors.ts";
 import type { LogImage, WalImage } from "./log-image.ts";
-import { openWal, quarantine, removeQuarantined } from "./open-wal.ts";
+import { type OpenRequest, openWal, quarantine, removeQuarantined } from "./open-wal.ts";
 import type { WalFault } from "./recovery.ts";
 import type { Segment } from "./segment.ts";
 import type { GroupSteps, SegmentWriter } from "./segment-writer.ts";
 
 /** WAL options with defaults filled in. */
-export interface EngineOptions {
-  readonly disk: Disk;
-  readonly directory: string;
-  readonly random: Random;
-  readonly groupId: Uint8Array;
-  readonly shared: boolean;
-  readonly segmentBytes: number;
-  readonly allocateBytes: number;
+export interface EngineOptions extends Omit<OpenRequest, "onFailure"> {
   readonly cacheBytes: number;
   readonly flushBytes: number;
-  readonly logger: Logger;
   readonly metrics: Metrics;
   readonly clock?: Clock;
 }

@@ -6,7 +6,7 @@ import type { SignedItem } from "./items.ts";
 import { Judge } from "./judge.ts";
 import { limits } from "./limits.ts";
 import { LocalHealthMonitor } from "./local-health.ts";
-import { OwnRecord } from "./own-record.ts";
+import { OwnRecord, type OwnRecordOptions } from "./own-record.ts";
 import { choosePartners } from "./partners.ts";
 import { differingBuckets, grant, ItemBasket, makeDigest, planExchange } from "./reconcile.ts";
 import { Refusal } from "./refusal.ts";
@@ -14,11 +14,7 @@ import type { Now } from "./store.ts";
 import type { Subject } from "./subject.ts";
 import { CoreContext, type VoiceOptions } from "./context.ts";
 
-export interface GossipCoreOptions extends VoiceOptions {
-  readonly generation: number;
-  readonly addresses: readonly Address[];
-  readonly keys: ReadonlyMap<string, string>;
-}
+export interface GossipCoreOptions extends VoiceOptions, OwnRecordOptions {}
 
 /** The interval, in rounds, for requesting missing heartbeats and sweeping the store. */
 const sweepEveryRounds = 10;

@@ -45,10 +45,7 @@ export function planBatches(setup: Setup, random: SeededRandom): readonly Batch[
 type Outcome = "pending" | "acknowledged" | "refused" | "unknown";
 
 /** One call and its outcome as seen by the client. */
-export interface CallRecord {
-  readonly id: number;
-  readonly key: string;
-  readonly call: Call;
+export interface CallRecord extends RegisterCommand {
   /** Asked the replica's own machine, behind a read barrier. */
   readonly local: boolean;
   readonly invokedAt: number;

@@ -2,13 +2,6 @@ import { InvariantViolation } from "../violation.ts";
 import type { Trace } from "../trace.ts";
 import type { WorkloadTotals } from "./totals.ts";
 
-/** A program that runs somewhere. */
-interface Running {
-  readonly machine: string;
-  readonly pod: string;
-  readonly run: string;
-}
-
 /** Identifies a running program. */
 export interface ProgramFacts {
   readonly machine: string;
@@ -33,7 +26,7 @@ export class Monitor {
   readonly #totals: WorkloadTotals;
   readonly #nowMs: () => number;
   readonly #isFrozen: (machine: string) => boolean;
-  readonly #running = new Map<string, Running>();
+  readonly #running = new Map<string, ProgramFacts>();
   /** Machines that ran each program so far. */
   readonly #homes = new Map<string, string>();
   /** The uids of pods that were stopped at their session's deadline. */
@@ -61,7 +54,7 @@ export class Monitor {
     // It was stopped for a replacement that never came.
     if (this.#expired.delete(uid)) this.#totals.needlessRestarts += 1;
     this.#trace.record(this.#nowMs(), machine, `starts ${pod}`);
-    this.#running.set(`${machine} ${run}`, { machine, pod, run });
+    this.#running.set(`${machine} ${run}`, { machine, pod, uid, run });
     const identity = identityOf(pod);
     const before = this.#homes.get(identity);
     if (before !== undefined && before !== machine) this.#totals.moves += 1;
@@ -96,7 +89,7 @@ export class Monitor {
 
   /** Checks for duplicate singletons. */
   check(): void {
-    const seen = new Map<string, Running>();
+    const seen = new Map<string, ProgramFacts>();
     for (const one of this.#running.values()) {
       if (this.#isFrozen(one.machine)) continue;
       const identity = identityOf(one.pod);

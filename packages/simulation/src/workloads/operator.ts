@@ -19,16 +19,6 @@ import {
 } from "@revoada/workload/objects";
 import type { NodeCatalog } from "./node-catalog.ts";
 
-/** How many pods of each kind are wanted. */
-export interface Wanted {
-  readonly db: number;
-  readonly queue: number;
-  readonly web: number;
-  readonly fixed: number;
-  readonly store: number;
-  readonly patient: number;
-}
-
 const singleton = { [singletonAnnotation]: "true" };
 const preemptorRef = { kind: "Pod", namespace: "default", name: "web-preemptor" };
 const diskLabel = "disk";
@@ -73,7 +63,8 @@ export class Operator {
     this.#isParallel = random.chance(0.5);
   }
 
-  get wanted(): Wanted {
+  /** How many pods of each kind are wanted. */
+  get wanted(): Readonly<Record<"db" | "queue" | "web" | "fixed" | "store" | "patient", number>> {
     return { db: this.#db, queue: 1, web: 2, fixed: 1, store: 1, patient: 1 };
   }
 

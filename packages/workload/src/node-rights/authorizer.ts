@@ -9,11 +9,11 @@ import {
   type NodePolicy,
   NodeRestrictedError,
 } from "@revoada/fabric";
-import { mapAsync } from "@revoada/fabric/util";
+import { keyAfter, mapAsync } from "@revoada/fabric/util";
 import { NodeLeases } from "./leases.ts";
 import { isWithinPods, mayConcern } from "./pod-audience.ts";
 import { NodeReads } from "./reads.ts";
-import { type NodeAuthorizerOptions, successor } from "./scope.ts";
+import type { NodeAuthorizerOptions } from "./scope.ts";
 import { NodeWrites } from "./writes.ts";
 
 /** Nothing on a worker waits for a revision, and at the default rate hundreds of them would get thousands of notifications a second. */
@@ -60,7 +60,7 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
     range: async (request, read) => (rights()?.reads ?? catalog).range(request, read),
     txn: async (transaction, call) => (rights()?.writes ?? catalog).txn(transaction, call),
     watch(request) {
-      const { start, end = successor(start), signal } = request;
+      const { start, end = keyAfter(start), signal } = request;
       const reads = rights()?.reads;
       reads?.partsOf({ start, end });
       const hints = reads && {

@@ -11,11 +11,12 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
+import { keyAfter } from "@revoada/fabric/util";
 import { patienceKey } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionKey, workloadKeys } from "../contract/session.ts";
 import type { Event } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
-import { contains, decodeEntry, describeKey, type KeyRange, type NodeAuthorizerOptions, successor } from "./scope.ts";
+import { contains, decodeEntry, describeKey, type KeyRange, type NodeAuthorizerOptions } from "./scope.ts";
 
 /** The kinds of which every node may read all objects. */
 export const kindsOpenToNodes: readonly ResourceSelector[] = [
@@ -37,7 +38,7 @@ interface Area extends KeyRange {
 
 function areasOf(node: string, { openKinds = [], openKeys = [] }: NodeAuthorizerOptions): readonly Area[] {
   const ofKind = (kind: string, shows: Area["shows"]): Area => ({ ...resourceRange({ group: "", kind }), shows });
-  const own = [sessionKey(node), patienceKey(node), epochKey].map((key) => ({ start: key, end: successor(key) }));
+  const own = [sessionKey(node), patienceKey(node), epochKey].map((key) => ({ start: key, end: keyAfter(key) }));
   const open = [
     ...[...kindsOpenToNodes, ...openKinds].map(resourceRange),
     ...[...own, claimRange].map(({ start, end }) => ({
@@ -80,7 +81,7 @@ export class NodeReads {
   async range(request: RangeRequest, options: ReadOptions = {}): Promise<RangeResult> {
     const { start, end, limit = Infinity, maxBytes } = request;
     const view = end === undefined ? await this.#viewOfKey(start) : (entry: CatalogEntry) => this.#view(entry);
-    const parts = end === undefined ? [{ start, end: successor(start) }] : this.partsOf({ start, end });
+    const parts = end === undefined ? [{ start, end: keyAfter(start) }] : this.partsOf({ start, end });
     const bounds = {
       count: false,
       ...(limit === Infinity ? {} : { limit: Math.max(limit, scanLimit) }),
@@ -95,7 +96,7 @@ export class NodeReads {
     for (;;) {
       const found = page.entries.flatMap((entry) => view(entry) ?? []);
       const last = page.more ? page.entries.at(-1) : undefined;
-      const next = last === undefined ? rest.shift() : { ...part, start: successor(last.key) };
+      const next = last === undefined ? rest.shift() : { ...part, start: keyAfter(last.key) };
       if (found.length > 0 || next === undefined) {
         const entries = found.slice(0, limit).map((one) => (request.keysOnly ? { ...one, value: noValue } : one));
         const changed = parts.length === 1 && changedRevision !== undefined ? { changedRevision } : {};

@@ -34,11 +34,6 @@ export function contains({ start, end }: KeyRange, key: Uint8Array): boolean {
   return Buffer.compare(start, key) <= 0 && Buffer.compare(key, end) < 0;
 }
 
-/** The smallest key above this one. */
-export function successor(key: Uint8Array): Uint8Array {
-  return Uint8Array.from([...key, 0]);
-}
-
 /** A key for messages. */
 export function describeKey(key: Uint8Array): string {
   const ref = findResourceRef(key);

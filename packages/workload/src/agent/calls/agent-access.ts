@@ -35,7 +35,7 @@ export function agentAccess(options: AgentAccessOptions): AgentAccess {
       const stream =
         node === transport.localId
           ? await openLocal(local?.(), call, user)
-          : await openRemote(transport, clock, node, { call, user, signal });
+          : await openRemote(transport, clock, node, call, user, signal);
       return signal === undefined ? stream : endingWith(signal, stream);
     },
   };
@@ -62,11 +62,9 @@ async function openRemote(
   transport: Messenger,
   clock: Clock,
   node: NodeId,
-  {
-    call,
-    user,
-    signal,
-  }: { readonly call: AgentCall; readonly user: FaceUser; readonly signal: AbortSignal | undefined },
+  call: AgentCall,
+  user: FaceUser,
+  signal: AbortSignal | undefined,
 ): Promise<AgentStream> {
   const remote = await connect(transport, node, signal);
   const late = new AgentError(

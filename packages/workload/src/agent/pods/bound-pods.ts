@@ -1,22 +1,18 @@
-import type { CatalogObject, ObjectCatalog, ObjectValue, ResourceRef, Revision } from "@revoada/fabric";
+import type { CatalogObject, ObjectValue, ResourceRef, Revision } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { readObject } from "../../core/engine/indexed.ts";
 import { objectOf, refText, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
-import { retry, type TaskContext } from "../../helpers/retry.ts";
+import { retry } from "../../helpers/retry.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { NodeSession } from "../node-session.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
 import type { PodWorker } from "./pod-worker.ts";
-import type { PodWorkers } from "./pod-workers.ts";
-import type { StaticPods } from "./static-pods.ts";
+import type { StaticPods, StaticPodsOptions } from "./static-pods.ts";
 import type { StatusSource } from "./status-writer.ts";
 
-export interface BoundPodsOptions extends TaskContext {
-  readonly nodeName: string;
-  readonly objects: ObjectCatalog;
-  readonly workers: PodWorkers;
+export interface BoundPodsOptions extends StaticPodsOptions {
   readonly staticPods: StaticPods;
   readonly session: NodeSession | undefined;
 }
