@@ -26,6 +26,7 @@ import {
   silentMetrics,
   type Term,
   type TransactionResult,
+  type WaitOptions,
   type WatchBatch,
 } from "@revoada/fabric";
 import { pacedChunks } from "@revoada/fabric/util";
@@ -112,10 +113,7 @@ export interface CatalogFront extends Catalog, Disposable {
    * Handles a request that another replica sent with `Leadership.ask`. Rejects with `CATALOG_LEASES_UNSUPPORTED`
    * without leases.
    */
-  answerLease(
-    request: Uint8Array,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<Uint8Array>;
+  answerLease(request: Uint8Array, options?: WaitOptions): Promise<Uint8Array>;
 }
 
 /**

@@ -1,13 +1,14 @@
 import {
-  isFabricError,
   type Clock,
+  isFabricError,
+  type Leadership,
   type Lease,
   type LeaseId,
-  type Leadership,
   type Logger,
   type Metrics,
   type StoreReader,
   type Term,
+  type WaitOptions,
 } from "@revoada/fabric";
 import { sleep, waitAtMost } from "@revoada/fabric/util";
 import { readLease, readLeases } from "./core/lease-records.ts";
@@ -87,11 +88,7 @@ export class Lessor {
    * Returns the remaining milliseconds of a lease, optionally renewing it first. Rejects with `RAFT_NOT_LEADER` on
    * other nodes.
    */
-  async count(
-    id: LeaseId,
-    act: "renew" | "look",
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<number> {
+  async count(id: LeaseId, act: "renew" | "look", options: WaitOptions): Promise<number> {
     const { leadership, clock } = this.#options;
     const term = await leadership.confirm(options);
     await this.#within(this.#term === term ? undefined : this.#beginning?.done, options);
@@ -109,10 +106,7 @@ export class Lessor {
   }
 
   /** Waits for `work` or the timeout, whichever comes first. */
-  async #within(
-    work: Promise<void> | undefined,
-    { signal, timeoutMs = defaultWaitMs }: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<void> {
+  async #within(work: Promise<void> | undefined, { signal, timeoutMs = defaultWaitMs }: WaitOptions): Promise<void> {
     if (work === undefined) return;
     await waitAtMost(timeoutMs, work, { clock: this.#options.clock, signal });
     signal?.throwIfAborted();

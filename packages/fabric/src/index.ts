@@ -42,15 +42,15 @@ export type { AgentAccess, AgentCall, AgentFrame, AgentStream, FaceUser, PodName
 export type { ArchivedSegment, ArchiveOrder, ArchiveSink, DutyChain } from "./seams/archive.ts";
 export type {
   ApprovalAttestor, ApprovalStatement, Attestor, Block, BlockAttestor, BlockInput, ChainAttestor, ChainBase, ChainFault,
-  ChainFollower, ChainHead, ChainHop, ChainRecord, ChainRecovery, ChainState, ChainTip, ChainVerdict, Cosignature,
-  ExportVerdict, FollowOptions, Genesis, GenesisInput, JoinToken, OperatorVerdict, Seal, SealAttestor, SealSignature,
-  Signer, TokenAttestor, TokenRecord,
+  ChainFollower, ChainHead, ChainHop, ChainRecord, ChainRecovery, ChainState, ChainStretch, ChainTip, ChainVerdict,
+  Cosignature, ExportVerdict, FollowOptions, Genesis, GenesisInput, JoinToken, OperatorVerdict, Seal, SealAttestor,
+  SealSignature, Signer, TokenAttestor, TokenInput, TokenRecord,
 } from "./seams/attestor.ts";
 export type {
   Catalog, CatalogEntry, CatalogEvent, CatalogOperation, CatalogTransaction, Compare, Consistency, OperationResult,
   PrivateCatalog, RangeRequest, RangeResult, ReadOptions, RestoredEntry, RestoreOptions, TransactionResult, WatchBatch,
 } from "./seams/catalog.ts";
-export type { Clock, Random } from "./seams/clock.ts";
+export type { Clock, Random, WaitOptions } from "./seams/clock.ts";
 export type {
   AnnexRecord, AnnexStateMachine, AppliedEntry, Committed, Configuration, Consensus, ConsensusRole, ConsensusStatus,
   MachinePosition, MachineSnapshot, ProposeOptions, ReplicaId, ReplicaProgress, ResultDetail, StateMachine,

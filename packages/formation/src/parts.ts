@@ -22,6 +22,7 @@ import type {
   StoreId,
   SubMachine,
   Transport,
+  WaitOptions,
 } from "@revoada/fabric";
 import type { Policy } from "@revoada/topology";
 import type { ClusterDeclaration } from "./declaration.ts";
@@ -85,10 +86,7 @@ export interface CatalogParts {
 /** A catalog that a cluster serves. */
 export interface ServedCatalog extends Catalog, Disposable {
   /** On the leader, answers a lease request that another replica sent with `Leadership.ask`. */
-  answerLease(
-    request: Uint8Array,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<Uint8Array>;
+  answerLease(request: Uint8Array, options: WaitOptions): Promise<Uint8Array>;
 }
 
 /** A catalog's deterministic state machine and its front end, which share the store. */
@@ -211,7 +209,4 @@ export interface SharedCatalogParts extends RemoteFaceParts {
 }
 
 /** Proposes a command to the replicated state machine. */
-export type Propose = (
-  command: Uint8Array,
-  options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-) => Promise<Committed<Uint8Array>>;
+export type Propose = (command: Uint8Array, options?: WaitOptions) => Promise<Committed<Uint8Array>>;

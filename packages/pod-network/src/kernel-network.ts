@@ -3,7 +3,7 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { InvalidValueError, type ObjectCatalog } from "@revoada/fabric";
+import { InvalidValueError } from "@revoada/fabric";
 import { cniFileName, removeEmptyLeases, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
@@ -26,7 +26,7 @@ import {
 } from "./links.ts";
 import type { NetworkState } from "./node-port-proxy.ts";
 import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
-import { PortGuard } from "./port-guard.ts";
+import { PortGuard, type PortGuardOptions } from "./port-guard.ts";
 
 /** Written before the first change to the host. Holds the path of the CNI configuration. */
 const receiptName = "installed";
@@ -34,9 +34,7 @@ const receiptName = "installed";
 const servicesPerTurn = 1_000;
 
 /** Options of {@link KernelNetwork}. */
-export interface KernelNetworkOptions {
-  readonly node: { readonly name: string; readonly address: string };
-  readonly objects: Pick<ObjectCatalog, "list" | "write">;
+export interface KernelNetworkOptions extends PortGuardOptions {
   /** Holds the address leases of pods. */
   readonly directory: string;
   /** The pod addresses of the whole cluster, such as `10.244.0.0/16`. */
@@ -44,8 +42,6 @@ export interface KernelNetworkOptions {
   readonly mode: RoutingMode;
   /** Where the container runtime reads its CNI configuration; undefined on a node without one. */
   readonly cniDirectory: string | undefined;
-  /** Aborts requests to the catalog. */
-  readonly signal: AbortSignal;
 }
 
 /** The input of {@link KernelNetwork.sync}. */

@@ -15,6 +15,7 @@ const bootMs = 60_000;
 export interface PortGuardOptions {
   readonly node: { readonly name: string; readonly address: string };
   readonly objects: Pick<ObjectCatalog, "list" | "write">;
+  /** Aborts requests to the catalog. */
   readonly signal: AbortSignal;
 }
 

@@ -20,6 +20,7 @@ import {
   type Transport,
   type TransportChannel,
   type TransportEvent,
+  type WaitOptions,
 } from "@revoada/fabric";
 import { parseAddress, RepeatedLines } from "@revoada/fabric/util";
 import { loadPrivateKey, nodeIdOfKey, selfSigned } from "./certificate.ts";
@@ -133,12 +134,7 @@ class TlsTransport implements Transport {
     return this.#started;
   }
 
-  request(
-    peer: NodeId,
-    protocol: Protocol,
-    payload: Uint8Array,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<Uint8Array> {
+  request(peer: NodeId, protocol: Protocol, payload: Uint8Array, options: WaitOptions = {}): Promise<Uint8Array> {
     const { signal, timeoutMs = defaultRequestTimeoutMs } = options;
     const live = this.#slots.get(peer)?.get(protocol.channel)?.usable;
     try {
@@ -208,10 +204,7 @@ class TlsTransport implements Transport {
     for (const slot of this.#allSlots()) slot.recheckAdmission();
   }
 
-  probe(
-    peer: NodeId,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<ProbeResult> {
+  probe(peer: NodeId, options: WaitOptions = {}): Promise<ProbeResult> {
     const { signal, timeoutMs = this.#limits.dialTimeoutMs } = options;
     try {
       checkTimeout(timeoutMs);

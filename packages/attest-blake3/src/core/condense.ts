@@ -1,4 +1,4 @@
-import type { ChainBase, ChainHop, ClusterId } from "@revoada/fabric";
+import type { ChainBase, ChainHop, ChainStretch, ClusterId } from "@revoada/fabric";
 import { type ChainRecord, encodeChainFile } from "./chain-file.ts";
 import type { CommittedState } from "./chain-state.ts";
 import { ChainVerifier, committedBy } from "./chain-verifier.ts";
@@ -8,13 +8,6 @@ import { hashOf } from "./hash.ts";
 import { encodeHop, openHop } from "./hop.ts";
 import { ChainInvalidError } from "../errors.ts";
 import { anySignature } from "./signed.ts";
-
-/** Consecutive blocks, seals and cosignatures, starting at genesis or a checkpoint. */
-export interface ChainStretch {
-  readonly genesis: Uint8Array;
-  readonly from?: Uint8Array;
-  readonly records: readonly ChainRecord[];
-}
 
 /**
  * Reduces part of a verified chain to hops and a checkpoint; signatures are not checked again. Throws `CHAIN_INVALID`, with `unproven` where no

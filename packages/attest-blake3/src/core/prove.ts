@@ -80,12 +80,11 @@ export function proveNode(file: Uint8Array, clusterId: ClusterId, request: Proof
   }
 }
 
-function prove(
-  file: Uint8Array,
-  clusterId: ClusterId,
-  request: ProofRequest,
-  progress: { height: number },
-): Uint8Array {
+interface Progress {
+  height: number;
+}
+
+function prove(file: Uint8Array, clusterId: ClusterId, request: ProofRequest, progress: Progress): Uint8Array {
   const { node, atMs } = request;
   const reader = openChain(file);
   const first = reader.next(0);
@@ -155,12 +154,7 @@ function shiftFor({ shift }: Survey, last: CommandEnd | undefined, sealedHeight:
   return shift.command.length > maxShownCommand ? undefined : shift;
 }
 
-function survey(
-  reader: ChainReader,
-  verifier: ChainVerifier,
-  request: ProofRequest,
-  progress: { height: number },
-): Survey {
+function survey(reader: ChainReader, verifier: ChainVerifier, request: ProofRequest, progress: Progress): Survey {
   const opened = request.from === undefined ? undefined : openCheckpoint(request.from, anySignature);
   const base = opened?.head.height ?? 0;
   const seen: Survey = {

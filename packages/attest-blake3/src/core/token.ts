@@ -7,6 +7,7 @@ import {
   type JoinToken,
   type NodeId,
   type SignatureVerifier,
+  type TokenInput,
   type TokenRecord,
 } from "@revoada/fabric";
 import { equalBytes } from "@revoada/fabric/util";
@@ -30,19 +31,6 @@ const tokenRandomLength = 48;
 const channelBindingLength = { least: 16, most: 64 };
 
 const addressPattern = /^[\x21-\x7e]+$/;
-
-/** The inputs of a join token. */
-export interface TokenInput {
-  readonly clusterId: ClusterId;
-  readonly addresses: readonly string[];
-  readonly voters: readonly NodeId[];
-  readonly expiresMs: number;
-  readonly uses: number;
-  /** 48 random bytes: 16 for the id, 32 for the seed. */
-  readonly random: Uint8Array;
-  /** Hashes of the recovery blocks that a joining node should trust. */
-  readonly recoveries?: readonly Hash[];
-}
 
 /** Creates a token and the record that the cluster stores. Throws `FABRIC_INVALID_VALUE`, or `TOKEN_INVALID` for parts out of bounds. */
 export function createToken(

@@ -37,26 +37,30 @@ export type InFlight = "own write" | "replication" | "nothing";
 /** How long proposals wait for the previous append to commit. Over a slower network, appends are pipelined. */
 const maxReplicationHoldMs = 5;
 
-/** Dependencies of {@link Proposals}. */
-export interface ProposalDependencies<Result> {
+/** What proposals and reads need to reach the leader. */
+export interface LeaderCallDependencies {
   readonly clock: Clock;
-  readonly limits: RaftLimits;
-  readonly metrics: Metrics;
   readonly electionTimeoutMs: number;
-  /** How long a proposal waits for a leader. */
+  /** How long a call waits for a leader. */
   readonly leaderWaitMs: number;
   dispatch(event: Event): void;
   /** Starts the timer that checks deadlines. */
   watch(): void;
   isLeader(): boolean;
-  /** What new proposals should wait for. */
-  inFlight(): InFlight;
-  /** Bytes that the leader has appended, and not yet committed and synced. */
-  unfinishedBytes(): number;
   /** The leader to forward to, where one is known. */
   leader(): NodeId | undefined;
   notLeader(): Error;
   slowSyncMs(): number | undefined;
+}
+
+/** Dependencies of {@link Proposals}. */
+export interface ProposalDependencies<Result> extends LeaderCallDependencies {
+  readonly limits: RaftLimits;
+  readonly metrics: Metrics;
+  /** What new proposals should wait for. */
+  inFlight(): InFlight;
+  /** Bytes that the leader has appended, and not yet committed and synced. */
+  unfinishedBytes(): number;
   forward(to: NodeId, commands: readonly Uint8Array[], timeoutMs: number): Promise<readonly ForwardedOutcome[]>;
   decodeResult(bytes: Uint8Array): Result;
 }

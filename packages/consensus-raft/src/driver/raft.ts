@@ -8,11 +8,12 @@ import {
   isFabricError,
   type LogIndex,
   type NodeId,
-  type ReplicaId,
   type ProposeOptions,
+  type ReplicaId,
   type StateMachine,
   type StoreId,
   type Term,
+  type WaitOptions,
 } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { checkConfiguration } from "../core/configuration.ts";
@@ -130,7 +131,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     throw new RaftBadCommandError(`the codec returned ${describeValue(payload)}`);
   }
 
-  async readBarrier(options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {}): Promise<LogIndex> {
+  async readBarrier(options: WaitOptions = {}): Promise<LogIndex> {
     checkTimeout(options.timeoutMs);
     return await this.#running().reads.wait(options);
   }
@@ -187,10 +188,7 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     await replica.control.change(target, options.signal);
   }
 
-  async transferLeadership(
-    to: NodeId,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<void> {
+  async transferLeadership(to: NodeId, options: WaitOptions = {}): Promise<void> {
     const replica = this.#running();
     if (!replica.isLeader) throw this.#notLeader(replica);
     const timeoutMs =

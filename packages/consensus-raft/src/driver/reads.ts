@@ -1,7 +1,8 @@
-import { type Clock, isFabricError, type LogIndex, type NodeId } from "@revoada/fabric";
+import { isFabricError, type LogIndex, type NodeId } from "@revoada/fabric";
 import { onAbort, SerialMap } from "@revoada/fabric/util";
-import type { Effect, Event } from "../core/types.ts";
+import type { Effect } from "../core/types.ts";
 import { RaftBackpressureError, RaftNoQuorumError, type RaftStoppedError } from "../errors.ts";
+import type { LeaderCallDependencies } from "./proposals.ts";
 
 interface Reader {
   readonly resolve: (index: LogIndex) => void;
@@ -17,23 +18,13 @@ interface Reader {
 }
 
 /** Dependencies of {@link Reads}. */
-export interface ReadDependencies {
-  readonly clock: Clock;
-  readonly electionTimeoutMs: number;
-  /** How long a read may take while no leader is followed, and while one is, unless its caller says otherwise. */
-  readonly leaderWaitMs: number;
+export interface ReadDependencies extends LeaderCallDependencies {
+  /** How long a read may take while a leader is followed, unless its caller says otherwise. */
   readonly readTimeoutMs: number;
   readonly maxPendingReads: number;
-  dispatch(event: Event): void;
-  /** Starts the timer that checks deadlines. */
-  watch(): void;
-  isLeader(): boolean;
-  leader(): NodeId | undefined;
   /** True if this replica leads or follows a leader; a hint does not count. */
   hasLeader(): boolean;
-  notLeader(): Error;
   appliedIndex(): number;
-  slowSyncMs(): number | undefined;
   /** Checks for clock jumps before a lease is used. */
   checkClocks(): void;
   forwardRead(to: NodeId, timeoutMs: number): Promise<number>;

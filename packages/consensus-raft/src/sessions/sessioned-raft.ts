@@ -6,6 +6,7 @@ import type {
   LogIndex,
   NodeId,
   StateMachine,
+  WaitOptions,
 } from "@revoada/fabric";
 import { RaftOutcomeUnknownError } from "../errors.ts";
 import type { RaftOptions, ResolvedOptions } from "../driver/options.ts";
@@ -68,10 +69,7 @@ export class SessionedRaft<Command, Result> implements SessionedConsensus<Comman
     await this.#log.start(new SessionMachine(machine, this.#options.codec, this.#resolved));
   }
 
-  async propose(
-    command: Command,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<Committed<Result>> {
+  async propose(command: Command, options: WaitOptions = {}): Promise<Committed<Result>> {
     const { index, term, result: answer } = await this.#log.propose({ kind: "plain", command }, options);
     if (answer.kind !== "result") throw new RaftOutcomeUnknownError(`the leader answered "${answer.kind}"`);
     return { index, term, result: answer.result };
@@ -81,7 +79,7 @@ export class SessionedRaft<Command, Result> implements SessionedConsensus<Comman
     return openSession(this.#ground, this.#limits, options);
   }
 
-  readBarrier(options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<LogIndex> {
+  readBarrier(options?: WaitOptions): Promise<LogIndex> {
     return this.#log.readBarrier(options);
   }
 
@@ -100,10 +98,7 @@ export class SessionedRaft<Command, Result> implements SessionedConsensus<Comman
     return this.#log.changeVoters(change, options);
   }
 
-  transferLeadership(
-    to: NodeId,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<void> {
+  transferLeadership(to: NodeId, options?: WaitOptions): Promise<void> {
     return this.#log.transferLeadership(to, options);
   }
 

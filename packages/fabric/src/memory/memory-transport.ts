@@ -1,6 +1,6 @@
 import type { FabricError } from "../errors.ts";
 import { type NodeId, shortId } from "../ids.ts";
-import type { Clock } from "../seams/clock.ts";
+import type { Clock, WaitOptions } from "../seams/clock.ts";
 import type {
   Address,
   AdmissionPolicy,
@@ -113,12 +113,7 @@ export class MemoryTransport implements Transport, Station {
     this.#state = "started";
   }
 
-  request(
-    peer: NodeId,
-    protocol: Protocol,
-    payload: Uint8Array,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<Uint8Array> {
+  request(peer: NodeId, protocol: Protocol, payload: Uint8Array, options: WaitOptions = {}): Promise<Uint8Array> {
     const { timeoutMs = defaultRequestTimeoutMs } = options;
     const settlement = this.#settlement<Uint8Array>(options.signal);
     const refusal = this.#refusal(peer, protocol.channel, payload.length, "a request");
@@ -215,10 +210,7 @@ export class MemoryTransport implements Transport, Station {
     }
   }
 
-  probe(
-    peer: NodeId,
-    options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
-  ): Promise<ProbeResult> {
+  probe(peer: NodeId, options: WaitOptions = {}): Promise<ProbeResult> {
     const settlement = this.#settlement<ProbeResult>(options.signal);
     const addresses = this.#addressesOf(peer);
     if (!this.isListening) settlement.reject(closedError("the transport is not running"));

@@ -1,3 +1,4 @@
+import type { WaitOptions } from "../seams/clock.ts";
 import { compareBytes, keyAfter } from "../util/compare-bytes.ts";
 import { FabricError, InvalidValueError } from "../errors.ts";
 import type { Revision } from "../ids.ts";
@@ -174,10 +175,7 @@ class KeyedObjects implements ObjectCatalog {
     return { next, rest: 0 };
   }
 
-  async write(
-    transaction: ObjectTransaction,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<ObjectTransactionResult> {
+  async write(transaction: ObjectTransaction, options?: WaitOptions): Promise<ObjectTransactionResult> {
     const { expect = [], writes, fence } = transaction;
     const { succeeded, revision } = await this.#catalog.txn(
       {

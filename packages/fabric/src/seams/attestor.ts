@@ -326,6 +326,13 @@ export interface SealAttestor extends Signer {
   openSeal(bytes: Uint8Array, clusterId: ClusterId, voters: ReadonlySet<NodeId>): Seal;
 }
 
+/** Consecutive blocks, seals and cosignatures, starting at genesis or a checkpoint. */
+export interface ChainStretch {
+  readonly genesis: Uint8Array;
+  readonly from?: Uint8Array;
+  readonly records: readonly ChainRecord[];
+}
+
 /** Follows, verifies, condenses and exports whole chains. */
 export interface ChainAttestor extends Signer {
   /** Encodes a chain file: genesis, blocks, seals and cosignatures in order. With a base, its hops and checkpoint replace the blocks below. */
@@ -340,18 +347,9 @@ export interface ChainAttestor extends Signer {
    * Condenses a part of a chain to hops and a checkpoint, from genesis or another checkpoint on. It must end with a sealed end of a command that is
    * no recovery. For verified chains: signatures are not checked again. Throws `CHAIN_INVALID`.
    */
-  condense(stretch: {
-    readonly genesis: Uint8Array;
-    readonly from?: Uint8Array;
-    readonly records: readonly ChainRecord[];
-  }): ChainBase;
+  condense(stretch: ChainStretch): ChainBase;
   /** Encodes a segment of a chain: from genesis or a checkpoint to the checkpoint at its end. */
-  archiveChain(stretch: {
-    readonly genesis: Uint8Array;
-    readonly from?: Uint8Array;
-    readonly records: readonly ChainRecord[];
-    readonly to: Uint8Array;
-  }): Uint8Array;
+  archiveChain(stretch: ChainStretch & { readonly to: Uint8Array }): Uint8Array;
   /** Parses the records of a chain file without verifying them. Throws `CHAIN_INVALID`. */
   readChain(file: Uint8Array): readonly ChainRecord[];
   /** The block that a hop or checkpoint refers to. Checks only the encoding. Throws `CHAIN_INVALID`. */
@@ -363,18 +361,22 @@ export interface ChainAttestor extends Signer {
   follow(genesis: Uint8Array, clusterId: ClusterId, options?: FollowOptions): ChainFollower;
 }
 
+/** The inputs of a join token. */
+export interface TokenInput {
+  readonly clusterId: ClusterId;
+  readonly addresses: readonly string[];
+  readonly voters: readonly NodeId[];
+  readonly expiresMs: number;
+  readonly uses: number;
+  /** 48 random bytes: 16 for the id, 32 for the seed. */
+  readonly random: Uint8Array;
+  /** Hashes of the recovery blocks that a joining node should trust. */
+  readonly recoveries?: readonly Hash[];
+}
+
 /** Join tokens and the proofs of their possession. */
 export interface TokenAttestor {
-  createToken(input: {
-    readonly clusterId: ClusterId;
-    readonly addresses: readonly string[];
-    readonly voters: readonly NodeId[];
-    readonly expiresMs: number;
-    readonly uses: number;
-    /** 48 random bytes: 16 for the id, 32 for the seed. */
-    readonly random: Uint8Array;
-    readonly recoveries?: readonly Hash[];
-  }): { readonly token: JoinToken; readonly record: TokenRecord };
+  createToken(input: TokenInput): { readonly token: JoinToken; readonly record: TokenRecord };
   /** One line of text, `rvd1…`. */
   encodeToken(token: JoinToken): string;
   decodeToken(text: string): JoinToken;

@@ -19,3 +19,9 @@ export interface Random {
   /** `length` random bytes, at most 65,536. */
   bytes(length: number): Uint8Array;
 }
+
+/** What ends the wait for a call early. */
+export interface WaitOptions {
+  readonly signal?: AbortSignal;
+  readonly timeoutMs?: number;
+}

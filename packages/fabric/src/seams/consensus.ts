@@ -1,4 +1,5 @@
 import type { Generation, LogIndex, NodeId, StoreId, Term } from "../ids.ts";
+import type { WaitOptions } from "./clock.ts";
 
 /** A member of the replicated log: the node and the store that it votes from. */
 export interface ReplicaId {
@@ -33,9 +34,7 @@ export type AppliedEntry<Command> =
 export type ResultDetail = "none" | "brief" | "full";
 
 /** Options of a write. */
-export interface ProposeOptions {
-  readonly signal?: AbortSignal;
-  readonly timeoutMs?: number;
+export interface ProposeOptions extends WaitOptions {
   /** Lets the state machine leave out the optional parts of the result, such as the value that a put replaced. */
   readonly brief?: boolean;
 }
@@ -175,7 +174,7 @@ export interface Consensus<Command, Result> extends AsyncDisposable {
   start(machine: StateMachine<Command, Result>): Promise<void>;
   propose(command: Command, options?: ProposeOptions): Promise<Committed<Result>>;
   /** Resolves once the local machine holds all that was committed when this was called (read index). */
-  readBarrier(options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<LogIndex>;
+  readBarrier(options?: WaitOptions): Promise<LogIndex>;
   status(): ConsensusStatus;
   /** A cheaper `status().role`, for callers on the request path. */
   role?(): ConsensusStatus["role"];
@@ -196,9 +195,6 @@ export interface Consensus<Command, Result> extends AsyncDisposable {
   /**
    * Leader only. Transfers leadership to a voter that has caught up; rejects with `RAFT_TRANSFER_FAILED`, and continues to lead, where that fails.
    */
-  transferLeadership(
-    to: NodeId,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<void>;
+  transferLeadership(to: NodeId, options?: WaitOptions): Promise<void>;
   shutdown(): Promise<void>;
 }

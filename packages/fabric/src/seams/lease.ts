@@ -1,5 +1,6 @@
 import { FabricError, InvalidValueError } from "../errors.ts";
 import { type Branded, type LogIndex, parseLogIndex, parseTerm, type Revision, type Term } from "../ids.ts";
+import type { WaitOptions } from "./clock.ts";
 
 /** A lease id: an integer that is never reused within a cluster. */
 export type LeaseId = Branded<number, "LeaseId">;
@@ -58,10 +59,7 @@ export interface LeaseRequest {
 }
 
 /** Options of a lease call. */
-export interface LeaseOptions {
-  readonly signal?: AbortSignal;
-  readonly timeoutMs?: number;
-}
+export interface LeaseOptions extends WaitOptions {}
 
 /**
  * Catalog leases, as in etcd: when a lease ends, its keys are deleted in one revision.

@@ -3,6 +3,7 @@ import type { Revision } from "../ids.ts";
 import type { ResourceRef, ResourceSelector } from "../objects/resource.ts";
 import { formatResourceRef } from "../objects/resource-key.ts";
 import type { ReadOptions } from "./catalog.ts";
+import type { WaitOptions } from "./clock.ts";
 import type { PlainValue } from "./format-adapter.ts";
 import type { Fence, LeaseId } from "./lease.ts";
 
@@ -106,10 +107,7 @@ export interface ObjectCatalog {
   revision(): Revision;
   get(ref: ResourceRef, options?: ReadOptions): Promise<CatalogObject | undefined>;
   list(selector: ResourceSelector, options?: ObjectListOptions): Promise<ObjectPage>;
-  write(
-    transaction: ObjectTransaction,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<ObjectTransactionResult>;
+  write(transaction: ObjectTransaction, options?: WaitOptions): Promise<ObjectTransactionResult>;
   /**
    * Yields the changes from `fromRevision` on, or from the next one on, in order and exactly once. Ends when `signal` aborts. Throws
    * `CATALOG_COMPACTED` where the history is gone, because it was compacted, the catalog was restored, or the consumer was too slow: list again, and

@@ -1,4 +1,5 @@
 import type { NodeId } from "../ids.ts";
+import type { WaitOptions } from "./clock.ts";
 
 /** Kinds of traffic that never queue behind each other: each has a connection of its own. */
 export type TransportChannel = "consensus" | "gossip" | "bulk" | "join";
@@ -89,12 +90,7 @@ export interface PeerStatistics {
 export interface Messenger {
   readonly localId: NodeId;
   /** Sends a request and waits for the answer, at most `timeoutMs` (10,000 by default). At most 16 MiB each way. */
-  request(
-    peer: NodeId,
-    protocol: Protocol,
-    payload: Uint8Array,
-    options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number },
-  ): Promise<Uint8Array>;
+  request(peer: NodeId, protocol: Protocol, payload: Uint8Array, options?: WaitOptions): Promise<Uint8Array>;
   /** Sends without an answer, best effort. False if it was dropped at once; true guarantees nothing. Never throws. */
   send(peer: NodeId, protocol: Protocol, payload: Uint8Array): boolean;
   open(peer: NodeId, protocol: Protocol, options?: { readonly signal?: AbortSignal }): Promise<Duplex>;
@@ -128,7 +124,7 @@ export interface Transport extends Messenger, AsyncDisposable {
   /** Replaces the policy and ends the open connections that it does not allow. */
   setAdmission(policy: AdmissionPolicy): void;
   /** Dials once, outside of the pool, to learn whether the peer listens. */
-  probe(peer: NodeId, options?: { readonly signal?: AbortSignal; readonly timeoutMs?: number }): Promise<ProbeResult>;
+  probe(peer: NodeId, options?: WaitOptions): Promise<ProbeResult>;
   statistics(): readonly PeerStatistics[];
   /** Closes all connections and rejects pending calls with `TRANSPORT_CLOSED`. */
   shutdown(): Promise<void>;

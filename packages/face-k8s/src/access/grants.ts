@@ -1,3 +1,4 @@
+import type { FaceUser } from "@revoada/fabric";
 import { spend } from "@revoada/format";
 import { maxListed } from "../api/status.ts";
 import type { PolicyRule } from "./authorizer.ts";
@@ -76,10 +77,7 @@ function describeRule({ verbs, apiGroups, resources, resourceNames, nonResourceU
 }
 
 /** Kubernetes' message for a privilege escalation. */
-export function describeGrant(
-  user: { readonly name: string; readonly groups: readonly string[] },
-  missing: readonly PolicyRule[],
-): string {
+export function describeGrant(user: FaceUser, missing: readonly PolicyRule[]): string {
   const who = `user ${JSON.stringify(user.name)} (groups=${quoted(user.groups)})`;
   const what = missing.map(describeRule).toSorted().join("\n");
   return `${who} is attempting to grant RBAC permissions not currently held:\n${what}`;

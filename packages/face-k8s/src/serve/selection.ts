@@ -6,6 +6,7 @@ import { badRequest } from "../api/status.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { parseJsonPath, readJsonPath } from "../print/json-path.ts";
+import type { Scope } from "../store/scope-index.ts";
 
 const nameReader: FieldReader = (object) => scalarText(at(object, "metadata", "name"), "");
 const namespaceReader: FieldReader = (object) => scalarText(at(object, "metadata", "namespace"), "");
@@ -23,12 +24,7 @@ export class Selection {
   readonly #hides: ((object: KubeObject) => boolean) | undefined;
 
   /** Throws a 400 for invalid selectors and unsupported fields. */
-  constructor(
-    kind: Kind,
-    path: { readonly namespace: string; readonly name: string },
-    options: ListOptions,
-    hides?: (object: KubeObject) => boolean,
-  ) {
+  constructor(kind: Kind, path: Scope, options: ListOptions, hides?: (object: KubeObject) => boolean) {
     this.#hides = hides;
     this.#labels = parseLabelSelector(options.labelSelector);
     this.#fields = parseFieldSelector(options.fieldSelector, (field) => readerOf(kind, field));

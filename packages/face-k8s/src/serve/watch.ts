@@ -1,12 +1,12 @@
 import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
-import { sleep } from "@revoada/workload/controller";
+import { changedRef, sleep } from "@revoada/workload/controller";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
 import { endOfRevision, parseVersion, positionOf, type ResourceVersion } from "../api/resource-version.ts";
 import { StatusError, statusBody, statusOf } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
-import { type FeedBatch, FeedBehindError, refOfChange } from "../store/feed.ts";
+import { type FeedBatch, FeedBehindError } from "../store/feed.ts";
 import { isCompacted, type Store } from "../store/store.ts";
 import { type Output, watchOutput } from "../stream/output.ts";
 import type { Presentation } from "./presentation.ts";
@@ -126,7 +126,7 @@ export class Watcher {
     position: number | undefined,
   ): readonly ObjectChange[] {
     const distance = (change: ObjectChange): number =>
-      revisionOf(change) - revision || (position === undefined ? 0 : positionOf(refOfChange(change)) - position);
+      revisionOf(change) - revision || (position === undefined ? 0 : positionOf(changedRef(change)) - position);
     const same = changes.filter((change) => distance(change) === 0);
     const isAmbiguous = same.length > 1 && same.filter((change) => this.#event(kind, selection, change)).length > 1;
     return changes.filter((change) => distance(change) >= (isAmbiguous ? 0 : 1));
@@ -191,7 +191,7 @@ export class Watcher {
    * The event for one selection. An object that stops matching is DELETED, with its old content and the new version.
    */
   #event(kind: Kind, selection: Selection, change: ObjectChange): WatchEvent | undefined {
-    if (selection.namespace !== "" && refOfChange(change).namespace !== selection.namespace) return undefined;
+    if (selection.namespace !== "" && changedRef(change).namespace !== selection.namespace) return undefined;
     const events = this.#eventsOf(kind, change);
     const { added, modified } = events;
     const { previous } = change;

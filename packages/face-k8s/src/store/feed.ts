@@ -3,10 +3,10 @@ import {
   FabricError,
   type ObjectCatalog,
   type ObjectChange,
-  type ResourceRef,
   type ResourceSelector,
   type Revision,
 } from "@revoada/fabric";
+import { changedRef } from "@revoada/workload/controller";
 import { positionOf } from "../api/resource-version.ts";
 import { anyObject, type Scope, ScopeIndex } from "./scope-index.ts";
 
@@ -23,15 +23,11 @@ export class FeedBehindError extends FabricError {
   }
 }
 
-export function refOfChange(change: ObjectChange): ResourceRef {
-  return change.type === "put" ? change.object.ref : change.ref;
-}
-
 /** Orders the changes of one revision as their resource versions. */
 function inOrder(changes: readonly ObjectChange[]): readonly ObjectChange[] {
   if (changes.length === 1) return changes;
   return changes
-    .map((change) => ({ change, position: positionOf(refOfChange(change)) }))
+    .map((change) => ({ change, position: positionOf(changedRef(change)) }))
     .sort((one, other) => one.position - other.position)
     .map(({ change }) => change);
 }
@@ -159,7 +155,7 @@ export class KindFeed {
       this.#broadcastDueMs = nowMs + broadcastMs;
       this.#readers.forEach(deliver);
     } else {
-      for (const change of batch.changes) this.#byScope.forEachMatch(refOfChange(change), deliver);
+      for (const change of batch.changes) this.#byScope.forEachMatch(changedRef(change), deliver);
     }
   }
 

@@ -50,6 +50,11 @@ export type Freshness = "newest" | "any" | { readonly notBefore: Revision };
 /** Objects of one kind at one revision, by namespace and name. */
 export type Page = Omit<ObjectPage, "changedRevision">;
 
+interface GetOptions {
+  readonly freshness?: Freshness;
+  readonly signal?: AbortSignal;
+}
+
 /** Where a list starts, and how it is read. */
 export interface PageOptions {
   readonly revision?: Revision;
@@ -173,7 +178,7 @@ export class Store {
     kind: Kind,
     namespace: string,
     name: string,
-    options: { readonly freshness?: Freshness; readonly signal?: AbortSignal } = {},
+    options: GetOptions = {},
   ): Promise<CatalogObject | undefined> {
     const { freshness = "newest", signal } = options;
     if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
@@ -190,12 +195,7 @@ export class Store {
     }
   }
 
-  async get(
-    kind: Kind,
-    namespace: string,
-    name: string,
-    options: { readonly freshness?: Freshness; readonly signal?: AbortSignal } = {},
-  ): Promise<Found | undefined> {
+  async get(kind: Kind, namespace: string, name: string, options: GetOptions = {}): Promise<Found | undefined> {
     const found = await this.stored(kind, namespace, name, options);
     if (found === undefined) return undefined;
     const { group, custom } = kind;

@@ -1,5 +1,5 @@
 // What the controller will say to a manifest, for `revoada apply`.
-import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
+import type { CatalogObject, ResourceReview, ResourceSelector } from "@revoada/fabric";
 import { systemRandom } from "@revoada/fabric/node";
 import { ApiError } from "../errors.ts";
 import { objectName } from "../names.ts";
@@ -47,10 +47,7 @@ async function stateFor(spec: JobSpec, read: ObjectReader): Promise<Transaction>
 const oneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, " ");
 
 /** Why a Job is invalid, or else the warnings of `nomad job run`, and what in the cluster keeps it from running for now. */
-export async function reviewJob(
-  manifest: object,
-  read: ObjectReader,
-): Promise<{ readonly error?: string; readonly warnings: readonly string[] }> {
+export async function reviewJob(manifest: object, read: ObjectReader): Promise<ResourceReview> {
   let spec: JobSpec;
   try {
     spec = specOfManifest(manifest as JobManifest);

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Logger } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
 import { busError, CallError } from "../core/errors.ts";
 import { type BusObject, callMethod, type Methods } from "./objects.ts";
 import { decodeMessage, encodeMessage, type Message, messageLength, messageTypes } from "./wire.ts";
@@ -129,12 +130,7 @@ export class BusConnection {
       reply = { type: messageTypes.reply, ...(await callMethod(await this.#target(call), call, busId)) };
     } catch (error) {
       const errorName = error instanceof CallError ? error.busName : `${busName}.Error.Failed`;
-      reply = {
-        type: messageTypes.error,
-        errorName,
-        signature: "s",
-        body: [error instanceof Error ? error.message : String(error)],
-      };
+      reply = { type: messageTypes.error, errorName, signature: "s", body: [messageOf(error)] };
     }
     const route = { sender, destination: uniqueName };
     if (((call.flags ?? 0) & noReplyExpected) === 0) this.#send({ ...reply, ...route, replySerial: call.serial });

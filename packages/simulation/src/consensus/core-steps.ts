@@ -35,9 +35,7 @@ export interface WatchedEvent {
   readonly seq?: number;
 }
 
-export interface WatchedEffect {
-  readonly type: string;
-  readonly seq?: number;
+export interface WatchedEffect extends WatchedEvent {
   readonly message?: WatchedMessage;
   readonly release?: readonly WatchedMessage[];
   readonly entries?: readonly LogEntry[];

@@ -20,11 +20,8 @@ export interface WorkloadRunOptions {
 export type WorkloadRunResult = Outcome<WorkloadTotals>;
 
 /** Runs one seed: starts workloads, injects faults, heals, checks recovery, then injects short faults. Violations are returned, not thrown. */
-export async function runWorkloadSeed({
-  seed,
-  chaosMs = 60_000,
-  logger,
-}: WorkloadRunOptions): Promise<WorkloadRunResult> {
+export async function runWorkloadSeed(options: WorkloadRunOptions): Promise<WorkloadRunResult> {
+  const { seed, chaosMs = 60_000, logger } = options;
   const totals = noWorkloadTotals();
   const directory = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
   const random = seededRandom(seed);

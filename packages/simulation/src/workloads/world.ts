@@ -224,12 +224,9 @@ export class WorkloadWorld {
   /** Heals all faults and checks that exactly the wanted pods run and stay running. */
   async heal(): Promise<void> {
     this.note("world", "is mended");
-    const members = this.members;
-    this.network.cut(
-      members.map(({ name }) => name),
-      0,
-    );
-    for (const { name } of members) this.network.setSlow(name, false);
+    const names = this.members.map(({ name }) => name);
+    this.network.cut(names, 0);
+    for (const name of names) this.network.setSlow(name, false);
     this.isCalm = true;
     this.#switchOn();
     await this.do(() => this.operator.apply());

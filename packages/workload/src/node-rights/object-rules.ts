@@ -17,7 +17,7 @@ import { gatewayRule, nodeRule } from "./node-rules.ts";
 import { podRule } from "./pod-rules.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 
-type Rule = (change: ObjectChange<never>, context: RuleContext) => Verdict | Promise<Verdict>;
+type Rule<Change = ObjectChange<never>> = (change: Change, context: RuleContext) => Verdict | Promise<Verdict>;
 
 const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["/Pod", podRule],
@@ -28,11 +28,7 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
 ]);
 
 /** The rule for the kind of an object; undefined if nodes write no such objects. */
-export function ruleFor({
-  group = "",
-  kind,
-  namespace,
-}: ResourceRef): ((change: ObjectChange, context: RuleContext) => Verdict | Promise<Verdict>) | undefined {
+export function ruleFor({ group = "", kind, namespace }: ResourceRef): Rule<ObjectChange> | undefined {
   if (namespace !== undefined && kind !== "Pod" && kind !== "Event") return undefined;
   return rules.get(`${group}/${kind}`) as ReturnType<typeof ruleFor>;
 }

@@ -38,16 +38,10 @@ export const peerCases: Readonly<Record<string, Body>> = {
   "an address where another key answers is TRANSPORT_WRONG_PEER, and receives no data": async (fixture) => {
     const { left, right, time } = fixture;
     const protocol = kitProtocol();
-    let heard = 0;
-    right.handle(protocol, {
-      onRequest: async (payload) => {
-        heard += 1;
-        return payload;
-      },
-    });
+    const requests = neverAnswer(right, protocol);
     left.setAddresses(nobody, right.listening());
     await rejects(time.run(left.request(nobody, protocol, bytesOf("secret"))), ["TRANSPORT_WRONG_PEER"], "the request");
-    equal(heard, 0, "how much the other key heard");
+    equal(requests(), 0, "how much the other key heard");
   },
 
   "an address without a listener is TRANSPORT_UNREACHABLE": async ({ left, stranger, time }) => {

@@ -1,6 +1,6 @@
 import type { Duplex } from "../../seams/transport.ts";
 import { bytesOf, check, collect, equal, rejects, started, textOf } from "../case.ts";
-import { ask, type Body, echo, kitProtocol, type TransportFixture } from "./kit.ts";
+import { ask, type Body, echo, kitProtocol, type TransportFixture, untilAborted } from "./kit.ts";
 
 /** Opens a stream and gives both of its ends. */
 async function openPair(fixture: TransportFixture): Promise<{ readonly ours: Duplex; readonly theirs: Duplex }> {
@@ -8,11 +8,9 @@ async function openPair(fixture: TransportFixture): Promise<{ readonly ours: Dup
   const protocol = kitProtocol("bulk");
   let theirs: Duplex | undefined;
   right.handle(protocol, {
-    onStream: (stream, { signal }) => {
+    onStream: (stream, context) => {
       theirs = stream;
-      return new Promise((resolve) => {
-        signal.addEventListener("abort", () => resolve(), { once: true });
-      });
+      return untilAborted(context).then(() => {});
     },
   });
   const ours = await time.run(left.open(right.localId, protocol));

@@ -1,3 +1,4 @@
+import { isRecord } from "@revoada/fabric/util";
 import { parseQuantity } from "../../helpers/quantity.ts";
 
 /** What a shape check found. */
@@ -11,10 +12,6 @@ export interface Findings {
 export type Shape = (value: unknown, path: string, findings: Findings) => void;
 
 type Fields = Readonly<Record<string, Shape>>;
-
-function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
-}
 
 function fault(path: string, value: unknown, expected: string): string {
   const json = JSON.stringify(value, (_, item: unknown) => (typeof item === "bigint" ? Number(item) : item));
@@ -74,7 +71,7 @@ export function atMost(maxLength: number, shape: Shape): Shape {
 
 export function mapOf(item: Shape): Shape {
   return (value, path, findings) => {
-    if (isMap(value)) for (const [key, element] of Object.entries(value)) item(element, `${path}.${key}`, findings);
+    if (isRecord(value)) for (const [key, element] of Object.entries(value)) item(element, `${path}.${key}`, findings);
     else findings.faults.push(fault(path, value, "a map"));
   };
 }
@@ -84,7 +81,7 @@ export function record(required: Fields, optional: Fields = {}, others?: string)
   const shapes = new Map(Object.entries(optional));
   const known = others === undefined ? undefined : new Set([...Object.keys(required), ...others.split(/\s+/)]);
   return (value, path, findings) => {
-    if (!isMap(value)) return void findings.faults.push(fault(path, value, "a map"));
+    if (!isRecord(value)) return void findings.faults.push(fault(path, value, "a map"));
     const prefix = path === "" ? "" : `${path}.`;
     for (const [name, shape] of Object.entries(required)) shape(value[name], prefix + name, findings);
     for (const [name, field] of Object.entries(value)) {
@@ -124,5 +121,5 @@ export function withoutNulls<Value>(value: Value): Value {
 
 function hasNulls(value: unknown): boolean {
   if (Array.isArray(value)) return value.some(hasNulls);
-  return isMap(value) && Object.values(value).some((field) => field === null || hasNulls(field));
+  return isRecord(value) && Object.values(value).some((field) => field === null || hasNulls(field));
 }
