@@ -128,7 +128,6 @@ export function encryptValues(catalog: PrivateCatalog, cipher: ValueCipher): Pri
       throw new InvalidValueError("compare.target", "value", "a revision or version, since the value is encrypted");
     const success = await mapBounded(transaction.then, encrypt);
     const failure = await mapBounded(transaction.else, encrypt);
-    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
     const outcome = await catalog.txn({ ...transaction, then: success, else: failure }, options);
     const results = await mapBounded(outcome.results, async (result) => {
       if (result.type === "get") return decryptEntries(cipher, result);

@@ -18,7 +18,6 @@ export async function compareAndPut(
 ): Promise<boolean> {
   const { succeeded } = await catalog.txn({
     compare: [{ key, target: "modRevision", is: "=", value: revision }],
-    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
     then: [{ type: "put", key, value, ...(lease === undefined ? {} : { lease }) }],
     else: [],
   });

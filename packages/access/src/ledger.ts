@@ -115,7 +115,6 @@ export class Ledger {
 
   async #write(operations: readonly CatalogOperation[]): Promise<void> {
     for (let first = 0; first < operations.length; first += operationsPerWrite)
-      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
       await this.#catalog.txn({ compare: [], then: operations.slice(first, first + operationsPerWrite), else: [] });
   }
 }

@@ -38,7 +38,6 @@ async function certificateOf(keys: ClusterKeys, name: string) {
 /** Leaves credentials as an earlier release issued them: valid, but not recorded. */
 async function forgetIssued({ catalog }: TestCluster) {
   const remove = { type: "delete", key: Buffer.from("issued/"), end: Buffer.from("issued0") } as const;
-  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   await privateCatalog(catalog, accessOwner).txn({ compare: [], then: [remove], else: [] });
 }
 

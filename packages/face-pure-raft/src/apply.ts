@@ -89,11 +89,7 @@ function applyOne(
   const read = parts.catalog.revisionIfDifferent?.(key, value);
   if (read === undefined) return applyResources(parts, [resource], noConditions, signal, 0);
   return parts.catalog
-    .txn(
-      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
-      { compare: [isAt(key, read)], then: [{ type: "put", key, value }], else: noOperations },
-      writeOptions(signal),
-    )
+    .txn({ compare: [isAt(key, read)], then: [{ type: "put", key, value }], else: noOperations }, writeOptions(signal))
     .then(({ succeeded, revision }) =>
       succeeded
         ? [{ ref, revision, outcome: read === 0 ? "created" : "updated" }]
@@ -196,7 +192,6 @@ function transactionOf(plan: readonly Step[], { lease, fence }: Conditions, isEx
     .map(({ resource: { key, value } }): CatalogOperation =>
       lease === undefined ? { type: "put", key, value } : { type: "put", key, value, lease },
     );
-  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   const transaction = { compare, then, else: [] };
   return fence === undefined ? transaction : { ...transaction, fence };
 }

@@ -8,7 +8,6 @@ test("the test catalog keeps every revision and restarts versions after a deleti
   const key = resourceKey({ kind: "Machine", name: "a" });
   catalog.put(key, bytesOf("1"));
   catalog.put(key, bytesOf("2"));
-  // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
   await catalog.txn({ compare: [], then: [{ type: "delete", key }], else: [] });
   catalog.put(key, bytesOf("3"));
   const versions = [];

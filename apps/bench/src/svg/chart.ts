@@ -63,10 +63,10 @@ function documentOf(width: number, height: number, title: string, inside: readon
   return `${element("svg", attributes, [...head, ...inside])}\n`;
 }
 
-function legend(entries: readonly { readonly name: string; readonly kind: number }[], y: number): string[] {
+function legend(kinds: ReadonlyMap<string, number>, y: number): string[] {
   const parts: string[] = [];
   let x = 26;
-  for (const { name, kind } of entries) {
+  for (const [name, kind] of kinds) {
     parts.push(mark(kind, x, y - 4), label(name, { x: x + 11, y }));
     x += 34 + name.length * 7;
   }
@@ -111,17 +111,11 @@ function widthOf(chart: LineChart): number {
   return chart.panels.length === 1 ? aloneWidth : panelWidth;
 }
 
-function drawPanel(
-  panel: Panel,
-  chart: LineChart,
-  at: number,
-  domains: readonly (readonly [number, number])[],
-): string[] {
+function drawPanel(panel: Panel, chart: LineChart, at: number, domains: Record<"x" | "y", Scale["domain"]>): string[] {
   const wide = widthOf(chart);
   const from = left + at * (wide + gap);
-  const [xDomain, yDomain] = domains as [readonly [number, number], readonly [number, number]];
-  const x: Scale = { kind: chart.x.kind, domain: xDomain, range: [from, from + wide] };
-  const y: Scale = { kind: chart.y.kind, domain: yDomain, range: [top + panelHeight, top] };
+  const x: Scale = { kind: chart.x.kind, domain: domains.x, range: [from, from + wide] };
+  const y: Scale = { kind: chart.y.kind, domain: domains.y, range: [top + panelHeight, top] };
   return [
     ...(panel.title === "" ? [] : [label(panel.title, { class: "panel", x: from, y: top - 12 })]),
     ...verticalAxis(y, from, from + wide, at === 0),
@@ -133,24 +127,14 @@ function drawPanel(
 /** Draws lines over one or two logarithmic or linear axes. */
 export function lineChart(chart: LineChart): string {
   const points = chart.panels.flatMap(({ series }) => series.flatMap((each) => each.points));
-  const domains = [
-    domainOf(
-      chart.x,
-      points.map(([x]) => x),
-    ),
-    domainOf(
-      chart.y,
-      points.map(([, y]) => y),
-    ),
-  ];
+  const xs = points.map(([x]) => x);
+  const ys = points.map(([, y]) => y);
+  const domains = { x: domainOf(chart.x, xs), y: domainOf(chart.y, ys) };
   const width = left + chart.panels.length * widthOf(chart) + (chart.panels.length - 1) * gap + 26;
   const names = new Map(chart.panels.flatMap(({ series }) => series.map(({ name, kind }) => [name, kind] as const)));
   const middle = top + panelHeight / 2;
   return documentOf(width, top + panelHeight + bottom, chart.title, [
-    ...legend(
-      [...names].map(([name, kind]) => ({ name, kind })),
-      54,
-    ),
+    ...legend(names, 54),
     label(chart.y.label, {
       class: "soft",
       x: 18,

@@ -185,7 +185,6 @@ class KeyedObjects implements ObjectCatalog {
           is: "=",
           value: one.revision,
         })),
-        // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
         then: writes.map((one) => {
           const key = resourceKey(one.ref);
           if (one.type === "delete") return { type: "delete", key };

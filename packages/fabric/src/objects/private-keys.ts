@@ -51,7 +51,6 @@ export function privateCatalog(catalog: PrivateCatalog, owner: string): PrivateC
         {
           ...transaction,
           compare: transaction.compare.map((one) => ({ ...one, key: outer(one.key) })),
-          // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
           then: transaction.then.map(operation),
           else: transaction.else.map(operation),
         },

@@ -55,7 +55,6 @@ export class VersionFormat {
     const { revision, results } = await keys.txn(
       {
         compare: [{ key: markerKey, target: "version", is: "=", value: 0 }],
-        // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
         then: [{ type: "put", key: markerKey, value: new Uint8Array(0) }],
         else: [{ type: "get", key: markerKey }],
       },

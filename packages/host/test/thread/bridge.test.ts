@@ -20,7 +20,6 @@ const everything = { start: Uint8Array.of(0), end: Uint8Array.of(255) };
 const key = (index: number) => Uint8Array.of(1, index >> 8, index & 255);
 const puts = (count: number, value: Uint8Array = Uint8Array.of(7)) => ({
   compare: [],
-  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   then: Array.from({ length: count }, (_, index) => ({ type: "put" as const, key: key(index), value })),
   else: [],
 });

@@ -26,13 +26,7 @@ const defaultBudget = 2_000_000;
  * One that was definitely refused does not belong into a history.
  */
 export function checkLinearizable(history: readonly Operation[], options: CheckOptions = {}): Verdict {
-  const byKey = new Map<string, Operation[]>();
-  for (const operation of history) {
-    const known = byKey.get(operation.key);
-    if (known === undefined) byKey.set(operation.key, [operation]);
-    else known.push(operation);
-  }
-  for (const [key, operations] of byKey) {
+  for (const [key, operations] of Map.groupBy(history, (operation) => operation.key)) {
     const outcome = new KeySearch(withoutUnseen(operations), options.budget ?? defaultBudget).run();
     if (outcome !== undefined) return { ...outcome, key };
   }

@@ -111,7 +111,6 @@ export class NodeSession implements SingletonGuard {
       if (claim === undefined || parseClaim(claim.value).node !== node.name) return;
       const { succeeded } = await keys.txn({
         compare: [{ key, target: "modRevision", is: "=", value: claim.modRevision }],
-        // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
         then: [{ type: "delete", key }],
         else: [],
       });

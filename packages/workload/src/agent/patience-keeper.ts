@@ -78,7 +78,6 @@ export class PatienceKeeper {
       const { succeeded } = await keys.txn(
         {
           compare: [{ key, target: "modRevision", is: "=", value: entry?.modRevision ?? 0 }],
-          // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
           then: [next.size === 0 ? { type: "delete", key } : { type: "put", key, value: encodePatience(next) }],
           else: [],
         },

@@ -219,7 +219,6 @@ export class SessionLease implements AsyncDisposable {
       compare.push(isAt(patience.key, patience));
       then.push({ type: "put", key: patience.key, value: patience.value });
     }
-    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
     const { succeeded } = await keys.txn({ compare, then, else: [] });
     if (succeeded) return void (this.#written = lease);
     this.#lease = undefined;

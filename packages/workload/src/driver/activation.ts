@@ -1,17 +1,11 @@
-import type {
-  CatalogEntry,
-  CatalogObject,
-  CatalogOperation,
-  Compare,
-  ObjectCatalog,
-  PrivateCatalog,
-} from "@revoada/fabric";
+import type { CatalogEntry, CatalogObject, CatalogOperation, ObjectCatalog, PrivateCatalog } from "@revoada/fabric";
 import { type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
 import { dormant } from "../contract/dormant.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import { readObject } from "../core/engine/indexed.ts";
 import { isRunningKind } from "../core/engine/triggers.ts";
 import type { KubernetesObject } from "../types/meta.ts";
+import { isAt } from "./transaction.ts";
 
 const encoder = new TextEncoder();
 /** The key of the {@link Activation} record. */
@@ -37,8 +31,7 @@ function parse(entry: CatalogEntry | undefined): Activation | undefined {
 /** Compare-and-swap. Returns false on conflict. */
 async function writeActivation(keys: PrivateCatalog, activation: Activation, expected: number): Promise<boolean> {
   const { succeeded } = await keys.txn({
-    compare: [{ key: activationKey, target: "modRevision", is: "=", value: expected }],
-    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+    compare: [isAt(activationKey, expected)],
     then: [{ type: "put", key: activationKey, value: encoder.encode(JSON.stringify(activation)) }],
     else: [],
   });
@@ -71,17 +64,11 @@ function startsSomething({ ref }: CatalogObject, object: KubernetesObject): bool
 
 /** Marks objects as dormant. An object changed concurrently counts as applied again and is skipped. */
 async function mark({ catalog, codec }: ActivationParts, batch: readonly CatalogObject[]): Promise<void> {
-  const compare = batch.map(({ ref, revision }): Compare => ({
-    key: resourceKey(ref),
-    target: "modRevision",
-    is: "=",
-    value: revision,
-  }));
+  const compare = batch.map(({ ref, revision }) => isAt(resourceKey(ref), revision));
   const then = batch.map((source): CatalogOperation => {
     const value = codec.encode(valueOf(dormant(objectOf<KubernetesObject>(source))), source.ref);
     return { type: "put", key: resourceKey(source.ref), value };
   });
-  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   const { succeeded } = await catalog.txn({ compare, then, else: [] });
   if (!succeeded && batch.length > 1) for (const one of batch) await mark({ catalog, codec } as ActivationParts, [one]);
 }

@@ -1,5 +1,4 @@
 import {
-  type Compare,
   type DutyContext,
   isFabricError,
   type ObjectCatalog,
@@ -27,7 +26,7 @@ import { nextTime } from "./next-time.ts";
 import { Mirror } from "./mirror.ts";
 import type { WorkloadDutyOptions } from "./options.ts";
 import { RestoreWait } from "./restore-wait.ts";
-import { ownKey, toTransaction } from "./transaction.ts";
+import { isAt, ownKey, toTransaction } from "./transaction.ts";
 
 /** The most writes in one transaction. Halved after a conflict. */
 const maxWrites = 400;
@@ -294,7 +293,7 @@ export class WorkloadDriver implements AsyncDisposable {
     const { metrics, logger } = this.#context;
     let result: TransactionResult;
     try {
-      const guard: Compare = { key: ownKey(epochKey), target: "modRevision", is: "=", value: this.#epoch.revision };
+      const guard = isAt(ownKey(epochKey), this.#epoch.revision);
       const transaction = toTransaction(staged, this.#options.codec, [guard]);
       result = await this.#context.catalog.txn(transaction, { signal: this.#signal });
     } catch (error) {

@@ -1,6 +1,7 @@
 import type { CatalogEntry, PrivateCatalog, Revision } from "@revoada/fabric";
 import { epochKey, epochNumber } from "../contract/session.ts";
 import { activationKey } from "./activation.ts";
+import { isAt } from "./transaction.ts";
 
 /** The revision of the epoch's key, and whether a backup was restored since it was written. */
 export interface Epoch {
@@ -26,8 +27,7 @@ export async function readEpoch(keys: PrivateCatalog): Promise<Epoch> {
 /** Increments the epoch. Returns undefined on conflict. */
 export async function writeEpoch(keys: PrivateCatalog, before: Epoch): Promise<Revision | undefined> {
   const { succeeded, revision } = await keys.txn({
-    compare: [{ key: epochKey, target: "modRevision", is: "=", value: before.revision }],
-    // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+    compare: [isAt(epochKey, before.revision)],
     then: [{ type: "put", key: epochKey, value: new TextEncoder().encode(String(before.number + 1)) }],
     else: [],
   });
@@ -46,8 +46,7 @@ export async function adoptRestoredKeys(
 ): Promise<void> {
   const change = async (entry: CatalogEntry, isKept: boolean): Promise<unknown> =>
     keys.txn({
-      compare: [{ key: entry.key, target: "modRevision", is: "=", value: entry.modRevision }],
-      // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
+      compare: [isAt(entry.key, entry.modRevision)],
       then: [isKept ? { type: "put", key: entry.key, value: entry.value } : { type: "delete", key: entry.key }],
       else: [],
     });

@@ -39,14 +39,10 @@ export class Inbox {
   constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
     this.#signal = signal;
-    signal.addEventListener(
-      "abort",
-      () => {
-        this.wake();
-        this.#resume();
-      },
-      { once: true },
-    );
+    signal.addEventListener("abort", () => {
+      this.wake();
+      this.#resume();
+    });
   }
 
   /** Follows both key spaces from these revisions on, until the signal aborts. */

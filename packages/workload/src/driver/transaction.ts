@@ -10,7 +10,8 @@ export function ownKey(key: Uint8Array): Uint8Array {
   return privateKey(workloadKeys, key);
 }
 
-function isAt(key: Uint8Array, revision: number): Compare {
+/** The condition that a key was last changed at this revision. */
+export function isAt(key: Uint8Array, revision: number): Compare {
   return { key, target: "modRevision", is: "=", value: revision };
 }
 
@@ -36,6 +37,5 @@ export function toTransaction(staged: Staged, codec: ObjectCodec, guards: readon
   if (staged.sessions.size > 0) compare.push(...guards);
   for (const [node, revision] of staged.sessions) compare.push(isAt(ownKey(sessionKey(node)), revision));
   for (const [node, revision] of staged.patience) compare.push(isAt(ownKey(patienceKey(node)), revision));
-  // oxlint-disable-next-line unicorn/no-thenable -- etcd's name for the success branch
   return { compare, then, else: [] };
 }

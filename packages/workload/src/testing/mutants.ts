@@ -54,7 +54,6 @@ export async function* damageInTurn(victims: readonly CatalogObject[], options: 
       await objects.write({ writes: [{ type: "put", ref, value: mutant.value() }] });
       yield `${ref.kind} with ${mutant.change}`;
     }
-    // oxlint-disable-next-line unicorn/no-thenable -- the seam's word, as etcd's
     await catalog.txn({
       compare: [],
       then: [{ type: "put", key: resourceKey(ref), value: Uint8Array.of(0xff) }],
