@@ -3,16 +3,21 @@ import { seededRandom } from "@revoada/fabric/memory";
 import { nodeDisk } from "@revoada/fabric/node";
 import { percentile } from "../statistics.ts";
 import { Clients } from "./clients.ts";
-import type { DiskOptions } from "./disk.ts";
 import { Group } from "./group.ts";
 import { judge } from "./judge.ts";
 import type { Dump, ReplicaSettings } from "./worker.ts";
 
-export interface KillOptions extends Omit<DiskOptions, "electionTimeoutMs"> {
+export interface KillOptions {
+  /** Must exist. The caller cleans it up. */
+  readonly directory: string;
   /** Times that the leader is killed, and times that all three are killed at once. */
   readonly kills: number;
   readonly all: number;
+  readonly clients: number;
+  readonly seed: number;
   readonly settings?: Partial<ReplicaSettings>;
+  readonly signal: AbortSignal;
+  readonly report: (line: string) => void;
 }
 
 export interface KillFigures {
