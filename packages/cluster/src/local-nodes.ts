@@ -13,7 +13,8 @@ import { declaredFace } from "./builtin-faces.ts";
 import { createNode, type CreateNodeOptions, type Node } from "./create-node.ts";
 
 const chosenOptions = ["directory", "declaration", "join", "expect"] as const;
-type LocalNodeOptions = Omit<CreateNodeOptions, (typeof chosenOptions)[number]>;
+/** The options of `createNode` that a cluster in this process leaves to its user. */
+export type LocalNodeOptions = Omit<CreateNodeOptions, (typeof chosenOptions)[number]>;
 
 /** The nodes of a cluster in this process. */
 export interface LocalOptions {

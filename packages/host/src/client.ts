@@ -14,7 +14,7 @@ export { toPlain } from "./control/plain.ts";
 export type { PodOrder } from "./control/pod-control.ts";
 export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "./control/switch-control.ts";
 export type { NodeFile } from "./data-directory/node-file.ts";
-export { dataPaths, findSocket, resetMark } from "./data-directory/paths.ts";
+export { dataPaths, findSocket, resetMark, type DataPaths } from "./data-directory/paths.ts";
 export { defaultListen, defaultPort, defaultStateCheckSeconds } from "./defaults.ts";
 export {
   CliFileError,
@@ -28,6 +28,9 @@ export {
   OtherStoreError,
   PackageMissingError,
 } from "./errors.ts";
+export type { FaceReport } from "./faces/face-host.ts";
 export { readBounded } from "./files.ts";
 export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } from "./monitoring/status.ts";
+export type { RuntimeReport } from "./service.ts";
+export type { RestartReport } from "./thread/task-runner.ts";
 export { version } from "./version.ts";
