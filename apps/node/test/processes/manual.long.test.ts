@@ -114,6 +114,17 @@ const settings: Record<string, Setting> = {
       "revoada kubeconfig --data-dir ./node >kubeconfig; eventually kubectl --kubeconfig kubeconfig get namespace default",
     output: /default +Active/,
   },
+  "library.md": {
+    edit: (example) => `import { execFile } from "node:child_process";
+      import { writeFileSync } from "node:fs";
+      import { promisify } from "node:util";
+      const body = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: written } }";
+      ${example}
+      writeFileSync("kubeconfig", kubeconfig);
+      console.log(await promisify(execFile)("kubectl", ["--kubeconfig", "kubeconfig", "get", "configmaps"]));`,
+    after: "node example.ts",
+    output: /written/,
+  },
   "nomad.md": { files: { "web.nomad.hcl": job }, output: /^hello$/m },
   "operations.md": { after: "revoada status --data-dir /var/lib/revoada || true", output: /forming/ },
   "plugins.md": {
@@ -168,7 +179,8 @@ test.skipIf(whyNoContainers() !== undefined).concurrent.for(examples)(
       writeFileSync(join(folder, name), content);
     mkdirSync(join(folder, "node_modules/@revoada"), { recursive: true });
     symlinkSync(app, join(folder, "node_modules/@revoada/node"));
-    symlinkSync(join(app, "node_modules/@revoada/fabric"), join(folder, "node_modules/@revoada/fabric"));
+    for (const name of ["fabric", "cluster"])
+      symlinkSync(join(app, "node_modules/@revoada", name), join(folder, "node_modules/@revoada", name));
     await machine.powerOn();
     // The nodes end with their machines, and would leave their cgroups behind.
     const prelude = "cd; export PATH=$PWD/bin:$PATH CHECKPOINT_DISABLE=1; umount --recursive --lazy /sys/fs/cgroup";
