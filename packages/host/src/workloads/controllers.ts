@@ -11,6 +11,8 @@ import type { TaskRunner } from "../thread/task-runner.ts";
 import { runTask, type TaskServices } from "../thread/task.ts";
 
 const retryMs = 500;
+/** A node becomes a learner during a failover, when it may have pods to start. */
+const learnerDelayMs = 5_000;
 
 /** Without any of these, the built-in controllers only look after Nodes and garbage, which is not worth a thread. */
 const workloadTriggers: readonly ResourceSelector[] = [
@@ -65,20 +67,24 @@ async function runUntilWorkloadsExist(services: TaskServices): Promise<void> {
   }
 }
 
-/** Loads the controllers once this node is a master of a cluster with workloads, so that a takeover does not wait for a new thread. */
+/** Loads the controllers once this node is a master or learner of a cluster with workloads, so that a takeover does not wait for a new thread. */
 export async function standBy(context: ServiceContext): Promise<void> {
   const { node, nodes, tasks, signal } = context;
-  const isMaster = Promise.withResolvers<void>();
+  const mayTakeOver = Promise.withResolvers<void>();
   const check = (): void => {
-    if (nodes.formation().nodes.get(node.id)?.role === "master") isMaster.resolve();
+    const { role, replica, limitedTo } = nodes.formation().nodes.get(node.id) ?? {};
+    // A learner is promoted at the moment when a master's pods and duties move.
+    if (role === "master" || (replica === "learner" && limitedTo === undefined)) mayTakeOver.resolve();
   };
   const unsubscribe = nodes.onChange(check);
-  onAbort(signal, isMaster.resolve);
+  onAbort(signal, mayTakeOver.resolve);
   check();
-  await isMaster.promise.finally(unsubscribe);
+  await mayTakeOver.promise.finally(unsubscribe);
   // It fails only without a quorum, which others report.
   await retry("failed to look for workloads", { ...context, logger: silentLogger }, async () => {
     await untilExists(workloadTriggers, context);
+    if (nodes.formation().nodes.get(node.id)?.role !== "master") await sleep(learnerDelayMs, context);
+    signal.throwIfAborted();
     tasks.preloadWorkloads();
   });
 }

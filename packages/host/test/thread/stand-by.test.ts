@@ -1,0 +1,24 @@
+import { virtualClock } from "@revoada/fabric/memory";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { expect, test, vi } from "vitest";
+import { standBy } from "../../src/workloads/controllers.ts";
+import { testServices } from "./services.ts";
+
+test.for([
+  ["a master loads the controllers at once", { role: "master", replica: "voter" }, [1, 1]],
+  ["a learner loads them after a pause", { role: "worker", replica: "learner" }, [0, 1]],
+  ["a node without a replica does not load them", { role: "worker", replica: "none" }, [0, 0]],
+  ["a learner with a role limit does not load them", { replica: "learner", limitedTo: "observer" }, [0, 0]],
+] as const)("in a cluster with a pod, %s", async ([, record, expected]) => {
+  const [clock, preloadWorkloads] = [virtualClock(), vi.fn<() => void>()];
+  const services = testServices({ clock });
+  const objects = objectCatalog(services.catalog, storedObjectCodec(defaultFormats()));
+  await objects.write({ writes: [{ type: "put", ref: { kind: "Pod", name: "web" }, value: {} }] });
+  const nodes = { formation: () => ({ nodes: new Map([[services.node.id, record]]) }), onChange: () => () => {} };
+  void standBy({ ...services, nodes, tasks: { preloadWorkloads } } as never);
+  await clock.advanceAsync(1_000);
+  const early = preloadWorkloads.mock.calls.length;
+  await clock.advanceAsync(10_000);
+  expect([early, preloadWorkloads.mock.calls.length]).toEqual(expected);
+});
