@@ -134,11 +134,15 @@ export class Machine {
     const codec = jsonObjectCodec();
     const supervisor = this.#supervisor as SupervisorProcess;
     network.setUp(this.name, true);
+    const objects = objectCatalog(catalog, codec);
     const agent = nodeAgent({
       node: { id: this.id, name: this.name, address: "127.0.0.1" },
-      objects: objectCatalog(catalog, codec),
+      objects,
       runtimes: [new LocalRuntime(clock, supervisor)],
       directory,
+      // An existing directory: creating one takes real time, which would change the trace.
+      claimDirectory: async (namespace, name) =>
+        (await objects.get({ kind: "PersistentVolumeClaim", namespace, name })) && directory,
       session: { keys: privateCatalog(catalog, workloadKeys), leases: { ...noLeases, ...catalog.leases } },
       capacity: { cpu: "8", memory: "8Gi", pods: "110" },
       ...(this.#dependencies.hasPressure && {
