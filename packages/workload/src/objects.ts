@@ -63,6 +63,10 @@ export type {
   EndpointAddress, EndpointPort, Endpoints, EndpointSlice, EndpointSliceEndpoint, Service, ServicePort, ServiceSpec,
 } from "./types/service.ts";
 export type {
-  ConfigMapVolume, DownwardApiFile, KeyToPath, PersistentVolumeClaim, PersistentVolumeClaimSpec,
+  CsiDriver, CsiNode, CsiNodeDriver, CsiPersistentVolume, PersistentVolume, SecretReference, StorageClass,
+  VolumeAttachment,
+} from "./types/storage.ts";
+export type {
+  ConfigMapVolume, CsiVolume, DownwardApiFile, KeyToPath, NfsVolume, PersistentVolumeClaim, PersistentVolumeClaimSpec,
   PersistentVolumeClaimTemplate, SecretVolume, Volume, VolumeProjection,
 } from "./types/volume.ts";

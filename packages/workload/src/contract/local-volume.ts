@@ -1,8 +1,9 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { referenceTo } from "../helpers/objects.ts";
-import type { KubernetesObject, ObjectReference, Quantity } from "../types/meta.ts";
-import type { NodeSelectorTerm } from "../types/pod.ts";
+import type { PersistentVolume, StorageClass } from "../types/storage.ts";
 import type { PersistentVolumeClaim } from "../types/volume.ts";
+
+export type { PersistentVolume, StorageClass };
 
 /** The built-in storage class. It works whether or not its object exists. */
 export const localClass: string = "local-path";
@@ -13,29 +14,6 @@ export const selectedNodeAnnotation: string = "volume.kubernetes.io/selected-nod
 
 const provisionerAnnotation = "pv.kubernetes.io/provisioned-by";
 const hostnameLabel = "kubernetes.io/hostname";
-
-/** A kind of storage that claims can request. */
-export interface StorageClass extends KubernetesObject {
-  readonly provisioner?: string;
-  readonly reclaimPolicy?: string;
-  readonly volumeBindingMode?: string;
-}
-
-/** Storage for one claim. Only `local` and `hostPath` volumes can be mounted. */
-export interface PersistentVolume extends KubernetesObject {
-  readonly spec?: {
-    readonly accessModes?: readonly string[];
-    readonly capacity?: Readonly<Record<string, Quantity>>;
-    readonly claimRef?: ObjectReference;
-    readonly hostPath?: { readonly path: string };
-    readonly local?: { readonly path: string };
-    readonly nodeAffinity?: { readonly required?: { readonly nodeSelectorTerms?: readonly NodeSelectorTerm[] } };
-    readonly persistentVolumeReclaimPolicy?: string;
-    readonly storageClassName?: string;
-    readonly volumeMode?: string;
-  };
-  readonly status?: { readonly phase?: string };
-}
 
 /** The node that has a claim's data; undefined until its first pod is scheduled. */
 export function nodeOfClaim({ metadata }: PersistentVolumeClaim): string | undefined {

@@ -53,6 +53,10 @@ export interface NodeStatus {
   readonly nodeInfo?: Readonly<Record<string, string>>;
   readonly daemonEndpoints?: { readonly kubeletEndpoint?: { readonly Port: number } };
   readonly images?: readonly { readonly names?: readonly string[]; readonly sizeBytes?: number }[];
+  /** The volumes that the node may have mounted. Written by its agent. */
+  readonly volumesInUse?: readonly string[];
+  /** The volumes that the node may mount. Written by controllers. */
+  readonly volumesAttached?: readonly { readonly name: string; readonly devicePath: string }[];
   /** One entry for each enabled runtime. */
   readonly runtimeHandlers?: readonly {
     readonly name?: string;

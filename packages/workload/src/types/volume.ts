@@ -1,5 +1,5 @@
 import type { ObjectFieldSelector, ResourceFieldSelector } from "./container.ts";
-import type { Condition, KubernetesObject, LabelSelector, ObjectMeta, Quantity } from "./meta.ts";
+import type { Condition, KubernetesObject, LabelSelector, LocalObjectReference, ObjectMeta, Quantity } from "./meta.ts";
 
 export interface KeyToPath {
   readonly key: string;
@@ -39,6 +39,22 @@ export interface VolumeProjection {
   };
 }
 
+/** A directory that an NFS server exports. */
+export interface NfsVolume {
+  readonly server: string;
+  readonly path: string;
+  readonly readOnly?: boolean;
+}
+
+/** An inline volume of a CSI driver, which lives as long as its pod. */
+export interface CsiVolume {
+  readonly driver: string;
+  readonly readOnly?: boolean;
+  readonly fsType?: string;
+  readonly volumeAttributes?: Readonly<Record<string, string>>;
+  readonly nodePublishSecretRef?: LocalObjectReference;
+}
+
 /** A volume of a pod: a name and exactly one source. Sources that are not listed here do not run. */
 export interface Volume {
   readonly name: string;
@@ -56,6 +72,8 @@ export interface Volume {
       readonly spec?: PersistentVolumeClaimSpec;
     };
   };
+  readonly csi?: CsiVolume;
+  readonly nfs?: NfsVolume;
   readonly image?: { readonly reference?: string; readonly pullPolicy?: "Always" | "IfNotPresent" | "Never" };
 }
 
@@ -67,17 +85,22 @@ export interface PersistentVolumeClaimSpec {
   };
   readonly selector?: LabelSelector;
   readonly storageClassName?: string;
+  readonly volumeAttributesClassName?: string;
   readonly volumeMode?: string;
   readonly volumeName?: string;
 }
 
-/** A claim to storage that outlives pods. Here, a directory on one node. */
+/** A claim to storage that outlives pods. */
 export interface PersistentVolumeClaim extends KubernetesObject {
   readonly spec?: PersistentVolumeClaimSpec;
   readonly status?: {
     readonly phase?: "Pending" | "Bound" | "Lost";
     readonly accessModes?: readonly string[];
     readonly capacity?: Readonly<Record<string, Quantity>>;
+    readonly allocatedResources?: Readonly<Record<string, Quantity>>;
+    /** The step that an expansion has reached, such as `NodeResizePending`. */
+    readonly allocatedResourceStatuses?: Readonly<Record<string, string>>;
+    readonly currentVolumeAttributesClassName?: string;
     readonly conditions?: readonly Condition[];
   };
 }
