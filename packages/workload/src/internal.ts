@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
+export { isVolumeGranted, isVolumeInUse, uniqueVolumeName } from "./contract/external-volume.ts";
 export {
   isReclaimable, localClass, localProvisioner, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume,
   type PersistentVolume, selectedNodeAnnotation, type StorageClass, storageClassRef,

@@ -1,0 +1,24 @@
+/**
+ * External volumes are the PersistentVolumes of CSI drivers and NFS servers. A node gets one through two lists in the status of its Node.
+ *
+ * Controllers grant it in `volumesAttached`. The agent adds it to `volumesInUse` before it mounts it, in a write that expects the revision with the
+ * grant, and removes it after the unmount. Both write the same object, so a grant is never withdrawn unseen while a mount begins.
+ */
+import type { Node } from "../types/core.ts";
+import type { PersistentVolume } from "../types/storage.ts";
+
+/** The name of an external volume in the status of a Node. Undefined for other volumes. */
+export function uniqueVolumeName({ metadata, spec }: PersistentVolume): string | undefined {
+  if (spec?.csi !== undefined) return `kubernetes.io/csi/${spec.csi.driver}^${spec.csi.volumeHandle}`;
+  return spec?.nfs === undefined ? undefined : `kubernetes.io/nfs/${metadata.name}`;
+}
+
+/** True if the node may mount the volume with this unique name. */
+export function isVolumeGranted(node: Node | undefined, name: string): boolean {
+  return node?.status?.volumesAttached?.some((one) => one.name === name) === true;
+}
+
+/** True if the node may have mounted the volume with this unique name. */
+export function isVolumeInUse(node: Node | undefined, name: string): boolean {
+  return node?.status?.volumesInUse?.includes(name) === true;
+}
