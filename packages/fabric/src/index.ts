@@ -115,5 +115,6 @@ export type {
   Address, AdmissionPolicy, Duplex, Messenger, PeerContext, PeerStatistics, ProbeResult, Protocol, ProtocolHandler,
   ReceiveOptions, Transport, TransportChannel, TransportEvent,
 } from "./seams/transport.ts";
+export type { MountedVolume, VolumeContext, VolumeMounter, VolumePlugin, VolumeRequest } from "./seams/volume-plugin.ts";
 
 export * from "./deprecated.ts";

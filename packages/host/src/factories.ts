@@ -7,7 +7,7 @@ import type { RuntimePlugin } from "./workloads/runtime-plugin.ts";
 
 /** Runs pods: the agent on this node, and the scheduler and controllers on one master. */
 export function workloads(options: WorkloadOptions = {}): NodeService {
-  refuseUnknown("workloads", options, ["runtimes", "network", "diskReserveBytes", "memoryReserveBytes"]);
+  refuseUnknown("workloads", options, ["runtimes", "volumes", "network", "diskReserveBytes", "memoryReserveBytes"]);
   const network = options.network ?? (options.runtimes?.some(({ needsNetwork }) => needsNetwork) ? {} : undefined);
   if (network !== undefined) {
     refuseUnknown("workloads.network", network, ["mode", "range", "cniConfigDir", "resolvConf"]);

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export * from "./child-tools.ts";
 export * from "./frame-stream.ts";
 export { countLines, logFilesOf, readLog, type RunEnd } from "./log-reader.ts";
 export * from "./memory-mounts.ts";

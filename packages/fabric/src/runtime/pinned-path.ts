@@ -44,8 +44,9 @@ function realPathOf(source: string): string {
   }
 }
 
-/** A mount's source without symbolic links, for {@link pinPath}. Throws if it is missing or outside `within`. */
-export function resolveMountSource({ source, within = "/" }: RunMount): string {
+/** A mount's source without symbolic links, for {@link pinPath}. Throws if it is missing or outside `within`. An external one is not looked at. */
+export function resolveMountSource({ source, within = "/", isExternal }: RunMount): string {
+  if (isExternal === true) return source;
   const real = realPathOf(source);
   if (join(real, "/").startsWith(join(within, "/"))) return real;
   throw new PodRuntimeError("RUNTIME_START_FAILED", `${source} leads out of the volume ${within}`);

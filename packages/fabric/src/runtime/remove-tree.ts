@@ -15,6 +15,12 @@ async function remove(path: Buffer, depth: number): Promise<void> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EISDIR") throw error;
   }
+  try {
+    // For a mount point this fails with EBUSY, without touching what is mounted.
+    return await rmdir(path);
+  } catch (error) {
+    if (!["ENOTEMPTY", "EEXIST"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  }
   if (depth > maxDepth) throw new RangeError(`directories are nested deeper than ${maxDepth} levels`);
   await using directory = await open(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
   // Go's module cache, for one, has read-only directories.
@@ -27,10 +33,14 @@ async function remove(path: Buffer, depth: number): Promise<void> {
 
 /**
  * Deletes a directory that programs could write to, if it exists. Unlike Node's `rm`, on Linux it follows no link that
- * appears meanwhile, and leaves room in the thread pool for other work. It unmounts what `mountMemory` has mounted there.
+ * appears meanwhile, and leaves room in the thread pool for other work. It unmounts what `mountMemory` has mounted there,
+ * and rejects with `EBUSY` at any other mount, of which it deletes nothing.
  */
 export async function removeTree(path: string): Promise<void> {
   if (!existsSync("/proc/self/fd")) return rm(path, { recursive: true, force: true });
   await unmountMemory({ below: path });
-  await remove(Buffer.from(path), 0).catch(ignoreMissing);
+  await remove(Buffer.from(path), 0).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "EBUSY") error.message = `${path} cannot be removed: a file system is mounted in it`;
+    ignoreMissing(error);
+  });
 }

@@ -85,6 +85,10 @@ export interface RunMount {
    * anything outside it, even if `source` becomes a symbolic link during the start.
    */
   readonly within?: string;
+  /** True for the mount of a volume plugin. It can hang, so only a child process or the container runtime may touch `source`. */
+  readonly isExternal?: boolean;
+  /** True if `source` is a block device, which the program must be able to open at `path`. */
+  readonly isDevice?: boolean;
 }
 
 /** Settings that only the process runtime uses. */

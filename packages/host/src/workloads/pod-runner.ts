@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
-import type { AgentAccess, Formation, NodeId } from "@revoada/fabric";
+import type { AgentAccess, Formation, NodeId, VolumePlugin } from "@revoada/fabric";
 import { privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { removeTree } from "@revoada/fabric/runtime";
 import { waitAtMost } from "@revoada/fabric/util";
@@ -12,6 +12,7 @@ import {
   agentAccess,
   nodeAgent,
   type NodeAgent,
+  removePluginMounts,
   serveAgentCalls,
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
@@ -52,6 +53,8 @@ function outliveGuaranteedPods(): void {
 export interface WorkloadOptions {
   /** Such as `processes()` and `containers()`. A node without any runs no pods. */
   readonly runtimes?: readonly RuntimePlugin[] | undefined;
+  /** Such as `csi()` and `nfs()`. Local volumes need none. */
+  readonly volumes?: readonly VolumePlugin[] | undefined;
   /** Needs `@revoada/pod-network`. On by default with `containers()`. */
   readonly network?: PodNetworkOptions | undefined;
   /** Pods are evicted when less than this is free. */
@@ -121,10 +124,11 @@ export class PodRunner implements AsyncDisposable {
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
   async endPrograms(): Promise<void> {
-    const { directory, runtimes = [], logger } = this.#options;
+    const { directory, runtimes = [], volumes = [], logger } = this.#options;
     const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
     await (this.#stopping ??= this.#stop());
     await Promise.all(runtimes.map(async (plugin) => plugin.remove?.(directory, leaveGraceMs).catch(report)));
+    await removePluginMounts(join(directory, "pods", "volumes"), volumes).catch(report);
     await removePodNetwork(directory).catch(report);
     await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
     await removeTree(join(directory, "pods", probeFile)).catch(report);
@@ -256,6 +260,7 @@ export class PodRunner implements AsyncDisposable {
       node: { id: node.id, name: node.name, address: this.#address, formerIds: node.formerIds },
       runtimes: opened.map(({ runtime }) => runtime),
       directory: volumes,
+      volumePlugins: this.#hasRuntime() ? this.#options.volumes : [],
       ...(this.#hasRuntime() ? evictions : {}),
       claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
       serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},

@@ -21,3 +21,4 @@ export { type ProcessRuntime, processRuntime, type ProcessRuntimeOptions } from 
 export type { LogLimits } from "../supervisor/log-file.ts";
 export { staticPodProblem } from "./pods/static-pods.ts";
 export type { MemoryOptions } from "./eviction/memory-manager.ts";
+export { removePluginMounts } from "./volumes/volume-plugins.ts";

@@ -15,6 +15,7 @@ import {
   type SessionStrategy,
   sessionTimings,
   silentLogger,
+  type VolumePlugin,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
@@ -37,6 +38,7 @@ import { callPod, podStatistics } from "./calls/pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts";
 import { SourceReader } from "./pods/pod-sources.ts";
 import type { VolumeDependencies } from "./volumes/pod-volumes.ts";
+import { VolumePlugins } from "./volumes/volume-plugins.ts";
 import { PodWorkers } from "./pods/pod-workers.ts";
 import { KubernetesPod } from "./pods/kubernetes-pod.ts";
 import { StaticPods } from "./pods/static-pods.ts";
@@ -69,6 +71,8 @@ export interface NodeAgentOptions {
   readonly onTokenChange?: ((listener: () => void) => () => void) | undefined;
   /** Provides the directory of a PersistentVolumeClaim. Default: one below `directory`. */
   readonly claimDirectory?: VolumeDependencies["claimDirectory"];
+  /** Mount the volumes that are not directories of the node. The agent opens them, and disposes of them. */
+  readonly volumePlugins?: readonly VolumePlugin[] | undefined;
   /** Variables that describe Services. A container's own variables override them. */
   readonly serviceEnvironment?: (pod: Pod) => Readonly<Record<string, string>>;
   /** How long a deleted pod keeps running, so that all nodes drop its endpoints first. Capped at half its grace period. */
@@ -137,6 +141,7 @@ class RunningAgent implements NodeAgent {
   readonly #shutdown = new AbortController();
   readonly #context: TaskContext;
   readonly #workers: PodWorkers;
+  readonly #plugins: VolumePlugins;
   readonly #staticPods: StaticPods;
   readonly #statuses: StatusWriter;
   readonly #events: EventWriter;
@@ -155,8 +160,10 @@ class RunningAgent implements NodeAgent {
     this.#session = this.#createSession();
     this.#disk =
       disk && new DiskManager({ ...disk, ...context, directory, runtimes, workers: () => this.#workers.all() });
+    const plugins = options.volumePlugins ?? [];
+    this.#plugins = new VolumePlugins({ ...context, plugins, directory, objects, nodeName: node.name });
     this.#workers = new PodWorkers(this.#podDependencies());
-    const shared = { ...context, nodeName: node.name, objects, workers: this.#workers };
+    const shared = { ...context, nodeName: node.name, objects, workers: this.#workers, plugins: this.#plugins };
     this.#staticPods = new StaticPods(shared);
     const bound = new BoundPods({ ...shared, staticPods: this.#staticPods, session: this.#session });
     this.#statuses = new StatusWriter(objects, bound, context);
@@ -213,6 +220,7 @@ class RunningAgent implements NodeAgent {
     this.#events.close();
     this.#workers.close();
     await this.#session?.lease[Symbol.asyncDispose]();
+    await this.#plugins[Symbol.asyncDispose]();
     await this.#tasks;
   }
 
@@ -242,6 +250,7 @@ class RunningAgent implements NodeAgent {
       bootId: this.#options.nodeInfo?.["bootID"] ?? bootId(),
       allocatable: this.#capacity(),
       volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
+      plugins: this.#plugins,
       sources: new SourceReader(objects, this.#context),
       singletons: this.#session ?? noSessions,
       workers: () => this.#workers.all(),

@@ -11,9 +11,11 @@ import type { RecoveredPod } from "./pod-runs.ts";
 import type { PodWorker } from "./pod-worker.ts";
 import type { StaticPods, StaticPodsOptions } from "./static-pods.ts";
 import type { StatusSource } from "./status-writer.ts";
+import type { VolumePlugins } from "../volumes/volume-plugins.ts";
 
 export interface BoundPodsOptions extends StaticPodsOptions {
   readonly staticPods: StaticPods;
+  readonly plugins: VolumePlugins;
   readonly session: NodeSession | undefined;
 }
 
@@ -34,6 +36,7 @@ export class BoundPods implements StatusSource {
     const { objects, workers, staticPods, session, signal } = this.#options;
     const selector = { group: "", kind: "Pod" };
     const recovered = await workers.recover();
+    const mounted = await this.#options.plugins.pods();
     const { items, revision } = await objects.list(selector, { signal });
     const claimed = (await session?.claimed(revision)) ?? [];
     if (signal.aborted) return;
@@ -41,7 +44,7 @@ export class BoundPods implements StatusSource {
     for (const key of this.#uids.keys()) if (!listed.has(key)) this.#orphan(key);
     for (const object of items) this.#onPut(object, recovered);
     const skipped = this.#skippedPods(items, recovered);
-    void this.#removeStrays(recovered, claimed, new Set(skipped.values()));
+    void this.#removeStrays(recovered, { claimed, mounted }, new Set(skipped.values()));
     workers.resync();
     staticPods.syncMirrors();
     onListed();
@@ -141,19 +144,25 @@ export class BoundPods implements StatusSource {
     return skipped;
   }
 
-  /** Removes programs whose pod was deleted while the agent was down, then releases their claims. */
+  /** Removes programs whose pod was deleted while the agent was down, then releases their claims and volumes. */
   async #removeStrays(
     recovered: readonly RecoveredPod[],
-    claimed: readonly string[],
+    { claimed, mounted }: Readonly<Record<"claimed" | "mounted", readonly string[]>>,
     kept: ReadonlySet<string>,
   ): Promise<void> {
-    const { workers, session } = this.#options;
+    const { workers, session, plugins } = this.#options;
     const isStray = (uid: string): boolean => workers.get(uid) === undefined && !isStaticUid(uid) && !kept.has(uid);
     const strays = recovered.filter(({ pod }) => isStray(pod.id));
     const strayClaims = claimed.filter(isStray);
+    const strayMounts = mounted.filter(isStray);
+    for (const uid of strayMounts) plugins.markStale(uid);
     await retry("failed to remove orphaned pods", this.#options, async () => {
       await Promise.all(strays.map((stray) => workers.removeStray(stray)));
       for (const uid of strayClaims) await session?.release(uid);
     });
+    for (const uid of strayMounts)
+      void retry("failed to unmount the volumes of an orphaned pod", this.#options, async () => {
+        if (isStray(uid)) await plugins.unmount(uid);
+      });
   }
 }

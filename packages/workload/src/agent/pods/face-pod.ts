@@ -1,5 +1,5 @@
 import { mkdir } from "node:fs/promises";
-import type { AgentFrame, PodRuntime, RunStatus } from "@revoada/fabric";
+import { type AgentFrame, type PodRuntime, PodRuntimeError, type RunMount, type RunStatus } from "@revoada/fabric";
 import { messageOf, waitAtMost } from "@revoada/fabric/util";
 import {
   fencingTokenAnnotation,
@@ -8,15 +8,19 @@ import {
   workerAnnotation,
 } from "../../contract/pod-marks.ts";
 import { hasAdmissionGate } from "../../core/admission/gate.ts";
+import { isUnresolved, type Unresolved } from "../../core/agent/fields.ts";
 import { type ContainerProgress, noProgress } from "../../core/agent/pod-plan.ts";
 import { podStatus, type Verdict } from "../../core/agent/pod-status.ts";
 import { limitsOf } from "../../core/agent/run-spec.ts";
+import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import type { FaceWorker, PodDirectory, ProgramSpec } from "../../faces/worker.ts";
-import { isPodFinished } from "../../helpers/pods.ts";
+import { containersOf, isPodFinished } from "../../helpers/pods.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
+import type { Volume } from "../../types/volume.ts";
 import { AgentError } from "../calls/call-errors.ts";
+import { foreignClaimProblem } from "../volumes/ephemeral-claims.ts";
 import { removeDirectory } from "../volumes/pod-volumes.ts";
-import { PodWorker, retryMs } from "./pod-worker.ts";
+import { PodWorker, retryMs, staleMountsMessage } from "./pod-worker.ts";
 
 /** A pod whose programs are started and stopped by a face's worker. */
 export class FacePod extends PodWorker {
@@ -24,6 +28,8 @@ export class FacePod extends PodWorker {
   #loadError: string | undefined;
   /** The version of the pod that the worker has seen. */
   #delivered: Pod | undefined;
+  /** Programs start side by side, but the calls of a volume plugin for one pod must not overlap. */
+  #mounting: Promise<unknown> = Promise.resolve();
 
   status(pod: Pod): PodStatus {
     const { clock } = this.dependencies;
@@ -86,8 +92,14 @@ export class FacePod extends PodWorker {
       this.#delivered = pod;
       this.dependencies.report(this.uid);
     }
-    if (isPodFinished(pod)) await this.release();
-    return Number.POSITIVE_INFINITY;
+    if (isPodFinished(pod)) {
+      await this.#mounting;
+      await this.release();
+      return Number.POSITIVE_INFINITY;
+    }
+    // Not awaited: the worker must get the next version of the pod even if a driver hangs.
+    if (this.runs.running().length > 0) void this.#updateVolumes();
+    return this.external.refreshMs;
   }
 
   protected async terminate(graceMs: number): Promise<void> {
@@ -99,6 +111,7 @@ export class FacePod extends PodWorker {
     } catch (error) {
       logger.warn("face worker failed to stop its pod", { pod: this.pod.metadata.name, error });
     }
+    await this.#mounting;
     this.closed.throwIfAborted();
   }
 
@@ -153,16 +166,19 @@ export class FacePod extends PodWorker {
 
   async #start(spec: ProgramSpec, runtime: PodRuntime): Promise<RunStatus> {
     const assertAdmitted = await this.prepare(runtime);
+    const claimed = await this.#mountsOf(spec);
+    if (isUnresolved(claimed)) throw new PodRuntimeError("RUNTIME_UNAVAILABLE", claimed.problem);
+    const mounts = [...(spec.mounts ?? []), ...claimed];
     assertAdmitted();
     const token = super.annotations()[fencingTokenAnnotation];
     const environment = { ...spec.environment, ...(token === undefined ? {} : { [fencingTokenVariable]: token }) };
-    const defaults = { run: (this.latestRun(spec.name) ?? -1) + 1, args: [], mounts: [], stdin: false };
+    const defaults = { run: (this.latestRun(spec.name) ?? -1) + 1, args: [], stdin: false };
     // Admission may have added limits that the face does not know of.
     const container = this.pod.spec.containers.find(({ name }) => name === spec.name);
     const limits = { ...(container && limitsOf(container)), ...spec.limits };
     const run = await this.runs.start(
       runtime,
-      { ...defaults, ...spec, environment, limits, exclusive: isSingletonPod(this.pod) },
+      { ...defaults, ...spec, environment, limits, mounts, exclusive: isSingletonPod(this.pod) },
       {
         // Post-stop steps start after the deletion.
         signal: this.deleted.aborted ? this.closed : this.deleted,
@@ -171,6 +187,46 @@ export class FacePod extends PodWorker {
     );
     this.dependencies.report(this.uid);
     return run;
+  }
+
+  /** The volumes that the agent provides. All others are left to the face's worker. */
+  #ownVolumes(): readonly Volume[] {
+    const { pod, dependencies } = this;
+    return (pod.spec.volumes ?? []).filter((one) => claimNameOf(pod, one) ?? dependencies.plugins.find(one));
+  }
+
+  async #updateVolumes(): Promise<Unresolved | undefined> {
+    const volumes = this.#ownVolumes();
+    if (volumes.length === 0) return undefined;
+    const pod = { ...this.pod, spec: { ...this.pod.spec, volumes } };
+    const facts = { pod, network: { address: "", ports: [] }, allocatable: this.dependencies.allocatable };
+    const updated = this.#mounting
+      .then(async () => {
+        // Post-stop steps use the mounts that exist.
+        if (this.deleted.aborted || isPodFinished(this.pod)) return undefined;
+        const problem = await foreignClaimProblem(pod, this.dependencies.objects);
+        return problem === undefined
+          ? this.volumes.update(facts, { configMaps: new Map(), secrets: new Map() })
+          : { problem };
+      })
+      .catch((error: unknown) => ({ problem: messageOf(error) }));
+    this.#mounting = updated;
+    const failure = await updated;
+    if (failure !== undefined) this.event("Warning", "FailedMount", failure.problem);
+    return failure;
+  }
+
+  /** What the container of the program's name mounts of the agent's volumes. */
+  async #mountsOf({ name, environment = {} }: ProgramSpec): Promise<readonly RunMount[] | Unresolved> {
+    const { pod, dependencies } = this;
+    if (!this.deleted.aborted && (await dependencies.plugins.mustWait(pod))) return { problem: staleMountsMessage };
+    const names = new Set(this.#ownVolumes().map((volume) => volume.name));
+    const container = containersOf(pod).find((one) => one.name === name);
+    if (names.size === 0 || container === undefined) return [];
+    if (this.runs.latest.size === 0 && dependencies.hasPredecessor(pod))
+      return { problem: "waiting for a deleted pod to stop using the volume" };
+    const volumeMounts = (container.volumeMounts ?? []).filter((mount) => names.has(mount.name));
+    return (await this.#updateVolumes()) ?? this.volumes.mountsOf(pod, { ...container, volumeMounts }, environment);
   }
 
   #progress(name: string): ContainerProgress {

@@ -26,8 +26,8 @@ import { foreignClaimProblem } from "../volumes/ephemeral-claims.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
 import { PodSizes } from "./pod-sizes.ts";
-import { PodVolumes, removeDirectory } from "../volumes/pod-volumes.ts";
-import { PodWorker, retryMs } from "./pod-worker.ts";
+import { removeDirectory } from "../volumes/pod-volumes.ts";
+import { PodWorker, retryMs, staleMountsMessage } from "./pod-worker.ts";
 
 /** How often volumes with service account tokens are rewritten. */
 const tokenRefreshMs = 60_000;
@@ -41,7 +41,6 @@ const deadlineExceeded = {
 export class KubernetesPod extends PodWorker {
   readonly isEvictable = true;
   readonly #containers = new Map<string, ContainerWorker>();
-  readonly #volumes: PodVolumes;
   readonly #sizes: PodSizes = new PodSizes(this);
   #runsBeforeBoot: RunsBeforeBoot;
   #verdict: Verdict | undefined;
@@ -51,10 +50,6 @@ export class KubernetesPod extends PodWorker {
 
   constructor(pod: Pod, recovered: readonly RecoveredPod[], dependencies: PodDependencies) {
     super(pod, recovered, dependencies);
-    this.#volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, dependencies.volumes, {
-      runtime: this.runtime,
-      isRunning: () => this.runs.running().length > 0,
-    });
     this.#trackContainers(pod);
     this.#runsBeforeBoot = this.#findRunsBeforeBoot();
     const { phase, reason, message = "" } = pod.status ?? {};
@@ -101,7 +96,7 @@ export class KubernetesPod extends PodWorker {
         ...(this.runtime?.manifest.images === false
           ? isolationNotes(pod, this.runs.latest)
           : seLinuxNotes(pod, () => existsSync("/sys/fs/selinux/enforce"))),
-        ...this.#volumes.notes,
+        ...this.volumes.notes,
       ],
       network: this.network,
       runtime: this.runtime?.manifest.name ?? "none",
@@ -125,7 +120,7 @@ export class KubernetesPod extends PodWorker {
   }
 
   directories(): readonly PodDirectory[] {
-    return this.#volumes.directoriesOf(this.pod);
+    return this.volumes.directoriesOf(this.pod);
   }
 
   protected fail(verdict: Verdict): void {
@@ -234,15 +229,18 @@ export class KubernetesPod extends PodWorker {
       const foreign =
         this.runs.latest.size === 0 ? await foreignClaimProblem(this.pod, this.dependencies.objects) : undefined;
       if (foreign !== undefined) return block("ContainerCreating", foreign);
+      if (await this.dependencies.plugins.mustWait(this.pod)) return block("ContainerCreating", staleMountsMessage);
       const attempt = this.network?.attempt;
       const assertAdmitted = await this.prepare(runtime);
       if (attempt !== undefined && attempt !== this.network?.attempt && this.#initializeAgain()) return;
       const sources = await this.#updateVolumes();
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
-      if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;
       if (this.runs.latest.size === 0 && this.dependencies.hasPredecessor(this.pod))
         return block("ContainerCreating", "waiting for a deleted pod to stop using the volume");
-      const specs = containers.map((container) => ({ container, spec: this.#tryRunSpec(container, sources) }));
+      const specs = await Promise.all(
+        containers.map(async (container) => ({ container, spec: await this.#tryRunSpec(container, sources) })),
+      );
+      if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;
       assertAdmitted();
       await Promise.all(specs.map(({ container, spec }) => container.start(spec)));
     } catch (error) {
@@ -283,16 +281,16 @@ export class KubernetesPod extends PodWorker {
     this.wake();
   }
 
-  #tryRunSpec(container: ContainerWorker, sources: PodSources): RunSpec | Unresolved {
+  async #tryRunSpec(container: ContainerWorker, sources: PodSources): Promise<RunSpec | Unresolved> {
     try {
-      return this.#runSpec(container, sources);
+      return await this.#runSpec(container, sources);
     } catch (error) {
       if (!isFabricError(error, "RUNTIME_UNSUPPORTED")) throw error;
       return { problem: error.message };
     }
   }
 
-  #runSpec({ spec: wanted, state }: ContainerWorker, sources: PodSources): RunSpec | Unresolved {
+  async #runSpec({ spec: wanted, state }: ContainerWorker, sources: PodSources): Promise<RunSpec | Unresolved> {
     const [pod, container] = [this.grantedPod, this.#sizes.sized(wanted)];
     this.#sizes.onStart(container);
     const runtime = this.requireRuntime();
@@ -300,7 +298,7 @@ export class KubernetesPod extends PodWorker {
     const defaults = this.dependencies.serviceEnvironment?.(pod) ?? {};
     const environment = environmentOf(container, this.#facts(), sources, { passesPorts: !images, defaults });
     if (isUnresolved(environment)) return environment;
-    const mounts = this.#volumes.mountsOf(pod, container, environment);
+    const mounts = await this.volumes.mountsOf(pod, container, environment);
     if (isUnresolved(mounts)) return mounts;
     const imageMounts = imageMountsOf(pod, container, environment);
     if (isUnresolved(imageMounts)) return imageMounts;
@@ -333,10 +331,11 @@ export class KubernetesPod extends PodWorker {
     this.#volumesDueMs = Number.POSITIVE_INFINITY;
     const result = await this.dependencies.sources
       .read(this)
-      .then(async (sources) => (await this.#volumes.update(this.#facts(), sources)) ?? sources)
+      .then(async (sources) => (await this.volumes.update(this.#facts(), sources)) ?? sources)
       .catch((error: unknown) => ({ problem: messageOf(error) }));
-    if (this.#volumes.hasTokens) dueIn(tokenRefreshMs);
-    if (isUnresolved(result)) {
+    if (this.volumes.hasTokens) dueIn(tokenRefreshMs);
+    dueIn(this.external.refreshMs);
+    if (isUnresolved(result) && !this.deleted.aborted) {
       this.event("Warning", "FailedMount", result.problem);
       dueIn(5 * retryMs);
     }

@@ -5,6 +5,7 @@ import type { FaceWorkerModule } from "../../faces/worker.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "../volumes/pod-volumes.ts";
+import type { VolumePlugins } from "../volumes/volume-plugins.ts";
 
 /** Permission to start a singleton pod, or the reason why it must wait. */
 export type SingletonVerdict = Admission | { readonly obstacle: string };
@@ -55,6 +56,7 @@ export interface PodDependencies {
   readonly loadWorker: ((face: string) => Promise<FaceWorkerModule>) | undefined;
   readonly sources: SourceReader;
   readonly volumes: VolumeDependencies;
+  readonly plugins: VolumePlugins;
   readonly singletons: SingletonGuard;
   /** True while programs of a deleted pod may still use one of this pod's volume claims. */
   readonly hasPredecessor: (pod: Pod) => boolean;

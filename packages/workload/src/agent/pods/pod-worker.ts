@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type PodNetwork, type PodRuntime, PodRuntimeError, type RunStatus } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/fabric/util";
 import {
   fencingTokenAnnotation,
   formatPorts,
@@ -20,10 +20,14 @@ import type { RuntimeClass } from "../../types/core.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
-import { removeDirectory } from "../volumes/pod-volumes.ts";
+import { PluginVolumes } from "../volumes/plugin-volumes.ts";
+import { PodVolumes, removeDirectory } from "../volumes/pod-volumes.ts";
 
 /** The delay before a failed step is retried. */
 export const retryMs = 2_000;
+
+export const staleMountsMessage =
+  "waiting for the node to unmount the volumes of pods that were deleted in its absence";
 
 /** The grace period of a pod that was deleted by force, and of a singleton without its object or claim. It is short because a replacement waits. */
 export const orphanGraceMs = 5_000;
@@ -54,6 +58,8 @@ export abstract class PodWorker {
   readonly runtime: PodRuntime | undefined;
   /** Holds the pod's volumes, and is deleted with the pod. */
   protected readonly directory: string;
+  protected readonly volumes: PodVolumes;
+  protected readonly external: PluginVolumes;
   readonly #removed = Promise.withResolvers<void>();
   readonly #closed = new AbortController();
   readonly #deleted = new AbortController();
@@ -83,6 +89,14 @@ export abstract class PodWorker {
       this.onRun(run);
       this.changed();
     });
+    const { plugins, objects, bootId, volumes } = dependencies;
+    const isRunning = (): boolean => this.runs.running().length > 0;
+    this.external = new PluginVolumes(this.directory, {
+      ...{ plugins, objects, bootId, isRunning, issueToken: volumes.issueToken },
+      signal: () => AbortSignal.any([this.closed, this.deleted]),
+    });
+    const users = { runtime: this.runtime, isRunning, external: this.external };
+    this.volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, volumes, users);
   }
 
   /** Brings the programs in line with the pod. Resolves with the delay until the next call. */
@@ -158,7 +172,7 @@ export abstract class PodWorker {
     const previousGraceMs = this.graceMs;
     this.#pod = pod;
     if (this.deleted.aborted && this.graceMs < previousGraceMs) this.#stopWithin(this.graceMs);
-    if (pod.metadata.deletionTimestamp !== undefined) this.#deleted.abort();
+    if (pod.metadata.deletionTimestamp !== undefined) this.#onDeleted();
     if (isSingletonPod(pod)) this.dependencies.singletons.changed();
     this.wake();
   }
@@ -171,7 +185,7 @@ export abstract class PodWorker {
       this.#maxGraceMs = orphanGraceMs;
       if (this.deleted.aborted) this.#stopWithin(orphanGraceMs);
     }
-    this.#deleted.abort();
+    this.#onDeleted();
     this.wake();
   }
 
@@ -285,6 +299,7 @@ export abstract class PodWorker {
     this.#stage = "released";
     await this.runs.stopAll(0);
     for (const runtime of this.#usedRuntimes()) await runtime.release(this.uid);
+    if (isPodFinished(this.#pod)) await this.#unmount();
     // Until the final phase is stored, the scheduler would claim the pod again, and keep overtaking the write of that phase.
     if (isPodFinished(this.#pod)) await this.#releaseClaim();
   }
@@ -304,12 +319,26 @@ export abstract class PodWorker {
     this.#stage = "released";
     await this.runs.stopAll(0);
     for (const runtime of this.#usedRuntimes()) await runtime.remove(this.uid);
+    await this.#unmount();
     await removeDirectory(this.directory);
     await this.#releaseClaim();
     this.#stage = "removed";
     this.dependencies.singletons.changed();
     this.close();
     this.#removed.resolve();
+  }
+
+  #onDeleted(): void {
+    const { singletons, plugins } = this.dependencies;
+    if (!this.deleted.aborted && singletons.isReturning()) plugins.markStale(this.uid);
+    this.#deleted.abort();
+  }
+
+  async #unmount(): Promise<void> {
+    await this.dependencies.plugins.unmount(this.uid).catch((error: unknown) => {
+      this.event("Warning", "FailedUnmount", messageOf(error));
+      throw error;
+    });
   }
 
   async #releaseClaim(): Promise<void> {

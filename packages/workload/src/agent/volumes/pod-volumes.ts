@@ -4,6 +4,7 @@ import { chmod, chown, mkdir } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import type { PodRuntime, RunMount } from "@revoada/fabric";
 import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
+import { messageOf } from "@revoada/fabric/util";
 import type { PodSources } from "../../core/agent/environment.ts";
 import { expand } from "../../core/agent/expand.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
@@ -16,18 +17,25 @@ import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
 import { writeFilesAtomically } from "./atomic-files.ts";
+import type { PluginVolumes, TokenIssuer } from "./plugin-volumes.ts";
 import { resolveSubPath } from "./sub-path.ts";
 
 export interface VolumeDependencies {
   readonly directory: string;
   /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. */
   readonly claimDirectory: (namespace: string, name: string) => Promise<string | Unresolved | undefined>;
-  readonly issueToken:
-    | ((pod: Pod, request: { readonly audience?: string; readonly expirationSeconds?: number }) => Promise<string>)
-    | undefined;
+  readonly issueToken: TokenIssuer | undefined;
 }
 
+type Source = Omit<RunMount, "path">;
+
 const volumeName = /^[\w-]+$/;
+
+const unresolved = (error: unknown): Unresolved => ({ problem: messageOf(error) });
+
+function setUpFailure(volume: string, { problem }: Unresolved): Unresolved {
+  return { problem: `MountVolume.SetUp failed for volume "${volume}" : ${problem}` };
+}
 
 function statOrUndefined(path: string): Stats | undefined {
   try {
@@ -79,6 +87,7 @@ function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, ma
 export interface VolumeUsers {
   readonly runtime: PodRuntime | undefined;
   readonly isRunning: () => boolean;
+  readonly external?: PluginVolumes;
 }
 
 /** The volumes of one pod as directories of the node. */
@@ -86,7 +95,7 @@ export class PodVolumes {
   readonly #dependencies: VolumeDependencies;
   readonly #directory: string;
   readonly #isIsolated: boolean;
-  readonly #sources = new Map<string, Omit<RunMount, "path">>();
+  readonly #sources = new Map<string, Source>();
   readonly #users: VolumeUsers | undefined;
   /** By name, why a volume that belongs in memory is not. */
   readonly #onDisk = new Map<string, string>();
@@ -114,50 +123,82 @@ export class PodVolumes {
 
   /** Creates the volumes or updates their files. Resolves with the first problem. */
   async update(facts: PodFacts, sources: PodSources): Promise<Unresolved | undefined> {
+    const external = this.#users?.external;
+    const mounted: Volume[] = [];
     for (const volume of facts.pod.spec.volumes ?? []) {
       const { name, hostPath, emptyDir, ephemeral, persistentVolumeClaim: claim } = volume;
       if (this.#isSkipped(facts.pod, name)) continue;
+      const isExternal = volumeName.test(name) && (await external?.has(facts.pod, volume).catch(unresolved));
+      if (typeof isExternal === "object") return setUpFailure(name, isExternal);
+      if (isExternal === true) {
+        mounted.push(volume);
+        continue;
+      }
       const source = await this.#sourceOf(volume, facts, sources);
-      if (isUnresolved(source)) return { problem: `MountVolume.SetUp failed for volume "${name}" : ${source.problem}` };
+      if (isUnresolved(source)) return setUpFailure(name, source);
       const readOnly = claim?.readOnly === true || (hostPath ?? emptyDir ?? ephemeral ?? claim) === undefined;
       this.#sources.set(name, { source, readOnly, isOfHost: hostPath !== undefined });
+    }
+    // These come last, so that a failing driver does not keep tokens and files from being renewed.
+    for (const volume of mounted) {
+      const source = await (external as PluginVolumes).mount(facts.pod, volume).catch(unresolved);
+      if (isUnresolved(source)) return setUpFailure(volume.name, source);
+      this.#sources.set(volume.name, source);
     }
     return undefined;
   }
 
-  /** The pod's `emptyDir` volumes and writable claims. */
+  /** The pod's `emptyDir` volumes and writable local claims. */
   directoriesOf({ spec }: Pod): readonly PodDirectory[] {
     return (spec.volumes ?? []).flatMap(({ name: volume, emptyDir }): PodDirectory[] => {
       // `update` may be waiting for a quorum after a restart of the daemon.
       if (emptyDir !== undefined && volumeName.test(volume))
         return [{ volume, path: join(this.#directory, volume), isPersistent: false }];
       const found = this.#sources.get(volume);
-      return found === undefined || found.readOnly || found.isOfHost
+      return found === undefined || found.readOnly || found.isOfHost || found.isExternal === true
         ? []
         : [{ volume, path: found.source, isPersistent: true }];
     });
   }
 
-  mountsOf(
+  async mountsOf(
     pod: Pod,
     container: Container,
     environment: Readonly<Record<string, string>>,
-  ): readonly RunMount[] | Unresolved {
+  ): Promise<readonly RunMount[] | Unresolved> {
     const mounts: RunMount[] = [];
     for (const mount of container.volumeMounts ?? []) {
       if (this.#isSkipped(pod, mount.name)) continue;
       const volume = this.#sources.get(mount.name);
       if (volume === undefined) return { problem: `volume "${mount.name}" is not one of the pod's volumes` };
       const subPath = mount.subPathExpr === undefined ? (mount.subPath ?? "") : expand(mount.subPathExpr, environment);
-      const isRestricted = volume.isOfHost && !this.#isIsolated;
-      const within = subPath === "" ? undefined : realpathSync(volume.source);
-      const source = within === undefined ? volume.source : resolveSubPath(within, subPath, isRestricted);
-      if (isUnresolved(source)) return { problem: `subPath ${subPath} of volume "${mount.name}" ${source.problem}` };
+      if (volume.isDevice === true)
+        return {
+          problem: `volume "${mount.name}" has volumeMode Block: list it in volumeDevices, not in volumeMounts`,
+        };
+      const part =
+        subPath === "" ? volume : await this.#partOf(pod, `${container.name}.${mounts.length}`, volume, subPath);
+      if (isUnresolved(part)) return { problem: `subPath ${subPath} of volume "${mount.name}" ${part.problem}` };
       const path = normalize(mount.mountPath).replace(/(?<=.)\/$/, "");
       const readOnly = volume.readOnly || mount.readOnly === true;
-      mounts.push({ source, path, readOnly, isOfHost: volume.isOfHost, ...(within === undefined ? {} : { within }) });
+      mounts.push({ ...part, path, readOnly });
+    }
+    for (const { name, devicePath } of container.volumeDevices ?? []) {
+      const volume = this.#sources.get(name);
+      if (volume?.isDevice !== true)
+        return { problem: `volume "${name}" is in volumeDevices, which takes a CSI volume with volumeMode Block` };
+      mounts.push({ ...volume, path: normalize(devicePath) });
     }
     return mounts;
+  }
+
+  async #partOf(pod: Pod, key: string, volume: Source, subPath: string): Promise<Source | Unresolved> {
+    const external = this.#users?.external;
+    if (volume.isExternal === true && external !== undefined)
+      return external.subPath(pod, key, volume.source, subPath).then((source) => ({ ...volume, source }), unresolved);
+    const within = realpathSync(volume.source);
+    const source = resolveSubPath(within, subPath, volume.isOfHost && !this.#isIsolated);
+    return isUnresolved(source) ? source : { ...volume, source, within };
   }
 
   /** The runtime mounts images itself. Processes get the API token volume only on request: it needs a mount namespace, which not every host allows. */

@@ -1,0 +1,25 @@
+/** The process that works inside a plugin's mount. Its argument is a `HelperTask`. */
+import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
+import { pinPath, runTool } from "@revoada/fabric/runtime";
+import type { HelperTask } from "./external-paths.ts";
+import { giveToGroup } from "./ownership.ts";
+import { resolveSubPath } from "./sub-path.ts";
+
+async function bind(root: string, subPath: string, target: string): Promise<void> {
+  const source = resolveSubPath(root, subPath, false);
+  if (typeof source !== "string") throw new Error(source.problem);
+  await using pinned = await pinPath("/", source);
+  if (pinned.stats.isDirectory()) mkdirSync(target);
+  else writeFileSync(target, "");
+  await runTool(["mount", "--no-mtab", "--no-canonicalize", "--bind", pinned.path, target]);
+}
+
+try {
+  const task = JSON.parse(process.argv[2] ?? "") as HelperTask;
+  const root = realpathSync(task.root);
+  if (task.type === "bind") await bind(root, task.subPath, task.target);
+  else giveToGroup(root, task.group, task.trustsRoot);
+} catch (error) {
+  process.stderr.write(`${(error as Error).message}\n`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,133 @@
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { ObjectCatalog, ObjectValue, RunMount, VolumePlugin, VolumeRequest } from "@revoada/fabric";
+import { claimNameOf } from "../../core/engine/pod-claims.ts";
+import { objectOf } from "../../helpers/objects.ts";
+import type { KubernetesObject } from "../../types/meta.ts";
+import type { Pod } from "../../types/pod.ts";
+import type { PersistentVolumeClaim, Volume } from "../../types/volume.ts";
+import { bindSubPath, runHelper } from "./external-paths.ts";
+import type { VolumePlugins } from "./volume-plugins.ts";
+
+export type TokenIssuer = (
+  pod: Pod,
+  request: { readonly audience?: string; readonly expirationSeconds?: number },
+) => Promise<string>;
+
+export interface PluginDependencies {
+  readonly plugins: VolumePlugins;
+  readonly objects: Pick<ObjectCatalog, "get">;
+  readonly bootId: string;
+  readonly issueToken: TokenIssuer | undefined;
+  readonly isRunning: () => boolean;
+  /** Aborts once the pod needs no more mounts. */
+  readonly signal: () => AbortSignal;
+}
+
+interface BoundVolume extends KubernetesObject {
+  readonly spec?: {
+    readonly claimRef?: { readonly uid?: string };
+    readonly accessModes?: readonly string[];
+    readonly mountOptions?: readonly string[];
+    readonly volumeMode?: string;
+  };
+}
+
+type Resolved = Pick<VolumeRequest, "source" | "persistent"> & { readonly plugin: VolumePlugin };
+
+const fileName = /^[\w-][\w.-]*$/;
+
+/** The volumes of one pod that plugins mount. Nothing here touches a mount: see `VolumeMounter`. */
+export class PluginVolumes {
+  /** How often the plugins want to be called. */
+  refreshMs: number = Number.POSITIVE_INFINITY;
+  readonly #directory: string;
+  readonly #dependencies: PluginDependencies;
+  /** By volume. The binding of a claim in use does not change. */
+  readonly #resolved = new Map<string, Resolved | undefined>();
+
+  constructor(directory: string, dependencies: PluginDependencies) {
+    this.#directory = directory;
+    this.#dependencies = dependencies;
+  }
+
+  /** True if a plugin mounts this volume. Also prepares the host path of a driver. */
+  async has(pod: Pod, volume: Volume): Promise<boolean> {
+    if (!this.#resolved.has(volume.name)) await this.#resolve(pod, volume);
+    return this.#resolved.get(volume.name) !== undefined;
+  }
+
+  /** Mounts a volume for which {@link has} was true. */
+  async mount(pod: Pod, { name, persistentVolumeClaim }: Volume): Promise<Omit<RunMount, "path">> {
+    const { plugins, issueToken, isRunning, signal } = this.#dependencies;
+    const { plugin, ...resolved } = this.#resolved.get(name) as Resolved;
+    const { uid = "", namespace = "default" } = pod.metadata;
+    if (!fileName.test(uid)) throw new Error(`the pod's uid "${uid}" is invalid`);
+    const readOnly = persistentVolumeClaim?.readOnly === true || resolved.source["readOnly"] === true;
+    const request: VolumeRequest = {
+      ...{ ...resolved, name, readOnly },
+      pod: {
+        ...{ uid, namespace, name: pod.metadata.name, isRunning: isRunning() },
+        serviceAccount: pod.spec.serviceAccountName || "default",
+        fsGroup: pod.spec.securityContext?.fsGroup,
+      },
+      ...(issueToken && { issueToken: (wanted) => issueToken(pod, wanted) }),
+    };
+    const mounted = await (await plugins.open(plugin)).mount(request, { signal: signal() }).catch((error: unknown) => {
+      // Somebody may correct the mount options.
+      this.#resolved.delete(name);
+      throw error;
+    });
+    this.refreshMs = Math.min(this.refreshMs, mounted.refreshMs ?? Number.POSITIVE_INFINITY);
+    const isDevice = resolved.persistent?.isBlock === true;
+    if (mounted.needsOwnership === true && !readOnly && !isDevice) await this.#own(pod, name, mounted.path);
+    return { source: mounted.path, readOnly, isOfHost: false, isExternal: true, ...(isDevice && { isDevice }) };
+  }
+
+  /** `key` tells the mounts of a pod apart. */
+  subPath({ metadata: { uid = "" } }: Pod, key: string, root: string, subPath: string): Promise<string> {
+    const { plugins, signal } = this.#dependencies;
+    return bindSubPath(root, subPath, join(plugins.subPathDirectory(uid), encodeURIComponent(key)), signal());
+  }
+
+  /** Once for each pod and boot: a program may tighten the modes afterwards, and expect them so at its restart. */
+  async #own({ spec }: Pod, name: string, root: string): Promise<void> {
+    const { bootId, signal } = this.#dependencies;
+    const { fsGroup: group, fsGroupChangePolicy } = spec.securityContext ?? {};
+    const mark = join(this.#directory, `${name}.owned`);
+    if (group === undefined || (await readFile(mark, "utf8").catch(() => undefined)) === bootId) return;
+    await runHelper({ type: "own", root, group, trustsRoot: fsGroupChangePolicy === "OnRootMismatch" }, signal());
+    await mkdir(this.#directory, { recursive: true });
+    await writeFile(mark, bootId);
+  }
+
+  async #resolve(pod: Pod, volume: Volume): Promise<void> {
+    const { objects, plugins } = this.#dependencies;
+    if (volume.hostPath !== undefined) await plugins.prepareHostPath(volume.hostPath.path);
+    const claimName = claimNameOf(pod, volume);
+    if (claimName === undefined) return void this.#resolved.set(volume.name, this.#sourceIn(volume));
+    const { namespace = "default" } = pod.metadata;
+    const storedClaim = await objects.get({ kind: "PersistentVolumeClaim", namespace, name: claimName });
+    const claim = storedClaim && objectOf<PersistentVolumeClaim>(storedClaim);
+    const name = claim?.spec?.volumeName;
+    const stored = name ? await objects.get({ kind: "PersistentVolume", name }) : undefined;
+    if (stored === undefined) return;
+    const { spec = {} } = objectOf<BoundVolume>(stored);
+    const found = this.#sourceIn(spec);
+    if (found !== undefined && (spec.claimRef?.uid ?? "") !== claim?.metadata.uid)
+      throw new Error(`persistentvolumeclaim "${claimName}" is not bound to persistentvolume "${name}"`);
+    const persistent = {
+      ...{ name: stored.ref.name, claimName, isBlock: spec.volumeMode === "Block" },
+      ...{ accessModes: spec.accessModes ?? [], mountOptions: spec.mountOptions ?? [] },
+    };
+    this.#resolved.set(volume.name, found && { ...found, persistent });
+  }
+
+  #sourceIn(fields: object): Resolved | undefined {
+    const plugin = this.#dependencies.plugins.find(fields);
+    if (plugin !== undefined) return { plugin, source: Reflect.get(fields, plugin.kind) as ObjectValue };
+    const missing = ["csi", "nfs"].find((kind) => Reflect.get(fields, kind));
+    if (missing === undefined) return undefined;
+    throw new Error(`volumes of the kind ${missing} are not supported: this node has no plugin for them`);
+  }
+}

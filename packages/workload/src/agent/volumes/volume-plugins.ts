@@ -1,0 +1,136 @@
+import { existsSync } from "node:fs";
+import { mkdir, realpath } from "node:fs/promises";
+import { join } from "node:path";
+import type { ObjectCatalog, VolumeMounter, VolumePlugin } from "@revoada/fabric";
+import { isWithin, removeTree } from "@revoada/fabric/runtime";
+import { retry, type TaskContext } from "../../helpers/retry.ts";
+import type { Pod } from "../../types/pod.ts";
+import { unbindSubPaths } from "./external-paths.ts";
+
+/** How long stale mounts hold up pods that have nothing to do with them. A hung server or a missing driver must not stop the node. */
+const cleanUpWaitMs = 20_000;
+
+interface VolumePluginsOptions extends TaskContext {
+  readonly plugins: readonly VolumePlugin[];
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly nodeName: string;
+  readonly objects: ObjectCatalog;
+}
+
+const directoryOf = (agent: string, { kind }: VolumePlugin): string => join(agent, "plugins", kind);
+const subPathsOf = (agent: string): string => join(agent, "sub-paths");
+
+/** Unmounts all that `plugins` have mounted for the stopped agent of `directory`, whose programs have ended. Deletes no data of a volume. */
+export async function removePluginMounts(directory: string, plugins: readonly VolumePlugin[]): Promise<void> {
+  await unbindSubPaths(subPathsOf(directory));
+  for (const plugin of plugins) {
+    const own = directoryOf(directory, plugin);
+    if (!existsSync(own)) continue;
+    await plugin.remove(await realpath(own));
+    await removeTree(own);
+  }
+}
+
+/** The volume plugins of a node. Opens each when it is needed, and removes the mounts of pods that are gone. */
+export class VolumePlugins implements AsyncDisposable {
+  readonly #options: VolumePluginsOptions;
+  readonly #used: Set<VolumePlugin>;
+  readonly #opened = new Map<VolumePlugin, Promise<VolumeMounter>>();
+  readonly #unmounting = new Map<string, Promise<void>>();
+  /** By uid, since when a pod that was deleted in the node's absence is known to have mounts. */
+  readonly #staleSinceMs = new Map<string, number>();
+
+  constructor(options: VolumePluginsOptions) {
+    const { plugins, directory } = options;
+    this.#options = options;
+    this.#used = new Set(plugins.filter((one) => one.isEager === true || existsSync(directoryOf(directory, one))));
+    for (const plugin of this.#used)
+      void retry(`failed to open the ${plugin.kind} volume plugin`, options, () => this.open(plugin));
+  }
+
+  /** The plugin for a pod's volume or a PersistentVolume's spec. */
+  find(source: object): VolumePlugin | undefined {
+    return this.#options.plugins.find(({ kind }) => Reflect.get(source, kind) instanceof Object);
+  }
+
+  open(plugin: VolumePlugin): Promise<VolumeMounter> {
+    let opened = this.#opened.get(plugin);
+    if (opened === undefined) {
+      opened = this.#open(plugin);
+      this.#used.add(plugin);
+      this.#opened.set(plugin, opened);
+      opened.catch(() => this.#opened.delete(plugin));
+    }
+    return opened;
+  }
+
+  subPathDirectory(uid: string): string {
+    return join(subPathsOf(this.#options.directory), uid);
+  }
+
+  async prepareHostPath(path: string): Promise<void> {
+    for (const plugin of this.#servedThrough(path)) await (await this.open(plugin)).prepareHostPath?.(path);
+  }
+
+  /** The uids of the pods that have mounts. A plugin that fails to open must not hold up the pods of the whole node, and is left out. */
+  async pods(): Promise<readonly string[]> {
+    return [...new Set((await this.#holders()).flatMap(({ uids }) => uids))];
+  }
+
+  /** Notes that a pod was deleted while the node was away. */
+  markStale(uid: string): void {
+    if (this.#used.size > 0 && !this.#staleSinceMs.has(uid))
+      this.#staleSinceMs.set(uid, this.#options.clock.monotonicMs());
+  }
+
+  /** True while a pod must wait for stale mounts to go. The pods of drivers never do: they do the unmounting. */
+  async mustWait({ metadata, spec }: Pod): Promise<boolean> {
+    if (this.#unmounting.has(metadata.uid ?? "")) return true;
+    if (this.#staleSinceMs.size === 0) return false;
+    if (spec.volumes?.some(({ hostPath }) => hostPath && this.#servedThrough(hostPath.path).length > 0)) return false;
+    const recentMs = this.#options.clock.monotonicMs() - cleanUpWaitMs;
+    return (await this.pods()).some(
+      (uid) => uid !== metadata.uid && (this.#staleSinceMs.get(uid) ?? recentMs) > recentMs,
+    );
+  }
+
+  /** The pod's programs must have ended. */
+  async unmount(uid: string): Promise<void> {
+    if (this.#used.size === 0) return;
+    const done = this.#unmounting.get(uid) ?? this.#unmount(uid).finally(() => this.#unmounting.delete(uid));
+    this.#unmounting.set(uid, done);
+    await done;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(this.#opened.values().map(async (opened) => (await opened)[Symbol.asyncDispose]()));
+  }
+
+  async #open(plugin: VolumePlugin): Promise<VolumeMounter> {
+    const { nodeName, objects, clock, logger, signal } = this.#options;
+    signal.throwIfAborted();
+    const own = directoryOf(this.#options.directory, plugin);
+    await mkdir(own, { recursive: true, mode: 0o700 });
+    return plugin.open({ nodeName, objects, clock, logger, directory: await realpath(own) });
+  }
+
+  async #unmount(uid: string): Promise<void> {
+    const { signal } = this.#options;
+    await unbindSubPaths(this.subPathDirectory(uid));
+    const holders = (await this.#holders()).filter(({ uids }) => uids.includes(uid));
+    const results = await Promise.allSettled(holders.map(({ mounter }) => mounter.unmount(uid, { signal })));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+    this.#staleSinceMs.delete(uid);
+  }
+
+  async #holders(): Promise<readonly { readonly mounter: VolumeMounter; readonly uids: readonly string[] }[]> {
+    const opened = await Promise.allSettled([...this.#used].map((plugin) => this.open(plugin)));
+    const mounters = opened.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    return Promise.all(mounters.map(async (mounter) => ({ mounter, uids: await mounter.pods() })));
+  }
+
+  #servedThrough(path: string): readonly VolumePlugin[] {
+    return this.#options.plugins.filter(({ driverDirectory }) => driverDirectory && isWithin(path, driverDirectory));
+  }
+}
