@@ -11,6 +11,7 @@ import type {
   FacePlugin,
   NodeId,
   ObjectCatalog,
+  Signer,
   Transport,
 } from "@revoada/fabric";
 import type { ClusterOperations } from "@revoada/formation";
@@ -76,6 +77,10 @@ export interface ServiceContext extends NodeEnvironment {
     readonly advertise: Address | undefined;
     readonly adminListen: Address | undefined;
   };
+  /** Signs as this node. Begin each message with a text that names its purpose, so that it is valid for no other. */
+  readonly signer: Signer;
+  /** 32 secret bytes for one purpose. They stay the same until the node's key is rotated. */
+  readonly deriveKey: (purpose: string) => Uint8Array;
   /** The data directory. */
   readonly directory: string;
   readonly cluster: ClusterOperations;

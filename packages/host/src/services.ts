@@ -1,3 +1,4 @@
+import { hkdfSync } from "node:crypto";
 import { join } from "node:path";
 import { Encryption, followsKeysFact, nodePolicy, type ClusterKeys, type PolicySources } from "@revoada/access";
 import {
@@ -107,6 +108,9 @@ export class NodeServices implements AsyncDisposable {
     const context: ServiceContext = {
       ...{ ...shared, cluster, directory, transport, control },
       node: { ...self, formerIds, addresses, advertise, adminListen },
+      signer: node.attestor,
+      deriveKey: (purpose) =>
+        new Uint8Array(hkdfSync("sha256", node.identity.seed, "revoada service key", purpose, 32)),
       dht: node.discovery.content,
       faces: this.#plugins,
       catalog: guard(catalog),

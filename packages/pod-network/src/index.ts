@@ -20,3 +20,4 @@ export {
 export { type NetworkState, NodePortProxy } from "./node-port-proxy.ts";
 export { withdrawNode } from "./pod-range.ts";
 export { readResolvConf, readUpstreams, type ResolvConf } from "./resolv-conf.ts";
+export type { WireGuardOptions } from "./wireguard-keys.ts";

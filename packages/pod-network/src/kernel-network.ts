@@ -6,27 +6,31 @@ import { setImmediate } from "node:timers/promises";
 import { InvalidValueError } from "@revoada/fabric";
 import { cniFileName, removeEmptyLeases, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
+import { isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
+import { wireGuardPort } from "./core/wireguard.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
 import { readLoopbackListeners } from "./host-listeners.ts";
 import {
   findUnderlay,
+  podMtu,
   removeLinks,
   routeLoopback,
   syncBridge,
   syncRoutes,
   type Topology,
   type Underlay,
-  vxlanOverheadBytes,
 } from "./links.ts";
 import type { NetworkState } from "./node-port-proxy.ts";
 import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
 import { PortGuard, type PortGuardOptions } from "./port-guard.ts";
+import type { WireGuardOptions } from "./wireguard-keys.ts";
+import type { WireGuardLink } from "./wireguard-link.ts";
 
 /** Written before the first change to the host. Holds the path of the CNI configuration. */
 const receiptName = "installed";
@@ -40,6 +44,8 @@ export interface KernelNetworkOptions extends PortGuardOptions {
   /** The pod addresses of the whole cluster, such as `10.244.0.0/16`. */
   readonly range: string;
   readonly mode: RoutingMode;
+  /** Required by the mode `wireguard`, and unused by the others. */
+  readonly wireGuard?: WireGuardOptions | undefined;
   /** Where the container runtime reads its CNI configuration; undefined on a node without one. */
   readonly cniDirectory: string | undefined;
 }
@@ -86,6 +92,8 @@ export class KernelNetwork implements AsyncDisposable {
   readonly #firewall: Firewall;
   readonly #guard: PortGuard;
   readonly #cache = new RuleCache();
+  #wireGuard: WireGuardLink | undefined;
+  #unreachable: ReadonlyMap<string, string> = new Map();
   #underlay: Underlay | undefined;
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
   /** The topology that the kernel has, as JSON. */
@@ -98,6 +106,8 @@ export class KernelNetwork implements AsyncDisposable {
     const range = parseCidr(options.range);
     if (range === undefined || range.bits >= nodeRangeBits)
       throw new InvalidValueError("range", options.range, `an IPv4 network larger than a /${nodeRangeBits}`);
+    if (options.mode === "wireguard" && options.wireGuard === undefined)
+      throw new InvalidValueError("wireGuard", undefined, "the keys for the mode wireguard");
     this.#options = options;
     this.#range = range;
     this.#owner = createHash("sha256").update(resolve(options.directory)).digest("hex").slice(0, 12);
@@ -115,6 +125,16 @@ export class KernelNetwork implements AsyncDisposable {
     return this.#droppingTable;
   }
 
+  /** What encrypts pod traffic; undefined while there is no WireGuard link. */
+  get encryption(): "kernel" | "wireguard-go" | undefined {
+    return this.#wireGuard?.implementation;
+  }
+
+  /** The live nodes whose pods this one cannot reach for want of encryption, with the reason for each. */
+  get unreachable(): ReadonlyMap<string, string> {
+    return this.#unreachable;
+  }
+
   /** Applies what has changed. On a node without a range, it claims one and expects another call with the updated Node. Calls must not overlap. */
   async sync(state: KernelNetworkState): Promise<void> {
     const { node, objects, mode, signal } = this.#options;
@@ -122,16 +142,24 @@ export class KernelNetwork implements AsyncDisposable {
     const underlay = (this.#underlay ??= await findUnderlay(node.address, range, this.#owner));
     const nodes = readNodes(state.nodes).filter(({ pods }) => isWithin(pods, range));
     const self = nodes.find(({ name }) => name === node.name);
-    if (self?.mode !== mode || `${self.address}/${self.link.bits}` !== underlay.cidr)
-      return claimPodRange(objects, { node: node.name, range, mode, underlay: underlay.cidr }, signal);
+    const keys = (await this.#loadWireGuard())?.keys;
+    const signedKey = (pods: Cidr): string | undefined => keys?.signedKey({ ...node, pods });
+    if (
+      self?.mode !== mode ||
+      `${self.address}/${self.link.bits}` !== underlay.cidr ||
+      self.signedKey !== signedKey(self.pods)
+    )
+      return claimPodRange(objects, { node: node.name, range, mode, underlay: underlay.cidr, signedKey }, signal);
 
-    const peers = nodes.filter(({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address));
-    const mtu = underlay.mtu - (mode === "direct" ? 0 : vxlanOverheadBytes);
+    const { peers, cutOff } = this.#choosePeers(self, nodes, state);
+    const mtu = podMtu(underlay, mode);
     const topology: Topology = { owner: this.#owner, self, peers, range, device: underlay.device, mtu };
-    const hasChanged = JSON.stringify(topology) !== this.#applied;
+    const hasChanged =
+      JSON.stringify(topology) !== this.#applied || (mode === "wireguard" && this.encryption === undefined);
     if (hasChanged) await this.#install(topology);
     await this.#serveDns(self, state);
-    this.#rules = { ...state, self, range, withheld: await this.#guard.review(state, range) };
+    const services = withoutPodsOf(cutOff, state.services);
+    this.#rules = { ...state, services, self, range, withheld: await this.#guard.review(state, range) };
     await this.#applyRules(this.#rules);
     const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
@@ -140,7 +168,7 @@ export class KernelNetwork implements AsyncDisposable {
       nameServers: (standby === undefined ? [self] : [self, standby]).map(gatewayOf),
     };
     // Last, so that an unreachable peer does not keep pods from starting.
-    if (hasChanged) await syncRoutes(topology);
+    if (hasChanged) await this.#connect(topology);
     this.#applied = JSON.stringify(topology);
   }
 
@@ -148,16 +176,52 @@ export class KernelNetwork implements AsyncDisposable {
   async recheck(): Promise<void> {
     this.#applied = "";
     await this.#firewall.verify();
+    await this.#wireGuard?.checkSessions();
     this.#droppingTable = await droppingFirewall(formatCidr(this.#range)).catch(() => undefined);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#wireGuard?.[Symbol.dispose]();
     const dnsStandby = this.#ready?.nameServers[1];
     this.#ready = undefined;
     // If this fails, pods fall back to their second name server after a timeout.
     if (this.#rules !== undefined && dnsStandby !== undefined)
       await this.#applyRules({ ...this.#rules, dnsStandby }).catch(() => undefined);
     await this.#stopDns();
+  }
+
+  async #loadWireGuard(): Promise<WireGuardLink | undefined> {
+    const { mode, wireGuard } = this.#options;
+    if (mode !== "wireguard" || wireGuard === undefined) return undefined;
+    return (this.#wireGuard ??= new (await import("./wireguard-link.ts")).WireGuardLink(wireGuard));
+  }
+
+  #choosePeers(
+    self: NetworkNode,
+    nodes: readonly NetworkNode[],
+    { deadNodes }: NetworkState,
+  ): Record<"peers" | "cutOff", readonly NetworkNode[]> {
+    const others = nodes.filter(({ pods, address }) => !overlaps(pods, self.pods) && !isLoopback(address));
+    const compatible = others.filter((other) => isCompatible(self, other));
+    const peers = this.#wireGuard?.keys.verified(compatible) ?? compatible;
+    const cutOff = others.filter((other) => !peers.includes(other));
+    const silent = peers.filter(({ name }) => this.#wireGuard?.silentPeers.includes(name));
+    const reasons = [
+      ...cutOff.map((other) => [other.name, whyCutOff(self, other)] as const),
+      ...silent.map(({ name }) => [name, `no WireGuard handshake on UDP port ${wireGuardPort}`] as const),
+    ];
+    this.#unreachable = new Map(reasons.filter(([name]) => !deadNodes.has(name)));
+    return { peers, cutOff };
+  }
+
+  async #connect(topology: Topology): Promise<void> {
+    this.#applied = "";
+    try {
+      await this.#wireGuard?.sync(topology);
+    } finally {
+      // Also without a link, so that no route of an unencrypted mode stays.
+      await syncRoutes(topology);
+    }
   }
 
   async #applyRules(input: RuleInput & NetworkState): Promise<void> {

@@ -3,11 +3,13 @@ import { FabricError } from "@revoada/fabric";
 import { run, succeeds } from "./command.ts";
 import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";
 import { bridgeName } from "./core/nft-table.ts";
-import { gatewayOf, isDirect, type NetworkNode } from "./core/nodes.ts";
+import { gatewayOf, isDirect, type NetworkNode, type RoutingMode } from "./core/nodes.ts";
+import { wireGuardName, wireGuardOverheadBytes } from "./core/wireguard.ts";
 
 const vxlanName = "revoada-vxlan";
 const vxlanSettings = "id 7276 dstport 4789 nolearning";
-export const vxlanOverheadBytes = 50;
+const vxlanOverheadBytes = 50;
+const ownLinks = [vxlanName, wireGuardName, bridgeName];
 /** Tags the routes of this package, so that they are found again after a crash. Unassigned in `rtnetlink.h`. */
 const routeProtocol = 114;
 
@@ -15,6 +17,7 @@ interface Link {
   readonly ifname: string;
   readonly mtu: number;
   readonly ifalias?: string;
+  readonly linkinfo?: { readonly info_kind?: string };
   readonly addr_info: readonly { readonly family: string; readonly local: string; readonly prefixlen: number }[];
 }
 
@@ -30,12 +33,22 @@ async function ipJson<Item>(query: string): Promise<readonly Item[]> {
   return JSON.parse(await run(`ip -json ${query}`)) as Item[];
 }
 
+export async function findLink(name: string): Promise<Link | undefined> {
+  return (await ipJson<Link>(`-details address show dev ${name}`).catch(() => []))[0];
+}
+
+/** Leaves room for the headers of the tunnel that the mode may use. */
+export function podMtu({ mtu }: Underlay, mode: RoutingMode): number {
+  if (mode === "direct") return mtu;
+  return mtu - (mode === "wireguard" ? wireGuardOverheadBytes : vxlanOverheadBytes);
+}
+
 /** Runs all commands, even if one fails: a single bad peer must not cut off the others. */
-async function batch(program: "ip" | "bridge", commands: readonly string[]): Promise<void> {
+export async function batch(program: "ip" | "bridge", commands: readonly string[]): Promise<void> {
   if (commands.length > 0) await run(`${program} -force -batch -`, `${commands.join("\n")}\n`);
 }
 
-function addressesOf(link: Link | undefined): readonly string[] {
+export function addressesOf(link: Link | undefined): readonly string[] {
   return (link?.addr_info ?? [])
     .filter(({ family }) => family === "inet")
     .map(({ local, prefixlen }) => `${local}/${prefixlen}`);
@@ -54,7 +67,7 @@ export async function findUnderlay(address: string, range: Cidr, owner: string):
       "NETWORK_UNUSABLE",
       `the link ${bridgeName} belongs to another node on this machine: stop that node and delete the link`,
     );
-  const links = (await ipJson<Link>("address")).filter(({ ifname }) => ifname !== bridgeName && ifname !== vxlanName);
+  const links = (await ipJson<Link>("address")).filter(({ ifname }) => !ownLinks.includes(ifname));
   const all = links.flatMap((link) => addressesOf(link).map((cidr) => ({ device: link.ifname, cidr, mtu: link.mtu })));
   const clash = all.find(({ cidr }) => overlaps(parseCidr(cidr) as Cidr, range));
   if (clash !== undefined)
@@ -120,10 +133,11 @@ export async function syncBridge({ owner, self, mtu }: Topology): Promise<void> 
 }
 
 /** The VXLAN link exists only while a peer needs it. Each end has the first address of its node's pod range. */
-async function syncTunnels({ self, peers, mtu }: Topology): Promise<void> {
-  const links = await ipJson<Link>("address");
+async function syncVxlan({ self, peers, mtu }: Topology, links: readonly Link[]): Promise<void> {
   const remotes = new Map(
-    peers.filter((peer) => !isDirect(self, peer)).map((peer) => [addressAt(peer.pods, 0), peer.address]),
+    peers
+      .filter((peer) => self.mode !== "wireguard" && !isDirect(self, peer))
+      .map((peer) => [addressAt(peer.pods, 0), peer.address]),
   );
   if (remotes.size === 0)
     return batch("ip", links.some(({ ifname }) => ifname === vxlanName) ? [`link delete ${vxlanName}`] : []);
@@ -140,21 +154,27 @@ async function syncTunnels({ self, peers, mtu }: Topology): Promise<void> {
   ]);
 }
 
-/** Makes the tunnels and routes match the peers. */
+/** Makes the routes and the VXLAN link match the peers. The WireGuard link is created elsewhere. */
 export async function syncRoutes(topology: Topology): Promise<void> {
-  const { self, peers, range, device } = topology;
-  await syncTunnels(topology);
+  const { self, range, device } = topology;
+  const links = await ipJson<Link>("address");
+  const encrypts = self.mode === "wireguard";
+  const hasWireGuard = links.some(({ ifname }) => ifname === wireGuardName);
+  if (hasWireGuard && !encrypts) await run(`ip link delete ${wireGuardName}`);
+  await syncVxlan(topology, links);
+  const peers = encrypts && !hasWireGuard ? [] : topology.peers;
   const wanted = new Set([range, ...peers.map(({ pods }) => pods)].map(formatCidr));
   const existing = await ipJson<{ dst: string }>(`route show proto ${routeProtocol}`);
   const nextHop = (peer: NetworkNode): string => {
-    if (!isDirect(self, peer)) return `${addressAt(peer.pods, 0)} dev ${vxlanName} onlink`;
-    return device === "" ? peer.address : `${peer.address} dev ${device} onlink`;
+    if (encrypts) return `dev ${wireGuardName}`;
+    if (!isDirect(self, peer)) return `via ${addressAt(peer.pods, 0)} dev ${vxlanName} onlink`;
+    return device === "" ? `via ${peer.address}` : `via ${peer.address} dev ${device} onlink`;
   };
   const commands = [
     ...existing.filter(({ dst }) => !wanted.has(dst)).map(({ dst }) => `route delete ${dst}`),
     // Keeps packets for unassigned ranges off the default route.
     `route replace unreachable ${formatCidr(range)}`,
-    ...peers.map((peer) => `route replace ${formatCidr(peer.pods)} via ${nextHop(peer)}`),
+    ...peers.map((peer) => `route replace ${formatCidr(peer.pods)} ${nextHop(peer)}`),
   ];
   await batch(
     "ip",
@@ -164,6 +184,5 @@ export async function syncRoutes(topology: Topology): Promise<void> {
 
 export async function removeLinks(): Promise<void> {
   await run(`ip route flush proto ${routeProtocol}`);
-  for (const name of [vxlanName, bridgeName])
-    if (await succeeds(`ip link show ${name}`)) await run(`ip link delete ${name}`);
+  for (const name of ownLinks) if (await succeeds(`ip link show ${name}`)) await run(`ip link delete ${name}`);
 }

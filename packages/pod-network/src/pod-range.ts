@@ -2,7 +2,7 @@ import { type CatalogObject, FabricError, type ObjectCatalog, type ObjectValue }
 import { updateObject } from "@revoada/fabric/objects";
 import { field, text } from "./core/fields.ts";
 import { type Cidr, formatCidr, isWithin, overlaps, parseCidr, subnets } from "./core/ipv4.ts";
-import { gatewayOf, modeAnnotation, type RoutingMode, underlayAnnotation } from "./core/nodes.ts";
+import { gatewayOf, keyAnnotation, modeAnnotation, type RoutingMode, underlayAnnotation } from "./core/nodes.ts";
 
 export const nodeRangeBits = 24;
 const maxAttempts = 16;
@@ -13,6 +13,8 @@ export interface RangeClaim {
   readonly range: Cidr;
   readonly mode: RoutingMode;
   readonly underlay: string;
+  /** The signed WireGuard key, which depends on the range. */
+  readonly signedKey?: (pods: Cidr) => string | undefined;
 }
 
 function podRangeOf({ value }: CatalogObject): Cidr | undefined {
@@ -23,6 +25,7 @@ function withAnnotations(node: ObjectValue, own: ObjectValue): ObjectValue {
   const {
     [modeAnnotation]: _mode,
     [underlayAnnotation]: _underlay,
+    [keyAnnotation]: _key,
     ...others
   } = (field(node, "metadata", "annotations") ?? {}) as ObjectValue;
   return { ...node, metadata: { ...(node["metadata"] as ObjectValue), annotations: { ...others, ...own } } };
@@ -74,8 +77,13 @@ export async function claimPodRange(
     const gateway = (await objects.list(addressKind, { revision, signal })).items.find(
       (one) => one.ref.name === ref.name,
     );
+    const signedKey = claim.signedKey?.(pods);
     const value = {
-      ...withAnnotations(self.value, { [modeAnnotation]: claim.mode, [underlayAnnotation]: claim.underlay }),
+      ...withAnnotations(self.value, {
+        [modeAnnotation]: claim.mode,
+        [underlayAnnotation]: claim.underlay,
+        ...(signedKey === undefined ? {} : { [keyAnnotation]: signedKey }),
+      }),
       spec: { ...(self.value["spec"] as ObjectValue), podCIDR: formatCidr(pods), podCIDRs: [formatCidr(pods)] },
     };
     const { succeeded } = await objects.write(

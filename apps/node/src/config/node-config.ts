@@ -2,7 +2,7 @@ import type { AutopilotStrategy } from "@revoada/fabric";
 import type { FaceSetting } from "./face-setting.ts";
 
 /** How traffic between pods crosses nodes. */
-export const podNetworkModes = ["auto", "direct", "vxlan", "off"] as const;
+export const podNetworkModes = ["auto", "direct", "vxlan", "wireguard", "off"] as const;
 
 /**
  * Whether pods may start programs that are installed on this node. `own-user`: also as the user of the node, who can read its key and every Secret.

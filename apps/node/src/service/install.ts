@@ -53,7 +53,7 @@ function checkedUser(
   config: string,
   host: ServiceHost,
 ): { readonly isRoot: boolean } {
-  if (processes !== "off" || containers !== "off" || podNetwork === "direct" || podNetwork === "vxlan")
+  if (processes !== "off" || containers !== "off" || (podNetwork !== "off" && podNetwork !== "auto"))
     return { isRoot: true };
   for (const path of [...host.command.filter((word) => word.startsWith("/")), join(host.root, config)]) {
     const closed = closedPart(path);

@@ -104,7 +104,7 @@ export class ContainerCluster implements AsyncDisposable {
     return await work(node);
   }
 
-  revoada(name: NodeName, verb: string, ...words: readonly string[]): Promise<string> {
+  revoada(name: NodeName | "router", verb: string, ...words: readonly string[]): Promise<string> {
     return this[name].run("env", `REVOADA_DATA_DIR=${this[name].dataDirectory}`, ...program, verb, ...words);
   }
 

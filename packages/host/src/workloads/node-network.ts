@@ -11,13 +11,14 @@ import {
   serviceEnvironment,
   ServiceIndex,
   whyNoKernelNetwork,
+  type WireGuardOptions,
   withdrawNode,
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
 import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import { defaultPodRange } from "../defaults.ts";
-import type { RuntimeReport } from "../service.ts";
+import type { RuntimeReport, ServiceContext } from "../service.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
 const recheckMs = 10_000;
@@ -35,7 +36,7 @@ const selectors = [
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
 ];
 
-export interface NodeNetworkOptions extends TaskContext {
+export interface NodeNetworkOptions extends TaskContext, Pick<ServiceContext, "signer" | "deriveKey" | "metrics"> {
   readonly node: { readonly name: string; readonly address: string };
   readonly config: PodNetworkOptions;
   /** Addresses of this node that no Service may take. */
@@ -80,7 +81,9 @@ export class NodeNetwork implements AsyncDisposable {
     const { mode = "auto", range = defaultPodRange } = options.config;
     this.#options = options;
     this.#proxyReason = proxyReason;
-    if (mode !== "off" && proxyReason === undefined) this.#kernel = new KernelNetwork({ ...options, mode, range });
+    const wireGuard = mode === "wireguard" ? this.#wireGuardOptions() : undefined;
+    if (mode !== "off" && proxyReason === undefined)
+      this.#kernel = new KernelNetwork({ ...options, mode, range, wireGuard });
     else if (mode !== "off") this.#proxy = new NodePortProxy(options.node);
     this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
     this.#queue = new WorkQueue(options, async () => {
@@ -109,10 +112,13 @@ export class NodeNetwork implements AsyncDisposable {
   }
 
   report(): RuntimeReport {
-    const kernel = this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}`;
+    const encryption = this.#kernel?.encryption;
+    const encrypted = encryption && `, encrypted by ${encryption === "kernel" ? "the kernel's WireGuard" : encryption}`;
+    const kernel =
+      this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}${encrypted ?? ""}`;
     const proxy = this.#proxy && `proxy for NodePorts only: ${this.#proxyReason}`;
     const state = this.#isReady() ? "running" : "starting";
-    const error = this.#error ?? this.#hostProblem();
+    const error = this.#error ?? this.#encryptionProblem() ?? this.#hostProblem();
     return {
       name: "services",
       state,
@@ -159,6 +165,24 @@ export class NodeNetwork implements AsyncDisposable {
 
   #upstreams(): readonly string[] {
     return readUpstreams(this.#kernel?.ready?.nameServers[0], this.#options.config.resolvConf);
+  }
+
+  #wireGuardOptions(): WireGuardOptions {
+    const { signer, deriveKey, nodes, logger } = this.#options;
+    const onExit = (): void => {
+      logger.warn("wireguard-go has exited; starting it again");
+      this.refresh();
+    };
+    return { signer, privateKey: deriveKey("wireguard"), members: () => nodes.list(), onExit };
+  }
+
+  #encryptionProblem(): string | undefined {
+    if (this.#proxy !== undefined && this.#options.config.mode === "wireguard")
+      return `cannot use WireGuard: ${this.#proxyReason}`;
+    const problems = [...Map.groupBy(this.#kernel?.unreachable ?? [], ([, reason]) => reason)].map(
+      ([reason, nodes]) => `no pod traffic with ${nodes.map(([name]) => name).join(", ")}: ${reason}`,
+    );
+    return problems.join("; ") || undefined;
   }
 
   /** What keeps pods from reaching others, although the network is set up. */
@@ -223,5 +247,7 @@ export class NodeNetwork implements AsyncDisposable {
       reserved: [...members.flatMap(daemonAddresses), ...reserved],
       upstreams: upstreams ?? [],
     });
+    if (this.#kernel !== undefined)
+      this.#options.metrics.gauge("revoada_pod_network_unreachable_nodes", this.#kernel.unreachable.size);
   }
 }

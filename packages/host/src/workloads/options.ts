@@ -8,8 +8,8 @@ export interface ProcessOptions {
 
 /** Routes between pods, Services and DNS. */
 export interface PodNetworkOptions {
-  /** `auto` changes the host's network only for a container runtime. `off` leaves it to another CNI plugin. */
-  readonly mode?: "auto" | "direct" | "vxlan" | "off" | undefined;
+  /** `auto` changes the host's network only for a container runtime. `off` leaves it to another CNI plugin. `wireguard` must be set on all nodes. */
+  readonly mode?: "auto" | "direct" | "vxlan" | "wireguard" | "off" | undefined;
   /** Must be the same on every node. Default: `10.244.0.0/16`. */
   readonly range?: string | undefined;
   readonly cniConfigDir?: string | undefined;

@@ -224,15 +224,15 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async #startNetwork(): Promise<void> {
-    const { node, network: config, objects, nodes, provided } = this.#options;
+    const { node, network: config, objects, nodes, provided, signer, deriveKey, metrics } = this.#options;
     if (config === undefined) return;
     const directory = networkDirectory(this.#options.directory);
-    const isRouter = config.mode === "direct" || config.mode === "vxlan";
+    const isRouter = config.mode !== undefined && config.mode !== "auto" && config.mode !== "off";
     if (!this.#hasRuntime() && !isRouter && !existsSync(directory)) return;
     const containers = this.#containers();
     const module = await import("./node-network.ts");
     this.#network = await module.NodeNetwork.start({
-      ...{ ...this.#context, config, objects, nodes, directory },
+      ...{ ...this.#context, config, objects, nodes, directory, signer, deriveKey, metrics },
       node: { name: node.name, address: this.#address },
       reserved: [node.adminListen ?? "", ...(provided.registry?.addresses ?? [])],
       cniDirectory: containers?.cniDirectory,

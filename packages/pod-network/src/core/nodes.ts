@@ -6,9 +6,11 @@ import type { NetworkObject } from "./services.ts";
 export const modeAnnotation = "revoada.dev/pod-network";
 /** The node's address with the prefix length of its link, such as `192.0.2.7/24`. */
 export const underlayAnnotation = "revoada.dev/underlay";
+/** The node's WireGuard public key and its signature, both in base64, with a space between them. */
+export const keyAnnotation = "revoada.dev/wireguard-key";
 
-/** How pods on other nodes are reached. `auto` routes directly within a subnet and uses VXLAN across subnets. */
-export type RoutingMode = "auto" | "direct" | "vxlan";
+/** How pods on other nodes are reached. `auto` routes directly within a subnet and uses VXLAN across subnets. Only `wireguard` encrypts. */
+export type RoutingMode = "auto" | "direct" | "vxlan" | "wireguard";
 
 /** A node of the pod network. */
 export interface NetworkNode {
@@ -18,6 +20,8 @@ export interface NetworkNode {
   readonly link: Cidr;
   readonly pods: Cidr;
   readonly mode: string;
+  /** The value of {@link keyAnnotation}, not verified. */
+  readonly signedKey?: string;
 }
 
 /** The nodes that have joined the pod network, sorted by their pod range. */
@@ -29,7 +33,17 @@ export function readNodes(objects: readonly NetworkObject[]): readonly NetworkNo
       const mode = text(value, "metadata", "annotations", modeAnnotation);
       const [link, pods] = [parseCidr(underlay), parseCidr(text(value, "spec", "podCIDR"))];
       if (link === undefined || pods === undefined) return [];
-      return [{ name: ref.name, address: underlay.replace(/\/.*/, ""), link, pods, mode }];
+      const signedKey = text(value, "metadata", "annotations", keyAnnotation);
+      return [
+        {
+          name: ref.name,
+          address: underlay.replace(/\/.*/, ""),
+          link,
+          pods,
+          mode,
+          ...(signedKey === "" ? {} : { signedKey }),
+        },
+      ];
     })
     .toSorted((a, b) => a.pods.base - b.pods.base);
 }

@@ -4,6 +4,7 @@ import { bridgeName, type Chain, type Table } from "./nft-table.ts";
 import { gatewayOf } from "./nodes.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
 import type { Listener } from "./used-ports.ts";
+import { wireGuardChains } from "./wireguard.ts";
 
 /** Queries to port 53 of the gateway are redirected here, so that a resolver on the host can keep port 53. */
 export const dnsPort = 10_053;
@@ -80,7 +81,9 @@ function isListenedOn(key: string, { loopbackListeners = [] }: RuleInput): boole
 
 function baseChains(input: RuleInput): Map<string, Chain> {
   const range = formatCidr(input.range);
-  const chains = new Map<string, Chain>();
+  const chains = new Map<string, Chain>(
+    input.self.mode === "wireguard" ? wireGuardChains(input.self, input.range) : [],
+  );
   const gateway = gatewayOf(input.self);
   const dnsServer = `${input.dnsStandby ?? gateway}:${dnsPort}`;
   chains.set("services", {

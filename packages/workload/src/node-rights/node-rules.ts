@@ -7,7 +7,9 @@ import type { KubernetesObject } from "../types/meta.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 
 /** What the agent and the pod network note on their Node. */
-const ownAnnotations = new Set(["first-id", "pod-network", "underlay"].map((name) => `revoada.dev/${name}`));
+const ownAnnotations = new Set(
+  ["first-id", "pod-network", "underlay", "wireguard-key"].map((name) => `revoada.dev/${name}`),
+);
 
 interface IpAddress extends KubernetesObject {
   readonly spec?: object;
