@@ -6,6 +6,8 @@ export interface MountEntry {
   readonly path: string;
   /** Those of this mount, such as `rw` and `nosuid`. */
   readonly flags: readonly string[];
+  /** Present if mounts below it propagate to its copies in other namespaces, and back. */
+  readonly isShared?: true;
   readonly type: string;
   readonly source: string;
 }
@@ -17,9 +19,17 @@ export function parseMountTable(text: string): readonly MountEntry[] {
   return text.split("\n").flatMap((line) => {
     const [id, , , , path, flags = "", ...rest] = line.split(" ");
     const [type = "", source = ""] = rest.slice(rest.indexOf("-") + 1);
+    const isShared = rest[0]?.startsWith("shared:") === true;
     return path === undefined
       ? []
-      : { id: Number(id), path: unescape(path), flags: flags.split(","), type, source: unescape(source) };
+      : {
+          id: Number(id),
+          path: unescape(path),
+          flags: flags.split(","),
+          type,
+          source: unescape(source),
+          ...(isShared && { isShared }),
+        };
   });
 }
 

@@ -1,0 +1,13 @@
+/**
+ * Unary gRPC calls over a Unix socket, as container runtimes and storage drivers take them. The caller brings the protobuf library.
+ *
+ * @packageDocumentation
+ */
+export {
+  decodeGrpcFrame,
+  encodeGrpcFrame,
+  type GrpcCall,
+  GrpcChannel,
+  type GrpcMessageType,
+  type GrpcReply,
+} from "./channel.ts";
