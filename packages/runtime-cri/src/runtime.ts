@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm } from "node:fs/promises";
+import { mkdir, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -22,7 +22,7 @@ import {
   type RunUsage,
   silentLogger,
 } from "@revoada/fabric";
-import { mountMemory, unmountMemory, type WitnessedNode } from "@revoada/fabric/runtime";
+import { mountMemory, removeTree, unmountMemory, type WitnessedNode } from "@revoada/fabric/runtime";
 import type { Container } from "./container.ts";
 import { containerState, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { ownerLabel, podAnnotation, type PodDns, type PortMapping, portMappings } from "./core/sandbox-config.ts";
@@ -297,7 +297,7 @@ class Runtime implements CriRuntime {
     this.#updateWitness();
     removeCgroups(this.#context.owner);
     await unmountMemory({ owner: this.#context.owner });
-    await rm(this.#context.directory, { recursive: true, force: true });
+    await removeTree(this.#context.directory);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

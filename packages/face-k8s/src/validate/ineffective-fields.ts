@@ -18,7 +18,6 @@ const ignored: readonly Field[] = [
   ["schedulingGroup"],
   ["os.name", "windows"],
   ["tolerations.*.operator", "Lt", "Gt"],
-  ["securityContext.fsGroupChangePolicy", "Always"],
   ["securityContext.seLinuxChangePolicy"],
   ["securityContext.supplementalGroupsPolicy", "Strict"],
   ["securityContext.windowsOptions"],
@@ -42,12 +41,11 @@ const ignoredByProcesses: readonly Field[] = [
     ["ports.*.hostIP"],
     ["tty", true],
     ["stdinOnce", true],
-    ["volumeDevices"],
     ["volumeMounts.*.mountPropagation", "HostToContainer", "Bidirectional"],
   ]),
 ];
 
-const refusedByContainers: readonly Field[] = [["hostUsers", false], ...inContainers([["volumeDevices"]])];
+const refusedByContainers: readonly Field[] = [["hostUsers", false]];
 
 const volumeKinds =
   "name configMap downwardAPI emptyDir ephemeral hostPath persistentVolumeClaim projected secret".split(" ");

@@ -108,13 +108,15 @@ function mountsOf({ mounts, container = {} }: RunSpec, files: ContainerFiles): r
     { containerPath: container.terminationMessagePath ?? "", hostPath: files.terminationMessage, selinuxRelabel: true },
   ];
   return [
-    ...mounts.map(({ source, path, readOnly, isOfHost }) => ({
-      containerPath: path.startsWith("/") ? path : `/${path}`,
-      hostPath: source,
-      readonly: readOnly,
-      selinuxRelabel: !isOfHost,
-      propagation: propagations[container.mountPropagation?.[path] ?? ""],
-    })),
+    ...mounts
+      .filter(({ isDevice }) => isDevice !== true)
+      .map(({ source, path, readOnly, isOfHost }) => ({
+        containerPath: path.startsWith("/") ? path : `/${path}`,
+        hostPath: source,
+        readonly: readOnly,
+        selinuxRelabel: !isOfHost,
+        propagation: propagations[container.mountPropagation?.[path] ?? ""],
+      })),
     ...managed.filter(
       ({ containerPath }) => containerPath !== "" && !mounts.some(({ path }) => path === containerPath),
     ),
@@ -149,6 +151,13 @@ export function containerConfig(
     workingDir: spec.workingDirectory,
     envs: Object.entries(spec.environment).map(([key, value]) => ({ key, value })),
     mounts: [...mountsOf(spec, files), ...imageMounts],
+    devices: spec.mounts
+      .filter(({ isDevice }) => isDevice)
+      .map(({ source, path, readOnly }) => ({
+        containerPath: path,
+        hostPath: source,
+        permissions: readOnly ? "r" : "mrw",
+      })),
     labels: { ...podLabels(pod), "io.kubernetes.container.name": name, [ttyLabel]: `${tty}`, [stdinLabel]: `${stdin}` },
     logPath: `${name}/${run}.log`,
     stdin,

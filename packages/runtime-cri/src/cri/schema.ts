@@ -49,6 +49,7 @@ message ContainerConfig {
     string containerPath = 1; string hostPath = 2; bool readonly = 3; bool selinuxRelabel = 4; int32 propagation = 5;
     ImageSpec image = 9; string imageSubPath = 10;
   }
+  message Device { string containerPath = 1; string hostPath = 2; string permissions = 3; }
   message Resources {
     int64 cpuPeriod = 1; int64 cpuQuota = 2; int64 cpuShares = 3; int64 memoryLimitInBytes = 4; int64 oomScoreAdj = 5;
     map<string, string> unified = 9;
@@ -63,7 +64,7 @@ message ContainerConfig {
   }
   message Linux { Resources resources = 1; Security securityContext = 2; }
   Metadata metadata = 1; ImageSpec image = 2; repeated string command = 3; repeated string args = 4; string workingDir = 5;
-  repeated Variable envs = 6; repeated Mount mounts = 7; map<string, string> labels = 9; string logPath = 11;
+  repeated Variable envs = 6; repeated Mount mounts = 7; repeated Device devices = 8; map<string, string> labels = 9; string logPath = 11;
   bool stdin = 12; bool stdinOnce = 13; bool tty = 14; Linux linux = 15;
 }
 message CreateContainer { string sandboxId = 1; ContainerConfig config = 2; SandboxConfig sandboxConfig = 3; }

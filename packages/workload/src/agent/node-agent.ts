@@ -161,7 +161,14 @@ class RunningAgent implements NodeAgent {
     this.#disk =
       disk && new DiskManager({ ...disk, ...context, directory, runtimes, workers: () => this.#workers.all() });
     const plugins = options.volumePlugins ?? [];
-    this.#plugins = new VolumePlugins({ ...context, plugins, directory, objects, nodeName: node.name });
+    this.#plugins = new VolumePlugins({
+      ...context,
+      plugins,
+      directory,
+      objects,
+      nodeName: node.name,
+      onGranted: (uid) => this.#refreshVolumes(uid),
+    });
     this.#workers = new PodWorkers(this.#podDependencies());
     const shared = { ...context, nodeName: node.name, objects, workers: this.#workers, plugins: this.#plugins };
     this.#staticPods = new StaticPods(shared);
@@ -261,8 +268,9 @@ class RunningAgent implements NodeAgent {
     };
   }
 
-  #refreshVolumes(): void {
-    for (const worker of this.#workers.all()) if (worker instanceof KubernetesPod) worker.refresh();
+  #refreshVolumes(only?: string): void {
+    for (const worker of this.#workers.all())
+      if (worker instanceof KubernetesPod && (only ?? worker.uid) === worker.uid) worker.refresh();
   }
 
   #report(uid: string): void {
@@ -275,10 +283,13 @@ class RunningAgent implements NodeAgent {
   async #stayRegistered(): Promise<void> {
     const { objects, node } = this.#options;
     const fromRevision = (((await this.#register()) ?? 0) + 1) as Revision;
+    const registered = await objects.get({ kind: "Node", name: node.name }, { signal: this.#stop.signal });
+    if (registered !== undefined) this.#plugins.uses.observe(registered);
     for await (const batch of objects.watch({ group: "", kind: "Node" }, { fromRevision, signal: this.#stop.signal })) {
       const changes = batch.type === "changes" ? batch.changes : [];
       if (changes.some((change) => change.type === "delete" && change.ref.name === node.name)) return;
       const own = changes.flatMap((one) => (one.type === "put" && one.object.ref.name === node.name ? one.object : []));
+      for (const object of own) this.#plugins.uses.observe(object);
       if (own.some((object) => runtimeProblemOf(objectOf<Node>(object)) !== undefined)) return;
     }
   }

@@ -3,12 +3,13 @@ import type { Duplex } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RunUser } from "@revoada/fabric";
 import type { ControlGroup } from "./control-groups.ts";
-import { MountNamespace } from "./mount-namespace.ts";
+import { NewMountNamespace } from "./mount-namespace.ts";
 import { altersHostDirectories, type LaunchMount, planMounts } from "./mount-plan.ts";
 import { outputPipe } from "./output-pipe.ts";
 import { type LaunchPathRule, replacesHostFiles } from "./path-rules.ts";
 import { joinWithPrivileges, type Privileges, withPrivileges } from "./privileges.ts";
 import { buildRoot } from "./program-root.ts";
+import { buildRootApart } from "./root-builder.ts";
 import { findTool, quote, requireTools, spawnDetached } from "./setup-tools.ts";
 
 /** A fully resolved command. */
@@ -159,14 +160,21 @@ function inBuildSlot(build: () => Promise<void>): Promise<void> {
 }
 
 function startInNewNamespace(command: LaunchCommand, options: LaunchOptions): Launched {
-  const mounts = planMounts(command.mounts);
-  const namespace = new MountNamespace();
-  const release = (): void => namespace[Symbol.dispose]();
+  const mayHang = command.mounts.some(({ isExternal }) => isExternal);
+  const mounts = planMounts(command.mounts, mayHang);
+  const namespace = new NewMountNamespace();
+  const released = new AbortController();
+  const release = (): void => {
+    released.abort();
+    namespace[Symbol.dispose]();
+  };
   try {
     const isTrusted = !altersHostDirectories(mounts) && !replacesHostFiles(command.paths ?? []);
     const prefix = joinNamespace(namespace.pid, "cwd", command, isTrusted);
     const launched = startProcess(command, prefix, options, () =>
-      inBuildSlot(() => buildRoot(namespace, mounts, command)),
+      inBuildSlot(() =>
+        mayHang ? buildRootApart(namespace, command, released.signal) : buildRoot(namespace, mounts, command),
+      ),
     );
     launched.entered.then(release, release);
     return launched;

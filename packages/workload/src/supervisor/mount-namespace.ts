@@ -18,12 +18,36 @@ export const unshareMounts: readonly string[] = [
   "--propagation=slave",
 ];
 
+/** A mount namespace in which a program's root is built. */
+export abstract class MountNamespace {
+  /** The shell that holds it. */
+  abstract readonly pid: number;
+
+  /** Runs commands that print nothing, one call at a time. A failure ends the shell. */
+  abstract run(...commands: readonly (readonly string[])[]): Promise<void>;
+
+  /** Translates a path of the namespace for this process. Valid after the first command, for paths without links. */
+  outside(path: string): string {
+    return join(`/proc/${this.pid}/root`, path);
+  }
+
+  /** Pins `path` below a trusted or pinned directory. */
+  async pin(root: string | NamespaceFile, path: string): Promise<NamespaceFile> {
+    const parent = typeof root === "string" ? { path: this.outside(root), original: root } : root;
+    const pinned = await pinPath(parent.path, path);
+    const original = join(parent.original, path);
+    // A user namespace cannot use this process's descriptors. Its programs have this process's user, so they gain nothing by a swap.
+    return { ...pinned, original, operand: isRoot ? pinned.path : original };
+  }
+}
+
 /** A new mount namespace, held by a shell that runs commands in it. Processes that have joined it keep it alive. */
-export class MountNamespace implements Disposable {
+export class NewMountNamespace extends MountNamespace implements Disposable {
   readonly #shell: ChildProcess;
   readonly #failure: Promise<Error>;
 
   constructor() {
+    super();
     // From util-linux 2.39 on, `mount` prefers move_mount(2), which does not follow a pinned target.
     const env = { PATH: toolPath, LIBMOUNT_FORCE_MOUNT2: "always" };
     const shell = spawnDetached([...unshareMounts, "/bin/sh", "-e"], { env });
@@ -41,7 +65,6 @@ export class MountNamespace implements Disposable {
     return this.#shell.pid ?? 0;
   }
 
-  /** Runs commands that print nothing, one call at a time. A failure ends the shell. */
   run(...commands: readonly (readonly string[])[]): Promise<void> {
     return new Promise((resolve, reject) => {
       // Shells drop this byte, and would use another path than the one that was checked.
@@ -50,20 +73,6 @@ export class MountNamespace implements Disposable {
       this.#shell.stdout?.once("data", () => resolve());
       this.#shell.stdin?.write(`${commands.map((words) => words.map(quote).join(" ")).join("\n")}\necho\n`);
     });
-  }
-
-  /** Translates a path of the namespace for this process. Valid after the first command, for paths without links. */
-  outside(path: string): string {
-    return join(`/proc/${this.pid}/root`, path);
-  }
-
-  /** Pins `path` below a trusted or pinned directory. */
-  async pin(root: string | NamespaceFile, path: string): Promise<NamespaceFile> {
-    const parent = typeof root === "string" ? { path: this.outside(root), original: root } : root;
-    const pinned = await pinPath(parent.path, path);
-    const original = join(parent.original, path);
-    // A user namespace cannot use this process's descriptors. Its programs have this process's user, so they gain nothing by a swap.
-    return { ...pinned, original, operand: isRoot ? pinned.path : original };
   }
 
   [Symbol.dispose](): void {

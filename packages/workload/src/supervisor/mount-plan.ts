@@ -9,6 +9,9 @@ export interface LaunchMount {
   readonly path: string;
   readonly readOnly: boolean;
   readonly isOfHost?: boolean;
+  /** See `RunMount`. An older supervisor ignores these two. */
+  readonly isExternal?: boolean;
+  readonly isDevice?: boolean;
 }
 
 /** A mount whose `path` has no symbolic links. */
@@ -30,8 +33,8 @@ function resolve(path: string): { readonly real: string; readonly existing: stri
   }
 }
 
-/** Resolves the mount points, and puts each volume before those that are mounted inside it. */
-export function planMounts(mounts: readonly LaunchMount[]): readonly PlannedMount[] {
+/** Resolves the mount points, and puts each volume before those that are mounted inside it. `isOutline` leaves those out, and looks into no volume. */
+export function planMounts(mounts: readonly LaunchMount[], isOutline = false): readonly PlannedMount[] {
   const planned: PlannedMount[] = [];
   const resolved = mounts.map((mount) => ({ mount, ...resolve(join("/", mount.path)) }));
   for (const { mount, real, existing } of resolved.toSorted((a, b) => a.real.length - b.real.length)) {
@@ -40,6 +43,7 @@ export function planMounts(mounts: readonly LaunchMount[]): readonly PlannedMoun
       planned.push({ ...mount, path: real, ...(existing === real ? {} : { missingIn: existing }) });
       continue;
     }
+    if (isOutline) continue;
     const inner = resolve(join(parent.source, relative(parent.path, real))).real;
     if (!isWithin(inner, parent.source))
       throw new Error(`failed to mount a volume at ${mount.path}: a symbolic link leads out of ${parent.path}`);

@@ -122,6 +122,16 @@ async function makeReadOnly(view: View, entries: readonly MountEntry[]): Promise
   if (left !== undefined) throw new Error(`failed to make ${left.path} read-only`);
 }
 
+/** Where the agent and CSI drivers mount the volumes of pods. */
+const pluginMount = /\/(volumes\/(plugins|sub-paths)|kubernetes\.io[~/]csi)\//;
+
+/** Takes the volumes of other pods out of the view. To make one read-only it would have to be opened, and it may hang. */
+async function dropPluginMounts(view: View): Promise<void> {
+  const paths = mountsOf(view).flatMap(({ path }) => (pluginMount.test(path) ? join(view.root, path) : []));
+  const script = 'umount --no-mtab --no-canonicalize --internal-only --lazy "$@" 2>/dev/null || true';
+  if (paths.length > 0) await view.namespace.run(["sh", "-c", script, "sh", ...paths.toReversed()]);
+}
+
 /** Restricts a program's view of the host's files. The rule with the longest path decides. */
 export async function applyPathRules(view: View, given: readonly LaunchPathRule[]): Promise<void> {
   const rules = given.toSorted((a, b) => a.path.length - b.path.length);
@@ -129,6 +139,7 @@ export async function applyPathRules(view: View, given: readonly LaunchPathRule[
     await mountRule(view, rule, rules).catch((cause: Error) => {
       throw new Error(`failed to make ${rule.path} ${rule.access}: ${cause.message}`, { cause });
     });
+  if (rules.some(({ access }) => access === "read-only")) await dropPluginMounts(view);
   const writable = mountsOf(view).filter(({ path, type, flags }) => {
     const { access = "writable" } = rules.findLast((rule) => isWithin(path, rule.path)) ?? {};
     // Opening an automount point would trigger it.

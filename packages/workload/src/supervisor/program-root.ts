@@ -6,7 +6,13 @@ import { mount, type MountNamespace } from "./mount-namespace.ts";
 import type { PlannedMount } from "./mount-plan.ts";
 import { makeMountPoint, mirrorDirectory } from "./mount-points.ts";
 import { applyPathRules, type LaunchPathRule } from "./path-rules.ts";
-import { asUser } from "./setup-tools.ts";
+import { asUser, isRoot } from "./setup-tools.ts";
+
+export interface RootOptions {
+  readonly scratch: string;
+  readonly user?: RunUser;
+  readonly paths?: readonly LaunchPathRule[];
+}
 
 interface Setup {
   readonly namespace: MountNamespace;
@@ -63,9 +69,29 @@ async function makeNestedPoint(
   });
 }
 
+/** A node of a block device for the program's user. The host's own node keeps its owner. */
+async function ownDevice(
+  { namespace, user }: Setup,
+  { source, readOnly }: PlannedMount,
+  stage: string,
+): Promise<string> {
+  if (!isRoot || user === undefined) return source;
+  const node = join(stage, "device");
+  mkdirSync(namespace.outside(stage));
+  await namespace.run(
+    mount("-t", "tmpfs", "tmpfs", stage),
+    // With -R, `cp` copies a device's node instead of its content.
+    ["cp", "-R", "-H", source, node],
+    ["chown", `${user.uid}:${user.gid}`, node],
+    ["chmod", readOnly ? "400" : "600", node],
+  );
+  return node;
+}
+
 async function bindVolume(setup: Setup, volume: PlannedMount, stage: string): Promise<void> {
   const { namespace, root } = setup;
-  await using source = await namespace.pin("/", volume.source);
+  const path = volume.isDevice === true ? await ownDevice(setup, volume, `${stage}.node`) : volume.source;
+  await using source = await namespace.pin("/", path);
   const isDirectory = source.stats.isDirectory();
   if (volume.parent !== undefined) await makeNestedPoint(setup, volume.parent, volume.path, isDirectory);
   await using target = await namespace.pin(root, volume.path);
@@ -90,7 +116,7 @@ async function bindVolume(setup: Setup, volume: PlannedMount, stage: string): Pr
 export async function buildRoot(
   namespace: MountNamespace,
   mounts: readonly PlannedMount[],
-  options: { readonly scratch: string; readonly user?: RunUser; readonly paths?: readonly LaunchPathRule[] },
+  options: RootOptions,
 ): Promise<void> {
   const scratch = await realpath(options.scratch);
   const root = join(scratch, "root");

@@ -5,12 +5,15 @@ import { PodRuntimeError, type RunMount } from "@revoada/fabric";
 /** The `PATH` of programs that set none. */
 export const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** Translates a path as the program sees it to the host path, following its mounts. */
-export function hostPathOf(path: string, mounts: readonly Pick<RunMount, "source" | "path">[]): string {
+type Mount = Pick<RunMount, "source" | "path" | "isExternal">;
+
+/** Translates a path as the program sees it to the host path, following its mounts. Undefined in a volume that may hang. */
+export function hostPathOf(path: string, mounts: readonly Mount[]): string | undefined {
   const clean = normalize(path);
   const mount = mounts
     .filter((one) => clean === one.path || clean.startsWith(`${one.path}/`))
     .toSorted((a, b) => b.path.length - a.path.length)[0];
+  if (mount?.isExternal === true) return undefined;
   return mount === undefined ? clean : join(mount.source, clean.slice(mount.path.length));
 }
 
@@ -29,15 +32,19 @@ export function findCommand(
   options: {
     readonly environment: Readonly<Record<string, string>>;
     readonly workingDirectory: string;
-    readonly mounts: readonly Pick<RunMount, "source" | "path">[];
+    readonly mounts: readonly Mount[];
   },
 ): string {
   const { environment, workingDirectory, mounts } = options;
   const isName = !command.includes("/");
   const directories = isName ? (environment["PATH"] ?? defaultPath).split(":") : [workingDirectory];
   const candidates = command.startsWith("/") ? [command] : directories.map((directory) => join(directory, command));
-  const found = candidates.find((path) => isProgram(hostPathOf(path, mounts)));
-  if (found !== undefined) return found;
+  for (const path of candidates) {
+    const onHost = hostPathOf(path, mounts);
+    // The shell that starts the program does the search then.
+    if (onHost === undefined) return isName ? command : path;
+    if (isProgram(onHost)) return path;
+  }
   const reason = isName ? "executable file not found in $PATH" : "no such file, or not executable";
   throw new PodRuntimeError("RUNTIME_COMMAND_NOT_FOUND", `exec: ${JSON.stringify(command)}: ${reason}`);
 }

@@ -510,7 +510,7 @@ export class SupervisedProcesses implements ProcessRuntime {
         "RUNTIME_START_FAILED",
         `hostPath ${closed.source}: permission denied for user ${resolved.user?.uid}`,
       );
-    if (!existsSync(hostPathOf(workingDirectory, mounts)))
+    if (!existsSync(hostPathOf(workingDirectory, mounts) ?? "/"))
       throw new PodRuntimeError("RUNTIME_START_FAILED", `the working directory ${workingDirectory} does not exist`);
     const environment = { PATH: this.#options.searchPath ?? defaultPath, ...spec.environment };
     const [name = "", ...args] = [...spec.command, ...spec.args];

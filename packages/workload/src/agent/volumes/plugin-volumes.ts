@@ -1,10 +1,11 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ObjectCatalog, ObjectValue, RunMount, VolumePlugin, VolumeRequest } from "@revoada/fabric";
+import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import { objectOf } from "../../helpers/objects.ts";
-import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import type { PersistentVolume } from "../../types/storage.ts";
 import type { PersistentVolumeClaim, Volume } from "../../types/volume.ts";
 import { bindSubPath, runHelper } from "./external-paths.ts";
 import type { VolumePlugins } from "./volume-plugins.ts";
@@ -24,16 +25,10 @@ export interface PluginDependencies {
   readonly signal: () => AbortSignal;
 }
 
-interface BoundVolume extends KubernetesObject {
-  readonly spec?: {
-    readonly claimRef?: { readonly uid?: string };
-    readonly accessModes?: readonly string[];
-    readonly mountOptions?: readonly string[];
-    readonly volumeMode?: string;
-  };
-}
-
-type Resolved = Pick<VolumeRequest, "source" | "persistent"> & { readonly plugin: VolumePlugin };
+type Resolved = Pick<VolumeRequest, "source" | "persistent"> & {
+  readonly plugin: VolumePlugin;
+  readonly uniqueName?: string | undefined;
+};
 
 const fileName = /^[\w-][\w.-]*$/;
 
@@ -58,12 +53,20 @@ export class PluginVolumes {
   }
 
   /** Mounts a volume for which {@link has} was true. */
-  async mount(pod: Pod, { name, persistentVolumeClaim }: Volume): Promise<Omit<RunMount, "path">> {
+  async mount(pod: Pod, { name, persistentVolumeClaim: claim }: Volume): Promise<Omit<RunMount, "path">> {
     const { plugins, issueToken, isRunning, signal } = this.#dependencies;
-    const { plugin, ...resolved } = this.#resolved.get(name) as Resolved;
+    const { plugin, uniqueName, ...resolved } = this.#resolved.get(name) as Resolved;
     const { uid = "", namespace = "default" } = pod.metadata;
     if (!fileName.test(uid)) throw new Error(`the pod's uid "${uid}" is invalid`);
-    const readOnly = persistentVolumeClaim?.readOnly === true || resolved.source["readOnly"] === true;
+    const mounter = await plugins.open(plugin);
+    if (uniqueName !== undefined) await this.#acquire(uid, uniqueName);
+    // A pod may name one claim twice, and a plugin may mount it once.
+    const isWritten =
+      claim === undefined ||
+      pod.spec.volumes?.some(
+        ({ persistentVolumeClaim: other }) => other?.claimName === claim.claimName && other.readOnly !== true,
+      ) === true;
+    const readOnly = !isWritten || resolved.source["readOnly"] === true;
     const request: VolumeRequest = {
       ...{ ...resolved, name, readOnly },
       pod: {
@@ -73,7 +76,7 @@ export class PluginVolumes {
       },
       ...(issueToken && { issueToken: (wanted) => issueToken(pod, wanted) }),
     };
-    const mounted = await (await plugins.open(plugin)).mount(request, { signal: signal() }).catch((error: unknown) => {
+    const mounted = await mounter.mount(request, { signal: signal() }).catch((error: unknown) => {
       // Somebody may correct the mount options.
       this.#resolved.delete(name);
       throw error;
@@ -81,13 +84,28 @@ export class PluginVolumes {
     this.refreshMs = Math.min(this.refreshMs, mounted.refreshMs ?? Number.POSITIVE_INFINITY);
     const isDevice = resolved.persistent?.isBlock === true;
     if (mounted.needsOwnership === true && !readOnly && !isDevice) await this.#own(pod, name, mounted.path);
-    return { source: mounted.path, readOnly, isOfHost: false, isExternal: true, ...(isDevice && { isDevice }) };
+    return {
+      source: mounted.path,
+      readOnly: readOnly || claim?.readOnly === true,
+      isOfHost: false,
+      isExternal: true,
+      ...(isDevice && { isDevice }),
+    };
   }
 
   /** `key` tells the mounts of a pod apart. */
   subPath({ metadata: { uid = "" } }: Pod, key: string, root: string, subPath: string): Promise<string> {
     const { plugins, signal } = this.#dependencies;
     return bindSubPath(root, subPath, join(plugins.subPathDirectory(uid), encodeURIComponent(key)), signal());
+  }
+
+  async #acquire(uid: string, uniqueName: string): Promise<void> {
+    const { plugins, isRunning, signal } = this.#dependencies;
+    const outcome = await plugins.uses.acquire(uid, uniqueName, signal());
+    if (outcome === "waiting") throw new Error("waiting for the volume to be attached to this node");
+    if (outcome === "granted") return;
+    if (!isRunning()) await plugins.unmount(uid);
+    throw new Error("the volume was detached from this node while it was mounted");
   }
 
   /** Once for each pod and boot: a program may tighten the modes afterwards, and expect them so at its restart. */
@@ -112,7 +130,8 @@ export class PluginVolumes {
     const name = claim?.spec?.volumeName;
     const stored = name ? await objects.get({ kind: "PersistentVolume", name }) : undefined;
     if (stored === undefined) return;
-    const { spec = {} } = objectOf<BoundVolume>(stored);
+    const bound = objectOf<PersistentVolume>(stored);
+    const { spec = {} } = bound;
     const found = this.#sourceIn(spec);
     if (found !== undefined && (spec.claimRef?.uid ?? "") !== claim?.metadata.uid)
       throw new Error(`persistentvolumeclaim "${claimName}" is not bound to persistentvolume "${name}"`);
@@ -120,7 +139,7 @@ export class PluginVolumes {
       ...{ name: stored.ref.name, claimName, isBlock: spec.volumeMode === "Block" },
       ...{ accessModes: spec.accessModes ?? [], mountOptions: spec.mountOptions ?? [] },
     };
-    this.#resolved.set(volume.name, found && { ...found, persistent });
+    this.#resolved.set(volume.name, found && { ...found, persistent, uniqueName: uniqueVolumeName(bound) });
   }
 
   #sourceIn(fields: object): Resolved | undefined {

@@ -1,24 +1,24 @@
 import { existsSync } from "node:fs";
 import { mkdir, realpath } from "node:fs/promises";
 import { join } from "node:path";
-import type { ObjectCatalog, VolumeMounter, VolumePlugin } from "@revoada/fabric";
+import type { VolumeMounter, VolumePlugin } from "@revoada/fabric";
 import { isWithin, removeTree } from "@revoada/fabric/runtime";
-import { retry, type TaskContext } from "../../helpers/retry.ts";
+import { retry } from "../../helpers/retry.ts";
 import type { Pod } from "../../types/pod.ts";
 import { unbindSubPaths } from "./external-paths.ts";
+import { VolumeUses, type VolumeUsesOptions } from "./volume-uses.ts";
 
 /** How long stale mounts hold up pods that have nothing to do with them. A hung server or a missing driver must not stop the node. */
 const cleanUpWaitMs = 20_000;
 
-interface VolumePluginsOptions extends TaskContext {
+interface VolumePluginsOptions extends VolumeUsesOptions {
   readonly plugins: readonly VolumePlugin[];
   /** The agent's directory. */
   readonly directory: string;
-  readonly nodeName: string;
-  readonly objects: ObjectCatalog;
 }
 
 const directoryOf = (agent: string, { kind }: VolumePlugin): string => join(agent, "plugins", kind);
+const usesOf = (agent: string): string => join(agent, "uses");
 const subPathsOf = (agent: string): string => join(agent, "sub-paths");
 
 /** Unmounts all that `plugins` have mounted for the stopped agent of `directory`, whose programs have ended. Deletes no data of a volume. */
@@ -30,10 +30,12 @@ export async function removePluginMounts(directory: string, plugins: readonly Vo
     await plugin.remove(await realpath(own));
     await removeTree(own);
   }
+  await removeTree(usesOf(directory));
 }
 
 /** The volume plugins of a node. Opens each when it is needed, and removes the mounts of pods that are gone. */
 export class VolumePlugins implements AsyncDisposable {
+  readonly uses: VolumeUses;
   readonly #options: VolumePluginsOptions;
   readonly #used: Set<VolumePlugin>;
   readonly #opened = new Map<VolumePlugin, Promise<VolumeMounter>>();
@@ -44,6 +46,7 @@ export class VolumePlugins implements AsyncDisposable {
   constructor(options: VolumePluginsOptions) {
     const { plugins, directory } = options;
     this.#options = options;
+    this.uses = new VolumeUses({ ...options, directory: usesOf(directory) });
     this.#used = new Set(plugins.filter((one) => one.isEager === true || existsSync(directoryOf(directory, one))));
     for (const plugin of this.#used)
       void retry(`failed to open the ${plugin.kind} volume plugin`, options, () => this.open(plugin));
@@ -75,7 +78,7 @@ export class VolumePlugins implements AsyncDisposable {
 
   /** The uids of the pods that have mounts. A plugin that fails to open must not hold up the pods of the whole node, and is left out. */
   async pods(): Promise<readonly string[]> {
-    return [...new Set((await this.#holders()).flatMap(({ uids }) => uids))];
+    return [...new Set([...this.uses.pods(), ...(await this.#holders()).flatMap(({ uids }) => uids)])];
   }
 
   /** Notes that a pod was deleted while the node was away. */
@@ -97,7 +100,7 @@ export class VolumePlugins implements AsyncDisposable {
 
   /** The pod's programs must have ended. */
   async unmount(uid: string): Promise<void> {
-    if (this.#used.size === 0) return;
+    if (this.#used.size === 0) return this.uses.release(uid);
     const done = this.#unmounting.get(uid) ?? this.#unmount(uid).finally(() => this.#unmounting.delete(uid));
     this.#unmounting.set(uid, done);
     await done;
@@ -118,9 +121,12 @@ export class VolumePlugins implements AsyncDisposable {
   async #unmount(uid: string): Promise<void> {
     const { signal } = this.#options;
     await unbindSubPaths(this.subPathDirectory(uid));
+    // A volume must not be reported as free while its plugin cannot be asked.
+    if (this.uses.pods().includes(uid)) for (const plugin of this.#used) await this.open(plugin);
     const holders = (await this.#holders()).filter(({ uids }) => uids.includes(uid));
     const results = await Promise.allSettled(holders.map(({ mounter }) => mounter.unmount(uid, { signal })));
     for (const result of results) if (result.status === "rejected") throw result.reason;
+    await this.uses.release(uid);
     this.#staleSinceMs.delete(uid);
   }
 

@@ -70,9 +70,6 @@ export function containerOf({ spec }: Pod, container: Container, { secrets }: Po
         mountPropagation,
       ]),
     ),
-    unsupported: [
-      ...(spec.hostUsers === false ? ["user namespaces (hostUsers: false)"] : []),
-      ...((container.volumeDevices ?? []).length > 0 ? ["block volumes (volumeDevices)"] : []),
-    ],
+    unsupported: spec.hostUsers === false ? ["user namespaces (hostUsers: false)"] : [],
   };
 }

@@ -1,0 +1,120 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { CatalogObject, ObjectCatalog, ObjectValue } from "@revoada/fabric";
+import { writeDurably } from "@revoada/fabric/node";
+import { updateObject } from "@revoada/fabric/objects";
+import { Notifier, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { isVolumeGranted } from "../../contract/external-volume.ts";
+import { objectOf, valueOf } from "../../helpers/objects.ts";
+import { retry, type TaskContext } from "../../helpers/retry.ts";
+import type { Node } from "../../types/core.ts";
+
+/** After this, the pod's status says what it waits for. */
+const grantWaitMs = 5_000;
+const suffix = ".uses";
+
+export interface VolumeUsesOptions extends TaskContext {
+  readonly directory: string;
+  readonly nodeName: string;
+  readonly objects: ObjectCatalog;
+  /** Called when a pod that has stopped waiting can have its volume. */
+  readonly onGranted: (uid: string) => void;
+}
+
+/** The agent's side of `contract/external-volume.ts`. A use is on disk before it is in the Node, and there before anything is mounted. */
+export class VolumeUses {
+  readonly #options: VolumeUsesOptions;
+  /** By pod, the unique names of the volumes that it may have mounted. */
+  readonly #held = new Map<string, readonly string[]>();
+  readonly #wanted = new Map<string, string>();
+  readonly #changed = new Notifier();
+  #isSyncing = false;
+  #isDirty = false;
+
+  constructor(options: VolumeUsesOptions) {
+    const { directory } = options;
+    this.#options = options;
+    for (const file of existsSync(directory) ? readdirSync(directory) : [])
+      if (file.endsWith(suffix))
+        this.#held.set(file.slice(0, -suffix.length), readFileSync(join(directory, file), "utf8").split("\0"));
+  }
+
+  pods(): readonly string[] {
+    return [...this.#held.keys()];
+  }
+
+  /** Marks a volume as in use once it is granted. `revoked`: the pod had it, and its mount must not be used again. */
+  async acquire(uid: string, name: string, signal: AbortSignal): Promise<"granted" | "waiting" | "revoked"> {
+    const { objects, nodeName, clock } = this.#options;
+    const ref = { kind: "Node", name: nodeName };
+    const untilMs = clock.monotonicMs() + grantWaitMs;
+    this.#wanted.delete(uid);
+    do {
+      const changed = this.#changed.next();
+      const stored = await unlessAborted(objects.get(ref, { consistency: "linearizable" }), signal);
+      if (stored !== undefined && isVolumeGranted(objectOf<Node>(stored), name)) {
+        const isNew = await this.#hold(uid, name);
+        const next = this.#withUses(stored);
+        if (next === "keep" && !isNew) return "granted";
+        // Also without a change: the write defeats a removal of the name that is still under way.
+        const writes = [{ type: "put", ref, value: next === "keep" ? stored.value : next } as const];
+        if ((await objects.write({ expect: [{ ref, revision: stored.revision }], writes })).succeeded) return "granted";
+      } else if (this.#held.get(uid)?.includes(name) === true) return "revoked";
+      else await waitAtMost(Math.max(0, untilMs - clock.monotonicMs()), changed, { clock, signal });
+    } while (clock.monotonicMs() < untilMs);
+    this.#wanted.set(uid, name);
+    return "waiting";
+  }
+
+  /** Nothing of the pod may be mounted any more. Does not wait for a quorum. */
+  async release(uid: string): Promise<void> {
+    this.#wanted.delete(uid);
+    if (!this.#held.has(uid)) return;
+    await rm(join(this.#options.directory, uid + suffix), { force: true });
+    this.#held.delete(uid);
+    void this.#sync();
+  }
+
+  /** Takes each version of the node's own Node. */
+  observe(stored: CatalogObject): void {
+    this.#changed.notify();
+    for (const [uid, name] of this.#wanted)
+      if (isVolumeGranted(objectOf<Node>(stored), name)) this.#options.onGranted(uid);
+    if (this.#withUses(stored) !== "keep") void this.#sync();
+  }
+
+  async #hold(uid: string, name: string): Promise<boolean> {
+    const { directory } = this.#options;
+    const held = this.#held.get(uid) ?? [];
+    if (held.includes(name)) return false;
+    await mkdir(directory, { recursive: true });
+    await writeDurably(join(directory, uid + suffix), [Buffer.from([...held, name].join("\0"))], { mode: 0o600 });
+    this.#held.set(uid, [...held, name]);
+    return true;
+  }
+
+  #withUses(stored: CatalogObject | undefined): ObjectValue | "keep" {
+    if (stored === undefined) return "keep";
+    const node = objectOf<Node>(stored);
+    const { volumesInUse: listed, ...status } = node.status ?? {};
+    const volumesInUse = [...new Set([...this.#held.values()].flat())].toSorted();
+    if (String(Array.isArray(listed) ? listed.map(String).toSorted() : []) === String(volumesInUse)) return "keep";
+    const next: Node = { ...node, status: volumesInUse.length === 0 ? status : { ...status, volumesInUse } };
+    return valueOf(next);
+  }
+
+  async #sync(): Promise<void> {
+    const { objects, nodeName, signal } = this.#options;
+    this.#isDirty = true;
+    if (this.#isSyncing) return;
+    this.#isSyncing = true;
+    while (this.#isDirty) {
+      this.#isDirty = false;
+      await retry("failed to report the volumes in use", this.#options, () =>
+        updateObject(objects, { kind: "Node", name: nodeName }, (stored) => this.#withUses(stored), { signal }),
+      );
+    }
+    this.#isSyncing = false;
+  }
+}

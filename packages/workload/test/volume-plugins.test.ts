@@ -1,0 +1,109 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { VolumePlugin } from "@revoada/fabric";
+import { systemClock } from "@revoada/fabric/node";
+import { updateObject } from "@revoada/fabric/objects";
+import { isPodReady, type Node, objectOf, type Pod, refOf } from "@revoada/workload/objects";
+import { expect, onTestFinished, test } from "vitest";
+import { AgentFixture } from "./support/agent-fixture.ts";
+import { VirtualRuntime } from "./support/virtual-runtime.ts";
+
+const nodeRef = { kind: "Node", name: "one" };
+const uniqueName = "kubernetes.io/csi/d^h";
+const containers = [{ name: "main", command: ["run"] }];
+const withClaim = { containers, volumes: [{ name: "data", persistentVolumeClaim: { claimName: "claim" } }] };
+const waitsFor = (text: string) => (pod: Pod) => JSON.stringify(pod.status ?? {}).includes(text);
+
+async function setUp() {
+  const directory = mkdtempSync(join(tmpdir(), "revoada-plugins-"));
+  const [log, mounted, gate] = [[] as string[], new Set<string>(), { unmount: Promise.resolve() }];
+  const inUse = async (): Promise<string> =>
+    String(objectOf<Node>((await fixture.objects.get(nodeRef))!).status?.volumesInUse);
+  const plugin: VolumePlugin = {
+    kind: "csi",
+    driverDirectory: directory,
+    remove: async () => undefined,
+    open: async () => ({
+      pods: async () => [...mounted],
+      async mount({ pod }) {
+        if (!mounted.has(pod.uid)) log.push(`mount ${await inUse()}`);
+        mounted.add(pod.uid);
+        return { path: "/nowhere" };
+      },
+      async unmount(uid) {
+        await gate.unmount;
+        log.push(`unmount ${await inUse()}`);
+        mounted.delete(uid);
+      },
+      [Symbol.asyncDispose]: async () => undefined,
+    }),
+  };
+  const runtime = new VirtualRuntime("one", systemClock(), { ignoresTerm: () => false, onRun: () => undefined });
+  const fixture = new AgentFixture(directory, [runtime], { volumePlugins: [plugin] });
+  onTestFinished(async () => {
+    await fixture[Symbol.asyncDispose]();
+    rmSync(directory, { recursive: true });
+  });
+  const claim = {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name: "claim", namespace: "default", uid: "c" },
+    spec: { volumeName: "pv" },
+  };
+  const volume = {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: "pv" },
+    spec: { claimRef: { uid: "c" }, csi: { driver: "d", volumeHandle: "h" } },
+  };
+  for (const object of [claim, volume]) await fixture.put(object);
+  await fixture.until(nodeRef, Boolean);
+  const grant = (...names: readonly string[]) =>
+    updateObject(fixture.objects, nodeRef, (stored) => ({
+      ...stored?.value,
+      status: { ...(stored?.value["status"] as object), volumesAttached: names.map((name) => ({ name })) },
+    }));
+  const untilFree = () =>
+    fixture.until(nodeRef, (stored) => objectOf<Node>(stored!).status?.volumesInUse === undefined);
+  const pod = await fixture.create("db", withClaim);
+  await fixture.create("plain", { containers });
+  await fixture.pod("plain", isPodReady);
+  expect(log).toEqual([]);
+  await grant(uniqueName);
+  await fixture.pod("db", isPodReady);
+  return { directory, fixture, runtime, log, gate, grant, untilFree, pod };
+}
+
+test("a granted volume is in use from before its mount until after its unmount, also across a restart", async () => {
+  const { fixture, log, untilFree, pod } = await setUp();
+  await fixture.restart();
+  await fixture.objects.write({ writes: [{ type: "delete", ref: refOf(pod) }] });
+  await untilFree();
+  expect(log).toEqual([`mount ${uniqueName}`, `unmount ${uniqueName}`]);
+});
+
+test("a program does not restart on a mount whose grant was withdrawn", async () => {
+  const { fixture, runtime, log, grant, untilFree, pod } = await setUp();
+  await grant();
+  await runtime.stop(pod.metadata.uid ?? "", "main", { graceMs: 0 });
+  await untilFree();
+  await grant(uniqueName);
+  await fixture.pod("db", (one) => isPodReady(one) && one.status?.containerStatuses?.[0]?.restartCount === 1);
+  expect(log.map((line) => line.split(" ")[0])).toEqual(["mount", "unmount", "mount"]);
+});
+
+test("a returning node starts only the pods of drivers until its stale mounts are gone", async () => {
+  const { directory, fixture, gate, pod } = await setUp();
+  const unmounted = Promise.withResolvers<void>();
+  gate.unmount = unmounted.promise;
+  await fixture.agent[Symbol.asyncDispose]();
+  await fixture.objects.write({ writes: [{ type: "delete", ref: refOf(pod) }] });
+  await fixture.create("other", { containers });
+  await fixture.create("driver", { containers, volumes: [{ name: "sockets", hostPath: { path: directory } }] });
+  await fixture.restart();
+  await fixture.pod("driver", isPodReady);
+  await fixture.pod("other", waitsFor("to unmount"));
+  unmounted.resolve();
+  await fixture.pod("other", isPodReady);
+});
