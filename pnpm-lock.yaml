@@ -300,6 +300,9 @@ importers:
       '@revoada/content-p2p':
         specifier: workspace:^
         version: link:../../packages/content-p2p
+      '@revoada/csi':
+        specifier: workspace:^
+        version: link:../../packages/csi
       '@revoada/discovery':
         specifier: workspace:^
         version: link:../../packages/discovery
@@ -676,6 +679,22 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/csi:
+    dependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/discovery:
     devDependencies:
       '@revoada/fabric':
@@ -990,6 +1009,9 @@ importers:
       '@revoada/content-p2p':
         specifier: workspace:^
         version: link:../content-p2p
+      '@revoada/csi':
+        specifier: workspace:^
+        version: link:../csi
       '@revoada/discovery-libp2p':
         specifier: workspace:^
         version: link:../discovery-libp2p

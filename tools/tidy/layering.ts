@@ -22,6 +22,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/catalog": "layer",
   "packages/workload": "layer",
   "packages/content-p2p": "layer",
+  "packages/csi": "layer",
   "packages/runtime-cri": "layer",
   "packages/pod-network": "layer",
   "packages/formation": "composer",
@@ -56,7 +57,7 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
       "face-pure-raft",
     ],
     // Optional peers, and a transport for its tests.
-    ...["content-p2p", "discovery-libp2p", "pod-network", "runtime-cri", "transport-tls"],
+    ...["content-p2p", "csi", "discovery-libp2p", "pod-network", "runtime-cri", "transport-tls"],
   ],
   top: undefined,
   private: undefined,

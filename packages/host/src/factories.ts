@@ -1,3 +1,5 @@
+import { resolve } from "node:path";
+import type { VolumePlugin } from "@revoada/fabric";
 import { refuseUnknown, requirePackage } from "./checks.ts";
 import type { ContentOptions } from "./content/options.ts";
 import type { NodeService } from "./service.ts";
@@ -43,6 +45,23 @@ export function containers(options: { readonly socket?: string | undefined } = {
     needsNetwork: true,
     open: async (context) => (await load()).openContainers(options.socket ?? "auto", context),
     remove: async (directory, graceMs) => (await load()).removeContainers(directory, graceMs),
+  };
+}
+
+/**
+ * Mounts the volumes of CSI drivers. `kubeletDirectory` is where drivers register and mount; the default, `/var/lib/kubelet`, is left alone
+ * until a pod uses it or a CSI volume. Needs `@revoada/csi`.
+ */
+export function csi(options: { readonly kubeletDirectory?: string | undefined } = {}): VolumePlugin {
+  refuseUnknown("csi", options, ["kubeletDirectory"]);
+  requirePackage("@revoada/csi", "csi()");
+  const root = resolve(options.kubeletDirectory ?? "/var/lib/kubelet");
+  return {
+    kind: "csi",
+    isEager: options.kubeletDirectory !== undefined,
+    driverDirectory: root,
+    open: async (context) => (await import("@revoada/csi")).csiMounter({ ...context, root }),
+    remove: async (directory) => (await import("@revoada/csi")).removeCsiMounts(directory),
   };
 }
 

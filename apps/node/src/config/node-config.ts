@@ -61,6 +61,7 @@ export interface NodeConfig {
   readonly podNetwork?: (typeof podNetworkModes)[number];
   readonly podRange?: string;
   readonly cniConfigDir?: string;
+  readonly kubeletDir?: string;
   readonly resolvConf?: string;
   readonly registry?: readonly string[];
   readonly registryMirrors?: readonly string[];

@@ -252,6 +252,11 @@ export const settings: Settings = {
     directory,
     "directory for the CNI configuration (default: the one that the runtime reports)",
   ),
+  kubeletDir: setting(
+    "kubelet-dir",
+    directory,
+    "directory in which CSI drivers register and mount (default: /var/lib/kubelet)",
+  ),
   resolvConf: setting(
     "resolv-conf",
     file,

@@ -5,6 +5,7 @@ import { readBounded } from "@revoada/host/client";
 import {
   containers,
   content,
+  csi,
   dns,
   libp2p,
   processes,
@@ -82,6 +83,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
         mode === "off" ? { ...onHost, open: async () => undefined } : onHost,
         containers({ socket: config.containers }),
       ],
+      volumes: [csi({ kubeletDirectory: config.kubeletDir })],
       network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },
       diskReserveBytes: config.diskReserve,
       memoryReserveBytes: config.memoryReserve,

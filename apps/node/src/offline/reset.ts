@@ -14,6 +14,8 @@ import {
   stopProcesses,
 } from "@revoada/host";
 import { DataUnavailableError, resetMark } from "@revoada/host/client";
+import { csi } from "@revoada/host/plugins";
+import { removePluginMounts } from "@revoada/workload/agent";
 import { ResetRefusedError } from "../errors.ts";
 
 export interface ResetOptions {
@@ -88,6 +90,9 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
   const plan = await planReset(data, options.deleteVolumes, savedKeys);
   if (options.dryRun) return { ...plan, done: false, problems: [] };
   const problems = await stopPrograms(directory, options);
+  await removePluginMounts(join(directory, "pods/volumes"), [csi()]).catch((error: Error) => {
+    throw new ResetRefusedError(directory, `its volumes cannot be unmounted (${error.message})`);
+  });
   await refuseMounts(directory, plan.removed);
   try {
     await writeDurably(join(directory, resetMark), [], { mode: 0o600 });
