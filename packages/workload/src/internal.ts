@@ -4,7 +4,9 @@
  * @packageDocumentation
  */
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
-export { isVolumeGranted, isVolumeInUse, uniqueVolumeName } from "./contract/external-volume.ts";
+export {
+  fencingAnnotation, fencingModes, isVolumeGranted, isVolumeInUse, uniqueVolumeName,
+} from "./contract/external-volume.ts";
 export {
   isReclaimable, localClass, localProvisioner, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume,
   type PersistentVolume, selectedNodeAnnotation, type StorageClass, storageClassRef,

@@ -9,7 +9,7 @@ import { ObjectIndex } from "../src/core/engine/object-index.ts";
 import { scheduling } from "../src/core/engine/triggers.ts";
 import { schedule } from "../src/core/scheduler/schedule.ts";
 
-const moment: Moment = { wallMs: 0, uid: () => "uid", suffix: () => "x", nextTime: () => undefined };
+const moment: Moment = { wallMs: 0, uid: () => "uid", suffix: () => "x", nextTime: () => undefined, sha256: String };
 const names = ["a", "b", "c", "d", "e", "f"];
 const zoneLabel = "topology.kubernetes.io/zone";
 

@@ -7,6 +7,15 @@
 import type { Node } from "../types/core.ts";
 import type { PersistentVolume } from "../types/storage.ts";
 
+/** On a StorageClass or CSIDriver. `detach`: a detach revokes the node's access, so it may be forced. `none`, the default: it may not. */
+export const fencingAnnotation: string = "revoada.dev/fencing";
+/** The values of {@link fencingAnnotation}. */
+export const fencingModes: readonly string[] = ["detach", "none"];
+/** On the VolumeAttachments that controllers manage: the volume's unique name. */
+export const attachedVolumeAnnotation = "revoada.dev/volume";
+/** On a VolumeAttachment whose node has got the grant. */
+export const grantedAnnotation = "revoada.dev/granted";
+
 /** The name of an external volume in the status of a Node. Undefined for other volumes. */
 export function uniqueVolumeName({ metadata, spec }: PersistentVolume): string | undefined {
   if (spec?.csi !== undefined) return `kubernetes.io/csi/${spec.csi.driver}^${spec.csi.volumeHandle}`;
@@ -21,4 +30,10 @@ export function isVolumeGranted(node: Node | undefined, name: string): boolean {
 /** True if the node may have mounted the volume with this unique name. */
 export function isVolumeInUse(node: Node | undefined, name: string): boolean {
   return node?.status?.volumesInUse?.includes(name) === true;
+}
+
+/** The unique names of the volumes that a node was granted or has in use. */
+export function volumesOfNode(node: Node | undefined): readonly string[] {
+  const { volumesAttached = [], volumesInUse = [] } = node?.status ?? {};
+  return [...new Set([...volumesAttached.map(({ name }) => name), ...volumesInUse])];
 }

@@ -11,13 +11,16 @@ export const localClass: string = "local-path";
 export const localProvisioner: string = "revoada.dev/local-path";
 /** On a claim: the node that has its data. */
 export const selectedNodeAnnotation: string = "volume.kubernetes.io/selected-node";
+/** On a claim whose data is not a directory of a node. Its selected node only tells a provisioner where the volume is needed first. */
+export const externalClaimAnnotation = "revoada.dev/external-volume";
 
 const provisionerAnnotation = "pv.kubernetes.io/provisioned-by";
 const hostnameLabel = "kubernetes.io/hostname";
 
-/** The node that has a claim's data; undefined until its first pod is scheduled. */
+/** The node that has a claim's data; undefined until its first pod is scheduled, and for CSI and NFS volumes. */
 export function nodeOfClaim({ metadata }: PersistentVolumeClaim): string | undefined {
-  return metadata.annotations?.[selectedNodeAnnotation];
+  const { annotations } = metadata;
+  return annotations?.[externalClaimAnnotation] === undefined ? annotations?.[selectedNodeAnnotation] : undefined;
 }
 
 /** The first host name in a volume's node affinity. */

@@ -26,6 +26,12 @@ export function isSingletonPod(pod: Pod): boolean {
   return controllerOf(pod)?.kind === "StatefulSet";
 }
 
+/** The pod with the annotation of a singleton, unless it has one. */
+export function asSingleton(pod: Pod): Pod {
+  const annotations = { [singletonAnnotation]: "true", ...pod.metadata.annotations };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
 /**
  * The runtime that a pod is for: what `runtimeClassName` names, else `process` where no container names an image, else `cri`.
  *

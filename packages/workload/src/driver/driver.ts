@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import {
   type DutyContext,
   isFabricError,
@@ -261,6 +262,7 @@ export class WorkloadDriver implements AsyncDisposable {
       else if (!state.silentSinceMs.has(name)) state.silentSinceMs.set(name, wallMs);
       engine.add({ controller: "node", ref: { kind: "Node", name } });
       engine.add({ controller: "lost-pods", ref: { kind: "Node", name } });
+      engine.add({ controller: "attach-detach", ref: { kind: "Node", name } });
     }
     engine.add(scheduling);
   }
@@ -272,6 +274,7 @@ export class WorkloadDriver implements AsyncDisposable {
       monotonicMs: this.#context.clock.monotonicMs(),
       uid: () => uuidOf(random.bytes(16)),
       nextTime,
+      sha256: (text) => hash("sha256", text),
       suffix: () => Array.from({ length: 5 }, () => nameLetter(random.float())).join(""),
     };
   }

@@ -20,6 +20,7 @@ import { definesKinds } from "../core/engine/known-kinds.ts";
 import type { Indexed } from "../core/engine/object-index.ts";
 import { isPassive, isPassiveKind } from "../core/engine/passive.ts";
 import { scheduling } from "../core/engine/triggers.ts";
+import { nodeVolumeTasks } from "../core/storage/attachment-tasks.ts";
 import { invalidObjectEvent } from "../faces/invalid-objects.ts";
 import { objectOf, refText, refTo } from "../helpers/objects.ts";
 import type { ObjectMeta } from "../types/meta.ts";
@@ -232,6 +233,9 @@ export class Mirror {
     sessionlessSinceMs.delete(name);
     this.#engine.add({ controller: "lost-pods", ref: { kind: "Node", name } });
     this.#engine.add({ controller: "node", ref: { kind: "Node", name } });
+    for (const task of nodeVolumeTasks(this.#state, name)) this.#engine.add(task);
+    // A mount without a grant holds a volume only while its node has a session.
+    if (session === undefined) this.#engine.add(scheduling);
     if (isOld) for (const task of mobilityTasks(this.#state)) this.#engine.add(task);
   }
 }

@@ -1,4 +1,6 @@
+import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import {
+  externalClaimAnnotation,
   isReclaimable,
   localClass,
   localProvisioner,
@@ -11,14 +13,22 @@ import {
 import { isSame } from "../../helpers/canonical.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
-import { claimsByVolume, nameKey, volumesByClaim } from "../engine/lookups.ts";
+import { attachmentsByVolume, claimsByVolume, nameKey, volumesByClaim } from "../engine/lookups.ts";
 import { type IndexChange, type Indexed, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
-import { bindVolume, isReservedFor, satisfies, volumeFor } from "../scheduler/volumes.ts";
+import { bindVolume, isReservedFor, satisfies, volumeFor, waitsForPod } from "../scheduler/volumes.ts";
+import {
+  awaitedProvisioner,
+  externalClassOf,
+  forProvisioner,
+  missingDefaultClass,
+  selectedNodeOf,
+} from "../storage/provisioning.ts";
 import { withoutFinalizer } from "./lifecycle.ts";
 import { newIdentity, Plan } from "./plan.ts";
 
-/** Keeps a volume while it is bound. */
+const component = "persistentvolume-controller";
+/** Keeps a volume while it is bound or attached. */
 const protection = "kubernetes.io/pv-protection";
 
 /** Publishes the built-in class on first use, so that a cluster without volumes stores nothing for them. */
@@ -41,9 +51,36 @@ function publishLocalClass(claim: PersistentVolumeClaim, { index }: ClusterView,
   plan.put(storageClass);
 }
 
+/** Gives a claim without a volume its default class, and hands it to an external provisioner unless it waits for a pod. */
+function request(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
+  const storageClassName = missingDefaultClass(view, claim);
+  if (storageClassName !== undefined)
+    return plan.put({ ...claim, spec: { ...claim.spec, storageClassName } } as PersistentVolumeClaim);
+  const storageClass = externalClassOf(view, claim);
+  if (storageClass === undefined || (waitsForPod(view, claim) && selectedNodeOf(claim) === undefined)) return;
+  const next = forProvisioner(claim, storageClass);
+  if (isSame(next, claim)) return;
+  plan.put(next);
+  const message = `the claim ${awaitedProvisioner(storageClass)}`;
+  plan.event({ about: claim, type: "Normal", reason: "ExternalProvisioning", message, component });
+}
+
 function bind(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
-  const volume = claim.metadata.uid === undefined ? undefined : volumeFor(view, claim);
+  const { metadata, spec, status } = claim;
+  if (metadata.uid === undefined) return;
+  const volume = volumeFor(view, claim);
   if (volume !== undefined) publishLocalClass(bindVolume(claim, volume, plan), view, plan);
+  else if (status?.phase === "Bound" && metadata.annotations?.[externalClaimAnnotation] !== undefined) {
+    plan.put({ ...claim, status: { ...status, phase: "Lost" } } as PersistentVolumeClaim);
+    const message = `persistentvolume "${spec?.volumeName}" is gone, invalid or bound to another claim`;
+    plan.event({ about: claim, type: "Warning", reason: "ClaimLost", message, component });
+  } else if (metadata.deletionTimestamp === undefined) request(claim, view, plan);
+}
+
+/** True for a CSI volume that was created while its claim was bound to another one. No pod has seen it. */
+function isSurplus({ metadata, spec, status }: PersistentVolume, claim: PersistentVolumeClaim): boolean {
+  const isUnused = spec?.csi !== undefined && status?.phase !== "Bound";
+  return isUnused && claim.status?.phase === "Bound" && (claim.spec?.volumeName ?? metadata.name) !== metadata.name;
 }
 
 function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
@@ -52,7 +89,9 @@ function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
   const claim = index.get({ kind: "PersistentVolumeClaim", namespace, name });
   // A claim that cannot be read may still be this volume's, and releasing it deletes the data.
   if (claim?.ignored === "invalid") return "Bound";
-  return claim !== undefined && isReservedFor(volume, claim.object) ? "Bound" : "Released";
+  return claim !== undefined && isReservedFor(volume, claim.object) && !isSurplus(volume, claim.object)
+    ? "Bound"
+    : "Released";
 }
 
 function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
@@ -63,7 +102,10 @@ function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): 
     // Its node deletes the directory and then the object, unless it has left the cluster.
     if (!view.members.has(nodeOfVolume(volume) ?? "")) next = undefined;
   } else if (deletionTimestamp !== undefined) {
-    if (phase !== "Bound") next = withoutFinalizer(next, protection);
+    const isAttached = view.index
+      .find(attachmentsByVolume, uniqueVolumeName(volume))
+      .some(({ object }) => object.spec.source.persistentVolumeName === volume.metadata.name);
+    if (phase !== "Bound" && !isAttached) next = withoutFinalizer(next, protection);
   } else if (phase === "Bound" && !finalizers.includes(protection)) {
     next = { ...next, metadata: { ...next.metadata, finalizers: [...finalizers, protection] } };
   }
@@ -101,8 +143,7 @@ export function volumeTasks({ before, after }: IndexChange, { index }: ClusterVi
   const { ref } = after ?? before;
   const withOwn = (others: readonly Indexed[]): readonly Task[] =>
     [{ ref }, ...others].map((one) => ({ controller: volumeBinder.name, ref: one.ref }));
-  // Without its class, a claim no longer waits for a pod.
-  if (ref.kind === "StorageClass" && before !== undefined)
+  if (ref.kind === "StorageClass")
     return index.find(claimsByVolume).map((one) => ({ controller: volumeBinder.name, ref: one.ref }));
   if (ref.group !== undefined) return [];
   if (ref.kind === "PersistentVolumeClaim")

@@ -27,6 +27,8 @@ export interface Moment {
   /** Five random letters for the end of a name. */
   suffix(): string;
   readonly nextTime: NextTime;
+  /** The SHA-256 of a text, in hexadecimal. */
+  sha256(text: string): string;
   /** Lowers the number of writes at which a plan is full. */
   readonly maxWrites?: number;
   /** Finds the objects that admission reads. */
@@ -76,6 +78,10 @@ export class Plan {
   /** At most one write for each object; the last one counts. `isGone`: the object is deleted. */
   get writes(): readonly { readonly object: KubernetesObject; readonly isGone: boolean }[] {
     return [...this.#writes.values()];
+  }
+
+  get writeCount(): number {
+    return this.#writes.size;
   }
 
   /** Loops over any number of objects must stop writing once this is true. The task of a full plan runs again. */

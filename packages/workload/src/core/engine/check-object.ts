@@ -2,7 +2,7 @@
 import type { ObjectValue, ResourceRef } from "@revoada/fabric";
 import { hasLabels, matchesLabels } from "../../helpers/selectors.ts";
 import type { PodTemplateSpec } from "../../types/pod.ts";
-import { claimSpec, nodeTerm, relatedShapes, selector } from "./related-shapes.ts";
+import { claimSpec, fencingSetting, inlineCsi, nfs, nodeTerm, relatedShapes, selector } from "./related-shapes.ts";
 import {
   atMost,
   count,
@@ -86,6 +86,8 @@ const volume = record(
     projected: record({}, { sources: atMost(maxPodParts, listOf(record({}, fileSources))) }),
     persistentVolumeClaim: record({ claimName: text }),
     ephemeral: record({}, { volumeClaimTemplate: record({}, { metadata, spec: claimSpec }) }),
+    csi: inlineCsi,
+    nfs,
     image: record({}, { reference: text }),
   },
 );
@@ -151,6 +153,11 @@ const requiredSpecs: Readonly<Record<string, Shape>> = {
     "persistentVolumeClaimRetentionPolicy podManagementPolicy serviceName updateStrategy",
   ),
   "apps/DaemonSet": record({ selector, template }, {}, "minReadySeconds revisionHistoryLimit updateStrategy"),
+  "storage.k8s.io/VolumeAttachment": record({
+    attacher: text,
+    nodeName: text,
+    source: record({}, { persistentVolumeName: text }),
+  }),
   "batch/Job": jobSpec,
   "batch/CronJob": record(
     { schedule: atMost(1_024, text), jobTemplate: record({ spec: jobSpec }, { metadata }) },
@@ -170,6 +177,7 @@ const shapes: ReadonlyMap<string, Shape> = new Map(
 function check(ref: ResourceRef, value: ObjectValue): Findings {
   const findings: Findings = { faults: [], unknown: [] };
   (shapes.get(`${ref.group ?? ""}/${ref.kind}`) ?? anyObject)(value, "", findings);
+  if (ref.group === "storage.k8s.io") fencingSetting(value, "", findings);
   return findings;
 }
 

@@ -29,6 +29,7 @@ import { controllerOf, refOf, refText, refTo, valueOf } from "../../helpers/obje
 import { isPodFinished } from "../../helpers/pods.ts";
 import { hasRuntimeFor } from "../scheduler/runtimes.ts";
 import { schedule } from "../scheduler/schedule.ts";
+import { attachDetach } from "../storage/attach-detach.ts";
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../../types/apps.ts";
 import type { CronJob, Job } from "../../types/batch.ts";
 import type { Event, Namespace, Node } from "../../types/core.ts";
@@ -278,6 +279,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     ephemeralClaims,
     volumeClaim,
     volumeBinder,
+    attachDetach,
     serviceAddresses,
     disruptionBudget,
     scheduler,

@@ -1,9 +1,11 @@
 /** The secondary indexes of single kinds. They let a controller find related objects without reading the whole kind. */
-import type { PersistentVolume } from "../../contract/local-volume.ts";
+import { attachedVolumeAnnotation, uniqueVolumeName, volumesOfNode } from "../../contract/external-volume.ts";
 import { isSingletonPod } from "../../contract/pod-marks.ts";
+import type { Node } from "../../types/core.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { EndpointSlice, Service } from "../../types/service.ts";
+import type { CsiNode, PersistentVolume, VolumeAttachment } from "../../types/storage.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { hasIngress, hasPortConflict, isLoadBalancer, portsOf } from "../controllers/load-balancer.ts";
 import { isExposed } from "../controllers/used-ports.ts";
@@ -104,6 +106,30 @@ export const volumesByClaim: Lookup<PersistentVolume> = lookup("/PersistentVolum
 export const claimsByVolume: Lookup<PersistentVolumeClaim> = lookup("/PersistentVolumeClaim", ({ spec }) => [
   spec?.volumeName ?? "",
 ]);
+
+export const podsWithClaimsByNode: Lookup<Pod> = lookup("/Pod", (pod) =>
+  pod.spec.nodeName && claimRefsOf(pod).length > 0 ? [pod.spec.nodeName] : [],
+);
+
+export const volumesByUniqueName: Lookup<PersistentVolume> = lookup("/PersistentVolume", (volume) =>
+  [uniqueVolumeName(volume) ?? []].flat(),
+);
+
+/** By the unique names of the volumes that they were granted or have in use. */
+export const nodesByVolume: Lookup<Node> = lookup("/Node", volumesOfNode);
+
+/** By the volume's unique name. */
+export const attachmentsByVolume: Lookup<VolumeAttachment> = lookup("storage.k8s.io/VolumeAttachment", ({ metadata }) =>
+  [metadata.annotations?.[attachedVolumeAnnotation] ?? []].flat(),
+);
+
+export const attachmentsByNode: Lookup<VolumeAttachment> = lookup("storage.k8s.io/VolumeAttachment", ({ spec }) => [
+  spec.nodeName,
+]);
+
+export const csiNodesByDriver: Lookup<CsiNode> = lookup("storage.k8s.io/CSINode", ({ spec }) =>
+  (spec?.drivers ?? []).map(({ name }) => name),
+);
 
 /** Unbound pods for which room is being made on a node. */
 export const nominatedPods: Lookup<Pod> = subset(

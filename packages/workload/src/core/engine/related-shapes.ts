@@ -1,5 +1,6 @@
 /** The shapes of statuses, and of the kinds that controllers read while they work on other objects. One wrong field here would fail them all. */
-import { atMost, count, integer, listOf, mapOf, quantity, record, type Shape, text } from "./shape.ts";
+import { fencingAnnotation, fencingModes } from "../../contract/external-volume.ts";
+import { atMost, count, integer, listOf, mapOf, oneOf, scalar, quantity, record, type Shape, text } from "./shape.ts";
 
 const texts = listOf(text);
 const quantities = mapOf(quantity);
@@ -56,6 +57,8 @@ const nodeStatus = record(
     nodeInfo: record({}),
     images: listOf(record({}, { names: texts })),
     runtimeHandlers: maps,
+    volumesAttached: listOf(record({ name: text })),
+    volumesInUse: texts,
   },
 );
 
@@ -72,12 +75,31 @@ const serviceSpec = record(
   },
 );
 
+const flag = scalar("true or false", (value) => typeof value === "boolean");
+const secretRef = record({}, { name: text, namespace: text });
+const csiFields = { fsType: text, readOnly: flag, volumeAttributes: mapOf(text), nodePublishSecretRef: secretRef };
+const failure = record({}, { message: text });
+
+export const inlineCsi: Shape = record({ driver: text }, csiFields);
+export const nfs: Shape = record({ server: text, path: text }, { readOnly: flag });
+/** What a StorageClass or CSIDriver must meet in addition. */
+export const fencingSetting: Shape = record(
+  {},
+  { metadata: record({}, { annotations: record({}, { [fencingAnnotation]: oneOf(...fencingModes) }) }) },
+);
+
 const volumeSpec = record(
   {},
   {
     accessModes: texts,
     capacity: quantities,
     claimRef: record({}, { name: text, namespace: text, uid: text }),
+    csi: record(
+      { driver: text, volumeHandle: text },
+      { ...csiFields, nodeStageSecretRef: secretRef, nodeExpandSecretRef: secretRef },
+    ),
+    nfs,
+    mountOptions: texts,
     hostPath: record({ path: text }),
     local: record({ path: text }),
     nodeAffinity: record({}, { required: record({}, { nodeSelectorTerms: listOf(nodeTerm) }) }),
@@ -144,5 +166,25 @@ export const relatedShapes: Readonly<Record<string, Readonly<Record<string, Shap
     scheduling: record({}, { nodeSelector: mapOf(text), tolerations: maps }),
   },
   "scheduling.k8s.io/PriorityClass": { value: integer, preemptionPolicy: text },
-  "storage.k8s.io/StorageClass": { provisioner: text },
+  "storage.k8s.io/CSIDriver": {
+    spec: record({}, { attachRequired: flag, storageCapacity: flag, volumeLifecycleModes: texts, tokenRequests: maps }),
+  },
+  "storage.k8s.io/CSINode": {
+    spec: record(
+      {},
+      {
+        drivers: listOf(
+          record({ name: text }, { nodeID: text, topologyKeys: texts, allocatable: record({}, { count }) }),
+        ),
+      },
+    ),
+  },
+  "storage.k8s.io/CSIStorageCapacity": { nodeTopology: selector, capacity: quantity, maximumVolumeSize: quantity },
+  "storage.k8s.io/StorageClass": {
+    provisioner: text,
+    allowedTopologies: listOf(record({}, { matchLabelExpressions: listOf(record({ key: text, values: texts })) })),
+  },
+  "storage.k8s.io/VolumeAttachment": {
+    status: record({}, { attachmentMetadata: mapOf(text), attachError: failure, detachError: failure }),
+  },
 };

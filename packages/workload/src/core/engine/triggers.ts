@@ -7,6 +7,7 @@ import { serviceTasks } from "../controllers/service-addresses.ts";
 import { isSameDemand } from "../scheduler/demand.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
 import { replicaLimit } from "../scheduler/singletons.ts";
+import { attachmentTasks } from "../storage/attachment-tasks.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import type { KnownKinds } from "./known-kinds.ts";
 import { isUntried, nameKey, podsByClaim } from "./lookups.ts";
@@ -98,7 +99,9 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   const { metadata, spec } = (next ?? former) as Pod;
   const tasks: Task[] = [];
   const isWaiting =
-    next !== undefined && (next.spec.nodeName === undefined || needsClaims(view, next)) && next.spec !== former?.spec;
+    next !== undefined &&
+    (next.spec.nodeName === undefined || needsClaims(view, next)) &&
+    (next.spec !== former?.spec || isSingletonPod(next) !== isSingletonPod(former));
   const hasEnded = former !== undefined && !isPodFinished(former) && (next === undefined || isPodFinished(next));
   // A new singleton raises the number of claims that its group may hold.
   if (isWaiting) tasks.push(isUntried(next) && !isSingletonPod(next) ? schedulingNew : scheduling);
@@ -256,10 +259,10 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (after !== undefined) tasks.push(...taskOf(after));
   for (const one of usable([before, after])) tasks.push(...ownerTasks(one, view));
   // One by one: an owner can have more dependents than a call can have arguments.
-  for (const related of [garbageTasks, budgetTasks, serviceTasks, volumeTasks, mobilityTasksAfter])
+  for (const related of [garbageTasks, budgetTasks, serviceTasks, volumeTasks, attachmentTasks, mobilityTasksAfter])
     for (const task of related(change, view)) tasks.push(task);
   const kind = kindKey(item.ref);
-  if (kind === "/PersistentVolume" || kind === "storage.k8s.io/StorageClass") tasks.push(scheduling);
+  if (kind === "/PersistentVolume" || item.ref.group === "storage.k8s.io") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "apps/ReplicaSet" && regainsSingleton(change, view)) tasks.push(scheduling);
   if (kind === "/Endpoints") tasks.push(...endpointsTasks(change, view));

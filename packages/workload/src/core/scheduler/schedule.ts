@@ -8,14 +8,15 @@ import { isPodActive } from "../../helpers/pods.ts";
 import type { Condition } from "../../types/meta.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { externalUsesOf, isSingleWriter } from "../storage/external-uses.ts";
 import { Census } from "./census.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsFor } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
-import { bindVolume, boundClaim, chooseVolumes, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
-
-const noVolumes = "node(s) didn't find available persistent volumes to bind";
+import { chooseVolumes, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
+import { type Hold, holdsOn, reopenSelection, requestVolumes } from "./volume-waits.ts";
+import { bindVolume, boundClaim, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
 /** The most pods placed in one pass, to bound the transaction and the event loop turn. */
 const maxPlacements = 50;
@@ -24,10 +25,16 @@ const reportPauseMs = 100;
 
 /** Why a pod was not placed. */
 interface Refusal {
-  readonly reason: "Unschedulable" | "SchedulerError" | "SchedulingGated" | "WaitingForFormerPod";
+  readonly reason: "Unschedulable" | "SchedulerError" | "SchedulingGated" | "WaitingForFormerPod" | "WaitingForVolume";
   readonly message: string;
   /** The node on which room is being made for it. */
   readonly nominatedNode?: string | undefined;
+}
+
+/** What restricts the nodes of a pod with volumes. */
+interface Storage {
+  readonly claims: readonly PersistentVolumeClaim[];
+  readonly holds: readonly Hold[];
 }
 
 function isBound({ spec }: Pod): boolean {
@@ -124,6 +131,9 @@ class Placement {
       const message = `0/${this.#states.length} nodes are available: ${claims}.`;
       return { reason: "Unschedulable", message };
     }
+    const holds = isBound(pod) ? [] : holdsOn(this.#view, pod, this.#plan.moment.wallMs);
+    const blocking = holds.find(({ isBlocking }) => isBlocking);
+    if (blocking !== undefined) return { reason: "WaitingForVolume", message: blocking.message };
     const obstacle = isSingletonPod(pod) ? this.#singletons.obstacle(pod, this.#plan) : undefined;
     if (obstacle !== undefined) return { reason: "WaitingForFormerPod", message: obstacle };
     if (isBound(pod)) {
@@ -133,11 +143,12 @@ class Placement {
         : this.#bind(pod, state, claims);
     }
     const absence = this.#volumeNodeProblem(pod, claims);
-    const best = absence === undefined ? this.#best(pod, claims) : { refusals: [] };
+    const best = absence === undefined ? this.#best(pod, { claims, holds }) : { refusals: [] };
     if ("state" in best) return this.#bind(pod, best.state, claims);
+    this.#changeVolumes(() => reopenSelection(this.#view, claims, this.#plan));
     const nominatedNode = predatesPreemption(pod)
       ? undefined
-      : this.preemption.makeRoom(pod, ({ name }) => this.#volumeRefusals(claims, name) === undefined);
+      : this.preemption.makeRoom(pod, (state) => this.#volumeRefusals(pod, { claims, holds }, state) === undefined);
     return { reason: "Unschedulable", message: absence ?? refusalText(best.refusals), nominatedNode };
   }
 
@@ -165,7 +176,7 @@ class Placement {
   /** The best node for the pod, or each node's reasons for rejecting it. */
   #best(
     pod: Pod,
-    claims: readonly PersistentVolumeClaim[],
+    storage: Storage,
   ): { readonly state: NodeState } | { readonly refusals: readonly (readonly string[])[] } {
     const refusals: (readonly string[])[] = [];
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
@@ -177,7 +188,7 @@ class Placement {
       const matters =
         best === undefined || isNominated || (state.isAlive && compareCosts(costsOf(state), best.costs) < 0);
       if (!matters) continue;
-      const refusal = this.#volumeRefusals(claims, state.name) ?? this.preemption.refusals(pod, state, census);
+      const refusal = this.#volumeRefusals(pod, storage, state) ?? this.preemption.refusals(pod, state, census);
       if (refusal.length > 0) refusals.push(refusal);
       // Room was made for it there.
       else if (isNominated) return { state };
@@ -186,11 +197,22 @@ class Placement {
     return best ?? { refusals };
   }
 
-  #volumeRefusals(claims: readonly PersistentVolumeClaim[], node: string): readonly string[] | undefined {
-    if (claims.length === 0) return undefined;
-    if (claims.some((claim) => (this.#nodeOf(claim) ?? node) !== node))
-      return ["node(s) didn't match PersistentVolume's node affinity"];
-    return chooseVolumes(this.#view, claims, node) === undefined ? [noVolumes] : undefined;
+  #volumeRefusals(pod: Pod, { claims, holds }: Storage, state: NodeState): readonly string[] | undefined {
+    if (claims.length === 0 && pod.spec.volumes?.some(({ csi }) => csi) !== true) return undefined;
+    if (claims.some((claim) => (this.#nodeOf(claim) ?? state.name) !== state.name)) return [wrongAffinity];
+    const hold = holds.find(({ node }) => node !== state.name);
+    const refusal = hold
+      ? `node(s) couldn't have the volume (${hold.message})`
+      : volumeRefusal(this.#view, pod, claims, state);
+    return refusal === undefined ? undefined : [refusal];
+  }
+
+  /** Ends the pass if `change` writes a claim or a volume, which later pods must see. */
+  #changeVolumes<Result>(change: () => Result): Result {
+    const before = this.#plan.writeCount;
+    const result = change();
+    this.hasTakenVolume ||= this.#plan.writeCount > before;
+    return result;
   }
 
   #nodeOf(claim: PersistentVolumeClaim): string | undefined {
@@ -198,18 +220,26 @@ class Placement {
   }
 
   #bind(pod: Pod, state: NodeState, claims: readonly PersistentVolumeClaim[]): Refusal | undefined {
-    const volumes = chooseVolumes(this.#view, claims, state.name);
-    if (volumes === undefined) return { reason: "Unschedulable", message: noVolumes };
-    this.hasTakenVolume = volumes.size > 0 || claims.some(isExclusive);
     const plan = this.#plan;
+    const choice = chooseVolumes(this.#view, claims, state.node);
+    if (typeof choice === "string") {
+      this.#changeVolumes(() => reopenSelection(this.#view, claims, plan));
+      return { reason: "Unschedulable", message: choice };
+    }
+    const wait = this.#changeVolumes(() => requestVolumes(choice, state.name, plan));
+    // The nomination keeps the pod's room while its volumes are created.
+    if (wait !== undefined)
+      return { reason: "WaitingForVolume", message: wait, nominatedNode: isBound(pod) ? undefined : state.name };
+    const external = externalUsesOf(this.#view, pod).map(({ claim }) => claim);
+    this.hasTakenVolume = choice.existing.size > 0 || claims.some(isExclusive) || external.some(isSingleWriter);
     const { namespace = "", name, uid = "" } = pod.metadata;
     const status = scheduledStatus(pod, { status: "True" }, plan);
     const bound: Pod = { ...pod, spec: { ...pod.spec, nodeName: state.name }, status };
     plan.put(bound);
     if (!isBound(pod)) state.add(bound);
     for (const claim of claims) {
-      if (this.#nodeOf(claim) !== undefined) continue;
-      const [pinned, volume] = [boundClaim(claim, state.name), volumes.get(claim)];
+      if (this.#nodeOf(claim) !== undefined || external.includes(claim)) continue;
+      const [pinned, volume] = [boundClaim(claim, state.name), choice.existing.get(claim)];
       if (volume === undefined) plan.put(pinned);
       else bindVolume(pinned, volume, plan);
       this.#claimed.set(`${claim.metadata.namespace}/${claim.metadata.name}`, state.name);
@@ -233,7 +263,8 @@ function reportRefusal(pod: Pod, { reason, message, nominatedNode }: Refusal, pl
   if (isKnown && isObserved && pod.status?.nominatedNodeName === nominatedNode) return;
   const status = scheduledStatus(pod, { status: "False", reason, message }, plan);
   plan.put({ ...pod, status: { ...status, ...(nominatedNode && { nominatedNodeName: nominatedNode }) } } as Pod);
-  if (isKnown) return;
+  // With a node in view, a wait for a volume is the normal course.
+  if (isKnown || (reason === "WaitingForVolume" && nominatedNode !== undefined)) return;
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 

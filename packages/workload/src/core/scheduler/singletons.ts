@@ -1,6 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
-import { isSingletonPod, singletonAnnotation, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
+import { asSingleton, isSingletonPod, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
 import { faceOfPrefix } from "../admission/face-objects.ts";
 import { untilStopped } from "../controllers/nodes/claim-release.ts";
@@ -9,6 +9,7 @@ import type { Plan } from "../controllers/plan.ts";
 import { standingOf, type ClusterView } from "../engine/cluster-view.ts";
 import { schedulablePods } from "../engine/lookups.ts";
 import { type Indexed, kindKey } from "../engine/object-index.ts";
+import { isSingletonByVolume } from "../storage/external-uses.ts";
 import { controllerOf, refOf, refTo } from "../../helpers/objects.ts";
 import { isPodActive } from "../../helpers/pods.ts";
 import type { ReplicaSet } from "../../types/apps.ts";
@@ -44,11 +45,10 @@ export function groupOfPod(view: ClusterView, pod: Pod): string {
   return formatResourceRef(isNamed ? refOf(pod) : rootOf(view, pod));
 }
 
-/** Makes a pod a singleton before it is bound, if its manifest forbids an overlap. Agents without sessions cannot run singletons. */
+/** Makes a pod a singleton before it is bound, if its manifest or a volume forbids an overlap. Agents without sessions cannot run singletons. */
 export function withImpliedSingleton(view: ClusterView, pod: Pod): Pod {
-  if (pod.spec.nodeName || view.sessions.size === 0 || !forbidsOverlap(view, pod)) return pod;
-  const annotations = { [singletonAnnotation]: "true", ...pod.metadata.annotations };
-  return { ...pod, metadata: { ...pod.metadata, annotations } };
+  if (pod.spec.nodeName || view.sessions.size === 0) return pod;
+  return forbidsOverlap(view, pod) || (!isSingletonPod(pod) && isSingletonByVolume(view, pod)) ? asSingleton(pod) : pod;
 }
 
 /** The number of pods that a ReplicaSet wants. Other owners have no limit. */

@@ -1,4 +1,6 @@
+import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import {
+  externalClaimAnnotation,
   localClass,
   localProvisioner,
   nodeOfClaim,
@@ -17,15 +19,23 @@ import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { Plan } from "../controllers/plan.ts";
-import type { ClusterView } from "../engine/cluster-view.ts";
 import { nameKey, podsByClaim, volumesByClaim } from "../engine/lookups.ts";
 import { usable } from "../engine/object-index.ts";
 import { claimRefsOf, isForeignClaim } from "../engine/pod-claims.ts";
+import type { StorageView } from "../storage/external-uses.ts";
+import {
+  awaitedProvisioner,
+  externalClassOf,
+  isLocalClass,
+  missingDefaultClass,
+  selectedNodeOf,
+  withAnnotations,
+  withoutAttempts,
+} from "../storage/provisioning.ts";
 
 export { nodeOfClaim };
 
-/** Classes written for k3s, kind or minikube work unchanged. */
-const localProvisioners = new Set([localProvisioner, "rancher.io/local-path", "k8s.io/minikube-hostpath"]);
+const blockNeedsCsi = "needs a block device, which only CSI drivers provide";
 
 function bytesOf({ spec }: PersistentVolume): number {
   return parseQuantity(spec?.capacity?.["storage"]) ?? 0;
@@ -49,6 +59,7 @@ export function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim
     metadata.deletionTimestamp === undefined &&
     offeredClass === wantedClass &&
     (spec.volumeMode ?? "Filesystem") === (wanted.volumeMode ?? "Filesystem") &&
+    (spec.csi === undefined || (spec.volumeAttributesClassName ?? "") === (wanted.volumeAttributesClassName ?? "")) &&
     (wanted.accessModes ?? []).every((mode) => spec.accessModes?.includes(mode) === true) &&
     bytesOf(volume) >= (parseQuantity(wanted.resources?.requests?.["storage"]) ?? 0) &&
     (wanted.selector === undefined || matchesLabels(wanted.selector, metadata.labels))
@@ -56,7 +67,7 @@ export function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim
 }
 
 /** The volume that is bound to a claim, or else the smallest available one that satisfies it. */
-export function volumeFor(view: ClusterView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
+export function volumeFor(view: StorageView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
   const { index } = view;
   const name = claim.spec?.volumeName;
   const volumesOf = (key: string): readonly PersistentVolume[] => {
@@ -66,7 +77,7 @@ export function volumeFor(view: ClusterView, claim: PersistentVolumeClaim): Pers
   };
   const own = volumesOf(nameKey(claim.metadata.namespace ?? "default", claim.metadata.name));
   const reserved = own.find((volume) => isReservedFor(volume, claim));
-  const isBeingProvisioned = name === undefined && nodeOfClaim(claim) !== undefined;
+  const isBeingProvisioned = name === undefined && selectedNodeOf(claim) !== undefined;
   if (reserved !== undefined || isBeingProvisioned || waitsForPod(view, claim)) return reserved;
   return smallestFirst(volumesOf(""), claim)[0];
 }
@@ -78,45 +89,46 @@ function smallestFirst(
   return volumes.filter((volume) => satisfies(volume, claim)).toSorted((a, b) => bytesOf(a) - bytesOf(b));
 }
 
-/** True if the scheduler chooses among existing volumes, so that the claim gets one on a node where its pod can run. */
-function waitsForPod({ index }: ClusterView, claim: PersistentVolumeClaim): boolean {
+/** True if the scheduler chooses the volume or its node, so that the claim gets one where its pod can run. */
+export function waitsForPod({ index }: StorageView, claim: PersistentVolumeClaim): boolean {
   if (claim.spec?.volumeName !== undefined || nodeOfClaim(claim) !== undefined) return false;
   const storageClass: StorageClass | undefined = index.get(storageClassRef(claim))?.object;
-  return (
-    storageClass?.volumeBindingMode === "WaitForFirstConsumer" && !localProvisioners.has(storageClass.provisioner ?? "")
-  );
+  return storageClass?.volumeBindingMode === "WaitForFirstConsumer" && !isLocalClass(storageClass);
 }
 
 /** The available volumes that satisfy a claim and that a node can mount, smallest first. */
-function candidatesFor({ index }: ClusterView, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
+export function candidatesFor({ index }: StorageView, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
+  if (selectedNodeOf(claim) !== undefined) return [];
   const available = index.find(volumesByClaim).map(({ object }) => object);
   return smallestFirst(available, claim).filter((volume) => whyUnmountable(volume) === undefined);
 }
 
-/** Chooses a volume on this node for each claim that waits for its pod. Undefined if the node has too few. */
-export function chooseVolumes(
-  view: ClusterView,
-  claims: readonly PersistentVolumeClaim[],
-  node: string,
-): ReadonlyMap<PersistentVolumeClaim, PersistentVolume> | undefined {
-  const chosen = new Map<PersistentVolumeClaim, PersistentVolume>();
-  for (const claim of new Set(claims.filter((one) => waitsForPod(view, one)))) {
-    const taken = new Set(chosen.values());
-    const volume = candidatesFor(view, claim).find((one) => (nodeOfVolume(one) ?? node) === node && !taken.has(one));
-    if (volume === undefined) return undefined;
-    chosen.set(claim, volume);
-  }
-  return chosen;
+/** The resizer keeps the status of a bound claim: its capacity grows only once the file system has. */
+function externalClaim(claim: PersistentVolumeClaim, { spec = {} }: PersistentVolume): PersistentVolumeClaim {
+  const { accessModes = [], capacity = {}, volumeAttributesClassName: attributes } = spec;
+  const first = { capacity, ...(attributes && { currentVolumeAttributesClassName: attributes }) };
+  const annotations = { [externalClaimAnnotation]: "true", "pv.kubernetes.io/bind-completed": "yes" };
+  return {
+    ...withAnnotations(withoutAttempts(claim), annotations),
+    status: { ...claim.status, ...(claim.status?.phase !== "Bound" && first), phase: "Bound", accessModes },
+  };
+}
+
+function localClaim(claim: PersistentVolumeClaim, volume: PersistentVolume): PersistentVolumeClaim {
+  const { accessModes = [], capacity = {} } = volume.spec ?? {};
+  const node = nodeOfVolume(volume);
+  return {
+    ...(node === undefined ? claim : boundClaim(claim, node)),
+    status: { ...claim.status, phase: "Bound", accessModes, capacity },
+  };
 }
 
 /** Makes a claim and a volume refer to each other. Returns the bound claim. */
 export function bindVolume(claim: PersistentVolumeClaim, volume: PersistentVolume, plan: Plan): PersistentVolumeClaim {
-  const { accessModes = [], capacity = {}, storageClassName = "" } = volume.spec ?? {};
-  const node = nodeOfVolume(volume);
+  const { storageClassName = "" } = volume.spec ?? {};
   const next: PersistentVolumeClaim = {
-    ...(node === undefined ? claim : boundClaim(claim, node)),
+    ...(uniqueVolumeName(volume) === undefined ? localClaim : externalClaim)(claim, volume),
     spec: { storageClassName, ...claim.spec, volumeName: volume.metadata.name },
-    status: { ...claim.status, phase: "Bound", accessModes, capacity },
   };
   const reserved: PersistentVolume = { ...volume, spec: { ...volume.spec, claimRef: referenceTo(claim) } };
   if (!isSame(next, claim)) plan.put(next);
@@ -124,24 +136,29 @@ export function bindVolume(claim: PersistentVolumeClaim, volume: PersistentVolum
   return next;
 }
 
-function whyNotProvisioned({ index }: ClusterView, claim: PersistentVolumeClaim): string | undefined {
+function whyNotProvisioned({ index }: StorageView, claim: PersistentVolumeClaim): string | undefined {
   const { spec = {} } = claim;
   const ref = storageClassRef(claim);
+  if (index.get(ref)?.ignored === "invalid")
+    return `needs storageclass "${ref.name}", which is invalid: see its events`;
   if (ref.name === "" || spec.volumeName !== undefined || spec.selector !== undefined)
     return "matches no available persistentvolume";
-  if ("dataSource" in spec || "dataSourceRef" in spec) return "has a data source, which is not supported";
+  if ("dataSource" in spec || "dataSourceRef" in spec) return "has a data source, which only CSI drivers support";
+  if (spec.volumeMode === "Block") return blockNeedsCsi;
   const storageClass: StorageClass | undefined = index.get(ref)?.object;
   if (storageClass === undefined)
     return ref.name === localClass
       ? undefined
       : `needs storageclass "${ref.name}": create it with the provisioner ${localProvisioner}`;
-  if (localProvisioners.has(storageClass.provisioner ?? "")) return undefined;
-  return `matches no available persistentvolume, and the provisioner ${storageClass.provisioner} is not built in (CSI is not supported)`;
+  if (isLocalClass(storageClass)) return undefined;
+  return `matches no available persistentvolume, and the provisioner ${storageClass.provisioner} creates none`;
 }
 
 function whyUnmountable(volume: PersistentVolume): string | undefined {
-  if (pathOfVolume(volume) === undefined)
-    return "has a volume that is neither local nor hostPath (CSI is not supported)";
+  if (volume.spec?.csi !== undefined) return undefined;
+  if (volume.spec?.volumeMode === "Block") return blockNeedsCsi;
+  if (volume.spec?.nfs !== undefined) return undefined;
+  if (pathOfVolume(volume) === undefined) return "has a volume that is none of csi, nfs, local and hostPath";
   if (nodeOfVolume(volume) === undefined && volume.spec?.nodeAffinity !== undefined)
     return "has a volume whose node affinity names no kubernetes.io/hostname";
   return undefined;
@@ -152,25 +169,36 @@ export function isExclusive({ spec }: PersistentVolumeClaim): boolean {
   return Array.isArray(spec?.accessModes) && spec.accessModes.includes("ReadWriteOncePod");
 }
 
-function isUsedByAnother({ index }: ClusterView, { metadata }: PersistentVolumeClaim, pod: Pod): boolean {
+function isUsedByAnother({ index }: StorageView, { metadata }: PersistentVolumeClaim, pod: Pod): boolean {
   return index
     .find(podsByClaim, nameKey(metadata.namespace, metadata.name))
     .some(({ object }) => object.metadata.name !== pod.metadata.name && object.spec.nodeName && !isPodFinished(object));
 }
 
-function whyUnusable(view: ClusterView, claim: PersistentVolumeClaim): string | undefined {
+/** Why a pod waits for a claim that has no volume; undefined if placing the pod leads to one. */
+function whyUnbound(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
+  if (missingDefaultClass(view, claim) !== undefined) return "is not bound yet";
+  const external = externalClassOf(view, claim);
+  if (waitsForPod(view, claim) && (external !== undefined || candidatesFor(view, claim).length > 0)) return undefined;
+  if (external !== undefined) return awaitedProvisioner(external);
+  return nodeOfClaim(claim) === undefined ? whyNotProvisioned(view, claim) : undefined;
+}
+
+function whyUnusable(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
   if (claim.metadata.deletionTimestamp !== undefined) return "is being deleted";
-  if (claim.spec?.volumeMode === "Block") return "needs a block device, which is not supported";
   const volume = volumeFor(view, claim);
-  if (volume === undefined && waitsForPod(view, claim) && candidatesFor(view, claim).length > 0) return undefined;
-  if (volume === undefined) return nodeOfClaim(claim) === undefined ? whyNotProvisioned(view, claim) : undefined;
+  if (volume === undefined) return whyUnbound(view, claim);
+  if (uniqueVolumeName(volume) !== undefined) {
+    const isBound = claim.spec?.volumeName !== undefined && volume.spec?.claimRef?.uid !== undefined;
+    return whyUnmountable(volume) ?? (isBound ? undefined : "is not bound yet");
+  }
   const node = nodeOfVolume(volume);
   const isBound = node === undefined ? claim.spec?.volumeName !== undefined : nodeOfClaim(claim) === node;
   return whyUnmountable(volume) ?? (isBound ? undefined : "is not bound yet");
 }
 
 /** The claims of a pod, or why it has to wait for one of them. */
-export function claimsOfPod(view: ClusterView, pod: Pod): readonly PersistentVolumeClaim[] | string {
+export function claimsOfPod(view: StorageView, pod: Pod): readonly PersistentVolumeClaim[] | string {
   const claims: PersistentVolumeClaim[] = [];
   for (const ref of claimRefsOf(pod)) {
     const item = view.index.get(ref);
@@ -190,8 +218,7 @@ export function claimsOfPod(view: ClusterView, pod: Pod): readonly PersistentVol
 export function boundClaim(claim: PersistentVolumeClaim, node: string): PersistentVolumeClaim {
   const { accessModes = [], resources } = claim.spec ?? {};
   return {
-    ...claim,
-    metadata: { ...claim.metadata, annotations: { ...claim.metadata.annotations, [selectedNodeAnnotation]: node } },
+    ...withAnnotations(claim, { [selectedNodeAnnotation]: node, [externalClaimAnnotation]: undefined }),
     status: { accessModes, capacity: resources?.requests ?? {}, ...claim.status, phase: "Bound" },
   };
 }

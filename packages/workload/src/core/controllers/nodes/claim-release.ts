@@ -3,14 +3,15 @@ import { timestamp } from "../../../helpers/time.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { type ClusterView, hasSessionEnded } from "../../engine/cluster-view.ts";
 import type { Plan } from "../plan.ts";
-import { whyImmovable } from "./mobility.ts";
+import { isSwitchedOff, whyImmovable } from "./mobility.ts";
 
 /** The time by which the node may let a pod outlast its session. */
 function patienceMsOf(view: ClusterView, node: string, uid: string): number {
   const patienceMs = view.patience.get(node)?.value.get(uid) ?? 0;
-  if (patienceMs === 0 || view.members.has(node)) return patienceMs;
-  // A removed node can confirm nothing. Its removal alone starts no second copy: that takes the deletion of the pod or of what held it there.
   const pod = view.index.withUid(uid)?.object as Pod | undefined;
+  if (patienceMs === 0 || isSwitchedOff(view, node, pod)) return 0;
+  if (view.members.has(node)) return patienceMs;
+  // A removed node can confirm nothing. Its removal alone starts no second copy: that takes the deletion of the pod or of what held it there.
   const isGivenUp = pod === undefined || pod.metadata.deletionTimestamp !== undefined;
   return isGivenUp || whyImmovable(view, pod) !== undefined ? 0 : patienceMs;
 }

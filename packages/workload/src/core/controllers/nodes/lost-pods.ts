@@ -9,9 +9,11 @@ import type { Condition } from "../../../types/meta.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { type ClusterView, standingOf, taintOf } from "../../engine/cluster-view.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
+import { externalUsesOf } from "../../storage/external-uses.ts";
+import { whyVolumeStays } from "../../storage/fencing.ts";
 import { type Moment, Plan } from "../plan.ts";
 import { releaseIfStopped, untilStopped } from "./claim-release.ts";
-import { forbidsOverlap, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
+import { forbidsOverlap, isSwitchedOff, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
 
 const component = "node-controller";
 /** How long a pod that was created for an absent node waits for it, as in Kubernetes. */
@@ -55,9 +57,11 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
   const isSingleton = isSingletonPod(pod);
   const isDeleted = pod.metadata.deletionTimestamp !== undefined;
   if (!isDeleted && [undefined, "DaemonSet"].includes(controllerOf(pod)?.kind)) return "";
-  const immovable = isDeleted ? undefined : whyImmovable(view, pod);
+  const immovable = isDeleted ? whyVolumeStays(view, pod) : whyImmovable(view, pod);
   if (immovable !== undefined) return immovable;
-  if (!isSingleton && (forbidsOverlap(view, pod) || (isDeleted && claimRefsOf(pod).length > 0)))
+  if (isDeleted && isSwitchedOff(view, node, pod)) return undefined;
+  const hasLocalClaim = claimRefsOf(pod).length > externalUsesOf(view, pod).length;
+  if (!isSingleton && (forbidsOverlap(view, pod) || (isDeleted && hasLocalClaim)))
     return "the pod may still run there, and must not overlap with another";
   if (isDeleted) return undefined;
   const { wallMs } = plan.moment;

@@ -14,6 +14,9 @@ import { kindKey } from "../../engine/object-index.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { isNodeSelected, tolerates } from "../../scheduler/filters.ts";
 import { hasRuntimeFor } from "../../scheduler/runtimes.ts";
+import { isReachableFrom } from "../../scheduler/volume-filters.ts";
+import { externalUsesOf } from "../../storage/external-uses.ts";
+import { isOutOfService, whyVolumeStays } from "../../storage/fencing.ts";
 
 const templateOwners = ["/ReplicationController", "apps/ReplicaSet", "apps/StatefulSet", "batch/Job"];
 
@@ -33,6 +36,8 @@ export function jobOf(view: ClusterView, pod: Pod): Job | undefined {
 function couldRun({ index }: ClusterView, pod: Pod, member: string): boolean {
   const node: Node | undefined = index.get({ kind: "Node", name: member })?.object;
   const runtimes = node?.status?.runtimeHandlers;
+  const volumes = externalUsesOf({ index }, pod).filter(({ isEphemeral }) => !isEphemeral);
+  if (node !== undefined && volumes.some(({ volume }) => !isReachableFrom(volume, node))) return false;
   // Nothing is known of a member before its agent has registered.
   if (node === undefined || !Array.isArray(runtimes)) return node === undefined || isNodeSelected(pod.spec, node);
   return hasRuntimeFor(pod, node, index) && isNodeSelected(pod.spec, node);
@@ -50,8 +55,14 @@ export function whyImmovable(view: ClusterView, pod: Pod): string | undefined {
   }
   const owner = ownerOf(view, pod, ...templateOwners) as { spec: { template?: PodTemplateSpec } } | undefined;
   if (owner?.spec.template?.spec.nodeName === nodeName) return "the pod's template names it";
-  for (const member of view.members.keys()) if (member !== nodeName && couldRun(view, pod, member)) return undefined;
+  for (const member of view.members.keys())
+    if (member !== nodeName && couldRun(view, pod, member)) return whyVolumeStays(view, pod);
   return "no other node can run the pod";
+}
+
+/** True if an operator has stated that the machine is off, and the pod is gone or could run elsewhere. */
+export function isSwitchedOff(view: ClusterView, node: string, pod: Pod | undefined): boolean {
+  return isOutOfService(view, node) && (pod === undefined || whyImmovable(view, pod) === undefined);
 }
 
 /** How long a pod asks to stay on a node that does not answer. Undefined if it does not say. */

@@ -1,0 +1,148 @@
+/** Whether a node can have the volumes of a pod. */
+import { uniqueVolumeName } from "../../contract/external-volume.ts";
+import { nodeOfVolume } from "../../contract/local-volume.ts";
+import { refOf } from "../../helpers/objects.ts";
+import { parseQuantity } from "../../helpers/quantity.ts";
+import { matchesLabels } from "../../helpers/selectors.ts";
+import type { Node } from "../../types/core.ts";
+import type { Pod } from "../../types/pod.ts";
+import type { CsiNode, CsiStorageCapacity, PersistentVolume, StorageClass } from "../../types/storage.ts";
+import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { attachmentsByNode, csiNodesByDriver } from "../engine/lookups.ts";
+import { driverNamed, externalUsesOf, storageGroup, type StorageView } from "../storage/external-uses.ts";
+import { hasStaleMount } from "../storage/fencing.ts";
+import { attemptsOf, externalClassOf, selectedNodeOf } from "../storage/provisioning.ts";
+import { matchesNode } from "./affinity.ts";
+import { candidatesFor, waitsForPod } from "./volumes.ts";
+
+export const wrongAffinity = "node(s) didn't match PersistentVolume's node affinity";
+const noVolumes = "node(s) didn't find available persistent volumes to bind";
+
+/** What the claims that wait for their pod get on one node. */
+export interface VolumeChoice {
+  readonly existing: ReadonlyMap<PersistentVolumeClaim, PersistentVolume>;
+  readonly provisioned: ReadonlyMap<PersistentVolumeClaim, StorageClass>;
+}
+
+export function isReachableFrom(volume: PersistentVolume, node: Node): boolean {
+  const { name } = node.metadata;
+  if (uniqueVolumeName(volume) === undefined) return (nodeOfVolume(volume) ?? name) === name;
+  return volume.spec?.nodeAffinity?.required?.nodeSelectorTerms?.some((term) => matchesNode(node, term)) ?? true;
+}
+
+function hasCapacity(view: StorageView, claim: PersistentVolumeClaim, storageClass: StorageClass, node: Node): boolean {
+  if (driverNamed(view, storageClass.provisioner ?? "")?.spec?.storageCapacity !== true) return true;
+  const bytes = parseQuantity(claim.spec?.resources?.requests?.["storage"]) ?? 0;
+  return view.index
+    .ofKind<CsiStorageCapacity>("CSIStorageCapacity", storageGroup)
+    .some(
+      ({ object }) =>
+        object.storageClassName === storageClass.metadata.name &&
+        (parseQuantity(object.maximumVolumeSize ?? object.capacity) ?? -1) >= bytes &&
+        matchesLabels(object.nodeTopology, node.metadata.labels),
+    );
+}
+
+function whyNotProvisionable(
+  view: StorageView,
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass,
+  node: Node,
+): string | undefined {
+  const { name, labels = {} } = node.metadata;
+  const selected = selectedNodeOf(claim);
+  if (selected !== undefined) return selected === name ? undefined : "node(s) were not selected for the new volume";
+  if (attemptsOf(claim).nodes.includes(name)) return "node(s) were refused by the provisioner";
+  const { allowedTopologies: terms = [] } = storageClass;
+  const isAllowed = terms.some(
+    ({ matchLabelExpressions: all = [] }) =>
+      all.length > 0 && all.every(({ key, values }) => values.some((value) => value === labels[key])),
+  );
+  if (terms.length > 0 && !isAllowed) return "node(s) didn't match the StorageClass's allowedTopologies";
+  return hasCapacity(view, claim, storageClass, node) ? undefined : "node(s) did not have enough free storage";
+}
+
+/** Chooses an existing volume, or else a provisioner, for each claim that waits for its pod. Returns a reason if the node has neither. */
+export function chooseVolumes(
+  view: StorageView,
+  claims: readonly PersistentVolumeClaim[],
+  node: Node,
+): VolumeChoice | string {
+  const existing = new Map<PersistentVolumeClaim, PersistentVolume>();
+  const provisioned = new Map<PersistentVolumeClaim, StorageClass>();
+  for (const claim of new Set(claims.filter((one) => waitsForPod(view, one)))) {
+    const taken = new Set(existing.values());
+    const volume = candidatesFor(view, claim).find((one) => isReachableFrom(one, node) && !taken.has(one));
+    const storageClass = externalClassOf(view, claim);
+    if (volume !== undefined) existing.set(claim, volume);
+    else if (storageClass === undefined) return noVolumes;
+    else {
+      const refusal = whyNotProvisionable(view, claim, storageClass, node);
+      if (refusal !== undefined) return refusal;
+      provisioned.set(claim, storageClass);
+    }
+  }
+  return { existing, provisioned };
+}
+
+/** A node and the pods that were placed on it. */
+interface Host {
+  readonly node: Node;
+  readonly pods: readonly Pod[];
+}
+
+/** A volume that counts against a driver's limit: the name of a PersistentVolume, or the claim of a future one. */
+interface Slot {
+  readonly driver: string;
+  readonly id: unknown;
+}
+
+function slotsOf(volumes: readonly PersistentVolume[]): readonly Slot[] {
+  return volumes.flatMap(({ spec, metadata }) => (spec?.csi ? [{ driver: spec.csi.driver, id: metadata.name }] : []));
+}
+
+/** Includes volumes that are still being detached. */
+function takenSlots(view: StorageView, { node, pods }: Host): readonly Slot[] {
+  const attached = view.index
+    .find(attachmentsByNode, node.metadata.name)
+    .map(({ object: { spec } }) => ({ driver: spec.attacher, id: spec.source.persistentVolumeName }));
+  return [...attached, ...slotsOf(pods.flatMap((pod) => externalUsesOf(view, pod)).map(({ volume }) => volume))];
+}
+
+function driverRefusal(view: StorageView, pod: Pod, wanted: readonly Slot[], host: Host): string | undefined {
+  const inline = (pod.spec.volumes ?? []).flatMap(({ csi }) => csi?.driver ?? []);
+  for (const name of new Set([...inline, ...wanted.map(({ driver }) => driver)])) {
+    const csiNode = view.index.usable<CsiNode>({ ...refOf(host.node), group: storageGroup, kind: "CSINode" });
+    const driver = csiNode?.spec?.drivers?.find((one) => one.name === name);
+    if (driver === undefined) return `node(s) didn't have the CSI driver "${name}"`;
+    const limit = driver.allocatable?.count;
+    if (limit === undefined) continue;
+    const count = (slots: readonly Slot[]): number =>
+      new Set(slots.filter((slot) => slot.driver === name).map(({ id }) => id)).size;
+    const taken = takenSlots(view, host);
+    if (count([...taken, ...wanted]) > Math.max(limit, count(taken))) return "node(s) exceed max volume count";
+  }
+  return undefined;
+}
+
+/** Why a node cannot have the external or unbound volumes of a pod with these claims; undefined if it can. */
+export function volumeRefusal(
+  view: StorageView,
+  pod: Pod,
+  claims: readonly PersistentVolumeClaim[],
+  host: Host,
+): string | undefined {
+  const { node } = host;
+  const uses = externalUsesOf(view, pod);
+  if (uses.some(({ volume }) => !isReachableFrom(volume, node))) return wrongAffinity;
+  if (uses.some((use) => hasStaleMount(view, use, node)))
+    return "node(s) had not cleaned up a former mount of the volume";
+  const choice = chooseVolumes(view, claims, node);
+  if (typeof choice === "string") return choice;
+  // Not every external provisioner is a CSI driver.
+  const future = [...choice.provisioned]
+    .map(([claim, { provisioner = "" }]) => ({ driver: provisioner, id: claim }))
+    .filter(({ driver }) => driverNamed(view, driver) ?? view.index.find(csiNodesByDriver, driver).length > 0);
+  const present = slotsOf([...uses.map(({ volume }) => volume), ...choice.existing.values()]);
+  return driverRefusal(view, pod, [...present, ...future], host);
+}

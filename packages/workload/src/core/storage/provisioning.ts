@@ -1,0 +1,94 @@
+/** Hands claims to external provisioners, with the annotations that they know from Kubernetes. */
+import {
+  externalClaimAnnotation,
+  localClass,
+  localProvisioner,
+  selectedNodeAnnotation,
+  storageClassRef,
+} from "../../contract/local-volume.ts";
+import { createdMs } from "../../helpers/objects.ts";
+import type { StorageClass } from "../../types/storage.ts";
+import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { storageGroup, type StorageView } from "./external-uses.ts";
+
+/** Classes written for k3s, kind or minikube work unchanged. */
+const localProvisioners = new Set([localProvisioner, "rancher.io/local-path", "k8s.io/minikube-hostpath"]);
+
+/** The wall time of the last selection, then the nodes that were selected, separated by spaces. */
+const attemptsAnnotation = "revoada.dev/provisioning-attempts";
+const retryMs = 10_000;
+
+export function isLocalClass({ provisioner = "" }: StorageClass): boolean {
+  return localProvisioners.has(provisioner);
+}
+
+/** Sets annotations of a claim, and removes those that are undefined. */
+export function withAnnotations(
+  claim: PersistentVolumeClaim,
+  changes: Readonly<Record<string, string | undefined>>,
+): PersistentVolumeClaim {
+  const entries = Object.entries({ ...claim.metadata.annotations, ...changes });
+  const annotations = Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined));
+  return { ...claim, metadata: { ...claim.metadata, annotations } };
+}
+
+/** A local claim is `Bound` as soon as it has a node. */
+function isUnbound({ spec, status }: PersistentVolumeClaim): boolean {
+  return spec?.volumeName === undefined && status?.phase !== "Bound";
+}
+
+/** The newest default class for a claim that has none, such as one that a StatefulSet made. Undefined if that is the built-in class. */
+export function missingDefaultClass({ index }: StorageView, claim: PersistentVolumeClaim): string | undefined {
+  const isStated = claim.spec?.storageClassName !== undefined || storageClassRef(claim).name !== localClass;
+  if (isStated || !isUnbound(claim)) return undefined;
+  const [newest] = [...index.ofKind<StorageClass>("StorageClass", storageGroup)]
+    .map(({ object }) => object)
+    .filter(({ metadata }) => metadata.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true")
+    // A class from `revoada apply` has no creation time, and was made default on purpose.
+    .map((one) => ({ name: one.metadata.name, atMs: createdMs(one) || Number.MAX_SAFE_INTEGER }))
+    .toSorted((a, b) => b.atMs - a.atMs || (a.name < b.name ? -1 : 1));
+  return newest?.name === localClass ? undefined : newest?.name;
+}
+
+/** The class of an unbound claim, if an external provisioner serves it. */
+export function externalClassOf({ index }: StorageView, claim: PersistentVolumeClaim): StorageClass | undefined {
+  const found = isUnbound(claim) ? index.usable<StorageClass>(storageClassRef(claim)) : undefined;
+  const isExternal = found?.provisioner && !found.provisioner.startsWith("kubernetes.io/") && !isLocalClass(found);
+  return isExternal ? found : undefined;
+}
+
+/** The claim as the provisioner of a class picks it up. */
+export function forProvisioner(claim: PersistentVolumeClaim, { provisioner }: StorageClass): PersistentVolumeClaim {
+  return withAnnotations(claim, {
+    "volume.kubernetes.io/storage-provisioner": provisioner,
+    "volume.beta.kubernetes.io/storage-provisioner": provisioner,
+    [externalClaimAnnotation]: "true",
+  });
+}
+
+export function awaitedProvisioner({ provisioner }: StorageClass): string {
+  return `waits for the provisioner ${provisioner} to create its volume`;
+}
+
+/** The node for which the volume is being created. A provisioner that cannot do so removes it. */
+export function selectedNodeOf({ metadata }: PersistentVolumeClaim): string | undefined {
+  return metadata.annotations?.[selectedNodeAnnotation];
+}
+
+/** The nodes that were selected so far, and the wall time from which they may be tried again. */
+export function attemptsOf({ metadata }: PersistentVolumeClaim): {
+  readonly nodes: readonly string[];
+  readonly retryAtMs: number;
+} {
+  const [lastMs, ...nodes] = metadata.annotations?.[attemptsAnnotation]?.split(" ") ?? [];
+  return { nodes, retryAtMs: (Number(lastMs) || 0) + retryMs };
+}
+
+export function withSelectedNode(claim: PersistentVolumeClaim, node: string, wallMs: number): PersistentVolumeClaim {
+  const attempts = [Math.floor(wallMs), ...new Set([...attemptsOf(claim).nodes, node])].join(" ");
+  return withAnnotations(claim, { [selectedNodeAnnotation]: node, [attemptsAnnotation]: attempts });
+}
+
+export function withoutAttempts(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+  return withAnnotations(claim, { [attemptsAnnotation]: undefined });
+}
