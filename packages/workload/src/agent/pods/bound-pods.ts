@@ -11,11 +11,9 @@ import type { RecoveredPod } from "./pod-runs.ts";
 import type { PodWorker } from "./pod-worker.ts";
 import type { StaticPods, StaticPodsOptions } from "./static-pods.ts";
 import type { StatusSource } from "./status-writer.ts";
-import type { VolumePlugins } from "../volumes/volume-plugins.ts";
 
 export interface BoundPodsOptions extends StaticPodsOptions {
   readonly staticPods: StaticPods;
-  readonly plugins: VolumePlugins;
   readonly session: NodeSession | undefined;
 }
 
@@ -154,15 +152,18 @@ export class BoundPods implements StatusSource {
     const isStray = (uid: string): boolean => workers.get(uid) === undefined && !isStaticUid(uid) && !kept.has(uid);
     const strays = recovered.filter(({ pod }) => isStray(pod.id));
     const strayClaims = claimed.filter(isStray);
-    const strayMounts = mounted.filter(isStray);
-    for (const uid of strayMounts) plugins.markStale(uid);
+    for (const uid of mounted.filter(isStray)) {
+      plugins.markStale(uid);
+      if (!strays.some(({ pod }) => pod.id === uid)) plugins.unmountStray(uid, isStray);
+    }
+    // By pod, because programs that hang on one volume must not keep the others mounted.
+    const remove = async ([uid, parts]: readonly [string, readonly RecoveredPod[]]): Promise<void> => {
+      await Promise.all(parts.map((stray) => workers.removeStray(stray)));
+      if (mounted.includes(uid)) plugins.unmountStray(uid, isStray);
+    };
     await retry("failed to remove orphaned pods", this.#options, async () => {
-      await Promise.all(strays.map((stray) => workers.removeStray(stray)));
+      await Promise.all([...Map.groupBy(strays, ({ pod }) => pod.id)].map(remove));
       for (const uid of strayClaims) await session?.release(uid);
     });
-    for (const uid of strayMounts)
-      void retry("failed to unmount the volumes of an orphaned pod", this.#options, async () => {
-        if (isStray(uid)) await plugins.unmount(uid);
-      });
   }
 }

@@ -24,12 +24,13 @@ import { PodWorker, retryMs, staleMountsMessage } from "./pod-worker.ts";
 
 /** A pod whose programs are started and stopped by a face's worker. */
 export class FacePod extends PodWorker {
+  protected override readonly startsAfterDeletion: boolean = true;
   #worker: FaceWorker | undefined;
   #loadError: string | undefined;
   /** The version of the pod that the worker has seen. */
   #delivered: Pod | undefined;
-  /** Programs start side by side, but the calls of a volume plugin for one pod must not overlap. */
-  #mounting: Promise<unknown> = Promise.resolve();
+  /** When the plugins must next be called, on the monotonic clock. */
+  #volumesDueMs = 0;
 
   status(pod: Pod): PodStatus {
     const { clock } = this.dependencies;
@@ -92,14 +93,12 @@ export class FacePod extends PodWorker {
       this.#delivered = pod;
       this.dependencies.report(this.uid);
     }
-    if (isPodFinished(pod)) {
-      await this.#mounting;
-      await this.release();
-      return Number.POSITIVE_INFINITY;
-    }
+    if (isPodFinished(pod)) await this.release();
+    if (this.runs.running().length === 0) return Number.POSITIVE_INFINITY;
+    const nowMs = this.dependencies.clock.monotonicMs();
     // Not awaited: the worker must get the next version of the pod even if a driver hangs.
-    if (this.runs.running().length > 0) void this.#updateVolumes();
-    return this.external.refreshMs;
+    if (this.#volumesDueMs <= nowMs) void this.#updateVolumes().then(() => this.#scheduleVolumes());
+    return this.#volumesDueMs - nowMs;
   }
 
   protected async terminate(graceMs: number): Promise<void> {
@@ -111,7 +110,6 @@ export class FacePod extends PodWorker {
     } catch (error) {
       logger.warn("face worker failed to stop its pod", { pod: this.pod.metadata.name, error });
     }
-    await this.#mounting;
     this.closed.throwIfAborted();
   }
 
@@ -186,6 +184,7 @@ export class FacePod extends PodWorker {
       },
     );
     this.dependencies.report(this.uid);
+    this.#scheduleVolumes();
     return run;
   }
 
@@ -195,23 +194,23 @@ export class FacePod extends PodWorker {
     return (pod.spec.volumes ?? []).filter((one) => claimNameOf(pod, one) ?? dependencies.plugins.find(one));
   }
 
+  #scheduleVolumes(): void {
+    if (this.#ownVolumes().length > 0) this.wake();
+  }
+
   async #updateVolumes(): Promise<Unresolved | undefined> {
     const volumes = this.#ownVolumes();
+    this.#volumesDueMs = Number.POSITIVE_INFINITY;
     if (volumes.length === 0) return undefined;
     const pod = { ...this.pod, spec: { ...this.pod.spec, volumes } };
     const facts = { pod, network: { address: "", ports: [] }, allocatable: this.dependencies.allocatable };
-    const updated = this.#mounting
-      .then(async () => {
-        // Post-stop steps use the mounts that exist.
-        if (this.deleted.aborted || isPodFinished(this.pod)) return undefined;
-        const problem = await foreignClaimProblem(pod, this.dependencies.objects);
-        return problem === undefined
-          ? this.volumes.update(facts, { configMaps: new Map(), secrets: new Map() })
-          : { problem };
-      })
+    const failure = await foreignClaimProblem(pod, this.dependencies.objects)
+      .then(async (problem) =>
+        problem === undefined ? this.volumes.update(facts, { configMaps: new Map(), secrets: new Map() }) : { problem },
+      )
       .catch((error: unknown) => ({ problem: messageOf(error) }));
-    this.#mounting = updated;
-    const failure = await updated;
+    this.#volumesDueMs =
+      this.dependencies.clock.monotonicMs() + (failure === undefined ? this.external.refreshMs : 5 * retryMs);
     if (failure !== undefined) this.event("Warning", "FailedMount", failure.problem);
     return failure;
   }

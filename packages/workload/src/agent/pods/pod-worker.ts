@@ -60,6 +60,8 @@ export abstract class PodWorker {
   protected readonly directory: string;
   protected readonly volumes: PodVolumes;
   protected readonly external: PluginVolumes;
+  /** True if the pod may have post-stop steps. */
+  protected readonly startsAfterDeletion: boolean = false;
   readonly #removed = Promise.withResolvers<void>();
   readonly #closed = new AbortController();
   readonly #deleted = new AbortController();
@@ -93,7 +95,8 @@ export abstract class PodWorker {
     const isRunning = (): boolean => this.runs.running().length > 0;
     this.external = new PluginVolumes(this.directory, {
       ...{ plugins, objects, bootId, isRunning, issueToken: volumes.issueToken },
-      signal: () => AbortSignal.any([this.closed, this.deleted]),
+      signal: () =>
+        this.deleted.aborted && this.startsAfterDeletion ? this.closed : AbortSignal.any([this.closed, this.deleted]),
     });
     const users = { runtime: this.runtime, isRunning, external: this.external };
     this.volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, volumes, users);
@@ -335,7 +338,7 @@ export abstract class PodWorker {
   }
 
   async #unmount(): Promise<void> {
-    await this.dependencies.plugins.unmount(this.uid).catch((error: unknown) => {
+    await this.external.unmount(this.uid).catch((error: unknown) => {
       this.event("Warning", "FailedUnmount", messageOf(error));
       throw error;
     });

@@ -13,6 +13,7 @@ import { timestamp } from "../../helpers/time.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodWorker } from "./pod-worker.ts";
 import type { PodWorkers } from "./pod-workers.ts";
+import type { VolumePlugins } from "../volumes/volume-plugins.ts";
 
 const pollMs = 2_000;
 
@@ -27,6 +28,7 @@ export interface StaticPodsOptions extends TaskContext {
   readonly nodeName: string;
   readonly objects: ObjectCatalog;
   readonly workers: PodWorkers;
+  readonly plugins: VolumePlugins;
 }
 
 function keyOf({ namespace, name }: Pick<ResourceRef, "namespace" | "name">): string {
@@ -92,7 +94,7 @@ export class StaticPods {
 
   /** Removes outdated pods first: their replacements may need the same ports. */
   async #apply(pods: readonly Pod[]): Promise<void> {
-    const { workers, signal } = this.#options;
+    const { workers, plugins, signal } = this.#options;
     const wanted = new Set(pods.map(({ metadata }) => metadata.uid));
     const outdated = [...this.#workers.values()].filter(({ uid }) => !wanted.has(uid));
     await Promise.all(outdated.map((worker) => this.#remove(worker)));
@@ -103,6 +105,8 @@ export class StaticPods {
     for (const pod of pods)
       if (!this.has(refOf(pod))) this.#workers.set(keyOf(pod.metadata), workers.add(pod, recovered));
     workers.resync();
+    for (const uid of (await plugins.pods()).filter(isStaticUid))
+      plugins.unmountStray(uid, () => workers.get(uid) === undefined);
   }
 
   async #remove(worker: PodWorker): Promise<void> {

@@ -18,6 +18,7 @@ import {
   type RunPod,
   type RunResizeOptions,
   type RunSpec,
+  type RunStartOptions,
   type RunStatus,
   type RunUsage,
 } from "@revoada/fabric";
@@ -32,6 +33,7 @@ import {
   type RunEnd,
   unmountMemory,
 } from "@revoada/fabric/runtime";
+import { whenAborted } from "@revoada/fabric/util";
 import { defaultUserPolicy, resolveUser, type UserPolicy } from "../../core/agent/user-policy.ts";
 import { ControlGroup, sendSignal } from "../../supervisor/control-groups.ts";
 import type { LaunchCommand } from "../../supervisor/launch.ts";
@@ -206,7 +208,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     return prepared;
   }
 
-  async start(id: string, spec: RunSpec): Promise<RunStatus> {
+  async start(id: string, spec: RunSpec, options: RunStartOptions = {}): Promise<RunStatus> {
     if (!this.#pods.has(id)) throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${id} is not held here`);
     const { name: program, run, stdin, exclusive } = spec;
     const { maxProcesses, stopAsGroup, keptRuns } = spec.process ?? {};
@@ -231,7 +233,12 @@ export class SupervisedProcesses implements ProcessRuntime {
       isolationNotes,
     };
     this.#noteIsolation(start);
-    return this.#statusOf(await this.#client.request<RunRecord>({ verb: "start", ...start }));
+    const started = this.#client.request<RunRecord>({ verb: "start", ...start });
+    // A start that hangs on a volume ends only with its process.
+    const signal = spec.mounts.some(({ isExternal }) => isExternal) ? options.signal : undefined;
+    const forget =
+      signal && whenAborted(signal, () => void this.stop(id, program, { graceMs: 0 }).catch(() => undefined));
+    return this.#statusOf(await started.finally(forget));
   }
 
   async stop(

@@ -1,6 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ObjectCatalog, ObjectValue, RunMount, VolumePlugin, VolumeRequest } from "@revoada/fabric";
+import { KeyedMutex } from "@revoada/fabric/util";
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import { objectOf } from "../../helpers/objects.ts";
@@ -21,7 +22,7 @@ export interface PluginDependencies {
   readonly bootId: string;
   readonly issueToken: TokenIssuer | undefined;
   readonly isRunning: () => boolean;
-  /** Aborts once the pod needs no more mounts. */
+  /** Ends the wait for a step that begins now. */
   readonly signal: () => AbortSignal;
 }
 
@@ -30,6 +31,7 @@ type Resolved = Pick<VolumeRequest, "source" | "persistent"> & {
   readonly uniqueName?: string | undefined;
 };
 
+const ended = new Error("the pod has ended");
 const fileName = /^[\w-][\w.-]*$/;
 
 /** The volumes of one pod that plugins mount. Nothing here touches a mount: see `VolumeMounter`. */
@@ -40,6 +42,8 @@ export class PluginVolumes {
   readonly #dependencies: PluginDependencies;
   /** By volume. The binding of a claim in use does not change. */
   readonly #resolved = new Map<string, Resolved | undefined>();
+  readonly #mutex = new KeyedMutex();
+  readonly #ended = new AbortController();
 
   constructor(directory: string, dependencies: PluginDependencies) {
     this.#directory = directory;
@@ -53,13 +57,37 @@ export class PluginVolumes {
   }
 
   /** Mounts a volume for which {@link has} was true. */
-  async mount(pod: Pod, { name, persistentVolumeClaim: claim }: Volume): Promise<Omit<RunMount, "path">> {
-    const { plugins, issueToken, isRunning, signal } = this.#dependencies;
+  mount(pod: Pod, volume: Volume): Promise<Omit<RunMount, "path">> {
+    return this.#inTurn((signal) => this.#mount(pod, volume, signal));
+  }
+
+  /** `key` tells the mounts of a pod apart. */
+  subPath({ metadata: { uid = "" } }: Pod, key: string, root: string, subPath: string): Promise<string> {
+    const directory = join(this.#dependencies.plugins.subPathDirectory(uid), encodeURIComponent(key));
+    return this.#inTurn((signal) => bindSubPath(root, subPath, directory, signal));
+  }
+
+  /** Unmounts for good. The pod's programs must have ended. */
+  unmount(uid: string): Promise<void> {
+    this.#ended.abort(ended);
+    return this.#mutex.run("", () => this.#dependencies.plugins.unmount(uid));
+  }
+
+  /** The programs of a face start side by side, but a plugin's calls for one pod must not overlap. */
+  #inTurn<Result>(step: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const signal = AbortSignal.any([this.#dependencies.signal(), this.#ended.signal]);
+    return this.#mutex.run("", () => (signal.aborted ? Promise.reject(ended) : step(signal)));
+  }
+
+  async #mount(pod: Pod, volume: Volume, signal: AbortSignal): Promise<Omit<RunMount, "path">> {
+    const { plugins, issueToken, isRunning } = this.#dependencies;
+    const { name, persistentVolumeClaim: claim } = volume;
+    if (!(await this.has(pod, volume))) throw new Error("its persistentvolume is gone");
     const { plugin, uniqueName, ...resolved } = this.#resolved.get(name) as Resolved;
     const { uid = "", namespace = "default" } = pod.metadata;
     if (!fileName.test(uid)) throw new Error(`the pod's uid "${uid}" is invalid`);
     const mounter = await plugins.open(plugin);
-    if (uniqueName !== undefined) await this.#acquire(uid, uniqueName);
+    if (uniqueName !== undefined) await this.#acquire(uid, uniqueName, signal);
     // A pod may name one claim twice, and a plugin may mount it once.
     const isWritten =
       claim === undefined ||
@@ -76,14 +104,14 @@ export class PluginVolumes {
       },
       ...(issueToken && { issueToken: (wanted) => issueToken(pod, wanted) }),
     };
-    const mounted = await mounter.mount(request, { signal: signal() }).catch((error: unknown) => {
+    const mounted = await mounter.mount(request, { signal }).catch((error: unknown) => {
       // Somebody may correct the mount options.
       this.#resolved.delete(name);
       throw error;
     });
     this.refreshMs = Math.min(this.refreshMs, mounted.refreshMs ?? Number.POSITIVE_INFINITY);
     const isDevice = resolved.persistent?.isBlock === true;
-    if (mounted.needsOwnership === true && !readOnly && !isDevice) await this.#own(pod, name, mounted.path);
+    if (mounted.needsOwnership === true && !readOnly && !isDevice) await this.#own(pod, name, mounted.path, signal);
     return {
       source: mounted.path,
       readOnly: readOnly || claim?.readOnly === true,
@@ -93,15 +121,9 @@ export class PluginVolumes {
     };
   }
 
-  /** `key` tells the mounts of a pod apart. */
-  subPath({ metadata: { uid = "" } }: Pod, key: string, root: string, subPath: string): Promise<string> {
-    const { plugins, signal } = this.#dependencies;
-    return bindSubPath(root, subPath, join(plugins.subPathDirectory(uid), encodeURIComponent(key)), signal());
-  }
-
-  async #acquire(uid: string, uniqueName: string): Promise<void> {
-    const { plugins, isRunning, signal } = this.#dependencies;
-    const outcome = await plugins.uses.acquire(uid, uniqueName, signal());
+  async #acquire(uid: string, uniqueName: string, signal: AbortSignal): Promise<void> {
+    const { plugins, isRunning } = this.#dependencies;
+    const outcome = await plugins.uses.acquire(uid, uniqueName, signal);
     if (outcome === "waiting") throw new Error("waiting for the volume to be attached to this node");
     if (outcome === "granted") return;
     if (!isRunning()) await plugins.unmount(uid);
@@ -109,12 +131,12 @@ export class PluginVolumes {
   }
 
   /** Once for each pod and boot: a program may tighten the modes afterwards, and expect them so at its restart. */
-  async #own({ spec }: Pod, name: string, root: string): Promise<void> {
-    const { bootId, signal } = this.#dependencies;
+  async #own({ spec }: Pod, name: string, root: string, signal: AbortSignal): Promise<void> {
+    const { bootId } = this.#dependencies;
     const { fsGroup: group, fsGroupChangePolicy } = spec.securityContext ?? {};
     const mark = join(this.#directory, `${name}.owned`);
     if (group === undefined || (await readFile(mark, "utf8").catch(() => undefined)) === bootId) return;
-    await runHelper({ type: "own", root, group, trustsRoot: fsGroupChangePolicy === "OnRootMismatch" }, signal());
+    await runHelper({ type: "own", root, group, trustsRoot: fsGroupChangePolicy === "OnRootMismatch" }, signal);
     await mkdir(this.#directory, { recursive: true });
     await writeFile(mark, bootId);
   }

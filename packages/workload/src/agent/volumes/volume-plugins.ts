@@ -98,6 +98,13 @@ export class VolumePlugins implements AsyncDisposable {
     );
   }
 
+  /** Unmounts in the background for a pod without a worker, unless it gets one meanwhile. Its programs must have ended. */
+  unmountStray(uid: string, isStray: (uid: string) => boolean): void {
+    void retry("failed to unmount the volumes of an orphaned pod", this.#options, async () => {
+      if (isStray(uid)) await this.unmount(uid);
+    });
+  }
+
   /** The pod's programs must have ended. */
   async unmount(uid: string): Promise<void> {
     if (this.#used.size === 0) return this.uses.release(uid);
