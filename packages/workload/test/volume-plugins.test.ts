@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { VolumePlugin } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { isPodReady, type Node, objectOf, type Pod, refOf } from "@revoada/workload/objects";
-import { expect, onTestFinished, test } from "vitest";
+import { isPodReady, type Node, objectOf, type Pod, refOf, workerAnnotation } from "@revoada/workload/objects";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 
@@ -106,4 +106,32 @@ test("a returning node starts only the pods of drivers until its stale mounts ar
   await fixture.pod("other", waitsFor("to unmount"));
   unmounted.resolve();
   await fixture.pod("other", isPodReady);
+});
+
+test("the programs of a face get their container's volumes, a post-stop step too", async () => {
+  const { fixture, runtime, log } = await setUp();
+  const start = vi.spyOn(runtime, "start");
+  await fixture.restart({
+    loadWorker: async () => ({
+      podWorker(context) {
+        void context.start({ name: "main", command: ["run"] });
+        const terminate = async () => void (await context.start({ name: "after", command: ["run"] }));
+        return { update: () => undefined, onRun: () => undefined, terminate };
+      },
+    }),
+  });
+  const programs = ["main", "after"].map((name) => ({
+    name,
+    command: ["run"],
+    volumeMounts: [{ name: "data", mountPath: `/${name}` }],
+  }));
+  await fixture.create("job", { ...withClaim, containers: programs }, { annotations: { [workerAnnotation]: "test" } });
+  const pod = await fixture.pod("job", waitsFor('"running"'));
+  await fixture.put({ ...pod, metadata: { ...pod.metadata, deletionTimestamp: "2020-01-01T00:00:00Z" } });
+  await fixture.until(refOf(pod), (stored) => stored === undefined);
+  expect(start.mock.calls.map(([, spec]) => spec.mounts)).toMatchObject([
+    [{ source: "/nowhere", path: "/main", isExternal: true }],
+    [{ path: "/after" }],
+  ]);
+  expect(log.at(-1)).toBe(`unmount ${uniqueName}`);
 });

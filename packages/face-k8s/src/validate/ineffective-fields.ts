@@ -76,6 +76,10 @@ export function ineffectiveFieldWarnings(path: string, spec: unknown): readonly 
       .map((kind) => `${path}.volumes[${index}].${kind}`),
   );
   const hugePages = find([["volumes.*.emptyDir.medium", "HugePages", "HugePages-2Mi", "HugePages-1Gi"]]);
+  const mayHaveDriver =
+    find([["volumes.*.csi"], ["volumes.*.ephemeral"], ["volumes.*.persistentVolumeClaim"]]).length > 0;
+  // The claims of a StatefulSet are not in its template.
+  const ownership = mayHaveDriver || path !== "spec" ? [] : find([["securityContext.fsGroupChangePolicy", "Always"]]);
   const sctp = listAt(spec, "containers").flatMap((container, index) =>
     listAt(container, "ports").flatMap((port, place) =>
       at(port, "protocol") === "SCTP" && at(port, "hostPort")
@@ -84,7 +88,9 @@ export function ineffectiveFieldWarnings(path: string, spec: unknown): readonly 
     ),
   );
   return [
-    ...[...find(ignored), ...hugePages, ...sctp].map((field) => `${field}: has no effect on this cluster`),
+    ...[...find(ignored), ...ownership, ...hugePages, ...sctp].map(
+      (field) => `${field}: has no effect on this cluster`,
+    ),
     ...find(isProcess ? ignoredByProcesses : []).map(
       (field) => `${field}: has no effect on a pod that runs as processes`,
     ),
