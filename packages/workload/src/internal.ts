@@ -47,6 +47,7 @@ export { type EvictionVerdict, judgeEviction } from "./core/controllers/disrupti
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
 export { faultOf, unknownFields } from "./core/engine/check-object.ts";
 export { demandOf } from "./core/scheduler/demand.ts";
+export { withDataSources } from "./defaults/volume.ts";
 export { tokenLifetime } from "./helpers/token-lifetime.ts";
 export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
 export { kindsOpenToNodes } from "./node-rights/reads.ts";

@@ -16,6 +16,7 @@ import { nodeAuthorizer } from "@revoada/workload";
 import { encodeClaim, encodeSession, localVolume, PodUses, registeredNode } from "@revoada/workload/internal";
 import { countedEvent, refOf } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { csiDriver, csiNode, driverName, storage } from "./support/storage.ts";
 
 const id = parseNodeId("ab".repeat(32));
 const restricted = { code: "CLUSTER_NODE_RESTRICTED" };
@@ -355,5 +356,83 @@ describe("a restricted node reads", () => {
     peer.isRestricted = true;
     await put(pod("two", "m"));
     expect((await batches.next()).value).toMatchObject({ type: "progress" });
+  });
+});
+
+describe("with a CSI volume, a restricted node", () => {
+  const keys = [
+    "topology.example.org/rack",
+    `${driverName}/node`,
+    "example.org/trusted",
+    "topology.kubernetes.io/region",
+  ];
+  const bound = (name: string, status: object = {}) =>
+    object("PersistentVolumeClaim", name, {}, { spec: { volumeName: "disk" }, status: { phase: "Bound", ...status } });
+  const attachment = (nodeName: string) => storage("VolumeAttachment", nodeName, { spec: { nodeName } });
+  const labelling = (key = "") => changing("Node", "w", ({ metadata }) => (metadata.labels = { [key]: "a" }));
+
+  async function withVolume(claimName = "data") {
+    const scene = await setUp();
+    const csi = {
+      nodeStageSecretRef: { namespace: "shop", name: "stage" },
+      controllerPublishSecretRef: { namespace: "shop", name: "admin" },
+    };
+    const volumes = [{ persistentVolumeClaim: { claimName } }, { csi: { nodePublishSecretRef: { name: "inline" } } }];
+    await scene.put(
+      ...[
+        bound("data"),
+        bound("other"),
+        attachment("w"),
+        attachment("m"),
+        csiDriver(),
+        csiNode("w", { topologyKeys: keys }),
+      ],
+      object("PersistentVolume", "disk", {}, { spec: { csi, claimRef: { uid: "uid-data" } } }),
+      pod("db", "w", {}, { volumes }),
+    );
+    return scene;
+  }
+
+  test.each<[string, (scene: Scene) => Promise<unknown>]>([
+    ["write its CSINode", ({ write }) => write(csiNode("w"))],
+    ["add a topology label", labelling(keys[0])],
+    ["add a label of an installed driver", labelling(keys[1])],
+    ["report a mount", changing("Node", "w", (one) => (one.status = { volumesInUse: ["a"] }))],
+    ["finish a resize", ({ write }) => write(bound("data", { capacity: { storage: "2Gi" } }))],
+  ])("may %s", async (_, act) => {
+    expect(await act(await withVolume())).toMatchObject({ succeeded: true });
+  });
+
+  test.each<[string, (scene: Scene) => Promise<unknown>]>([
+    ["write another CSINode", ({ write }) => write(csiNode("m"))],
+    ["add an operator's label", labelling(keys[2])],
+    ["add a label of Kubernetes", labelling(keys[3])],
+    ["add a label that no driver reports", labelling("topology.example.org/row")],
+    ["resize another claim", ({ write }) => write(bound("other", { capacity: { storage: "2Gi" } }))],
+    ["change the phase of its claim", ({ write }) => write(bound("data", { phase: "Lost" }))],
+    ["delete its attachment", ({ remove }) => remove(attachment("w"))],
+    ["grant itself a volume", changing("Node", "w", (one) => (one.status = { volumesAttached: [{ name: "a" }] }))],
+  ])("may not %s", async (_, act) => {
+    await expect(act(await withVolume())).rejects.toMatchObject(restricted);
+  });
+
+  test.each([
+    ["stage", "data", true],
+    ["inline", "data", true],
+    ["admin", "data", false],
+    ["stage", "other", false],
+  ])("reads the Secret %s through the claim %s: %s", async (name, claimName, isAllowed) => {
+    const read = (await withVolume(claimName)).node.get({ kind: "Secret", namespace: "shop", name });
+    expect(
+      await read.then(
+        () => true,
+        ({ code }) => code,
+      ),
+    ).toBe(isAllowed || "ACCESS_SECRET_UNREADABLE");
+  });
+
+  test("sees only its own attachments", async () => {
+    const { items } = await (await withVolume()).node.list({ group: "storage.k8s.io", kind: "VolumeAttachment" });
+    expect(items.map(({ ref }) => ref.name)).toEqual(["w"]);
   });
 });

@@ -57,5 +57,5 @@ test("after the first check, none lists all pods", async () => {
   const list = vi.spyOn(objects, "list");
   await put("one", specOf("a", "db"));
   await Promise.all([mayRead("a", "db"), mayRead("a", "other")]);
-  expect(list.mock.calls.map(([, options]) => options?.limit)).toEqual([1, 1]);
+  expect(list.mock.calls.map(([, options]) => options?.limit)).toEqual([1, 1, 1]);
 });

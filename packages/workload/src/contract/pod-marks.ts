@@ -1,4 +1,4 @@
-import type { Pod } from "../types/pod.ts";
+import type { Pod, PodTemplateSpec } from "../types/pod.ts";
 import { controllerOf } from "../helpers/objects.ts";
 
 /** `"true"`: the pod must not run twice. `"false"`: a pod of a StatefulSet may, and runs on without a quorum. */
@@ -26,9 +26,9 @@ export function isSingletonPod(pod: Pod): boolean {
   return controllerOf(pod)?.kind === "StatefulSet";
 }
 
-/** The pod with the annotation of a singleton, unless it has one. */
-export function asSingleton(pod: Pod): Pod {
-  const annotations = { [singletonAnnotation]: "true", ...pod.metadata.annotations };
+/** The pod or template with the annotation of a singleton, unless it has one. */
+export function asSingleton<Type extends PodTemplateSpec>(pod: Type): Type {
+  const annotations = { [singletonAnnotation]: "true", ...pod.metadata?.annotations };
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 

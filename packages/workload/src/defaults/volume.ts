@@ -1,4 +1,10 @@
-import type { DownwardApiFile, PersistentVolumeClaimTemplate, Volume, VolumeProjection } from "../types/volume.ts";
+import type {
+  DownwardApiFile,
+  PersistentVolumeClaimSpec,
+  PersistentVolumeClaimTemplate,
+  Volume,
+  VolumeProjection,
+} from "../types/volume.ts";
 import { change, changeEach, fill } from "./fill.ts";
 
 /** 0644. */
@@ -34,4 +40,11 @@ export function withClaimDefaults<Type extends PersistentVolumeClaimTemplate>(cl
     spec: fill(claim.spec ?? {}, { volumeMode: "Filesystem" }),
     status: fill(claim.status ?? {}, { phase: "Pending" }),
   };
+}
+
+/** Gives a new claim its data source in both fields: the snapshot controller reads one, and populators the other. */
+export function withDataSources(spec: PersistentVolumeClaimSpec): PersistentVolumeClaimSpec {
+  const source = spec.dataSourceRef ?? spec.dataSource;
+  if (!source || Object.hasOwn(source, "namespace")) return spec;
+  return { dataSource: { ...source }, dataSourceRef: { ...source }, ...spec };
 }

@@ -5,11 +5,12 @@ import { objectOf } from "../helpers/objects.ts";
 import type { Node } from "../types/core.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
+import { isTopologyLabel } from "./storage-rules.ts";
 
 /** What the agent and the pod network note on their Node. */
 const ownAnnotations = new Set(
   ["first-id", "pod-network", "underlay", "wireguard-key"].map((name) => `revoada.dev/${name}`),
-);
+).add("csi.volume.kubernetes.io/nodeid");
 
 interface IpAddress extends KubernetesObject {
   readonly spec?: object;
@@ -30,8 +31,16 @@ export async function nodeRule({ ref, before, after }: ObjectChange<Node>, conte
   // A new Node would have none of the operator's taints.
   if (after === undefined) return "a node leaves with revoada leave";
   const bare: Node = { apiVersion: "v1", kind: "Node", metadata: { name } };
-  if (!isSame(operatorsPart(before ?? bare), operatorsPart(after)))
+  const { metadata, ...former } = before ?? bare;
+  const added = Object.entries(after.metadata.labels ?? {}).filter(([key]) => metadata.labels?.[key] === undefined);
+  for (const [key, value] of added)
+    if (!(await isTopologyLabel(key, context)))
+      return `a node changes neither its labels nor its taints; an operator can run kubectl label node ${name} ${key}=${value}`;
+  const labels = { ...metadata.labels, ...Object.fromEntries(added) };
+  if (!isSame(operatorsPart({ ...former, metadata: { ...metadata, labels } }), operatorsPart(after)))
     return "a node changes neither its labels nor its taints";
+  if (!isSame(before?.status?.volumesAttached ?? [], after.status?.volumesAttached ?? []))
+    return "only controllers grant volumes";
   if (![`${providerPrefix}${id}`, before?.spec?.providerID].includes(after.spec?.providerID))
     return "its providerID is the node's id";
   const { podCIDR, podCIDRs } = after.spec ?? {};

@@ -16,6 +16,7 @@ import type { PersistentVolumeClaim } from "../types/volume.ts";
 import { gatewayRule, nodeRule } from "./node-rules.ts";
 import { podRule } from "./pod-rules.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
+import { claimRule, csiNodeRule } from "./storage-rules.ts";
 
 type Rule<Change = ObjectChange<never>> = (change: Change, context: RuleContext) => Verdict | Promise<Verdict>;
 
@@ -24,12 +25,14 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["/Event", eventRule],
   ["/Node", nodeRule],
   ["/PersistentVolume", volumeRule],
+  ["/PersistentVolumeClaim", claimRule],
+  ["storage.k8s.io/CSINode", csiNodeRule],
   ["networking.k8s.io/IPAddress", gatewayRule],
 ]);
 
 /** The rule for the kind of an object; undefined if nodes write no such objects. */
 export function ruleFor({ group = "", kind, namespace }: ResourceRef): Rule<ObjectChange> | undefined {
-  if (namespace !== undefined && kind !== "Pod" && kind !== "Event") return undefined;
+  if (namespace !== undefined && !["Pod", "Event", "PersistentVolumeClaim"].includes(kind)) return undefined;
   return rules.get(`${group}/${kind}`) as ReturnType<typeof ruleFor>;
 }
 

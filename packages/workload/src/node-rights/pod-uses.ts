@@ -8,6 +8,7 @@ import { objectOf, refText, refTo } from "../helpers/objects.ts";
 import type { TaskContext } from "../helpers/retry.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { Pod } from "../types/pod.ts";
+import { isSecretOfClaim } from "./volume-secrets.ts";
 
 const pods = { group: "", kind: "Pod" };
 
@@ -43,6 +44,13 @@ export class PodUses {
       const pod = await objects.get(candidate.ref, { signal });
       if (pod !== undefined && (countsMirrors || !isMirrorPod(objectOf(pod))) && keysOf(pod).includes(key)) return true;
     }
+    return ref.group === undefined && ref.kind === "Secret" && this.#isSecretOfVolume(node, ref);
+  }
+
+  async #isSecretOfVolume(node: string, secret: ResourceRef): Promise<boolean> {
+    for (const claim of (await this.podsOn(node)).flatMap(claimRefsOf))
+      if ((await isSecretOfClaim(this.#options.objects, secret, claim)) && (await this.isUsedOn(node, claim)))
+        return true;
     return false;
   }
 
@@ -87,6 +95,7 @@ function keysOf(object: CatalogObject): readonly string[] {
     const refs = [
       ...[...secrets].map(named("Secret")),
       ...[...configMaps].map(named("ConfigMap")),
+      ...(pod.spec.volumes ?? []).flatMap(({ csi }) => csi?.nodePublishSecretRef?.name ?? []).map(named("Secret")),
       ...claimRefsOf(pod),
       ...owners.flatMap((owner) => [refTo(owner, owner.name, namespace), refTo(owner, owner.name, undefined)]),
     ];

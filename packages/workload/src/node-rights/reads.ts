@@ -24,7 +24,7 @@ export const kindsOpenToNodes: readonly ResourceSelector[] = [
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
   { group: "networking.k8s.io", kind: "IPAddress" },
   { group: "node.k8s.io", kind: "RuntimeClass" },
-  { group: "storage.k8s.io", kind: "StorageClass" },
+  ...["CSIDriver", "CSINode", "StorageClass"].map((kind) => ({ group: "storage.k8s.io", kind })),
 ];
 
 /** How many entries a list reads at once while it looks for visible ones. */
@@ -53,6 +53,8 @@ function areasOf(node: string, { openKinds = [], openKeys = [] }: NodeAuthorizer
     ofKind("Secret", "names"),
     ofKind("ConfigMap", "names"),
     ofKind("Pod", "pods"),
+    // Like a pod, an attachment has `spec.nodeName`. Its status can hold credentials.
+    { ...resourceRange({ group: "storage.k8s.io", kind: "VolumeAttachment" }), shows: "pods" } as const,
     ofKind("Event", "events"),
   ].toSorted((one, other) => Buffer.compare(one.start, other.start));
 }

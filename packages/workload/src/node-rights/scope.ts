@@ -65,6 +65,7 @@ export interface RuleContext {
   readonly node: Caller;
   readonly podRange: string;
   readonly objects: Pick<ObjectCatalog, "get" | "list">;
+  readonly uses: NodeAuthorizerOptions["uses"];
   /** All changes of the transaction. */
   readonly all: readonly ObjectChange[];
 }

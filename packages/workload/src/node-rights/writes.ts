@@ -78,7 +78,8 @@ export class NodeWrites {
       else changes.set(write, this.#changeOf(write, ref, entry));
     }
     const objects = objectCatalog(this.#catalog, this.#options.codec);
-    const context = { node: this.#caller, podRange: this.#options.podRange, objects, all: [...changes.values()] };
+    const { podRange, uses } = this.#options;
+    const context = { node: this.#caller, podRange, uses, objects, all: [...changes.values()] };
     for (const [write, change] of changes) {
       const why = await ruleFor(change.ref)?.(change, context);
       if (why !== undefined) refuse(write, why);

@@ -83,6 +83,9 @@ export interface PersistentVolumeClaimSpec {
     readonly requests?: Readonly<Record<string, Quantity>>;
     readonly limits?: Readonly<Record<string, Quantity>>;
   };
+  /** A snapshot or claim to copy. Only provisioners read the two. */
+  readonly dataSource?: object;
+  readonly dataSourceRef?: object;
   readonly selector?: LabelSelector;
   readonly storageClassName?: string;
   readonly volumeAttributesClassName?: string;

@@ -7,6 +7,8 @@ import type { ObjectIndex } from "../engine/object-index.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
 import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { withDataSources } from "../../defaults/volume.ts";
 import { admitPod, type ObjectLister } from "../admission/admit-pod.ts";
 import { limitRangeRefusal } from "../admission/limit-range.ts";
 import { chargeQuotas } from "../admission/quota.ts";
@@ -127,7 +129,8 @@ export class Plan {
   }
 
   /** Like {@link createPod}, for a PersistentVolumeClaim. Returns false if it is refused. */
-  createVolumeClaim(claim: KubernetesObject, owner: KubernetesObject, component: string): boolean {
+  createVolumeClaim(wanted: PersistentVolumeClaim, owner: KubernetesObject, component: string): boolean {
+    const claim = { ...wanted, spec: withDataSources(wanted.spec ?? {}) };
     const { name, namespace = "" } = claim.metadata;
     const resource = "persistentvolumeclaims";
     const refusal = limitRangeRefusal(claim, [...this.#list("LimitRange", undefined, namespace)]);

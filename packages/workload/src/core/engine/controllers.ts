@@ -30,6 +30,7 @@ import { isPodFinished } from "../../helpers/pods.ts";
 import { hasRuntimeFor } from "../scheduler/runtimes.ts";
 import { schedule } from "../scheduler/schedule.ts";
 import { attachDetach } from "../storage/attach-detach.ts";
+import { isSingletonByVolume } from "../storage/external-uses.ts";
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../../types/apps.ts";
 import type { CronJob, Job } from "../../types/batch.ts";
 import type { Event, Namespace, Node } from "../../types/core.ts";
@@ -39,7 +40,7 @@ import type { Pod } from "../../types/pod.ts";
 import type { PodDisruptionBudget } from "../../types/policy.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
-import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods } from "./lookups.ts";
+import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods, volumesByClaim } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
 import { isForeignClaim } from "./pod-claims.ts";
 import type { Controller } from "./tasks.ts";
@@ -62,8 +63,11 @@ function ofObject<Type extends KubernetesObject>(
 
 const deployment = ofObject<Deployment>("deployment", (object, { index }, moment) => {
   const { namespace } = object.metadata;
+  const { metadata: { annotations = {} } = {}, spec } = object.spec.template;
+  const pod: Pod = { apiVersion: "v1", kind: "Pod", metadata: { ...object.metadata, annotations }, spec };
   const view = {
     deployment: object,
+    hasSingleWriterVolume: isSingletonByVolume({ index }, pod),
     replicaSets: index.candidates<ReplicaSet>(object, "apps/ReplicaSet", object.spec.selector),
     podsOf: (owner: ReplicaSet) => index.controlledBy<Pod>(owner, "/Pod"),
     isTaken: (name: string) =>
@@ -76,8 +80,13 @@ const replicaSet = ofObject<ReplicaSet>("replica-set", (object, { index }, momen
   reconcileReplicaSet(object, index.candidates<Pod>(object, "/Pod", selectorOf(object)), moment),
 );
 
-/** Recovers an overwritten owner's uid from its dependents. */
+/** Recovers an overwritten owner's uid from its dependents, and a claim's from its volume, which a new uid would release. */
 function knownUidOf({ index }: ClusterView, ref: ResourceRef): string | undefined {
+  if (ref.kind === "PersistentVolumeClaim" && index.get(ref)?.isOverwrite === true) {
+    const volumes = index.find(volumesByClaim, nameKey(ref.namespace, ref.name));
+    const bound = volumes.find(({ object }) => object.status?.phase !== "Released")?.object;
+    if (bound?.spec?.claimRef?.uid !== undefined) return bound.spec.claimRef.uid;
+  }
   return index
     .withControllerNamed(ref)
     .map(({ object }) => controllerOf(object)?.uid ?? "")

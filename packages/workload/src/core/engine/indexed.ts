@@ -23,7 +23,8 @@ export function readObject(
     if (mayBeDormant && isDormant(object)) return { item: { ref, revision, object, ignored: "dormant" } };
     // Null can be data in a custom resource.
     const usable = isPassiveKind(ref) ? { ...object, metadata: withoutNulls(object.metadata) } : withoutNulls(object);
-    return { item: { ref, revision, object: usable } };
+    const isOverwrite = usable.metadata.uid === undefined && source.createRevision < revision;
+    return { item: { ref, revision, object: usable, ...(isOverwrite && { isOverwrite }) } };
   } catch (error) {
     // An undecodable object is indexed by name only.
     const object = objectOf<KubernetesObject>({ ref, value: {} });

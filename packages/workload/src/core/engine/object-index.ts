@@ -15,6 +15,8 @@ export interface Indexed<Type extends KubernetesObject = KubernetesObject> {
   revision: Revision | 0;
   /** Set by the index, and higher for an object that came later. It orders objects that were created in the same second. */
   arrival?: number;
+  /** True for an object without a uid that has replaced an earlier version. */
+  readonly isOverwrite?: boolean;
   /** Why controllers skip the object. It can then be found only by name and namespace. */
   readonly ignored?: "dormant" | "invalid";
 }

@@ -268,6 +268,11 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/Endpoints") tasks.push(...endpointsTasks(change, view));
   if (kind === "/Pod") tasks.push(...podTasks(change, view), ...setsWaitingFor(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));
+  // A volume can make the pods of a Deployment singletons.
+  if (kind === "/PersistentVolumeClaim")
+    for (const pod of view.index.find(podsByClaim, nameKey(item.ref.namespace, item.ref.name)))
+      for (const owner of usable([view.index.withUid(controllerOf(pod.object)?.uid ?? "")]))
+        tasks.push(...ownerTasks(owner, view));
   if (kind === "/PersistentVolumeClaim" && after === undefined)
     for (const { ref } of view.index.find(podsByClaim, nameKey(item.ref.namespace, item.ref.name)))
       tasks.push({ controller: "ephemeral-claims", ref });

@@ -88,9 +88,11 @@ export function whyVolumeStays(view: ClusterView, pod: Pod): string | undefined 
 /** The nodes that keep others from a single-writer volume. A mount without a grant counts if its node runs and was not fenced. */
 export function holdersOf(view: ClusterView, { name, claim, volume }: ExternalUse): readonly string[] {
   if (!isSingleWriter(claim)) return [];
+  // A node with a worker token could otherwise keep any volume from the others.
+  const isHeard = (node: string): boolean =>
+    view.sessions.has(node) && view.members.get(node)?.record?.limitedTo === undefined;
   const mayWrite = (node: Node): boolean =>
-    isVolumeGranted(node, name) ||
-    (view.sessions.has(node.metadata.name) && whyDetachIsNoFence(view, volume) !== undefined);
+    isVolumeGranted(node, name) || (isHeard(node.metadata.name) && whyDetachIsNoFence(view, volume) !== undefined);
   const nodes = view.index.find(nodesByVolume, name).filter(({ object }) => mayWrite(object));
   const attached = view.index.find(attachmentsByVolume, name).map(({ object }) => object.spec.nodeName);
   return [...new Set([...attached, ...nodes.map(({ ref }) => ref.name)])];

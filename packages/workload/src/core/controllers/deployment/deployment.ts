@@ -1,3 +1,4 @@
+import { asSingleton } from "../../../contract/pod-marks.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Pod } from "../../../types/pod.ts";
@@ -24,6 +25,8 @@ export interface DeploymentView {
   readonly replicaSets: readonly ReplicaSet[];
   /** The pods that a ReplicaSet controls. */
   readonly podsOf: (replicaSet: ReplicaSet) => readonly Pod[];
+  /** True if its pods are singletons because of a volume, although its template does not say so. */
+  readonly hasSingleWriterVolume?: boolean;
   /** True if its namespace has a ReplicaSet of this name. */
   readonly isTaken: (name: string) => boolean;
 }
@@ -105,9 +108,12 @@ export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan 
   if (isNew && replicaSet !== undefined) plan.put(replicaSet);
   let current = replicaSet === undefined ? undefined : toRelease(replicaSet);
   if (!isDeleted) {
-    const sizes = sizesOf(deployment, current, old);
-    const sized = (release: Release): Release =>
-      resize(release, sizes.get(release) ?? release.wanted, deployment, plan);
+    const { spec } = deployment;
+    const sizing = view.hasSingleWriterVolume
+      ? { ...deployment, spec: { ...spec, template: asSingleton(spec.template) } }
+      : deployment;
+    const sizes = sizesOf(sizing, current, old);
+    const sized = (release: Release): Release => resize(release, sizes.get(release) ?? release.wanted, sizing, plan);
     old = old.map(sized);
     if (current !== undefined) current = sized(current);
     // Not during a rollout, so that a failing one can be undone.
