@@ -12,6 +12,7 @@ import { faceObjectRule } from "./face-objects.ts";
 import { formationRule } from "./formation-nodes.ts";
 import type { ClusterFacts } from "./matching.ts";
 import { namespaceRule } from "./namespaces.ts";
+import { claimExpansionRule } from "./claim-expansion.ts";
 import { defaultClassRule, limitRangeRule, podDefaultsRule } from "./pods.ts";
 import { podSecurityRule, securityLevelRule } from "./pod-security.ts";
 import { AdmissionPolicies } from "./policies.ts";
@@ -114,6 +115,7 @@ export function clusterAdmission(
     definitionRule(finder(cluster.definitions)),
     podDefaultsRule(cluster),
     defaultClassRule(cluster),
+    claimExpansionRule(cluster),
     limitRangeRule(cluster),
     faceObjectRule(authorizer),
     podSecurityRule(cluster),

@@ -1,4 +1,4 @@
-import { withJobSelector } from "@revoada/workload/internal";
+import { withJobSelector, withDataSources } from "@revoada/workload/internal";
 import { qosClassOf } from "@revoada/workload/objects";
 import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";
@@ -100,13 +100,20 @@ const counted: Behaviour = { hasGeneration: true };
 const versioned: Behaviour = { hasGeneration: true, needsVersion: true };
 const returned: Behaviour = { returnsDeleted: true };
 /** Volumes and claims start as Pending, with the finalizer that keeps them while they are in use. */
-const pending = (finalizer: string): Behaviour => ({
+
+function protect(object: KubeObject, finalizer: string): void {
+  object["status"] = { phase: "Pending" };
+  object.metadata.finalizers = [...new Set(object.metadata.finalizers).add(finalizer)];
+}
+
+const claim: Behaviour = {
   ...returned,
   prepare: (object) => {
-    object["status"] = { phase: "Pending" };
-    object.metadata.finalizers = [...new Set(object.metadata.finalizers).add(finalizer)];
+    protect(object, "kubernetes.io/pvc-protection");
+    object["spec"] = { ...withDataSources(mapAt(object, "spec")) };
   },
-});
+  prepareUpdate: (next, previous) => keepUnset(next, previous, "spec", ["dataSource", "dataSourceRef"]),
+};
 const made: Behaviour = { createsOnUpdate: true };
 
 function storageVersions(object: KubeObject): readonly string[] {
@@ -154,8 +161,8 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     },
     prepareUpdate: allocatable,
   },
-  "/PersistentVolume": pending("kubernetes.io/pv-protection"),
-  "/PersistentVolumeClaim": pending("kubernetes.io/pvc-protection"),
+  "/PersistentVolume": { ...returned, prepare: (object) => protect(object, "kubernetes.io/pv-protection") },
+  "/PersistentVolumeClaim": claim,
   "/Pod": pod,
   "/PodTemplate": { ...returned, ...counted },
   "/ReplicationController": { ...counted, orphans: true, fields: replicaFields },

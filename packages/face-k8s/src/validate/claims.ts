@@ -23,6 +23,7 @@ import {
   validSelector,
 } from "./checks.ts";
 import { nodeSelectorErrors } from "./scheduling.ts";
+import { externalSourceErrors } from "./storage.ts";
 
 const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
 const volumeModes = ["Block", "Filesystem"];
@@ -134,6 +135,7 @@ export function volumeErrors(volume: KubeObject): FieldErrors {
     errors.push(required("spec.nodeAffinity.required", "must specify required node constraints"));
   return [
     ...errors,
+    ...externalSourceErrors(spec),
     ...optionalName("spec.storageClassName", textAt(spec, "storageClassName"), checkSubdomainName),
     ...sources.slice(1).map((source) => forbidden(`spec.${source}`, "may not specify more than 1 volume type")),
     ...absentOrOneOf("spec.volumeMode", spec["volumeMode"], volumeModes),
@@ -146,12 +148,18 @@ export function volumeUpdateErrors(next: KubeObject, previous: KubeObject): Fiel
     const spec = mapAt(object, "spec");
     return Object.fromEntries(volumeSources(spec).map((key) => [key, spec[key]]));
   };
-  const isSame = equal(sourceOf(next), sourceOf(previous));
+  const source = copy(sourceOf(next));
+  // A volume from before its driver could expand may get the Secret for that.
+  if (isMap(source["csi"]) && at(previous, "spec", "csi", "controllerExpandSecretRef") === undefined)
+    delete source["csi"]["controllerExpandSecretRef"];
+  const isSame = equal(source, sourceOf(previous));
+  const modeOf = (object: KubeObject): string => textAt(object, "spec", "volumeMode") || "Filesystem";
   const affinity = at(previous, "spec", "nodeAffinity");
   return [
     ...(isSame
       ? []
       : [forbidden("spec.persistentvolumesource", "spec.persistentvolumesource is immutable after creation")]),
+    ...unchanged("spec.volumeMode", modeOf(next), modeOf(previous)),
     ...(affinity === undefined ? [] : unchanged("nodeAffinity", at(next, "spec", "nodeAffinity"), affinity)),
   ];
 }

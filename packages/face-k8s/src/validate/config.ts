@@ -1,7 +1,7 @@
 import { forbidden, invalid, required, tooLong, type FieldError } from "../api/field-error.ts";
 import { at, equal, type KubeObject, mapAt, textAt } from "../api/object.ts";
-import { checkConfigKey, checkLabelName, checkQualifiedName } from "../api/names.ts";
-import { absentOrOneOf, type FieldErrors, invalidEach, oneOf, requiredName, unchanged } from "./checks.ts";
+import { checkConfigKey, checkLabelName } from "../api/names.ts";
+import { absentOrOneOf, type FieldErrors, invalidEach, unchanged } from "./checks.ts";
 
 /** The size limit of a ConfigMap or Secret. */
 const maxDataBytes = 1024 * 1024;
@@ -88,25 +88,6 @@ export function priorityClassUpdateErrors(next: KubeObject, previous: KubeObject
   return ["value", "preemptionPolicy"].flatMap((field) =>
     equal(next[field], previous[field]) ? [] : [forbidden(field, `may not be changed in an update.`)],
   );
-}
-
-/** Refuses changes of immutable fields. */
-export function storageClassUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
-  const text = "updates to ";
-  const errors: FieldError[] = [];
-  for (const field of ["parameters", "provisioner", "reclaimPolicy"])
-    if (!equal(next[field] ?? {}, previous[field] ?? {}))
-      errors.push(forbidden(field, `${text}${field} are forbidden.`));
-  return [...errors, ...unchanged("volumeBindingMode", next["volumeBindingMode"], previous["volumeBindingMode"])];
-}
-
-export function storageClassErrors(storageClass: KubeObject): FieldErrors {
-  const provisioner = textAt(storageClass, "provisioner").toLowerCase();
-  return [
-    ...requiredName("provisioner", provisioner, checkQualifiedName),
-    ...oneOf("reclaimPolicy", storageClass["reclaimPolicy"], ["Delete", "Retain"]),
-    ...oneOf("volumeBindingMode", storageClass["volumeBindingMode"], ["Immediate", "WaitForFirstConsumer"]),
-  ];
 }
 
 export function runtimeClassErrors(runtimeClass: KubeObject): FieldErrors {

@@ -22,8 +22,6 @@ import {
   runtimeClassErrors,
   secretErrors,
   secretUpdateErrors,
-  storageClassErrors,
-  storageClassUpdateErrors,
 } from "./config.ts";
 import { endpointsErrors, endpointSliceErrors } from "./endpoints.ts";
 import { eventErrors } from "./events.ts";
@@ -45,6 +43,15 @@ import {
 } from "./rbac.ts";
 import { serviceErrors, serviceUpdateErrors } from "./service.ts";
 import { statusUpdateErrors } from "./status.ts";
+import {
+  attachmentErrors,
+  capacityErrors,
+  csiNodeErrors,
+  driverErrors,
+  fencingErrors,
+  storageClassErrors,
+  storageClassUpdateErrors,
+} from "./storage.ts";
 import { cronJobWarnings, podWarnings, serviceWarnings, templateWarnings } from "./warnings.ts";
 import { withoutEffectWarnings } from "./without-effect.ts";
 import {
@@ -64,6 +71,8 @@ interface Rules {
   /** A DNS subdomain unless set. */
   readonly checkName?: NameCheck;
   readonly errors?: (object: KubeObject) => FieldErrors;
+  /** Also runs for an update that changes only metadata. */
+  readonly annotationErrors?: (object: KubeObject) => FieldErrors;
   readonly updateErrors?: CheckChange;
   /** Update validators by subresource. */
   readonly subresourceErrors?: Readonly<Record<string, CheckChange>>;
@@ -147,7 +156,19 @@ const others: Readonly<Record<string, Rules>> = {
   "rbac.authorization.k8s.io/Role": role,
   "rbac.authorization.k8s.io/RoleBinding": roleBinding,
   "scheduling.k8s.io/PriorityClass": { errors: priorityClassErrors, updateErrors: priorityClassUpdateErrors },
-  "storage.k8s.io/StorageClass": { errors: storageClassErrors, updateErrors: storageClassUpdateErrors },
+  "storage.k8s.io/CSIDriver": {
+    errors: driverErrors,
+    annotationErrors: fencingErrors,
+    updateErrors: immutable("spec", "attachRequired"),
+  },
+  "storage.k8s.io/CSINode": { errors: csiNodeErrors },
+  "storage.k8s.io/CSIStorageCapacity": { errors: capacityErrors },
+  "storage.k8s.io/StorageClass": {
+    errors: storageClassErrors,
+    annotationErrors: fencingErrors,
+    updateErrors: storageClassUpdateErrors,
+  },
+  "storage.k8s.io/VolumeAttachment": { errors: attachmentErrors, updateErrors: immutable("spec") },
 };
 
 const none: Rules = {};
@@ -176,9 +197,10 @@ function withoutStoredEnums(kind: Kind, found: FieldErrors, stored: KubeObject |
 
 /** Validates a new object. `stored` is its version in the catalog, if it is admitted after it was written. */
 export function objectErrors(kind: Kind, object: KubeObject, stored?: KubeObject): FieldErrors {
-  const { checkName = checkSubdomainName, errors } = rulesOf(kind);
+  const { checkName = checkSubdomainName, errors, annotationErrors } = rulesOf(kind);
   const found = [
     ...metadataErrors(object.metadata, { checkName, isCustom: kind.custom !== undefined }),
+    ...(annotationErrors?.(object) ?? []),
     ...withoutStoredEnums(kind, errors?.(object) ?? [], stored),
   ];
   return found.length > 0 || errors === undefined ? found : unusableErrors(kind, object);
@@ -192,8 +214,8 @@ function hasOtherContent(next: KubeObject, previous: KubeObject): boolean {
 
 /** Validates an update. `part` is the subresource, or empty. */
 export function changeErrors(kind: Kind, part: string, next: KubeObject, previous: KubeObject): FieldErrors {
-  const { errors, updateErrors, subresourceErrors } = rulesOf(kind);
-  const own = metadataUpdateErrors(next, previous, kind.custom !== undefined);
+  const { errors, annotationErrors, updateErrors, subresourceErrors } = rulesOf(kind);
+  const own = [...metadataUpdateErrors(next, previous, kind.custom !== undefined), ...(annotationErrors?.(next) ?? [])];
   if (part !== "")
     return [
       ...own,

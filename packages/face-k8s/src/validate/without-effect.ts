@@ -1,8 +1,8 @@
 /** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
-import { isMap, type KubeObject, textAt } from "../api/object.ts";
+import { at, isMap, type KubeObject, textAt } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
-const kinds = /^(flowcontrol\.|resource\.|storage\.v1\.(CSI|Volume)|networking\.v1\.NetworkPolicy)/;
+const kinds = /^(flowcontrol\.|resource\.|networking\.v1\.NetworkPolicy)/;
 
 interface Field {
   /** A dotted path, in which `*` stands for the items of a list. */
@@ -17,14 +17,11 @@ const is =
   (value: unknown): boolean =>
     value === wanted;
 
-const claimFields = (spec: string): readonly Field[] => [
-  { path: `${spec}.volumeAttributesClassName` },
-  { path: `${spec}.volumeMode`, when: is("Block"), why: "only file systems are mounted" },
-];
+const isNotCsi: NonNullable<Field["when"]> = (_, volume) => !isMap(at(volume, "spec", "csi"));
 
 const foreignVolumes = [
-  ...["awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "csi", "fc", "flexVolume", "flocker"],
-  ...["gcePersistentDisk", "glusterfs", "iscsi", "nfs", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd"],
+  ...["awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "fc", "flexVolume", "flocker"],
+  ...["gcePersistentDisk", "glusterfs", "iscsi", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd"],
   ...["scaleIO", "storageos", "vsphereVolume"],
 ];
 
@@ -34,7 +31,6 @@ const isLocalClass: Field["when"] = (_, object) => object["provisioner"] === "re
 const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
 
 const fields: Readonly<Record<string, readonly Field[]>> = {
-  "apps.v1.StatefulSet": claimFields("spec.volumeClaimTemplates.*.spec"),
   "certificates.v1.CertificateSigningRequest": [
     {
       path: "spec.signerName",
@@ -51,13 +47,26 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
     },
   ],
   "core.v1.PersistentVolume": [
-    ...claimFields("spec"),
-    ...foreignVolumes.map((type) => ({ path: `spec.${type}`, why: "only local and hostPath volumes are mounted" })),
+    { path: "spec.volumeAttributesClassName", when: isNotCsi },
+    {
+      path: "spec.volumeMode",
+      when: (mode, volume) => mode === "Block" && isNotCsi(mode, volume),
+      why: "only CSI drivers provide block devices",
+    },
+    ...foreignVolumes.map((type) => ({
+      path: `spec.${type}`,
+      why: "only csi, nfs, local and hostPath volumes are mounted",
+    })),
     { path: "spec.local.fsType" },
-    { path: "spec.mountOptions" },
+    { path: "spec.mountOptions", when: (_, volume) => isNotCsi(_, volume) && !isMap(at(volume, "spec", "nfs")) },
     { path: "spec.persistentVolumeReclaimPolicy", when: is("Recycle"), why: "the volume is retained" },
   ],
-  "core.v1.PersistentVolumeClaim": claimFields("spec"),
+  "core.v1.PersistentVolumeClaim": [
+    {
+      path: "spec.volumeAttributesClassName",
+      when: (_, claim) => (at(claim, "spec", "storageClassName") ?? "local-path") === "local-path",
+    },
+  ],
   "core.v1.Service": [
     { path: "spec.trafficDistribution" },
     { path: "spec.healthCheckNodePort" },
@@ -76,6 +85,7 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
       why: "cluster IPs come from the setting serviceRange",
     },
   ],
+  "storage.v1.CSIDriver": [{ path: "spec.seLinuxMount" }, { path: "spec.nodeAllocatableUpdatePeriodSeconds" }],
   "storage.v1.StorageClass": ["allowVolumeExpansion", "allowedTopologies", "mountOptions", "parameters"].map(
     (path) => ({
       path,

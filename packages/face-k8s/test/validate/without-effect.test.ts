@@ -10,9 +10,10 @@ test.each([
   ["core.v1.Service", { spec: { type: "LoadBalancer", loadBalancerIP: "192.0.2.1", loadBalancerClass: "a" } }, []],
   [
     "core.v1.PersistentVolume",
-    { spec: { nfs: { path: "/" }, mountOptions: [], volumeMode: "Filesystem" } },
-    ["spec.nfs"],
+    { spec: { iscsi: { lun: 1 }, mountOptions: [], volumeMode: "Filesystem" } },
+    ["spec.iscsi"],
   ],
+  ["core.v1.PersistentVolume", { spec: { csi: { driver: "a" }, mountOptions: ["ro"], volumeMode: "Block" } }, []],
   ["storage.v1.StorageClass", { provisioner: local, allowVolumeExpansion: true }, ["allowVolumeExpansion"]],
   ["storage.v1.StorageClass", { provisioner: "example.org/disk", allowVolumeExpansion: true }, []],
   ["autoscaling.v2.HorizontalPodAutoscaler", { spec: { metrics: [{ type: "Resource" }, { type: "Pods" }] } }, []],
