@@ -30,7 +30,10 @@ const selection = async (cluster: StorageCluster) => (await storedClaim(cluster)
 const nodesOfPods = async (cluster: StorageCluster) =>
   (await cluster.list<Pod>("Pod")).map(({ spec }) => spec.nodeName);
 const provision = async (cluster: StorageCluster, name = "disk") =>
-  cluster.settle(volume(name, { claimRef: referenceTo(await storedClaim(cluster)) }));
+  cluster.settle({
+    ...volume(name, { claimRef: referenceTo(await storedClaim(cluster)) }),
+    metadata: { name, annotations: { "pv.kubernetes.io/provisioned-by": driverName } },
+  });
 
 test("a claim goes to the provisioner of a class that comes later, is bound to its volume, and releases it", async () => {
   await using cluster = await StorageCluster.start(claim(), pod("a"));

@@ -79,7 +79,9 @@ function bind(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void
 
 /** True for a CSI volume that was created while its claim was bound to another one. No pod has seen it. */
 function isSurplus({ metadata, spec, status }: PersistentVolume, claim: PersistentVolumeClaim): boolean {
-  const isUnused = spec?.csi !== undefined && status?.phase !== "Bound";
+  const isProvisioned =
+    spec?.csi !== undefined && metadata.annotations?.["pv.kubernetes.io/provisioned-by"] !== undefined;
+  const isUnused = isProvisioned && status?.phase !== "Bound";
   return isUnused && claim.status?.phase === "Bound" && (claim.spec?.volumeName ?? metadata.name) !== metadata.name;
 }
 
