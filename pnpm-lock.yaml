@@ -242,6 +242,9 @@ importers:
       '@revoada/content-p2p':
         specifier: workspace:^
         version: link:../../packages/content-p2p
+      '@revoada/csi':
+        specifier: workspace:^
+        version: link:../../packages/csi
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../../packages/fabric

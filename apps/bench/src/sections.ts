@@ -46,6 +46,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("nomad", () => import("./nomad/suite.ts")),
     ...table("nomad-writes", () => import("./nomad/writes.ts")),
   },
+  volumes: table("volumes", () => import("./volumes/failover.ts")),
   units: table("units", () => import("./units.ts")),
   supervisor: table("supervisor", () => import("./supervisor.ts")),
   k8s: {

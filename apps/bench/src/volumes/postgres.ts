@@ -1,0 +1,99 @@
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { postgresDirectory as postgres } from "../chaos/host.ts";
+
+const psql = [`${postgres}/psql`, ..."-qAtX -h 127.0.0.1 -U postgres -v ON_ERROR_STOP=1".split(" ")];
+const nobody = 65_534;
+
+/** PostgreSQL with page checksums on a volume of the class `loop`. */
+export function database(replicas: number): object {
+  const script = `cd /data
+    if [ ! -d pg ]; then
+      ${postgres}/initdb --no-sync --data-checksums --no-locale --auth=trust --username=postgres pg
+      echo 'create table rows (id integer primary key, filler text)' | ${postgres}/postgres --single -D pg -c dynamic_shared_memory_type=mmap postgres
+      sync -f pg
+    fi
+    chmod 700 pg
+    exec ${postgres}/postgres -D pg -h 127.0.0.1 -k '' -c dynamic_shared_memory_type=mmap -c shared_buffers=8MB`;
+  const labels = { app: "db" };
+  const spec = {
+    securityContext: { runAsUser: nobody, runAsGroup: nobody, fsGroup: nobody, fsGroupChangePolicy: "OnRootMismatch" },
+    containers: [{ name: "db", command: ["sh", "-ec", script], volumeMounts: [{ name: "data", mountPath: "/data" }] }],
+  };
+  const claim = {
+    storageClassName: "loop",
+    accessModes: ["ReadWriteOnce"],
+    resources: { requests: { storage: "1Gi" } },
+  };
+  return {
+    ...{ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db", namespace: "default" } },
+    spec: {
+      replicas,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+      volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
+    },
+  };
+}
+
+/** A row whose commit the database on a machine has confirmed. */
+export interface Acknowledgement {
+  readonly id: number;
+  readonly machine: Machine;
+  readonly atMs: number;
+}
+
+/** True if port 5432 is open. Asking with psql all the time would load the host. */
+function isListening({ pid }: Machine): boolean {
+  return readFileSync(`/proc/${pid}/net/tcp`, "utf8").includes(":1538 00000000:0000 0A");
+}
+
+/** Inserts rows on every machine whose database answers. The clients are local, so one that is cut off is written to for as long as it runs. */
+export class Writers implements AsyncDisposable {
+  readonly acknowledged: Acknowledgement[] = [];
+  readonly #stop = new AbortController();
+  readonly #running: Promise<unknown>;
+  #lastId = 0;
+
+  constructor(machines: readonly Machine[]) {
+    this.#running = Promise.all(machines.map((machine) => this.#keepWriting(machine)));
+  }
+
+  /** The acknowledged rows that the database on this machine lacks. */
+  async lostRows(machine: Machine): Promise<readonly number[]> {
+    const ids = this.acknowledged.map(({ id }) => id);
+    const query = `select generate_series(1, ${this.#lastId}) except select id from rows`;
+    const absent = new Set((await machine.run(...psql, "-c", query)).split("\n").map(Number));
+    return ids.filter((id) => absent.has(id));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
+    await this.#running;
+  }
+
+  async #keepWriting(machine: Machine): Promise<void> {
+    // It fails while the machine is off.
+    for (; !this.#stop.signal.aborted; await sleep(100)) await this.#write(machine).catch(() => undefined);
+  }
+
+  async #write(machine: Machine): Promise<void> {
+    if (!isListening(machine)) return;
+    const { stdin, stdout } = machine.spawn(psql, ["pipe", "pipe", "ignore"]);
+    stdin?.on("error", () => undefined);
+    const insert = (): void => {
+      const id = (this.#lastId += 1);
+      stdin?.write(`insert into rows values (${id}, repeat('x', 500));\n\\echo ${id}\n`);
+    };
+    insert();
+    for await (const line of createInterface({ input: stdout as Readable, signal: this.#stop.signal })) {
+      this.acknowledged.push({ id: Number(line), machine, atMs: performance.now() });
+      await sleep(5);
+      insert();
+    }
+    stdin?.end();
+  }
+}
