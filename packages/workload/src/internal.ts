@@ -21,6 +21,7 @@ export {
   parseSession, type PodClaim, sessionKey, sessionKillMs, sessionRange, sessionRenewMs, sessionRestartTtlMs,
   sessionStopMs, sessionTtlMs, sessionVersion, subjectOfKey,
 } from "./contract/session.ts";
+export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
 export {
   admitPod, completePod, defaultAccount, type ObjectLister, type PodDefaults, serviceAccountNameOf,
 } from "./core/admission/admit-pod.ts";
@@ -46,6 +47,7 @@ export type { PodLoad } from "./core/autoscaling/metric-replicas.ts";
 export { type EvictionVerdict, judgeEviction } from "./core/controllers/disruption-budget.ts";
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
 export { faultOf, unknownFields } from "./core/engine/check-object.ts";
+export { claimRefsOf } from "./core/engine/pod-claims.ts";
 export { demandOf } from "./core/scheduler/demand.ts";
 export { withDataSources } from "./defaults/volume.ts";
 export { tokenLifetime } from "./helpers/token-lifetime.ts";

@@ -35,6 +35,8 @@ export interface VolumeContext {
 export interface VolumeMounter extends AsyncDisposable {
   /** Called before each start of a program, and at times while it runs. A rejection's message is shown on the pod. */
   mount(request: VolumeRequest, options: { readonly signal: AbortSignal }): Promise<MountedVolume>;
+  /** Called again and again while the programs of a deleted pod outlast their grace period. Fails the I/O that they hang in. May overlap the other calls. */
+  interrupt?(podUid: string): Promise<void>;
   /** Undoes all mounts of a pod, even failed ones, after its programs have ended. */
   unmount(podUid: string, options: { readonly signal: AbortSignal }): Promise<void>;
   /** The uids of the pods that `unmount` has work for, including those from before a restart. */

@@ -47,13 +47,26 @@ export function localVolumeName({ metadata }: PersistentVolumeClaim): string {
   return `pvc-${metadata.uid}`;
 }
 
+function placedAt({ node, path }: { readonly node: string; readonly path: string }): PersistentVolume["spec"] {
+  const onNode = { matchExpressions: [{ key: hostnameLabel, operator: "In", values: [node] }] } as const;
+  return { local: { path }, nodeAffinity: { required: { nodeSelectorTerms: [onNode] } } };
+}
+
+/** A `local` or `hostPath` volume whose data has been copied to another directory. */
+export function movedVolume(
+  volume: PersistentVolume,
+  place: { readonly node: string; readonly path: string },
+): PersistentVolume {
+  const { hostPath: _, ...spec } = volume.spec ?? {};
+  return { ...volume, spec: { ...spec, ...placedAt(place) } };
+}
+
 /** The volume that a node publishes for a claim's directory. */
 export function localVolume(
   claim: PersistentVolumeClaim,
   storageClass: StorageClass | undefined,
-  { node, path }: { readonly node: string; readonly path: string },
+  place: { readonly node: string; readonly path: string },
 ): PersistentVolume {
-  const onNode = { matchExpressions: [{ key: hostnameLabel, operator: "In", values: [node] }] } as const;
   return {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -62,8 +75,7 @@ export function localVolume(
       accessModes: claim.spec?.accessModes ?? ["ReadWriteOnce"],
       capacity: claim.spec?.resources?.requests ?? {},
       claimRef: referenceTo(claim),
-      local: { path },
-      nodeAffinity: { required: { nodeSelectorTerms: [onNode] } },
+      ...placedAt(place),
       persistentVolumeReclaimPolicy: storageClass?.reclaimPolicy ?? "Delete",
       storageClassName: storageClassRef(claim).name,
       volumeMode: "Filesystem",

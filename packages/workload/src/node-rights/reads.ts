@@ -14,6 +14,7 @@ import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/obje
 import { keyAfter } from "@revoada/fabric/util";
 import { patienceKey } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionKey, workloadKeys } from "../contract/session.ts";
+import { volumeHoldKind } from "../contract/volume-hold.ts";
 import type { Event } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
 import { contains, decodeEntry, describeKey, type KeyRange, type NodeAuthorizerOptions } from "./scope.ts";
@@ -21,6 +22,7 @@ import { contains, decodeEntry, describeKey, type KeyRange, type NodeAuthorizerO
 /** The kinds of which every node may read all objects. */
 export const kindsOpenToNodes: readonly ResourceSelector[] = [
   ...["Node", "Service", "Endpoints", "PersistentVolume"].map((kind) => ({ group: "", kind })),
+  volumeHoldKind,
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
   { group: "networking.k8s.io", kind: "IPAddress" },
   { group: "node.k8s.io", kind: "RuntimeClass" },

@@ -334,6 +334,7 @@ export abstract class PodWorker {
   #onDeleted(): void {
     const { singletons, plugins } = this.dependencies;
     if (!this.deleted.aborted && singletons.isReturning()) plugins.markStale(this.uid);
+    if (!this.deleted.aborted) plugins.interruptAfter(this.uid, () => Math.min(this.graceMs, this.#maxGraceMs));
     this.#deleted.abort();
   }
 

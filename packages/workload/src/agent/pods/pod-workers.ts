@@ -67,6 +67,7 @@ export class PodWorkers {
   async removeStray({ runtime, pod, runs }: RecoveredPod): Promise<void> {
     const { graceMs = orphanGraceMs } = pod;
     this.#strays.add(pod.id);
+    this.#dependencies.plugins.interruptAfter(pod.id, () => graceMs);
     await Promise.all(runs.map(({ program }) => runtime.stop(pod.id, program, { graceMs })));
     this.#strays.delete(pod.id);
     await runtime.remove(pod.id);

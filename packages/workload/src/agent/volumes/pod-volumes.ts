@@ -22,8 +22,12 @@ import { resolveSubPath } from "./sub-path.ts";
 
 export interface VolumeDependencies {
   readonly directory: string;
-  /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. */
-  readonly claimDirectory: (namespace: string, name: string) => Promise<string | Unresolved | undefined>;
+  /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. `create` makes a directory that the pod can write to. */
+  readonly claimDirectory: (
+    namespace: string,
+    name: string,
+    create?: (path: string) => Promise<unknown>,
+  ) => Promise<string | Unresolved | undefined>;
   readonly issueToken: TokenIssuer | undefined;
 }
 
@@ -215,7 +219,7 @@ export class PodVolumes {
     const claimName = claimNameOf(facts.pod, volume);
     if (claimName !== undefined) {
       const namespace = facts.pod.metadata.namespace ?? "default";
-      const claim = await this.#dependencies.claimDirectory(namespace, claimName);
+      const claim = await this.#dependencies.claimDirectory(namespace, claimName, (path) => openDirectory(path, group));
       if (isUnresolved(claim)) return claim;
       return claim === undefined
         ? { problem: `persistentvolumeclaim "${claimName}" not found` }

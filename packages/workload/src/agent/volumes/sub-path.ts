@@ -29,7 +29,8 @@ function makeDirectory(realParent: string, name: string, isRestricted: boolean):
   if (isRestricted && isRootOnly) return { problem: "does not exist: create it on the node, for the user of the pod" };
   mkdirSync(join(parent.path, name));
   using child = pin(join(parent.path, name));
-  if (process.getuid?.() === 0) fchownSync(child.descriptor, uid, gid);
+  // An NFS export may map root to another user, who cannot give files away.
+  if (process.getuid?.() === 0 && statSync(child.path).uid === 0) fchownSync(child.descriptor, uid, gid);
   fchmodSync(child.descriptor, mode & 0o7777);
   return undefined;
 }

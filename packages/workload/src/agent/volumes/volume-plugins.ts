@@ -3,13 +3,14 @@ import { mkdir, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { VolumeMounter, VolumePlugin } from "@revoada/fabric";
 import { isWithin, removeTree } from "@revoada/fabric/runtime";
-import { retry } from "../../helpers/retry.ts";
+import { retry, sleep } from "../../helpers/retry.ts";
 import type { Pod } from "../../types/pod.ts";
 import { unbindSubPaths } from "./external-paths.ts";
 import { VolumeUses, type VolumeUsesOptions } from "./volume-uses.ts";
 
 /** How long stale mounts hold up pods that have nothing to do with them. A hung server or a missing driver must not stop the node. */
 const cleanUpWaitMs = 20_000;
+const interruptMs = 2_000;
 
 interface VolumePluginsOptions extends VolumeUsesOptions {
   readonly plugins: readonly VolumePlugin[];
@@ -102,6 +103,23 @@ export class VolumePlugins implements AsyncDisposable {
   unmountStray(uid: string, isStray: (uid: string) => boolean): void {
     void retry("failed to unmount the volumes of an orphaned pod", this.#options, async () => {
       if (isStray(uid)) await this.unmount(uid);
+    });
+  }
+
+  /** Once the grace period of a deleted pod is over, keeps failing the I/O that its programs hang in, until its volumes are unmounted. */
+  interruptAfter(uid: string, graceMs: () => number): void {
+    if (this.#used.size === 0) return;
+    const { clock, signal } = this.#options;
+    const sinceMs = clock.monotonicMs();
+    void retry("failed to interrupt the volumes of a deleted pod", this.#options, async () => {
+      for (; !signal.aborted; await sleep(interruptMs, this.#options)) {
+        const holders = (await this.#holders()).filter(
+          ({ mounter, uids }) => "interrupt" in mounter && uids.includes(uid),
+        );
+        if (holders.length === 0 || this.#unmounting.has(uid)) return;
+        if (clock.monotonicMs() - sinceMs > graceMs())
+          for (const { mounter } of holders) await mounter.interrupt?.(uid);
+      }
     });
   }
 

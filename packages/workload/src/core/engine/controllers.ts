@@ -16,6 +16,7 @@ import { reconcileNode } from "../controllers/nodes/node.ts";
 import { reconcilePatience } from "../controllers/nodes/patience.ts";
 import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
 import { reconcileReplicaSet, selectorOf } from "../controllers/replica-set.ts";
+import { reconcileDisplacedPod } from "../controllers/displaced-pods.ts";
 import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
 import { reconcileVolumeClaim } from "../controllers/volume-claim.ts";
 import { volumeBinder } from "../controllers/persistent-volume.ts";
@@ -256,6 +257,8 @@ const taintEviction = ofObject<Node>("taint-eviction", (node, { index }, moment)
 
 const ephemeralClaims = ofObject<Pod>("ephemeral-claims", reconcileEphemeralClaims);
 
+const displacedPod = ofObject<Pod>("displaced-pod", (pod, _view, moment) => reconcileDisplacedPod(pod, moment));
+
 const patience = ofObject<Pod>("patience", reconcilePatience);
 
 const scheduler: Controller = {
@@ -285,6 +288,7 @@ export const controllers: ReadonlyMap<string, Controller> = new Map(
     daemonSet,
     job,
     cronJob,
+    displacedPod,
     ephemeralClaims,
     volumeClaim,
     volumeBinder,

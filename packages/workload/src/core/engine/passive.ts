@@ -1,4 +1,5 @@
 import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { volumeHoldKind } from "../../contract/volume-hold.ts";
 import type { ObjectMeta } from "../../types/meta.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 
@@ -12,6 +13,7 @@ const activeGroups: ReadonlySet<string> = new Set([
   "policy",
   "scheduling.k8s.io",
   "storage.k8s.io",
+  volumeHoldKind.group,
 ]);
 
 const activeCoreKinds: ReadonlySet<string> = new Set([
@@ -48,6 +50,8 @@ export function isPassiveKind(ref: ResourceRef): boolean {
 
 /** True if not even the garbage collector needs the object. Such objects stay out of the index, so that its memory does not grow with plain data. */
 export function isPassive(object: CatalogObject): boolean {
+  // A hold from a snapshot has no lease, and would never end.
+  if (object.ref.group === volumeHoldKind.group && object.lease === undefined) return true;
   if (!isPassiveKind(object.ref)) return false;
   if (object.mayHaveField?.("ownerReferences") === false && !object.mayHaveField("deletionTimestamp")) return true;
   try {

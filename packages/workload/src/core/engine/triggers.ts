@@ -1,4 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
+import { volumeHoldKind } from "../../contract/volume-hold.ts";
+import { awaitsRecreation } from "../controllers/displaced-pods.ts";
 import { selectsPods } from "../controllers/endpoints.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 import { mobilityTasks } from "../controllers/nodes/patience.ts";
@@ -116,6 +118,8 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
   if (hasEnded) for (const ref of claimRefsOf(former)) tasks.push({ controller: "volume-claim", ref });
   if (after !== undefined && spec.volumes?.some(({ ephemeral }) => ephemeral) === true)
     tasks.push({ controller: "ephemeral-claims", ref: after.ref });
+  if (after !== undefined && awaitsRecreation(after.object as Pod))
+    tasks.push({ controller: "displaced-pod", ref: after.ref });
   const node = spec.nodeName;
   const isOrphaned = next === undefined && view.claims.has(metadata.uid ?? "");
   // Status updates do not trigger the lost-pods controller: it would fight an agent that only this master considers
@@ -265,6 +269,7 @@ export function tasksAfter(change: IndexChange, view: ClusterView): readonly Tas
   if (kind === "/PersistentVolume" || item.ref.group === "storage.k8s.io") tasks.push(scheduling);
   if (kind === "/Service" && after === undefined) tasks.push(...taskOf(item));
   if (kind === "apps/ReplicaSet" && regainsSingleton(change, view)) tasks.push(scheduling);
+  if (item.ref.group === volumeHoldKind.group) tasks.push(scheduling);
   if (kind === "/Endpoints") tasks.push(...endpointsTasks(change, view));
   if (kind === "/Pod") tasks.push(...podTasks(change, view), ...setsWaitingFor(change, view));
   if (kind === "/PersistentVolumeClaim") tasks.push(scheduling, ...setsWaitingFor(change, view));

@@ -11,6 +11,7 @@ import {
   type StorageClass,
   storageClassRef,
 } from "../../contract/local-volume.ts";
+import { holdRef, whyHeld } from "../../contract/volume-hold.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { referenceTo } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
@@ -205,7 +206,9 @@ export function claimsOfPod(view: StorageView, pod: Pod): readonly PersistentVol
     if (item === undefined) return `persistentvolumeclaim "${ref.name}" not found`;
     if (item.ignored === "invalid") return `persistentvolumeclaim "${ref.name}" is invalid: see its events`;
     const claim: PersistentVolumeClaim = item.object;
-    const problem = isForeignClaim(pod, claim) ? "was not created for this pod" : whyUnusable(view, claim);
+    const problem = isForeignClaim(pod, claim)
+      ? "was not created for this pod"
+      : (whyHeld(view.index.get(holdRef(ref))?.object) ?? whyUnusable(view, claim));
     if (problem !== undefined) return `persistentvolumeclaim "${ref.name}" ${problem}`;
     if (isExclusive(claim) && isUsedByAnother(view, claim, pod))
       return `persistentvolumeclaim "${ref.name}" is ReadWriteOncePod and used by another pod`;

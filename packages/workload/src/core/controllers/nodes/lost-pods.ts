@@ -11,6 +11,7 @@ import { type ClusterView, standingOf, taintOf } from "../../engine/cluster-view
 import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { externalUsesOf } from "../../storage/external-uses.ts";
 import { whyVolumeStays } from "../../storage/fencing.ts";
+import { dropOrRecreate } from "../displaced-pods.ts";
 import { type Moment, Plan } from "../plan.ts";
 import { releaseIfStopped, untilStopped } from "./claim-release.ts";
 import { forbidsOverlap, isSwitchedOff, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
@@ -34,7 +35,7 @@ function replace(view: ClusterView, pod: Pod, node: string, plan: Plan): void {
   const fails = mayHaveRun && jobOf(view, pod) !== undefined && pod.metadata.deletionTimestamp === undefined;
   const [reason, message] = ["NodeLost", `node ${node} was lost, so the pod ${fails ? "failed" : "was deleted"}`];
   plan.event({ about: pod, type: "Warning", reason, message, component });
-  if (!fails) return plan.drop(pod);
+  if (!fails) return dropOrRecreate(pod, plan);
   const now = timestamp(plan.moment.wallMs);
   const ready = withCondition(pod.status?.conditions, { type: "Ready", status: "False", reason, message }, now);
   const conditions = withCondition(ready, { type: "DisruptionTarget", status: "True", reason, message }, now);
@@ -113,7 +114,7 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     plan.again(waitUntilMs);
     if (waitUntilMs > moment.wallMs) continue;
     if (isPodFinished(pod)) {
-      if (standing === "removed" || deletionTimestamp !== undefined) plan.drop(pod);
+      if (standing === "removed" || deletionTimestamp !== undefined) dropOrRecreate(pod, plan);
       continue;
     }
     const stays = standing === "removed" ? undefined : whyStays(view, pod, node, plan);

@@ -1,0 +1,10 @@
+/**
+ * What a node needs to move local volumes. Apart from `/internal`, so that only a move loads the scheduler's filters.
+ *
+ * @packageDocumentation
+ */
+export { measureDirectories, reserveOf } from "./agent/eviction/disk-usage.ts";
+export { externalClaimAnnotation, movedVolume } from "./contract/local-volume.ts";
+export { displacedPod } from "./core/controllers/displaced-pods.ts";
+export { readObject } from "./core/engine/indexed.ts";
+export { whyNotOn } from "./core/scheduler/fit.ts";
