@@ -34,3 +34,4 @@ export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } fro
 export type { RuntimeReport } from "./service.ts";
 export type { RestartReport } from "./thread/task-runner.ts";
 export { version } from "./version.ts";
+export type { MoveProgress, VolumeLine } from "./volumes/reports.ts";

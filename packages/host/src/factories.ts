@@ -65,6 +65,16 @@ export function csi(options: { readonly kubeletDirectory?: string | undefined } 
   };
 }
 
+/** Mounts `nfs` volumes and PersistentVolumes. Needs root and the machine's `mount.nfs`. */
+export function nfs(): VolumePlugin {
+  const load = () => import("./volumes/nfs.ts");
+  return {
+    kind: "nfs",
+    open: async (context) => (await load()).nfsMounter(context),
+    remove: async (directory) => (await load()).removeNfsMounts(directory),
+  };
+}
+
 /** Blobs, the image registry, and resources above 1 MiB. Give it to all nodes or to none. Needs `@revoada/content-p2p`. */
 export function content(options: ContentOptions = {}): NodeService {
   refuseUnknown("content", options, ["registry", "mirrors", "quotaBytes", "uploadBytesPerSecond"]);

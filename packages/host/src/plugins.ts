@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export type { ContentOptions } from "./content/options.ts";
-export { containers, content, csi, processes, workloads } from "./factories.ts";
+export { containers, content, csi, nfs, processes, workloads } from "./factories.ts";
 export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
 export type { NodePrograms, NodeService, Provided, ServiceContext, ServiceInstance } from "./service.ts";
 export type { PodNetworkOptions, ProcessOptions } from "./workloads/options.ts";

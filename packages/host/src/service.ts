@@ -51,6 +51,8 @@ export interface NodePrograms {
   readonly podRange: string | undefined;
   readonly diskReserveBytes: number | undefined;
   reports(): readonly RuntimeReport[];
+  /** True if a program of this node may be using a PersistentVolumeClaim. */
+  usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
   /** The node stops and will come back. */
   prepareStop(): Promise<void>;
   /** Stops all programs for good. Their volumes stay. */

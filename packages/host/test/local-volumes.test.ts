@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
@@ -101,4 +101,16 @@ test("a volume that a restored snapshot shows as released keeps its data", async
   await node.objects.write({ writes: restored.map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) })) });
   await reclaimAll(node);
   expect(existsSync(path)).toBe(true);
+});
+
+test("a claim whose directory has vanished gets no empty one", async () => {
+  const node = nodeA();
+  await node.put(claim("1"));
+  const path = (await claimDirectory(node, "default", "data")) as string;
+  rmdirSync(path);
+  expect(await claimDirectory(node, "default", "data")).toEqual({
+    problem: expect.stringContaining(`mkdir -p -m 777 ${path}`),
+  });
+  mkdirSync(path);
+  expect(await claimDirectory(node, "default", "data")).toBe(path);
 });

@@ -36,6 +36,7 @@ import { strategyApplyCommand, strategyShowCommand } from "./commands/strategy.t
 import { systemctlCommand } from "./commands/systemctl.ts";
 import { tokenCommands } from "./commands/tokens.ts";
 import { upCommand } from "./commands/up.ts";
+import { volumeCommands } from "./commands/volume.ts";
 import { walCommands } from "./commands/wal.ts";
 import { exitCodes } from "./exit-codes.ts";
 import { formatNames } from "./file-formats.ts";
@@ -88,6 +89,7 @@ export const commands: readonly CommandSpec[] = [
   watchCommand,
   ...contentCommands,
   ...imageCommands,
+  ...volumeCommands,
   ...leaseCommands,
   snapshotSaveCommand,
   snapshotRestoreCommand,

@@ -57,6 +57,8 @@ const byCode: Readonly<Record<string, number>> = {
   CATALOG_DUTY_HELD: exitCodes.conflict,
   CATALOG_FENCED: exitCodes.conflict,
   CATALOG_LEASE_NOT_FOUND: exitCodes.notFound,
+  VOLUME_NOT_FOUND: exitCodes.notFound,
+  VOLUME_BUSY: exitCodes.conflict,
   FABRIC_INVARIANT: exitCodes.broken,
 };
 

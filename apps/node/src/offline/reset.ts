@@ -14,7 +14,7 @@ import {
   stopProcesses,
 } from "@revoada/host";
 import { DataUnavailableError, resetMark } from "@revoada/host/client";
-import { csi } from "@revoada/host/plugins";
+import { csi, nfs } from "@revoada/host/plugins";
 import { removePluginMounts } from "@revoada/workload/agent";
 import { ResetRefusedError } from "../errors.ts";
 
@@ -90,7 +90,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
   const plan = await planReset(data, options.deleteVolumes, savedKeys);
   if (options.dryRun) return { ...plan, done: false, problems: [] };
   const problems = await stopPrograms(directory, options);
-  await removePluginMounts(join(directory, "pods/volumes"), [csi()]).catch((error: Error) => {
+  await removePluginMounts(join(directory, "pods/volumes"), [csi(), nfs()]).catch((error: Error) => {
     throw new ResetRefusedError(directory, `its volumes cannot be unmounted (${error.message})`);
   });
   await refuseMounts(directory, plan.removed);

@@ -147,6 +147,18 @@ const settings: Record<string, Setting> = {
     files: { "web.service": "[Service]\nExecStart=/bin/sh -c 'echo hello; sleep 600'\n" },
     output: /active \(running\)/,
   },
+  "volumes.md": {
+    files: {
+      "db.yaml": `{ apiVersion: v1, kind: List, items: [
+        { apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data-db-0 } },
+        { apiVersion: v1, kind: Pod, metadata: { name: db-0 }, spec: { nodeName: garage,
+          containers: [{ name: db, command: [sleep, "600"] }], volumes: [{ name: data, persistentVolumeClaim: { claimName: data-db-0 } }] } }] }`,
+    },
+    before: `${solo} --processes on --name garage
+      revoada up --join revoada-data/join-token --data-dir attic --listen 127.0.0.1:7401 --processes on --name attic
+      revoada apply -f db.yaml; eventually sh -c 'revoada volume ls | grep bound && revoada get node attic -o json | grep -q runtimeHandlers'`,
+    output: /moved from garage to attic/,
+  },
 };
 
 const examples = readdirSync(docs)

@@ -2,10 +2,12 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CatalogObject, ObjectCatalog, Random } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
+import { syncDirectory, writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
 import { keepWatching, storedFault, type TaskContext, usableObject, uuidOf } from "@revoada/workload/controller";
 import {
+  holdAnnotation,
+  holdRef,
   isReclaimable,
   localVolume,
   localVolumeName,
@@ -15,6 +17,7 @@ import {
   type PersistentVolume,
   type StorageClass,
   storageClassRef,
+  whyHeld,
 } from "@revoada/workload/internal";
 import { objectOf, type PersistentVolumeClaim, timestamp, valueOf } from "@revoada/workload/objects";
 
@@ -27,8 +30,13 @@ export interface LocalVolumeOptions extends TaskContext {
 }
 
 /** Marks a volume as kept by a reset. The mark is outside the volume, where no pod sees it. */
-function keptMark(volume: string): string {
+export function keptMark(volume: string): string {
   return join(dirname(dirname(volume)), "kept", basename(volume));
+}
+
+/** With a new `id`, a later claim of the same name starts empty. */
+export function directoryName(claim: { readonly namespace: string; readonly name: string }, id: string): string {
+  return encodeURIComponent(`${claim.namespace}_${claim.name.slice(0, 128)}_${id}`);
 }
 
 /** Exempts all volumes in `directory` from reclaiming, each until a pod uses it again. */
@@ -45,6 +53,7 @@ export async function claimDirectory(
   options: LocalVolumeOptions,
   namespace: string,
   name: string,
+  create: (path: string) => Promise<unknown> = (path) => mkdir(path, { recursive: true }),
 ): Promise<string | { readonly problem: string } | undefined> {
   const { node, objects, directory, clock, random } = options;
   const stored = await objects.get({ kind: "PersistentVolumeClaim", namespace, name });
@@ -56,19 +65,30 @@ export async function claimDirectory(
   if (uid === undefined || home === undefined)
     return refuse("has no node yet; only the scheduler assigns one, so use nodeSelector instead of nodeName");
   if (home !== node) return refuse(`has its data on node ${home}`);
+  const hold =
+    claim.metadata.annotations?.[holdAnnotation] === undefined ? undefined : await objects.get(holdRef(stored.ref));
+  const held = whyHeld(hold?.lease === undefined ? undefined : objectOf(hold));
+  if (held !== undefined) return refuse(held);
 
   const ref = { kind: "PersistentVolume", name: claim.spec?.volumeName ?? localVolumeName(claim) };
   const existing = await objects.get(ref);
   if (existing !== undefined) {
     const volume = objectOf<PersistentVolume>(existing);
     const path = volume.spec?.claimRef?.uid === uid ? pathOfVolume(volume) : undefined;
-    if (path !== undefined && dirname(resolve(path)) === resolve(directory))
-      await rm(keptMark(resolve(path)), { force: true });
-    return path ?? refuse(`is not bound to persistentvolume "${ref.name}"`);
+    if (path === undefined) return refuse(`is not bound to persistentvolume "${ref.name}"`);
+    // A move may have ended since the claim was read.
+    if ((nodeOfVolume(volume) ?? node) !== node) return refuse(`has its data on node ${nodeOfVolume(volume)}`);
+    const isOwn = dirname(resolve(path)) === resolve(directory);
+    if ((isOwn || ref.name === localVolumeName(claim)) && !existsSync(path))
+      return refuse(`has lost its directory on node ${node}: restore it, or start empty with mkdir -p -m 777 ${path}`);
+    if (isOwn) await rm(keptMark(resolve(path)), { force: true });
+    return path;
   }
   if (ref.name !== localVolumeName(claim)) return refuse(`needs persistentvolume "${ref.name}", which does not exist`);
-  // With the uid in the path, a later claim of the same name starts empty.
-  const path = join(resolve(directory), encodeURIComponent(`${namespace}_${name.slice(0, 128)}_${uid}`));
+  const path = join(resolve(directory), directoryName({ namespace, name }, uid));
+  // Once the volume is published, a missing directory means lost data.
+  await create(path);
+  for (const parent of [directory, dirname(directory)]) await syncDirectory(parent);
   const storageClass = await objects.get(storageClassRef(claim));
   const volume = localVolume(claim, storageClass && objectOf<StorageClass>(storageClass), { node, path });
   const metadata = { ...volume.metadata, uid: uuidOf(random.bytes(16)), creationTimestamp: timestamp(clock.wallMs()) };

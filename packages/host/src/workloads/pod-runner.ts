@@ -17,7 +17,7 @@ import {
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
 import { type FaceWorkerModule, retry, type TaskContext } from "@revoada/workload/controller";
-import { withRuntimeProblem } from "@revoada/workload/internal";
+import { claimRefsOf, withRuntimeProblem } from "@revoada/workload/internal";
 import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { FacePackageError } from "../errors.ts";
 import { staticManifests } from "../faces/static-manifests.ts";
@@ -105,6 +105,17 @@ export class PodRunner implements AsyncDisposable {
       return error === undefined ? one : { ...one, error };
     });
     return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
+  }
+
+  /** Asks the runtimes, which also know the programs of pods that the cluster has forgotten. */
+  async usesClaim(claim: { readonly namespace: string; readonly name: string }): Promise<boolean> {
+    if (this.#agent === undefined) return true;
+    const held = await Promise.all(this.#runtimes.values().map(({ runtime }) => runtime.pods()));
+    const known = new Map(this.#agent.pods().map((pod) => [pod.metadata.uid, claimRefsOf(pod)]));
+    return held
+      .flat()
+      .filter(({ pod, runs }) => pod.namespace === claim.namespace && runs.some(({ state }) => state !== "exited"))
+      .some(({ pod }) => known.get(pod.id)?.some(({ name }) => name === claim.name) ?? true);
   }
 
   /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
@@ -262,7 +273,7 @@ export class PodRunner implements AsyncDisposable {
       directory: volumes,
       volumePlugins: this.#hasRuntime() ? this.#options.volumes : [],
       ...(this.#hasRuntime() ? evictions : {}),
-      claimDirectory: (namespace, name) => claimDirectory(claims, namespace, name),
+      claimDirectory: (...claim) => claimDirectory(claims, ...claim),
       serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
       drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,
       session: {

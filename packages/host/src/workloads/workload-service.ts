@@ -1,6 +1,7 @@
 import type { AgentAccess } from "@revoada/fabric";
 import { registerPodControl } from "../control/pod-control.ts";
 import type { ServiceContext, ServiceInstance } from "../service.ts";
+import { serveVolumes } from "../volumes/serve.ts";
 import { controllersOf, markFounded, standBy } from "./controllers.ts";
 import { PodRunner, type WorkloadOptions } from "./pod-runner.ts";
 
@@ -17,6 +18,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
         podRange: options.network?.range,
         diskReserveBytes: options.diskReserveBytes,
         reports: () => pods?.reports() ?? [],
+        usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,
         prepareStop: async () => pods?.prepareStop(),
         end: async () => pods?.endPrograms(),
       },
@@ -25,6 +27,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
       const { cluster, control, nodes } = context;
       if (cluster.origin().founding) void markFounded(cluster, context);
       void standBy(context);
+      serveVolumes(context, control);
       registerPodControl(control, { nodes, agents });
       pods = new PodRunner({ ...context, ...options });
       node.resolve(context);

@@ -5,12 +5,16 @@ import { orderSigned } from "../../operator/sign-off.ts";
 import { clientFlags, durationFlag, onNode, show, withNode } from "./common.ts";
 import { removalWarning } from "./credentials.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
+import { volumeWarning } from "./volume.ts";
 
 /** `revoada leave`. */
 export const leaveCommand: CommandSpec = {
   path: ["leave"],
   summary: "leave the cluster and stop the daemon",
-  details: ["To stop a node temporarily, send its daemon SIGTERM instead."],
+  details: [
+    "Local volumes stay on the machine: first give them to other nodes with revoada volume move.",
+    "To stop a node temporarily, send its daemon SIGTERM instead.",
+  ],
   flags: [
     { name: "timeout", value: "DURATION", summary: "how long to wait for the cluster (default: 60s)" },
     ...clientFlags,
@@ -18,7 +22,7 @@ export const leaveCommand: CommandSpec = {
   examples: [{ command: "revoada leave", meaning: "returns once the node is no longer a member" }],
   run: onNode(async (invocation, node) => {
     const timeoutMs = durationFlag(invocation, "timeout");
-    const warning = await removalWarning(invocation, node);
+    const warning = (await removalWarning(invocation, node)) + (await volumeWarning(invocation, node));
     await node.leave(timeoutMs === undefined ? {} : { timeoutMs });
     show(invocation, { left: true }, () => "the node has left its cluster and stops\n");
     invocation.io.stderr.write(warning);

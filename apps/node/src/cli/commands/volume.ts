@@ -1,0 +1,123 @@
+import type { MoveProgress, VolumeLine } from "@revoada/host/client";
+import type { NodeClient } from "../../client.ts";
+import { CliValueError } from "../../errors.ts";
+import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
+import { type Cell, renderTable } from "../output.ts";
+import { formatBytes, ProgressBar } from "../progress.ts";
+import { clientFlags, defaultNamespace, namespaceFlag, onNode, outputOf, show, withNode } from "./common.ts";
+
+/** Between two lines of progress where there is no terminal. */
+const lineMs = 5_000;
+const jsonFlag: FlagSpec = { name: "json", summary: "as --output json" };
+
+function rowOf(line: VolumeLine): readonly Cell[] {
+  const { namespace, name, kind = "-", node = "-", capacityBytes, usedBytes, users, state, reason = state } = line;
+  const sizes = [capacityBytes, usedBytes].map((bytes) => (bytes === undefined ? "-" : formatBytes(bytes)));
+  const style = state === "bound" ? "green" : "yellow";
+  return [`${namespace}/${name}`, kind, node, ...sizes, users.join(",") || "-", { text: reason, style }];
+}
+
+const listCommand: CommandSpec = {
+  path: ["volume", "ls"],
+  summary: "list all claims, with the place, size and users of their volumes",
+  flags: [{ ...namespaceFlag, summary: "only the claims of this namespace" }, jsonFlag, ...clientFlags],
+  examples: [{ command: "revoada volume ls", meaning: "USED is measured on the node of a local volume" }],
+  run: onNode(async (invocation, node) => {
+    const answer: unknown = await node.control.call("volume.list", {}, { signal: invocation.io.signal });
+    const volumes = (answer as { readonly volumes: readonly VolumeLine[] }).volumes.filter(
+      ({ namespace }) => namespace === (invocation.value("namespace") ?? namespace),
+    );
+    const headings = ["CLAIM", "KIND", "NODE", "SIZE", "USED", "USERS", "STATE"];
+    show(invocation, { volumes }, (paint) =>
+      volumes.length === 0 ? "no claims\n" : renderTable(headings, volumes.map(rowOf), paint),
+    );
+  }),
+};
+
+function parseClaim(invocation: Invocation, text: string): { readonly namespace: string; readonly name: string } {
+  const flag = invocation.value("namespace");
+  const [, namespace = flag ?? defaultNamespace, name] = /^(?:([^/]+)\/)?([^/]+)$/.exec(text) ?? [];
+  if (name === undefined)
+    throw new CliValueError(`CLAIM: expected NAME or NAMESPACE/NAME, got ${JSON.stringify(text)}`);
+  if (namespace !== (flag ?? namespace)) throw new CliValueError(`${text} is not in the namespace ${flag}`);
+  return { namespace, name };
+}
+
+/** Shows the steps of a move on standard error, and returns the last of each claim. */
+async function follow(invocation: Invocation, steps: AsyncIterable<MoveProgress>): Promise<readonly MoveProgress[]> {
+  const { stderr } = invocation.io;
+  const results: MoveProgress[] = [];
+  let shown: { readonly label: string; readonly bar: ProgressBar; dueMs: number } | undefined;
+  try {
+    for await (const progress of steps) {
+      const { step, namespace, name, bytes, totalBytes } = progress;
+      if (step === "moved" || step === "unchanged") {
+        results.push(progress);
+        continue;
+      }
+      const label = `${step === "stopping" ? "stopping the pods of" : step} ${namespace}/${name}`;
+      if (shown?.label !== label) shown = { label, bar: new ProgressBar(stderr, label), dueMs: 0 };
+      shown.bar.update(bytes, totalBytes);
+      if (stderr.isTerminal || outputOf(invocation) !== undefined || performance.now() < shown.dueMs) continue;
+      const amount = `: ${formatBytes(bytes)} of ${formatBytes(Math.max(bytes, totalBytes))}`;
+      stderr.write(`${label}${shown.dueMs === 0 ? "" : amount}\n`);
+      shown.dueMs = performance.now() + lineMs;
+    }
+  } finally {
+    shown?.bar.clear();
+  }
+  return results;
+}
+
+function resultLine({ step, namespace, name, from, to, bytes }: MoveProgress): string {
+  return step === "moved"
+    ? `${namespace}/${name} moved from ${from} to ${to}: ${formatBytes(bytes)}, verified\n`
+    : `${namespace}/${name} is already on ${to}\n`;
+}
+
+const moveCommand: CommandSpec = {
+  path: ["volume", "move"],
+  summary: "move the local volumes of claims to another node",
+  details: [
+    "Stops the claim's pods, copies and verifies the data, and lets them start on the target. Their other local volumes",
+    "move too. The source then deletes a directory that it provisioned. If the move is interrupted, the pods start on",
+    "the source again. Both nodes need GNU tar. Run this on a master.",
+  ],
+  arguments: [{ name: "CLAIM", required: true, repeatable: true }],
+  flags: [{ name: "to", value: "NODE", summary: "the target, by name or id" }, namespaceFlag, jsonFlag, ...clientFlags],
+  examples: [
+    { command: "revoada volume move data-db-0 --to attic", meaning: "a claim of the namespace default" },
+    { command: "revoada volume move shop/db wiki/pages --to attic", meaning: "one after the other" },
+  ],
+  run: (invocation) => {
+    const { stdout, signal } = invocation.io;
+    const to = invocation.value("to");
+    if (!to) throw new CliValueError("name the target with --to NODE");
+    const claims = invocation.arguments.map((text) => parseClaim(invocation, text));
+    return withNode(invocation, async (node) => {
+      const volumes: MoveProgress[] = [];
+      for (const claim of claims) {
+        if (volumes.some(({ namespace, name }) => namespace === claim.namespace && name === claim.name)) continue;
+        const steps: AsyncIterable<unknown> = node.control.stream("volume.move", { claim, to }, { signal });
+        const results = await follow(invocation, steps as AsyncIterable<MoveProgress>);
+        if (outputOf(invocation) === undefined) stdout.write(results.map(resultLine).join(""));
+        volumes.push(...results);
+      }
+      show(invocation, { volumes }, () => "");
+    });
+  },
+};
+
+/** Names the claims that a node takes with it when it leaves. Empty if it has none, or cannot tell. */
+export async function volumeWarning({ io: { signal } }: Invocation, node: NodeClient): Promise<string> {
+  const answer = await node.control.call("volume.own", {}, { signal, timeoutMs: 5_000 }).catch(() => ({ claims: [] }));
+  const { claims } = answer as { readonly claims: readonly string[] };
+  if (claims.length === 0) return "";
+  return (
+    "warning: this machine keeps the only copy of local volumes, and their pods wait for it. To retire it, run revoada reset, " +
+    `join again, and before it leaves run on a master: revoada volume move ${claims.join(" ")} --to NODE\n`
+  );
+}
+
+/** The commands of `revoada volume`. */
+export const volumeCommands: readonly CommandSpec[] = [listCommand, moveCommand];

@@ -1,0 +1,91 @@
+/** A directory as a stream, through GNU tar. */
+import { spawn } from "node:child_process";
+import type { Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { type ByteSource, whenAborted } from "@revoada/fabric/util";
+import { VolumeError } from "./errors.ts";
+
+const maxComplaintLength = 500;
+
+/** ACLs and file capabilities are attributes too. SELinux labels belong to the machine. */
+const commonFlags = [
+  ...["--file=-", "--blocking-factor=128", "--numeric-owner", "--no-unquote"],
+  ...["--xattrs", "--xattrs-include=*", "--xattrs-exclude=security.selinux"],
+];
+/** The files that tar ignores are sockets, which end with their program. */
+const packFlags = [
+  ...["--create", "--format=pax", "--sort=name", "--sparse", "--sparse-version=1.0", "--warning=no-file-ignored"],
+  "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime",
+];
+/** With `--ignore-zeros`, tar reads to the end of the stream, where the sender may still fail. */
+const unpackFlags = ["--extract", "--same-owner", "--same-permissions", "--ignore-zeros", "--warning=no-timestamp"];
+
+interface Tar extends AsyncDisposable {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  /** Waits for the exit. A warning is a failure too: tar only warns of an attribute that it cannot set. */
+  succeeded(): Promise<void>;
+}
+
+function startTar(flags: readonly string[], signal: AbortSignal): Tar {
+  const child = spawn("tar", [...commonFlags, ...flags], { env: { PATH: process.env["PATH"], LC_ALL: "C" } });
+  let complaint = "";
+  const complain = (text: unknown): void => void (complaint = (complaint + String(text)).slice(0, maxComplaintLength));
+  child.on("error", complain).stderr.on("data", complain);
+  const exited = new Promise<number | string | null>((resolve) => child.on("close", (code, by) => resolve(code ?? by)));
+  const kill = (): void => void (child.pid !== undefined && child.kill("SIGKILL"));
+  const unsubscribe = whenAborted(signal, kill);
+  // After an error, such as a full disk, tar would go through all the other files.
+  child.stderr.on("data", () => complaint.includes("\n") && kill());
+  return {
+    stdin: child.stdin,
+    stdout: child.stdout,
+    async succeeded() {
+      const status = await exited;
+      signal.throwIfAborted();
+      if (status !== 0 || complaint !== "")
+        throw new VolumeError("VOLUME_COPY_FAILED", complaint.split("\n", 1)[0] || `tar ended with ${status}`);
+    },
+    async [Symbol.asyncDispose]() {
+      unsubscribe();
+      kill();
+      child.stdout.destroy();
+      await exited;
+    },
+  };
+}
+
+/** False if this machine cannot run {@link pack} and {@link unpack}. */
+export async function hasGnuTar(signal: AbortSignal): Promise<boolean> {
+  await using tar = startTar([...packFlags, "--files-from=/dev/null"], signal);
+  tar.stdout.resume();
+  return await tar.succeeded().then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Streams a directory with its owners, modes, times, links, attributes and holes. Throws if a file changes while it is read. */
+export async function* pack(directory: string, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
+  await using tar = startTar([...packFlags, `--directory=${directory}`, "."], signal);
+  yield* tar.stdout as AsyncIterable<Uint8Array>;
+  await tar.succeeded();
+}
+
+/** Fills a directory, and gives it the owner and mode of the packed one. It must be empty: only then does tar follow no link out of it. */
+export async function unpack(chunks: ByteSource, directory: string, signal: AbortSignal): Promise<void> {
+  await using tar = startTar([...unpackFlags, `--directory=${directory}`], signal);
+  tar.stdout.resume();
+  let failure: { readonly error: unknown } | undefined;
+  const input = async function* (): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const chunk of chunks) yield chunk;
+    } catch (error) {
+      failure = { error };
+    }
+  };
+  // A broken pipe means that tar has ended, and it says why.
+  await pipeline(input, tar.stdin).catch(() => undefined);
+  if (failure !== undefined) throw failure.error;
+  await tar.succeeded();
+}

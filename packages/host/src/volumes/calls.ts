@@ -1,0 +1,118 @@
+/** The protocol between nodes: one request in JSON, then answers until the stream ends. An empty message says that the work goes on. */
+import { type ClusterNode, type Duplex, InvalidValueError, isFabricError } from "@revoada/fabric";
+import { FieldReader, messageOf, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { type ClaimName, type VolumeNode, volumeProtocol } from "./context.ts";
+import { VolumeError } from "./errors.ts";
+
+const heartbeatMs = 2_000;
+const silenceMs = 20_000;
+const limits = { maxLength: 4_096 };
+
+export interface HeldClaim {
+  readonly claim: ClaimName;
+  readonly hold: string;
+}
+
+export type VolumeCall =
+  | { readonly verb: "inspect"; readonly paths: readonly string[]; readonly withinMs: number }
+  | ({ readonly verb: "release" | "send" | "fetch" } & HeldClaim);
+
+export function toMessage(value: object): Uint8Array {
+  return Buffer.from(JSON.stringify(value));
+}
+
+export function fieldsOf(message: Uint8Array): FieldReader {
+  return new FieldReader(JSON.parse(Buffer.from(message).toString()), "message");
+}
+
+export function parseClaimName(value: unknown, path: string): ClaimName {
+  const fields = new FieldReader(value, path);
+  return { namespace: fields.string("namespace", limits), name: fields.string("name", limits) };
+}
+
+function parseCall(message: Uint8Array): VolumeCall {
+  const fields = fieldsOf(message);
+  const verb = fields.oneOf("verb", ["inspect", "release", "send", "fetch"]);
+  if (verb === "inspect") {
+    const paths = fields.take("paths");
+    if (!Array.isArray(paths) || !paths.every((one) => typeof one === "string"))
+      throw new InvalidValueError(fields.at("paths"), paths, "a list of strings");
+    return { verb, paths, withinMs: fields.number("withinMs") };
+  }
+  return { verb, claim: fields.read("claim", parseClaimName), hold: fields.string("hold", limits) };
+}
+
+/** The live member of this name. */
+export function liveNode({ nodes }: VolumeNode, name: string): ClusterNode | undefined {
+  return nodes.list().find((one) => one.name === name && one.isAlive);
+}
+
+/** Calls another node. */
+export async function* callRemote(
+  context: VolumeNode,
+  name: string,
+  call: VolumeCall,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void> {
+  const silent = new VolumeError("VOLUME_INTERRUPTED", `node ${name} does not answer`);
+  const node = liveNode(context, name);
+  if (node === undefined) throw silent;
+  let stream: Duplex | undefined;
+  const unsubscribe = whenAborted(signal, () => stream?.abort());
+  try {
+    stream = await context.transport.open(node.id, volumeProtocol, { signal });
+    await stream.send(toMessage(call));
+    const messages = stream.receive()[Symbol.asyncIterator]();
+    for (;;) {
+      const next = await waitAtMost(silenceMs, messages.next(), { clock: context.clock, signal });
+      if (next === undefined) throw silent;
+      if (next.done === true) return;
+      if (next.value.length > 0) yield next.value;
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    throw explained(error, name);
+  } finally {
+    unsubscribe();
+    stream?.abort();
+  }
+}
+
+function explained(error: unknown, node: string): unknown {
+  const cause = isFabricError(error, "TRANSPORT_CLOSED") && isFabricError(error.cause) ? error.cause : error;
+  if (isFabricError(cause, "TRANSPORT_UNSUPPORTED"))
+    return new VolumeError("VOLUME_REFUSED", `node ${node} runs a release that cannot move volumes: upgrade it first`);
+  if (!isFabricError(cause) || !cause.code.startsWith("TRANSPORT_")) return cause;
+  return new VolumeError("VOLUME_INTERRUPTED", `lost the connection to node ${node}: ${cause.message}`);
+}
+
+/** Answers the call on a stream. The work is aborted when the caller goes away. */
+export async function serveStream(
+  context: VolumeNode,
+  stream: Duplex,
+  answer: (call: VolumeCall, signal: AbortSignal) => AsyncGenerator<Uint8Array, void>,
+): Promise<void> {
+  const messages = stream.receive()[Symbol.asyncIterator]();
+  const first = await waitAtMost(silenceMs, messages.next(), context);
+  if (first === undefined || first.done === true) return stream.abort();
+  const ended = new AbortController();
+  const end = (): void => ended.abort(new VolumeError("VOLUME_INTERRUPTED", `node ${context.node.name} has stopped`));
+  const answers = answer(parseCall(first.value), ended.signal);
+  const unsubscribe = whenAborted(context.signal, end);
+  messages.next().then(end, end);
+  try {
+    for (let pending = answers.next(); ;) {
+      const next = await waitAtMost(heartbeatMs, pending, { clock: context.clock });
+      if (next?.done === true) return;
+      await stream.send(next?.value ?? new Uint8Array());
+      if (next !== undefined) pending = answers.next();
+    }
+  } catch (error) {
+    // The transport passes on no other errors.
+    throw isFabricError(error) ? error : new VolumeError("VOLUME_COPY_FAILED", messageOf(error));
+  } finally {
+    unsubscribe();
+    end();
+    await answers.return();
+  }
+}

@@ -1,0 +1,10 @@
+import { FabricError } from "@revoada/fabric";
+
+type Code = "VOLUME_NOT_FOUND" | "VOLUME_BUSY" | "VOLUME_REFUSED" | "VOLUME_COPY_FAILED" | "VOLUME_INTERRUPTED";
+
+/** A volume cannot be mounted, moved or replaced. */
+export class VolumeError extends FabricError {
+  constructor(code: Code, message: string) {
+    super(code, message, { retryable: code === "VOLUME_BUSY" || code === "VOLUME_INTERRUPTED" });
+  }
+}

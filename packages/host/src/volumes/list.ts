@@ -1,0 +1,92 @@
+import { NodeRestrictedError } from "@revoada/fabric";
+import { usableObject } from "@revoada/workload/controller";
+import {
+  nodeOfClaim,
+  nodeOfVolume,
+  pathOfVolume,
+  type PersistentVolume,
+  type VolumeHold,
+  volumeHoldKind,
+} from "@revoada/workload/internal";
+import { isPodFinished, parseQuantity, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+import { inspectNode } from "./answers.ts";
+import { liveNode } from "./calls.ts";
+import { allStored, claimsOf, eachStored, volumeNameOf } from "./claims.ts";
+import { claimText, isTrusted, type VolumeNode } from "./context.ts";
+import type { VolumeLine } from "./reports.ts";
+
+const measureMs = 3_000;
+
+function stateOf(context: VolumeNode, claim: PersistentVolumeClaim, hasVolume: boolean): VolumeLine["state"] {
+  const node = nodeOfClaim(claim);
+  if (claim.metadata.deletionTimestamp !== undefined) return "deleting";
+  if (node === undefined || liveNode(context, node) !== undefined) return hasVolume ? "bound" : "pending";
+  return context.nodes.list().some(({ name }) => name === node) ? "node down" : "node gone";
+}
+
+async function storedLines(context: VolumeNode): Promise<readonly VolumeLine[]> {
+  const volumes = new Map<string, PersistentVolume>();
+  for await (const stored of eachStored(context, { group: "", kind: "PersistentVolume" }))
+    volumes.set(stored.ref.name, usableObject(stored));
+  const holds = new Map<string, VolumeHold>();
+  for await (const stored of eachStored(context, volumeHoldKind))
+    if (stored.lease !== undefined) holds.set(claimText({ namespace: "", ...stored.ref }), usableObject(stored));
+  const users = new Map<string, Set<string>>();
+  for await (const stored of eachStored(context, { group: "", kind: "Pod" })) {
+    const pod = usableObject<Pod>(stored);
+    for (const key of isPodFinished(pod) ? [] : claimsOf(pod).map(claimText))
+      users.set(key, (users.get(key) ?? new Set<string>()).add(pod.metadata.name));
+  }
+  return (await allStored(context, { group: "", kind: "PersistentVolumeClaim" })).map((stored): VolumeLine => {
+    const claim = usableObject<PersistentVolumeClaim>(stored);
+    const { namespace = "default", name } = stored.ref;
+    const [key, named] = [claimText({ namespace, name }), volumes.get(volumeNameOf(claim))];
+    const volume = named?.spec?.claimRef?.uid === claim.metadata.uid ? named : undefined;
+    return {
+      ...{ namespace, name, volume: volume?.metadata.name },
+      kind: (["local", "hostPath", "nfs", "csi"] as const).find((kind) => volume?.spec?.[kind] !== undefined),
+      ...{ node: nodeOfClaim(claim), path: volume && pathOfVolume(volume) },
+      capacityBytes: parseQuantity((volume?.spec?.capacity ?? claim.spec?.resources?.requests)?.["storage"]),
+      users: [...(users.get(key) ?? [])].toSorted(),
+      state: holds.has(key) ? "held" : stateOf(context, claim, volume !== undefined),
+      reason: holds.get(key)?.spec?.reason,
+    };
+  });
+}
+
+/** All claims, by namespace and name. Asks the nodes of local volumes for their sizes. */
+export async function listVolumes(
+  context: VolumeNode,
+  signal: AbortSignal = context.signal,
+): Promise<readonly VolumeLine[]> {
+  if (!isTrusted(context, context.node.id)) throw new NodeRestrictedError("list volumes");
+  const byNode = Map.groupBy(await storedLines(context), ({ node, path }) => (path === undefined ? undefined : node));
+  const measured = [...byNode].map(async ([node, lines]) => {
+    if (node === undefined) return lines;
+    const paths = lines.map(({ path = "" }) => path);
+    // A node that is down or runs an older release tells no sizes.
+    const found = await inspectNode(context, node, { paths, withinMs: measureMs, signal }).catch(() => undefined);
+    return lines.map((line, index): VolumeLine => {
+      const size = found?.sizes[index];
+      if (size === "missing" && line.state === "bound") return { ...line, state: size };
+      return typeof size === "number" ? { ...line, usedBytes: size } : line;
+    });
+  });
+  return (await Promise.all(measured)).flat().toSorted((one, other) => (claimText(one) < claimText(other) ? -1 : 1));
+}
+
+/** The claims that have their data on this node. Every node may read volumes, unlike claims. */
+export async function ownClaims(context: VolumeNode): Promise<readonly string[]> {
+  const claims: string[] = [];
+  for await (const stored of eachStored(context, { group: "", kind: "PersistentVolume" })) {
+    const volume = usableObject<PersistentVolume>(stored);
+    const { namespace = "default", name = "" } = volume.spec?.claimRef ?? {};
+    if (
+      volume.status?.phase === "Bound" &&
+      pathOfVolume(volume) !== undefined &&
+      nodeOfVolume(volume) === context.node.name
+    )
+      claims.push(claimText({ namespace, name }));
+  }
+  return claims.toSorted();
+}

@@ -1,0 +1,32 @@
+/** A claim, as `revoada volume ls` shows it. */
+export interface VolumeLine {
+  readonly namespace: string;
+  readonly name: string;
+  /** `local`, `hostPath`, `nfs` or `csi`. Absent until it has a volume. */
+  readonly kind?: string | undefined;
+  /** The name of its PersistentVolume. */
+  readonly volume?: string | undefined;
+  /** The node and directory of a local volume. */
+  readonly node?: string | undefined;
+  readonly path?: string | undefined;
+  readonly capacityBytes?: number | undefined;
+  /** What a local volume takes on its disk, if its node measured that in time. */
+  readonly usedBytes?: number | undefined;
+  /** The unfinished pods that have it. */
+  readonly users: readonly string[];
+  readonly state: "pending" | "bound" | "held" | "deleting" | "missing" | "node down" | "node gone";
+  /** Why it is held, such as `moving to node b`. */
+  readonly reason?: string | undefined;
+}
+
+/** A step in the move of one claim. The last is `moved`, or `unchanged` if it was on the target before. */
+export interface MoveProgress {
+  readonly step: "stopping" | "copying" | "verifying" | "moved" | "unchanged";
+  readonly namespace: string;
+  readonly name: string;
+  readonly from: string;
+  readonly to: string;
+  readonly bytes: number;
+  /** An estimate; 0 if there is none. */
+  readonly totalBytes: number;
+}
