@@ -169,3 +169,19 @@ test.each([
   await cluster.settle();
   expect(await cluster.list("PersistentVolume")).toMatchObject([{ status: { phase } }]);
 });
+
+test.each([
+  ["spread", 3, {}],
+  ["keep to the volume limit", 4, { allocatable: { count: 1 } }],
+])("pods that wait for new volumes at the same time %s", async (_, replicas, entry) => {
+  const set = statefulSet(replicas, { podManagementPolicy: "Parallel", volumeClaimTemplates: [claim()] });
+  await using cluster = await StorageCluster.start(
+    ...nodeNames.map((name) => csiNode(name, entry)),
+    storageClass(late),
+    set,
+  );
+  const selected = (await cluster.list("PersistentVolumeClaim")).flatMap(
+    ({ metadata }) => metadata.annotations?.[selectedNode] ?? [],
+  );
+  expect(selected.toSorted()).toEqual(nodeNames.toSorted());
+});

@@ -56,6 +56,10 @@ export class NodeState {
     return state;
   }
 
+  has(podUid: string | undefined): boolean {
+    return this.pods.some(({ metadata }) => metadata.uid === podUid);
+  }
+
   add(pod: Pod): void {
     const { resources, hostPorts } = occupancyOf(pod);
     this.lowestPriority = Math.min(this.lowestPriority, priorityOf(pod));

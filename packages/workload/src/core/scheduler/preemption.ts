@@ -94,7 +94,10 @@ export class Preemption {
     const waiting = this.#nominees.get(state.name);
     if (refusals.length > 0 || waiting === undefined) return refusals;
     const ahead = [...waiting.values()].filter(
-      (other) => other.metadata.uid !== pod.metadata.uid && priorityOf(other) >= priorityOf(pod),
+      (other) =>
+        other.metadata.uid !== pod.metadata.uid &&
+        priorityOf(other) >= priorityOf(pod) &&
+        !state.has(other.metadata.uid),
     );
     if (ahead.length === 0) return refusals;
     const full = state.withPods([...state.pods, ...ahead]);

@@ -15,7 +15,7 @@ import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsFor } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
 import { chooseVolumes, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
-import { type Hold, holdsOn, reopenSelection, requestVolumes } from "./volume-waits.ts";
+import { type Hold, holdsOn, reopenSelection, requestVolumes, withAwaitedPods } from "./volume-waits.ts";
 import { bindVolume, boundClaim, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
 /** The most pods placed in one pass, to bound the transaction and the event loop turn. */
@@ -180,9 +180,11 @@ class Placement {
   ): { readonly state: NodeState } | { readonly refusals: readonly (readonly string[])[] } {
     const refusals: (readonly string[])[] = [];
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
-    const census = new Census(this.#states);
+    const states = storage.claims.length === 0 ? this.#states : withAwaitedPods(this.#view, this.#states, pod);
+    const census = new Census(states);
     const costsOf = costsFor(pod, census, this.#view.placement);
-    for (const state of this.#states) {
+    for (const [at, state] of states.entries()) {
+      const actual = this.#states[at] as NodeState;
       const isNominated = state.name === pod.status?.nominatedNodeName;
       // The filters take longer than the costs, and once a node fits, only a better one matters.
       const matters =
@@ -191,8 +193,8 @@ class Placement {
       const refusal = this.#volumeRefusals(pod, storage, state) ?? this.preemption.refusals(pod, state, census);
       if (refusal.length > 0) refusals.push(refusal);
       // Room was made for it there.
-      else if (isNominated) return { state };
-      else best = { state, costs: costsOf(state) };
+      else if (isNominated) return { state: actual };
+      else best = { state: actual, costs: costsOf(state) };
     }
     return best ?? { refusals };
   }

@@ -9,6 +9,7 @@ import type { Pod } from "../../types/pod.ts";
 import type { CsiNode, CsiStorageCapacity, PersistentVolume, StorageClass } from "../../types/storage.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { attachmentsByNode, csiNodesByDriver } from "../engine/lookups.ts";
+import { claimRefsOf } from "../engine/pod-claims.ts";
 import { driverNamed, externalUsesOf, storageGroup, type StorageView } from "../storage/external-uses.ts";
 import { hasStaleMount } from "../storage/fencing.ts";
 import { attemptsOf, externalClassOf, selectedNodeOf } from "../storage/provisioning.ts";
@@ -101,12 +102,21 @@ function slotsOf(volumes: readonly PersistentVolume[]): readonly Slot[] {
   return volumes.flatMap(({ spec, metadata }) => (spec?.csi ? [{ driver: spec.csi.driver, id: metadata.name }] : []));
 }
 
-/** Includes volumes that are still being detached. */
+/** Includes volumes that are still being created or detached. */
 function takenSlots(view: StorageView, { node, pods }: Host): readonly Slot[] {
   const attached = view.index
     .find(attachmentsByNode, node.metadata.name)
     .map(({ object: { spec } }) => ({ driver: spec.attacher, id: spec.source.persistentVolumeName }));
-  return [...attached, ...slotsOf(pods.flatMap((pod) => externalUsesOf(view, pod)).map(({ volume }) => volume))];
+  const future = pods.flatMap(claimRefsOf).flatMap((ref) => {
+    const claim = view.index.usable<PersistentVolumeClaim>(ref);
+    const driver = claim && externalClassOf(view, claim)?.provisioner;
+    return driver === undefined ? [] : [{ driver, id: claim }];
+  });
+  return [
+    ...attached,
+    ...future,
+    ...slotsOf(pods.flatMap((pod) => externalUsesOf(view, pod)).map(({ volume }) => volume)),
+  ];
 }
 
 function driverRefusal(view: StorageView, pod: Pod, wanted: readonly Slot[], host: Host): string | undefined {

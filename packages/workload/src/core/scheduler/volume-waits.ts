@@ -1,10 +1,12 @@
 /** What a pod with external volumes waits for before it is bound: provisioners, and the nodes that hold its volumes. */
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { selectedNodeAnnotation } from "../../contract/local-volume.ts";
+import { conditionOf } from "../../helpers/conditions.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { Plan } from "../controllers/plan.ts";
 import { type ClusterView, standingOf } from "../engine/cluster-view.ts";
+import { nominatedPods } from "../engine/lookups.ts";
 import { externalUsesOf, isSingleWriter, podsUsing } from "../storage/external-uses.ts";
 import { describeHold, holdersOf } from "../storage/fencing.ts";
 import {
@@ -17,6 +19,7 @@ import {
   withoutAttempts,
   withSelectedNode,
 } from "../storage/provisioning.ts";
+import type { NodeState } from "./node-state.ts";
 import type { VolumeChoice } from "./volume-filters.ts";
 import { bindVolume, isExclusive } from "./volumes.ts";
 
@@ -69,4 +72,19 @@ export function reopenSelection(view: ClusterView, claims: readonly PersistentVo
     } else if (["lost", "removed"].includes(standingOf(view, selected, wallMs)))
       plan.put(withAnnotations(claim, { [selectedNodeAnnotation]: undefined }));
   }
+}
+
+/** The nodes as they will be once the other pods that wait for new volumes are bound. Otherwise all pods of a set would select the same node. */
+export function withAwaitedPods({ index }: ClusterView, states: readonly NodeState[], pod: Pod): readonly NodeState[] {
+  const waiting = index
+    .find(nominatedPods)
+    .map(({ object }) => object)
+    .filter(({ status }) => conditionOf(status?.conditions, "PodScheduled")?.reason === "WaitingForVolume");
+  const byNode = Map.groupBy(waiting, ({ status }) => status?.nominatedNodeName);
+  return states.map((state) => {
+    const others = byNode
+      .get(state.name)
+      ?.filter(({ metadata: { uid } }) => uid !== pod.metadata.uid && !state.has(uid));
+    return others?.length ? state.withPods([...state.pods, ...others]) : state;
+  });
 }
