@@ -73,6 +73,8 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   readonly #withdraw: () => void;
   readonly #unsubscribe: () => void;
   readonly #stop = new AbortController();
+  readonly #nameListeners = new Set<() => void>();
+  #sharedNames: readonly string[] = [];
   #service: Promise<KeyService> | undefined;
   #prunedMs: number;
   #reconciling: Promise<void> | undefined;
@@ -140,7 +142,8 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   ): Promise<ServerCertificate> {
     const { createRequest } = await import("./request.ts");
     const { privateKey, request } = await createRequest();
-    const certificate = await this.#call("signServer", { request, names, callerMs: this.#options.clock.wallMs() });
+    const all = [...new Set([...names, ...this.#sharedNames])];
+    const certificate = await this.#call("signServer", { request, names: all, callerMs: this.#options.clock.wallMs() });
     const validity = validityOf(certificate);
     if (signal?.aborted === false) {
       if (!this.#served.has(signal)) signal.addEventListener("abort", () => this.#served.delete(signal));
@@ -150,6 +153,17 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
       );
     }
     return { certificate, privateKey, expiresMs: validity.untilMs };
+  }
+
+  async sharedNames(): Promise<readonly string[]> {
+    return this.#sharedNames;
+  }
+
+  /** Replaces the names that all server certificates of this node have. Running servers get new certificates. */
+  shareNames(names: readonly string[]): void {
+    if (names.join() === this.#sharedNames.join()) return;
+    this.#sharedNames = names;
+    for (const listener of this.#nameListeners) listener();
   }
 
   /** The certificates that are not valid, or soon will not be. */
@@ -168,7 +182,12 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   }
 
   onChange(listener: () => void): () => void {
-    return this.#trust.onChange(listener);
+    const unsubscribe = this.#trust.onChange(listener);
+    this.#nameListeners.add(listener);
+    return () => {
+      unsubscribe();
+      this.#nameListeners.delete(listener);
+    };
   }
 
   async removalWarning(node: NodeId): Promise<string | undefined> {

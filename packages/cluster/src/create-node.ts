@@ -66,6 +66,8 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     status: () => current.status(),
     ready: ({ timeoutMs = 60_000 } = {}) => awaitReady(() => current.status(), timeoutMs),
     kubeconfig: (order) => current.kubeconfig(order),
+    addresses: () => current.addresses(),
+    setAddresses: (order) => current.setAddresses(order),
     joinToken: (order) => current.joinToken(order),
     rediscover: (sources) => current.rediscover(sources).then(() => void (options.discovery = sources)),
     rotateKey: (order) => current.rotateKey(order),

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import type { VolumePlugin } from "@revoada/fabric";
+import { checkAddressOptions } from "./addresses/options.ts";
 import { refuseUnknown, requirePackage } from "./checks.ts";
 import type { ContentOptions } from "./content/options.ts";
 import type { NodeService } from "./service.ts";
@@ -9,8 +10,17 @@ import type { RuntimePlugin } from "./workloads/runtime-plugin.ts";
 
 /** Runs pods: the agent on this node, and the scheduler and controllers on one master. */
 export function workloads(options: WorkloadOptions = {}): NodeService {
-  refuseUnknown("workloads", options, ["runtimes", "volumes", "network", "diskReserveBytes", "memoryReserveBytes"]);
-  const network = options.network ?? (options.runtimes?.some(({ needsNetwork }) => needsNetwork) ? {} : undefined);
+  refuseUnknown("workloads", options, [
+    "runtimes",
+    "volumes",
+    "network",
+    "addresses",
+    "diskReserveBytes",
+    "memoryReserveBytes",
+  ]);
+  checkAddressOptions(options.addresses ?? {});
+  const needsNetwork = options.addresses !== undefined || options.runtimes?.some((one) => one.needsNetwork);
+  const network = options.network ?? (needsNetwork ? {} : undefined);
   if (network !== undefined) {
     refuseUnknown("workloads.network", network, ["mode", "range", "cniConfigDir", "resolvConf"]);
     requirePackage("@revoada/pod-network", "the pod network");

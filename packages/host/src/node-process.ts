@@ -5,6 +5,7 @@ import { controlRegistry, controlServer } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import { isFabricError, shortId, type FabricError, type NodeId } from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
+import type { AddressOrder, AddressReport } from "./addresses/report.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
 import { registerControl } from "./control/control.ts";
 import type { UserOrder } from "./control/credential-control.ts";
@@ -54,6 +55,10 @@ export interface HostedNode {
   rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId>;
   /** A kubeconfig for all live API servers, by default an administrator's for a year. Rejects with `FACE_NO_KUBERNETES`. */
   kubeconfig(order?: Partial<UserOrder>): Promise<string>;
+  /** The cluster's floating addresses. Needs no quorum. */
+  addresses(): Promise<AddressReport>;
+  /** Changes the cluster's pool of floating addresses, which nodes with `workloads({ addresses })` or a pod network hold. Rejects with `ADDRESS_INVALID`. */
+  setAddresses(order: AddressOrder): Promise<AddressReport>;
   /** A token for the option `join` of other nodes. By default it admits 64 nodes within a day. */
   joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
   /** Replaces the discovery sources. If one cannot start, keeps the previous ones and rejects. */
@@ -210,6 +215,14 @@ export class NodeProcess implements HostedNode {
     return issueKubeconfig(this.#parts.services, this.#file.cluster, order);
   }
 
+  addresses(): Promise<AddressReport> {
+    return this.#parts.services.addresses();
+  }
+
+  setAddresses(order: AddressOrder): Promise<AddressReport> {
+    return this.#parts.services.setAddresses(order);
+  }
+
   async joinToken(options?: Parameters<HostedNode["joinToken"]>[0]): Promise<string> {
     const { cluster, node } = this.#parts;
     if (options?.limitedTo !== undefined && options.fullRights !== true)
@@ -251,7 +264,11 @@ export class NodeProcess implements HostedNode {
   async leave(options: { readonly timeoutMs: number }): Promise<void> {
     const { cluster, logger } = this.#parts;
     logger.info("leaving the cluster");
-    await cluster.leave(options);
+    const undo = await this.#parts.services.context.provided.programs?.prepareLeave?.();
+    await cluster.leave(options).catch((error: unknown) => {
+      undo?.();
+      throw error;
+    });
     await this.#save({ left: true });
     // Let the response go out before the socket closes.
     this.#parts.clock.schedule(100, () => {

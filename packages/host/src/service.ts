@@ -55,6 +55,8 @@ export interface NodePrograms {
   usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
   /** The node stops and will come back. */
   prepareStop(): Promise<void>;
+  /** Hands over what the node cannot once it has left. The result undoes that, in case the cluster refuses. */
+  prepareLeave?(): Promise<() => void>;
   /** Stops all programs for good. Their volumes stay. */
   end(): Promise<void>;
 }
@@ -87,7 +89,7 @@ export interface ServiceContext extends NodeEnvironment {
   readonly directory: string;
   readonly cluster: ClusterOperations;
   readonly nodes: ClusterNodes;
-  readonly access: ClusterAccess & Pick<ClusterKeys, "issuePodToken" | "isCurrentToken" | "onChange">;
+  readonly access: ClusterAccess & Pick<ClusterKeys, "issuePodToken" | "isCurrentToken" | "shareNames" | "onChange">;
   readonly transport: Transport;
   /** Finds nothing unless a discovery source has a DHT. */
   readonly dht: ContentRouter;

@@ -18,6 +18,7 @@ import type { ClusterMember } from "@revoada/formation";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { WitnessedNodes } from "@revoada/workload";
 import { PodUses } from "@revoada/workload/internal";
+import type { AddressReport } from "./addresses/report.ts";
 import { defaultPodRange } from "./defaults.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";
@@ -46,6 +47,7 @@ interface StartedServices {
   readonly access: ClusterKeys;
   readonly nodes: ClusterNodes;
   readonly faces: FaceHost | undefined;
+  readonly context: ServiceContext;
 }
 
 /** What a node runs on top of its cluster: certificates and tokens, the services that it was given, and faces. */
@@ -134,7 +136,7 @@ export class NodeServices implements AsyncDisposable {
     if (faces !== undefined) this.#release.use(faces);
     // While the faces load in their thread.
     if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
-    this.#parts = { cluster, access, nodes, faces };
+    this.#parts = { cluster, access, nodes, faces, context };
     this.#started.resolve(this.#parts);
   }
 
@@ -187,6 +189,14 @@ export class NodeServices implements AsyncDisposable {
     return this.#provided.programs?.reports() ?? [];
   }
 
+  async addresses(): Promise<AddressReport> {
+    return (await import("./addresses/orders.ts")).listAddresses(this.context);
+  }
+
+  async setAddresses(order: unknown): Promise<AddressReport> {
+    return (await import("./addresses/orders.ts")).setAddresses(this.context, order);
+  }
+
   /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
   async beforeStop(reason: "stopped" | "left" | "rotated" | "failed"): Promise<void> {
     if (reason === "left" || this.#ending !== undefined) await this.endPrograms();
@@ -200,6 +210,10 @@ export class NodeServices implements AsyncDisposable {
 
   get plugins(): readonly FacePlugin[] {
     return this.#plugins;
+  }
+
+  get context(): ServiceContext {
+    return this.#require().context;
   }
 
   get access(): ClusterKeys {

@@ -3,10 +3,14 @@ import { FabricError } from "@revoada/fabric";
 
 const limits = { timeout: 60_000, maxBuffer: 64 * 1024 * 1024 };
 
+export function commandEnvironment(): NodeJS.ProcessEnv {
+  return { PATH: `${process.env["PATH"] ?? "/usr/bin"}:/usr/sbin:/sbin` };
+}
+
 /** Runs a command without a shell and resolves with its output. Rejects with `NETWORK_COMMAND_FAILED`. */
 export function run(line: string | readonly string[], input = ""): Promise<string> {
   const [program = "", ...words] = typeof line === "string" ? line.split(" ") : line;
-  const env = { PATH: `${process.env["PATH"] ?? "/usr/bin"}:/usr/sbin:/sbin` };
+  const env = commandEnvironment();
   return new Promise((resolve, reject) => {
     const child = execFile(program, words, { ...limits, env }, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);

@@ -10,6 +10,7 @@ export { serviceEnvironment } from "./core/service-environment.ts";
 export { ServiceIndex } from "./core/service-index.ts";
 export { type Endpoint, type NetworkObject, readServices, type Service, type ServicePort } from "./core/services.ts";
 export { DnsServer, type SocketAddress } from "./dns-server.ts";
+export { FloatingLinks } from "./floating-links.ts";
 export {
   KernelNetwork,
   type KernelNetworkOptions,

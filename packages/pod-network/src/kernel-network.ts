@@ -14,6 +14,7 @@ import { dnsPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
+import { removeFloatingAddresses } from "./floating-links.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
 import { readLoopbackListeners } from "./host-listeners.ts";
 import {
@@ -74,6 +75,7 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
   const cniFile = await readFile(join(directory, receiptName), "utf8").catch(() => undefined);
   if (cniFile === undefined) return;
   if (cniFile.endsWith(cniFileName)) await rm(cniFile, { force: true });
+  await removeFloatingAddresses();
   routeLoopback(false);
   await new Firewall(directory).remove();
   await removeLinks();

@@ -3,6 +3,8 @@
  *
  * @packageDocumentation
  */
+export { EventWriter } from "./agent/event-writer.ts";
+export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
 export {
   fencingAnnotation, fencingModes, isVolumeGranted, isVolumeInUse, uniqueVolumeName,

@@ -1,5 +1,6 @@
 import { renderCompletion, shells, type Shell } from "./completion.ts";
 import type { CommandSpec } from "./command.ts";
+import { addressCommands } from "./commands/addresses.ts";
 import { applyCommand } from "./commands/apply.ts";
 import { chainArchiveCommand } from "./commands/chain-archive.ts";
 import { chainConvertCommand, chainExportCommand } from "./commands/chain-export.ts";
@@ -104,6 +105,7 @@ export const commands: readonly CommandSpec[] = [
   chainPendingCommand,
   chainCosignCommand,
   ...operatorCommands,
+  ...addressCommands,
   kubeconfigCommand,
   ...credentialCommands,
   systemctlCommand,

@@ -22,6 +22,7 @@ const byCode: Readonly<Record<string, number>> = {
   ACCESS_UNKNOWN_CREDENTIAL: exitCodes.notFound,
   ATTEST_KEY_INVALID: exitCodes.usage,
   ATTEST_KEY_PERMISSIONS: exitCodes.usage,
+  ADDRESS_INVALID: exitCodes.usage,
   CONFIG_INVALID: exitCodes.usage,
   CONTENT_INVALID_IMAGE: exitCodes.usage,
   CONTENT_NOT_FOUND: exitCodes.notFound,

@@ -63,6 +63,8 @@ export interface NodeConfig {
   readonly cniConfigDir?: string;
   readonly kubeletDir?: string;
   readonly resolvConf?: string;
+  readonly addressInterface?: string;
+  readonly addressHook?: string;
   readonly registry?: readonly string[];
   readonly registryMirrors?: readonly string[];
   readonly contentQuota?: number;

@@ -262,6 +262,16 @@ export const settings: Settings = {
     file,
     "resolver configuration with the upstream servers of cluster DNS (default: the host's)",
   ),
+  addressInterface: setting(
+    "address-interface",
+    nameLike("the name of a link, or none", /^\w[\w.-]{0,14}$/),
+    "the link for floating addresses; none to hold none, lo if the hook routes them (default: the link in their subnet)",
+  ),
+  addressHook: setting(
+    "address-hook",
+    file,
+    "a program to run as FILE acquire|release ADDRESS LINK when a floating address comes or goes",
+  ),
   registry: setting(
     "registry",
     repeated("ADDRESS", "host:port", address),

@@ -86,6 +86,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
       ],
       volumes: [csi({ kubeletDirectory: config.kubeletDir }), nfs()],
       network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },
+      addresses: { interface: config.addressInterface, hook: config.addressHook },
       diskReserveBytes: config.diskReserve,
       memoryReserveBytes: config.memoryReserve,
     }),

@@ -17,7 +17,7 @@ export interface ServerCredentials {
 
 /** Options of {@link keepCertificate}. */
 export interface KeepCertificateOptions {
-  readonly access: Pick<ClusterAccess, "certificateAuthority" | "serverCertificate" | "onChange">;
+  readonly access: Pick<ClusterAccess, "certificateAuthority" | "serverCertificate" | "sharedNames" | "onChange">;
   /** DNS names and addresses of the server. */
   readonly names: readonly string[];
   readonly clock: Clock;
@@ -27,7 +27,7 @@ export interface KeepCertificateOptions {
 }
 
 /**
- * Gives a server a certificate of the cluster, and a new one when the authority changes, after two thirds of its lifetime by the wall clock, or if it
+ * Gives a server a certificate of the cluster, and a new one when the authority or the shared names change, after two thirds of its lifetime by the wall clock, or if it
  * is not valid yet.
  *
  * Resolves after the first `install`, and rejects if that fails. Later failures are logged and retried.
@@ -42,15 +42,19 @@ export async function keepCertificate(
   { access, names, clock, logger, signal }: KeepCertificateOptions,
   install: (credentials: ServerCredentials) => void | Promise<void>,
 ): Promise<void> {
-  let installed: { readonly ca: string; readonly fromMs: number; readonly untilMs: number } | undefined;
+  let installed:
+    | { readonly ca: string; readonly shared: string; readonly fromMs: number; readonly untilMs: number }
+    | undefined;
   const renewIfDue = async (): Promise<void> => {
     const ca = await access.certificateAuthority();
+    const shared = String(await access.sharedNames?.());
     const nowMs = clock.wallMs();
-    if (installed?.ca === ca && installed.fromMs <= nowMs && nowMs < installed.untilMs) return;
+    if (installed?.ca === ca && installed.shared === shared && installed.fromMs <= nowMs && nowMs < installed.untilMs)
+      return;
     const { certificate: cert, privateKey: key, expiresMs } = await access.serverCertificate(names, { signal });
     await install({ cert, key, ca });
     const fromMs = Date.parse(new X509Certificate(cert).validFrom);
-    installed = { ca, fromMs, untilMs: fromMs + (expiresMs - fromMs) * renewalShare };
+    installed = { ca, shared, fromMs, untilMs: fromMs + (expiresMs - fromMs) * renewalShare };
   };
   await renewIfDue();
   if (signal.aborted) return;

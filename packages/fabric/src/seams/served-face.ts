@@ -92,6 +92,8 @@ export interface ClusterAccess {
    * latest certificate for these names is about to expire, until the signal aborts. `keepCertificate` of `@revoada/fabric/node` renews it.
    */
   serverCertificate(names: readonly string[], options?: { readonly signal?: AbortSignal }): Promise<ServerCertificate>;
+  /** What `serverCertificate` adds to the names of every server: the floating address of the APIs. `onChange` reports a change. */
+  sharedNames?(): Promise<readonly string[]>;
   /** Signs a client's PKCS #10 request (PEM) for `user`: its name becomes the CN and its groups the O of the subject. */
   signClient(request: string, user: FaceUser, options: { readonly ttlMs: number }): Promise<string>;
   /** For a client's certificate (DER) that TLS accepted: false once it is revoked or its authority is retired. */

@@ -1,5 +1,5 @@
 /** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
-import { at, isMap, type KubeObject, textAt } from "../api/object.ts";
+import { at, isMap, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
 const kinds = /^(flowcontrol\.|resource\.|networking\.v1\.NetworkPolicy)/;
@@ -67,16 +67,7 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
       when: (_, claim) => (at(claim, "spec", "storageClassName") ?? "local-path") === "local-path",
     },
   ],
-  "core.v1.Service": [
-    { path: "spec.trafficDistribution" },
-    { path: "spec.healthCheckNodePort" },
-    {
-      path: "spec.loadBalancerIP",
-      when: (_, service) =>
-        textAt(service, "spec", "type") === "LoadBalancer" && textAt(service, "spec", "loadBalancerClass") === "",
-      why: "the built-in load balancer uses the nodes' addresses",
-    },
-  ],
+  "core.v1.Service": [{ path: "spec.trafficDistribution" }, { path: "spec.healthCheckNodePort" }],
   "discovery.v1.EndpointSlice": [{ path: "endpoints.*.hints" }],
   "networking.v1.ServiceCIDR": [
     {

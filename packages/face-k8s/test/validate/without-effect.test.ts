@@ -6,8 +6,7 @@ import { warningsOf } from "../../src/validate/rules.ts";
 const local = "revoada.dev/local-path";
 
 test.each([
-  ["core.v1.Service", { spec: { type: "LoadBalancer", loadBalancerIP: "192.0.2.1" } }, ["spec.loadBalancerIP"]],
-  ["core.v1.Service", { spec: { type: "LoadBalancer", loadBalancerIP: "192.0.2.1", loadBalancerClass: "a" } }, []],
+  ["core.v1.Service", { spec: { type: "LoadBalancer", loadBalancerIP: "192.0.2.1" } }, []],
   [
     "core.v1.PersistentVolume",
     { spec: { iscsi: { lun: 1 }, mountOptions: [], volumeMode: "Filesystem" } },

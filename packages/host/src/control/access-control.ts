@@ -8,12 +8,14 @@ import type { Answer } from "./plain.ts";
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
 
-/** Registers the control methods that issue credentials. */
+/** Registers the control methods for credentials, and for the addresses at which they are used. */
 export function registerAccessControl(answer: Answer, services: NodeServices, clusterId: string): void {
   registerCredentialControl(answer, services);
   answer("encryption.status", () => services.encryption.status());
   answer("encryption.rotate", () => services.encryption.addKeys());
   answer("encryption.import", (text) => services.encryption.addKeys(typeof text === "string" ? text : ""));
+  answer("address.list", () => services.addresses());
+  answer("address.set", (order) => services.setAddresses(order));
   answer("kubeconfig", async (order) => ({ kubeconfig: await issueKubeconfig(services, clusterId, order) }));
 }
 
@@ -22,12 +24,28 @@ export async function issueKubeconfig(services: NodeServices, clusterId: string,
   const fields = new FieldReader(order ?? {}, "kubeconfig");
   const { user, groups, ttlMs } = readUserOrder(fields, defaults);
   fields.finish();
-  const servers = await awaitServers(services);
+  const { servers, note = "" } = await withFloatingAddress(services, await awaitServers(services));
   const clusterName = `revoada-${clusterId.slice(0, 12)}`;
-  return createKubeconfig(services.access, { servers, clusterName, user, groups, ttlMs });
+  return note + (await createKubeconfig(services.access, { servers, clusterName, user, groups, ttlMs }));
 }
 
 type Server = { readonly node: string; readonly url: string };
+
+/** Puts the floating address first. If it does not answer it comes last, and a comment says why. */
+async function withFloatingAddress(
+  { access, context }: NodeServices,
+  servers: readonly Server[],
+): Promise<{ readonly servers: readonly Server[]; readonly note?: string }> {
+  const [address] = await access.sharedNames();
+  if (address === undefined) return { servers };
+  const port = Number(URL.parse(servers[0]?.url ?? "")?.port || 443);
+  const floating = { node: address, url: `https://${address}:${port}` };
+  const problem = await (await import("../addresses/api-address.ts")).whyApiIsSilent(context, address, port);
+  if (problem === undefined) return { servers: [floating, ...servers] };
+  // Other nodes wrote the text, and must not get out of the comment.
+  const note = `# The current context does not use ${address}: ${problem.replaceAll(/[^ -~]/g, " ")}\n`;
+  return { servers: [...servers, floating], note };
+}
 
 /** A node answers before its faces have started, so a script may ask for a kubeconfig right after `revoada up`. */
 async function awaitServers(services: NodeServices): Promise<readonly Server[]> {

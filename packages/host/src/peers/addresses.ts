@@ -6,7 +6,7 @@ const maxAddresses = 16;
 
 /** This host's addresses, without loopback and link-local ones. */
 function hostAddresses(): readonly string[] {
-  // The links of the pod network are named revoada*. Peers cannot rely on their addresses.
+  // The links of the pod network and the label of floating addresses are named revoada*. Peers cannot rely on those.
   const all = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
     name.startsWith("revoada") ? [] : addresses,
   );

@@ -71,6 +71,7 @@ function remoteAccess(channel: NodeChannel): ClusterAccess {
     issueToken: (...input) => channel.call("issueToken", input),
     verifyToken: (...input) => channel.call("verifyToken", input),
     tokenKeys: () => channel.call("tokenKeys", []),
+    sharedNames: () => channel.call("sharedNames", []),
     removalWarning: (...input) => channel.call("removalWarning", input),
     serverCertificate(names, { signal } = {}) {
       if (signal?.aborted !== false) return channel.call("serverCertificate", [names, undefined]);

@@ -63,6 +63,7 @@ function plainCalls({ catalog, leases, nodes, access, logger, metrics, onFace }:
     issueToken: (input) => access.issueToken(...input),
     verifyToken: (input) => access.verifyToken(...input),
     tokenKeys: () => access.tokenKeys(),
+    sharedNames: async () => (await access.sharedNames?.()) ?? [],
     removalWarning: async (input) => access.removalWarning?.(...input),
     log: ([level, message, fields]) => logger[level](message, fromPortableFields(fields)),
     count: (input) => metrics.count(...input),

@@ -16,7 +16,9 @@ import {
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
 import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import { apiPortsOf } from "@revoada/workload/internal";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import { defaultPodRange } from "../defaults.ts";
 import type { RuntimeReport, ServiceContext } from "../service.ts";
 import type { PodNetworkOptions } from "./options.ts";
@@ -46,18 +48,20 @@ export interface NodeNetworkOptions extends TaskContext, Pick<ServiceContext, "s
   readonly directory: string;
   /** Undefined on a node without a container runtime. */
   readonly cniDirectory: string | undefined;
+  readonly addresses: Pick<NodeAddresses, "pool" | "needsForwarding" | "forwarded">;
   readonly hostPorts: () => readonly HostPort[];
 }
 
-/** The host's network is changed only for a container runtime, or if the settings name a routing mode. */
-function wantsKernel({ config: { mode = "auto" }, cniDirectory }: NodeNetworkOptions): boolean {
-  return mode === "auto" ? cniDirectory !== undefined : mode !== "off";
+/** The host's network is changed only for a container runtime or floating addresses, or if the settings name a routing mode. */
+function wantsKernel({ config: { mode = "auto" }, cniDirectory, addresses }: NodeNetworkOptions): boolean {
+  return mode === "auto" ? cniDirectory !== undefined || addresses.needsForwarding === true : mode !== "off";
 }
 
 /** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
-function daemonAddresses({ addresses, facts }: ClusterNode): readonly string[] {
+function daemonAddresses({ addresses, facts }: ClusterNode, apiAddress: string | undefined): readonly string[] {
   const faces = [...facts].flatMap(([key, url]) => (key.startsWith("face.") && URL.parse(url)?.host) || []);
-  return [...addresses, ...faces];
+  const floating = apiAddress === undefined ? [] : apiPortsOf(facts).map((port) => `${apiAddress}:${port}`);
+  return [...addresses, ...faces, ...floating];
 }
 
 /** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */
@@ -66,9 +70,9 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #informer: Informer;
   readonly #index = new ServiceIndex();
   readonly #queue: WorkQueue;
-  readonly #kernel: KernelNetwork | undefined;
-  readonly #proxy: NodePortProxy | undefined;
-  readonly #proxyReason: string | undefined;
+  #kernel: KernelNetwork | undefined;
+  #proxy: NodePortProxy | undefined;
+  #proxyReason: string | undefined;
   readonly #unsubscribe: () => void;
   readonly #startedMs: number;
   #services: readonly Service[] | undefined;
@@ -88,6 +92,7 @@ export class NodeNetwork implements AsyncDisposable {
     this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
     this.#queue = new WorkQueue(options, async () => {
       const delayMs = await (this.#syncing = this.#trySync());
+      this.#reportForwarding();
       await sleep(pauseMs, options);
       return delayMs;
     });
@@ -195,6 +200,28 @@ export class NodeNetwork implements AsyncDisposable {
       : undefined;
   }
 
+  /** A pool of floating addresses was set: the proxy serves no load balancers. */
+  async #leaveProxy(): Promise<void> {
+    const {
+      node,
+      addresses,
+      config: { mode = "auto", range = defaultPodRange },
+    } = this.#options;
+    if (this.#proxy === undefined || mode !== "auto" || addresses.needsForwarding !== true) return;
+    this.#proxyReason = await whyNoKernelNetwork(node.address);
+    if (this.#proxyReason !== undefined) return;
+    this.#proxy[Symbol.dispose]();
+    this.#proxy = undefined;
+    this.#kernel = new KernelNetwork({ ...this.#options, mode, range });
+  }
+
+  #reportForwarding(): void {
+    if (this.#services === undefined) return;
+    const unready = this.#isReady() ? undefined : "the network is starting";
+    const problem = (this.#proxy && this.#proxyReason) ?? this.#error ?? unready;
+    this.#options.addresses.forwarded({ services: this.#services, problem });
+  }
+
   #isReady(): boolean {
     return this.#services !== undefined && (this.#kernel === undefined || this.#kernel.ready !== undefined);
   }
@@ -218,7 +245,9 @@ export class NodeNetwork implements AsyncDisposable {
     const { node, nodes, reserved, objects, directory, clock, signal, hostPorts } = this.#options;
     // Until then, the rules of the previous process are better than none.
     await this.#informer.synced();
-    if (!wantsKernel(this.#options) && existsSync(directory)) {
+    await this.#leaveProxy();
+    const isUnwanted = !wantsKernel(this.#options) && this.#options.addresses.needsForwarding !== undefined;
+    if (isUnwanted && this.#kernel === undefined && existsSync(directory)) {
       await withdrawNode(objects, node.name, signal);
       await removeKernelNetwork(directory);
     }
@@ -244,7 +273,10 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#kernel?.sync({
       ...state,
       hostPorts: hostPorts(),
-      reserved: [...members.flatMap(daemonAddresses), ...reserved],
+      reserved: [
+        ...members.flatMap((one) => daemonAddresses(one, this.#options.addresses.pool.apiAddress)),
+        ...reserved,
+      ],
       upstreams: upstreams ?? [],
     });
     if (this.#kernel !== undefined)

@@ -19,6 +19,8 @@ import {
 import { type FaceWorkerModule, retry, type TaskContext } from "@revoada/workload/controller";
 import { claimRefsOf, withRuntimeProblem } from "@revoada/workload/internal";
 import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
+import { NodeAddresses } from "../addresses/node-addresses.ts";
+import type { AddressOptions } from "../addresses/options.ts";
 import { FacePackageError } from "../errors.ts";
 import { staticManifests } from "../faces/static-manifests.ts";
 import { hostOf } from "../peers/addresses.ts";
@@ -57,6 +59,8 @@ export interface WorkloadOptions {
   readonly volumes?: readonly VolumePlugin[] | undefined;
   /** Needs `@revoada/pod-network`. On by default with `containers()`. */
   readonly network?: PodNetworkOptions | undefined;
+  /** Turns `network` on. Any node with a network holds floating addresses once the cluster has a pool. */
+  readonly addresses?: AddressOptions | undefined;
   /** Pods are evicted when less than this is free. */
   readonly diskReserveBytes?: number | undefined;
   readonly memoryReserveBytes?: number | undefined;
@@ -81,7 +85,8 @@ export class PodRunner implements AsyncDisposable {
   readonly #options: PodRunnerOptions;
   readonly #abort = new AbortController();
   readonly #context: TaskContext;
-  readonly #starting: Promise<void>;
+  readonly #addresses: NodeAddresses;
+  #starting: Promise<void>;
   readonly #reports = new Map<string, RuntimeReport>();
   #address: string;
   readonly #runtimes = new Map<string, OpenedRuntime>();
@@ -96,6 +101,9 @@ export class PodRunner implements AsyncDisposable {
     this.#context = { clock, logger, signal: this.#abort.signal };
     this.#address = hostOf(node.addresses[0] ?? "127.0.0.1:0");
     this.agents = agentAccess({ transport, local: () => this.#calls, clock });
+    this.#addresses = new NodeAddresses(options, options.network && (options.addresses ?? {}), () =>
+      this.#followPool(),
+    );
     this.#starting = this.#start().finally(clock.schedule(runtimeWaitMs, () => void this.#reportStuckRuntime()));
   }
 
@@ -104,6 +112,7 @@ export class PodRunner implements AsyncDisposable {
       const error = this.#runtimes.get(one.name)?.problem?.();
       return error === undefined ? one : { ...one, error };
     });
+    runtimes.push(...this.#addresses.reports());
     return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
   }
 
@@ -120,6 +129,7 @@ export class PodRunner implements AsyncDisposable {
 
   /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
   async prepareStop(): Promise<void> {
+    await this.#addresses.agent?.handOver(!(await isMachineShuttingDown()));
     if (!this.#hasRuntime() || this.#agent === undefined) return;
     if (await isMachineShuttingDown()) {
       this.#options.logger.info("the machine is shutting down; stopping its pods");
@@ -131,6 +141,11 @@ export class PodRunner implements AsyncDisposable {
       .prepareRestart()
       .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
     await waitAtMost(restartNoticeMs, extended, this.#context);
+  }
+
+  async prepareLeave(): Promise<() => void> {
+    await this.#addresses.agent?.handOver(false);
+    return () => this.#addresses.agent?.resume();
   }
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
@@ -151,6 +166,7 @@ export class PodRunner implements AsyncDisposable {
 
   async #stop(): Promise<void> {
     this.#abort.abort();
+    await this.#addresses[Symbol.asyncDispose]();
     await this.#starting;
     await this.#calls?.[Symbol.asyncDispose]();
     // The agent stops acting at once, but a catalog call can take one timeout for each unreachable replica.
@@ -175,6 +191,14 @@ export class PodRunner implements AsyncDisposable {
     void retry("failed to check the node's readiness", this.#context, () =>
       watchReadiness(() => this.#problem(), report, this.#context),
     );
+  }
+
+  /** A node without a runtime has no network until it may get a floating address. */
+  #followPool(): void {
+    this.#starting = this.#starting.then(async () => {
+      if (this.#network !== undefined) this.#network.refresh();
+      else await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
+    });
   }
 
   async #problem(): Promise<string | undefined> {
@@ -239,13 +263,14 @@ export class PodRunner implements AsyncDisposable {
     if (config === undefined) return;
     const directory = networkDirectory(this.#options.directory);
     const isRouter = config.mode !== undefined && config.mode !== "auto" && config.mode !== "off";
-    if (!this.#hasRuntime() && !isRouter && !existsSync(directory)) return;
+    if (!this.#hasRuntime() && !isRouter && !this.#addresses.needsForwarding && !existsSync(directory)) return;
     const containers = this.#containers();
     const module = await import("./node-network.ts");
     this.#network = await module.NodeNetwork.start({
       ...{ ...this.#context, config, objects, nodes, directory, signer, deriveKey, metrics },
       node: { name: node.name, address: this.#address },
       reserved: [node.adminListen ?? "", ...(provided.registry?.addresses ?? [])],
+      addresses: this.#addresses,
       cniDirectory: containers?.cniDirectory,
       hostPorts: () => containers?.hostPorts() ?? [],
     });

@@ -20,6 +20,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
         reports: () => pods?.reports() ?? [],
         usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,
         prepareStop: async () => pods?.prepareStop(),
+        prepareLeave: async () => pods?.prepareLeave() ?? (() => undefined),
         end: async () => pods?.endPrograms(),
       },
     },

@@ -1,4 +1,5 @@
 import type { ClusterNodes, ObjectChange } from "@revoada/fabric";
+import { apiPortsOf } from "../contract/address-pool.ts";
 import { nodeProblemKeys } from "../contract/node-problems.ts";
 import { isMemberNode, providerPrefix } from "../contract/registered-node.ts";
 import type { ClusterMember, ClusterView } from "../core/engine/cluster-view.ts";
@@ -53,6 +54,7 @@ export class Members {
         zone: record?.zone ?? facts.get("zone") ?? "default",
         version: record?.version ?? facts.get("version") ?? "",
         record,
+        apiPorts: apiPortsOf(facts),
         notReady: (isAlive && facts.get(nodeProblemKeys.notReady)) || undefined,
         diskPressure: facts.get(nodeProblemKeys.diskPressure) || undefined,
         memoryPressure: facts.get(nodeProblemKeys.memoryPressure) || undefined,

@@ -13,6 +13,7 @@ import { isSame } from "../helpers/canonical.ts";
 import { objectOf } from "../helpers/objects.ts";
 import type { Event } from "../types/core.ts";
 import type { PersistentVolumeClaim } from "../types/volume.ts";
+import { floatingAddressRule } from "./address-rule.ts";
 import { gatewayRule, nodeRule } from "./node-rules.ts";
 import { podRule } from "./pod-rules.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
@@ -27,6 +28,7 @@ const rules: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["/PersistentVolume", volumeRule],
   ["/PersistentVolumeClaim", claimRule],
   ["storage.k8s.io/CSINode", csiNodeRule],
+  ["addresses.revoada.dev/FloatingAddress", floatingAddressRule],
   ["networking.k8s.io/IPAddress", gatewayRule],
 ]);
 

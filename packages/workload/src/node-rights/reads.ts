@@ -23,6 +23,7 @@ import { contains, decodeEntry, describeKey, type KeyRange, type NodeAuthorizerO
 export const kindsOpenToNodes: readonly ResourceSelector[] = [
   ...["Node", "Service", "Endpoints", "PersistentVolume"].map((kind) => ({ group: "", kind })),
   volumeHoldKind,
+  ...["AddressPool", "FloatingAddress"].map((kind) => ({ group: "addresses.revoada.dev", kind })),
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
   { group: "networking.k8s.io", kind: "IPAddress" },
   { group: "node.k8s.io", kind: "RuntimeClass" },

@@ -6,8 +6,8 @@ export const kubeconfigCommand: CommandSpec = {
   path: ["kubeconfig"],
   summary: "print a kubeconfig with a new token",
   details: [
-    "Needs a node that serves the Kubernetes API: revoada up --face kubernetes. The file has a context for each of them; the first one is in",
-    "use. The file gives the rights of its user and groups: those of an administrator by default.",
+    "Needs a node that serves the Kubernetes API: revoada up --face kubernetes. The file has a context for each of them. The one in use has the",
+    "floating address, if there is one. The file gives the rights of its user and groups: those of an administrator by default.",
     "revoada credential list shows its token, and revoada credential revoke ends it.",
   ],
   flags: [

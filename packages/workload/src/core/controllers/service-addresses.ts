@@ -1,5 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
+import { addressPoolRef, readAddressPool } from "../../contract/address-pool.ts";
 import { nodePortBlock, nodePortRange } from "../../contract/node-ports.ts";
 import { withServiceDefaults } from "../../defaults/service.ts";
 import { hash32, isSame } from "../../helpers/canonical.ts";
@@ -24,8 +25,16 @@ import {
 } from "../engine/lookups.ts";
 import { type IndexChange, type Indexed, kindKey, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
-import { conflictCondition, hasIngress, isLoadBalancer, portsOf } from "./load-balancer.ts";
+import {
+  addressCondition,
+  conflictCondition,
+  hasIngress,
+  ingressOf,
+  isLoadBalancer,
+  portsOf,
+} from "./load-balancer.ts";
 import { newIdentity, Plan } from "./plan.ts";
+import { assignAddress, type Assignment } from "./pool-addresses.ts";
 import {
   exposureConflicts,
   internalAddressOf,
@@ -169,7 +178,6 @@ function withConflict(service: Service, type: string, message: string | undefine
 
 /** A new load balancer waits for all its nodes. One that is in service loses only the nodes where a program has taken a port. */
 function withIngress(service: Service, routers: readonly Node[], view: ClusterView, plan: Plan): Service {
-  if (!isLoadBalancer(service)) return service;
   const nodes = ingressNodes(service, routers, view);
   const [shared, used] = [portConflict(service, view), loadBalancerConflicts(service, nodes)];
   const isPending = shared !== undefined || (used.message !== undefined && !hasIngress(service));
@@ -179,13 +187,58 @@ function withIngress(service: Service, routers: readonly Node[], view: ClusterVi
   return withConflict({ ...service, status }, conflictCondition, shared ?? used.message, plan);
 }
 
+/** Records an address of the pool, or why there is none. Either replaces an earlier one. */
+function withAssignment(service: Service, assignment: Assignment | undefined, plan: Plan): Service {
+  const before = service.status?.conditions ?? [];
+  const known = before.find(({ type }) => type === addressCondition);
+  const status = { ...service.status, ...(known?.status === "True" ? { loadBalancer: {} } : {}) };
+  if (assignment === undefined)
+    return known ? { ...service, status: { ...status, conditions: before.filter((one) => one !== known) } } : service;
+  const { address: ip, reason, message } = assignment;
+  if (known?.message !== message)
+    plan.event({ about: service, type: ip ? "Normal" : "Warning", reason, message, component: "service-controller" });
+  const condition = { type: addressCondition, status: ip ? "True" : "False", reason, message } as const;
+  const conditions = withCondition(before, condition, timestamp(plan.moment.wallMs));
+  const assigned = ip === undefined ? {} : { loadBalancer: { ingress: [{ ip, ipMode: "VIP" }] } };
+  return { ...service, status: { ...status, ...assigned, conditions } };
+}
+
+/** Leaves whatever another controller has written. */
+function withoutNodeAddresses(service: Service, { index }: ClusterView): Service {
+  const own = new Set([...index.ofKind<Node>("Node")].map(({ object }) => internalAddressOf(object)));
+  const isOwn = hasIngress(service) && ingressOf(service).every((ip) => own.has(ip));
+  return isOwn ? { ...service, status: { ...service.status, loadBalancer: {} } } : service;
+}
+
+function withLoadBalancer(
+  service: Service,
+  routers: readonly Node[] | undefined,
+  view: ClusterView,
+  plan: Plan,
+): Service {
+  if (!isLoadBalancer(service)) return withAssignment(service, undefined, plan);
+  const pool = readAddressPool(view.index.get(addressPoolRef)?.object);
+  if (pool.loadBalancer && pool.addresses.length === 0) {
+    const message = "loadBalancerIP needs a pool of floating addresses: see revoada address set";
+    const plain = withAssignment(
+      service,
+      service.spec?.loadBalancerIP ? { reason: "NoPool", message } : undefined,
+      plan,
+    );
+    return routers === undefined ? plain : withIngress(plain, routers, view, plan);
+  }
+  const assignment = pool.loadBalancer ? assignAddress(service, pool, view) : undefined;
+  const cleared = withoutNodeAddresses(withConflict(service, conflictCondition, undefined, plan), view);
+  return withAssignment(cleared, assignment, plan);
+}
+
 function withExposure(service: Service, view: ClusterView, plan: Plan): Service {
   const routers = isExposed(service) ? routersOf(view, plan.moment.wallMs) : undefined;
-  const served = routers === undefined ? service : withIngress(service, routers, view, plan);
+  const served = withLoadBalancer(service, routers, view, plan);
   return withConflict(served, usedPortsCondition, routers && exposureConflicts(service, routers), plan);
 }
 
-/** Assigns cluster IPs and node ports to Services that were stored without the Kubernetes API, and the nodes' addresses to load balancers. */
+/** Assigns cluster IPs and node ports to Services that were stored without the Kubernetes API, and addresses to load balancers. */
 export const serviceAddresses: Controller = {
   name: "service-addresses",
   rank: 2,
@@ -211,6 +264,8 @@ function affectedServices({ before, after }: IndexChange, { index }: ClusterView
       const mayFreePorts = usable<Service>([before, after]).some(({ object }) => hasIngress(object));
       return [item, ...(mayFreePorts ? index.find(conflictingLoadBalancers) : [])];
     }
+    case kindKey(addressPoolRef):
+      return index.find(loadBalancers);
     case "/Node": {
       const [was, is] = [before, after].map((one) => one?.object.metadata.annotations?.[usedPortsAnnotation]);
       return index.find(was === is ? loadBalancers : exposedServices);

@@ -18,6 +18,8 @@ export interface ClusterMember {
   readonly rack?: string;
   readonly version: string;
   readonly record: NodeRecord | undefined;
+  /** The ports of its faces. */
+  readonly apiPorts?: readonly number[];
   /** Why the node cannot start pods, by its own report. */
   readonly notReady?: string | undefined;
   /** What its disk is short of, by its own report. */

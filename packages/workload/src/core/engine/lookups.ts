@@ -7,7 +7,7 @@ import type { Pod } from "../../types/pod.ts";
 import type { EndpointSlice, Service } from "../../types/service.ts";
 import type { CsiNode, PersistentVolume, VolumeAttachment } from "../../types/storage.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
-import { hasIngress, hasPortConflict, isLoadBalancer, portsOf } from "../controllers/load-balancer.ts";
+import { hasIngress, ingressOf, isLoadBalancer, isWaiting, portsOf } from "../controllers/load-balancer.ts";
 import { isExposed } from "../controllers/used-ports.ts";
 import { claimRefsOf } from "./pod-claims.ts";
 
@@ -90,11 +90,15 @@ export const loadBalancers: Lookup<Service> = subset("/Service", isLoadBalancer)
 
 export const exposedServices: Lookup<Service> = subset("/Service", isExposed);
 
-export const conflictingLoadBalancers: Lookup<Service> = subset("/Service", hasPortConflict);
+export const conflictingLoadBalancers: Lookup<Service> = subset("/Service", isWaiting);
 
 /** The load balancers that have addresses, by each of their ports. */
 export const loadBalancersByPort: Lookup<Service> = lookup("/Service", (service) =>
   isLoadBalancer(service) && hasIngress(service) ? portsOf(service) : [],
+);
+
+export const loadBalancersByAddress: Lookup<Service> = lookup("/Service", (service) =>
+  isLoadBalancer(service) ? ingressOf(service).slice(0, 1) : [],
 );
 
 /** Volumes without a claim have the empty key. */

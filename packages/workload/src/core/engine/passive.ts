@@ -4,6 +4,7 @@ import type { ObjectMeta } from "../../types/meta.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 
 const activeGroups: ReadonlySet<string> = new Set([
+  "addresses.revoada.dev",
   "admissionregistration.k8s.io",
   "apps",
   "batch",

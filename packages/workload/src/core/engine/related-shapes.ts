@@ -71,6 +71,7 @@ const serviceSpec = record(
     clusterIPs: texts,
     externalIPs: texts,
     externalName: text,
+    loadBalancerIP: text,
     loadBalancerSourceRanges: texts,
   },
 );

@@ -1,0 +1,252 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type AddressOrder, type AddressReport, toPlain } from "@revoada/host/client";
+import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { connectNode, type NodeClient } from "../../src/client.ts";
+
+const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
+const names = ["a", "b", "c"] as const;
+type Name = (typeof names)[number];
+const [api, web, local, taken] = ["192.0.2.100", "192.0.2.101", "192.0.2.102", "192.0.2.103"];
+const addressOf = (name: Name) => `192.0.2.${11 + names.indexOf(name)}`;
+const soon = <T>(look: () => T) => expect.poll(look, { timeout: 40_000, interval: 200 });
+
+/** `a` has containers and processes, `b` only processes, and `c` no runtime. The desk is their switch, gateway and client. */
+let machines: Record<Name | "desk", Machine>;
+let directory: string;
+const running = new Set<Name>();
+const desk = (script: string) => machines.desk.run("sh", "-ec", script);
+const get = (address: string) => desk(`curl -sS -m 1 http://${address}/`);
+const revoada = (name: Name, ...words: string[]) =>
+  machines[name].run(...program, ...words, "--data-dir", machines[name].dataDirectory);
+
+async function ask<T>(work: (node: NodeClient) => Promise<T>, name = [...running][0] as Name): Promise<T> {
+  await using node = await connectNode(machines[name].dataDirectory);
+  return await work(node);
+}
+const set = (order: AddressOrder) => ask((node) => node.control.call("address.set", toPlain(order)));
+const list = async (name?: Name) =>
+  (await ask((node) => node.control.call("address.list", null), name)) as unknown as AddressReport;
+const lineOf = async (address: string, name?: Name) =>
+  (await list(name)).addresses.find((one) => one.address === address);
+
+function apply(kind: string, name: string, spec: object): Promise<unknown> {
+  const object = { apiVersion: "v1", kind, metadata: { name, namespace: "default", labels: { app: name } }, spec };
+  return ask((node) => node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) }));
+}
+const expose = (name: string, app: string, spec = {}) =>
+  apply("Service", name, { type: "LoadBalancer", selector: { app }, ports: [{ port: 80, targetPort: 8080 }], ...spec });
+
+/** The running machines that have the address on a link. */
+const carriers = (address: string): Name[] =>
+  [...running].filter((name) =>
+    readFileSync(`/proc/${machines[name].pid}/net/fib_trie`, "utf8").includes(`${address}\n`),
+  );
+
+/** Waits for a holder that all running nodes know, and that has recorded its witness. */
+async function holderOf(address: string): Promise<Name> {
+  for (const name of running)
+    await soon(async () => {
+      const { holder, witnesses, problem } = (await lineOf(address, name)) ?? {};
+      return { isOnLink: holder === carriers(address).join(), witnesses, problem };
+    }).toEqual({ isOnLink: true, witnesses: ["192.0.2.1"] });
+  return carriers(address)[0] as Name;
+}
+
+async function untilMoved(address: string, from: Name): Promise<void> {
+  let most = 0;
+  await soon(() => {
+    most = Math.max(most, carriers(address).length);
+    return carriers(address).filter((name) => name !== from);
+  }).toHaveLength(1);
+  expect(most).toBeLessThan(2);
+}
+
+async function boot(name: Name): Promise<void> {
+  await machines[name].powerOn();
+  const cable = `ip link add to-${name} master hub up type veth peer eth0 netns ${machines[name].pid}`;
+  execFileSync("nsenter", [`--target=${machines.desk.pid}`, "--net", ...cable.split(" ")]);
+  const link = `ip link set eth0 address 02:00:00:00:00:0${name} up; ip address add ${addressOf(name)}/24 dev eth0`;
+  await machines[name].run("sh", "-ec", `${link}; ip route add default via 192.0.2.1`);
+  if (name === "a") await machines.a.startContainerd();
+}
+
+async function up(name: Name, ...flags: string[]): Promise<void> {
+  await machines[name].startService("revoada", [
+    ...[...program, "up", "--name", name, "--listen", `${addressOf(name)}:7400`, ...flags],
+    ...["--data-dir", machines[name].dataDirectory, "--face", "kubernetes?listen=0.0.0.0:6443"],
+    ...["--containers", name === "a" ? machines.a.socket : "off", "--processes", name === "c" ? "off" : "own-user"],
+    ...["--address-hook", join(directory, "hook"), "--resolv-conf", join(directory, "resolv.conf")],
+  ]);
+  await soon(() => ask((node) => node.status(), name)).toBeDefined();
+  running.add(name);
+}
+
+const untilExited = (name: Name) =>
+  machines[name].run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
+
+async function kill(name: Name): Promise<void> {
+  running.delete(name);
+  await desk(`ip link delete to-${name}`);
+  await machines[name].powerOff();
+}
+
+async function untilWhole(): Promise<void> {
+  for (const name of names) await soon(() => desk(`curl -ksS -m 1 https://${addressOf(name)}:6443/readyz`)).toBe("ok");
+  for (const name of names)
+    await soon(async () => (await ask((node) => node.status(), name)).members.map(({ replica }) => replica)).toEqual([
+      "voter",
+      "voter",
+      "voter",
+    ]);
+}
+
+/** Checks the certificate too. */
+const askApi = () => desk(`curl -sS -m 1 --cacert ${directory}/ca.pem https://${api}:6443/livez`);
+
+describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"))(
+  "floating addresses",
+  { timeout: 120_000 },
+  () => {
+    beforeAll(async () => {
+      directory = mkdtempSync(join(tmpdir(), "revoada-addresses-"));
+      const machine = (name: string) => new Machine(join(directory, name));
+      machines = { a: machine("a"), b: machine("b"), c: machine("c"), desk: machine("desk") };
+      writeFileSync(join(directory, "resolv.conf"), "nameserver 192.0.2.1\n");
+      const hook = `#!/bin/sh\necho "$REVOADA_NODE $*" >>${directory}/hook.log\n`;
+      writeFileSync(join(directory, "hook"), hook, { mode: 0o755 });
+      await machines.desk.powerOn();
+      await desk(`ip link add hub address 02:00:00:00:00:01 up type bridge
+      ip address add 192.0.2.1/24 dev hub; ip address add ${taken}/32 dev hub`);
+      await Promise.all(names.map(boot));
+    }, 120_000);
+
+    test("three machines form a cluster", async () => {
+      await up("a", "--bootstrap");
+      await Promise.all(names.slice(1).map((name) => up(name, "--join", join(machines.a.dataDirectory, "join-token"))));
+      await untilWhole();
+    });
+
+    afterEach(async ({ task }) => {
+      if (task.result?.state !== "fail") return;
+      for (const name of names) {
+        const log = readFileSync(join(directory, name, "revoada.log"), "utf8")
+          .split("\n")
+          .slice(-25)
+          .join("\n");
+        process.stderr.write(`${name}: ${JSON.stringify(await list(name).catch(String))}\n${log}\n`);
+      }
+    });
+
+    afterAll(async () => {
+      for (const machine of Object.values(machines)) await machine[Symbol.asyncDispose]();
+      rmSync(directory, { recursive: true, force: true });
+    });
+
+    test("a pool that overlaps a node is refused and changes nothing", async () => {
+      await expect(set({ pool: ["192.0.2.13-192.0.2.20"], loadBalancer: false })).rejects.toThrow(
+        "overlaps the node address 192.0.2.13",
+      );
+      expect(await list()).toMatchObject({ pool: [], loadBalancer: true });
+    });
+
+    test("the API, a container and a process answer at addresses of the pool", async () => {
+      await revoada("a", "address", "set", "--pool", `${api}-${taken}`);
+      const page = "mkdir /www; echo -n container >/www/index.html; exec httpd -f -p 8080 -h /www";
+      await apply("Pod", "box", { containers: [{ name: "main", image: testImage, command: ["sh", "-c", page] }] });
+      const echo = "http.createServer((q, r) => r.end(q.socket.remoteAddress)).listen(8080, '0.0.0.0')";
+      await apply("Pod", "echo", {
+        nodeName: "b",
+        containers: [{ name: "main", command: [process.execPath, "-e", echo] }],
+      });
+      await expose("web", "box");
+      await expose("local", "echo", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
+      await expose("late", "echo", { loadBalancerIP: taken, loadBalancerSourceRanges: ["192.0.2.1/32"] });
+      const kubeconfig = await ask((node) => node.kubeconfig());
+      expect(/server: "?([^\s"]+)/.exec(kubeconfig)?.[1]).toBe(`https://${api}:6443`);
+      writeFileSync(join(directory, "ca.pem"), /authority-data: "?([^\s"]+)/.exec(kubeconfig)?.[1] ?? "", "base64");
+      await soon(askApi).toBe("ok");
+      await soon(() => get(web)).toBe("container");
+      await soon(() => get(local)).toBe("192.0.2.1");
+      expect(await holderOf(local)).toBe("b");
+    });
+
+    test("an address that another host has is reported, and taken once it is free", async () => {
+      await soon(() => revoada("a", "address", "list")).toContain(`${taken} is in use by the host 02:00:00:00:00:01`);
+      expect(carriers(taken)).toEqual([]);
+      await desk(`ip address delete ${taken}/32 dev hub; ip address add 192.0.2.2/24 dev hub`);
+      await soon(() => get(taken)).toMatch(/^192/);
+      await expect(desk(`curl -sS -m 0.5 --interface 192.0.2.2 http://${taken}/`)).rejects.toThrow(/timed out|Timeout/);
+      await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "late" }));
+      await soon(() => carriers(taken)).toEqual([]);
+    });
+
+    test("a clean restart refuses no connection, and an address that must stay with its pod does", async () => {
+      const holder = await holderOf(api);
+      const urls = `https://${api}:6443/livez http://${web}/ http://${local}/`;
+      await machines.desk.startService("visitor", [
+        "sh",
+        "-c",
+        `for i in $(seq 2000); do curl -ksS -m 3 ${urls}; sleep 0.05; done`,
+      ]);
+      for (const name of new Set([holder, "b"] as const)) {
+        await machines[name].signalService("revoada", "TERM");
+        await untilExited(name);
+        expect(carriers(api)).toEqual([expect.not.stringMatching(name)]);
+        expect(carriers(local)).toEqual(["b"]);
+        await up(name);
+        await untilWhole();
+      }
+      await machines.desk.signalService("visitor", "TERM");
+      const visits = readFileSync(join(directory, "desk", "visitor.log"), "utf8");
+      expect(visits).toContain("okcontainer192.0.2.1");
+      expect(visits.match(/curl: \(7\).*/g)).toBeNull();
+      expect(readFileSync(join(directory, "hook.log"), "utf8")).toMatch(
+        new RegExp(`${holder} release ${api} eth0.* acquire ${api} eth0`, "s"),
+      );
+    });
+
+    test("a holder that is cut off has let go before another takes over", async () => {
+      const holder = await holderOf(api);
+      // Its link keeps the carrier, and the desk still answers ARP on it.
+      await desk(`ip link set to-${holder} nomaster`);
+      await untilMoved(api, holder);
+      await desk(`ip link set to-${holder} master hub`);
+      await soon(askApi).toBe("ok");
+      await untilWhole();
+    });
+
+    test("a holder that reaches the gateway but not the cluster gives way to the majority", async () => {
+      const holder = await holderOf(api);
+      const rules = "type filter hook input priority 0; tcp dport 7400 drop; tcp sport 7400 drop;";
+      await machines[holder].run("nft", `table ip cut { chain input { ${rules} }; }`);
+      await untilMoved(api, holder);
+      await machines[holder].run("nft", "delete table ip cut");
+      await untilWhole();
+    });
+
+    test("the address moves when its machine dies, and stays when the quorum is lost next", async () => {
+      await kill(await holderOf(api));
+      await soon(askApi).toBe("ok");
+      const holder = await holderOf(api);
+      await kill([...running].find((name) => name !== holder) as Name);
+      await soon(async () => (await lineOf(api))?.problem).toContain("without a quorum");
+      // For longer than any lifetime.
+      expect(await desk(`arping -b -c 5 -I hub ${api}`)).toContain("Received 5 response");
+      await Promise.all(names.filter((name) => name !== holder).map((name) => boot(name).then(() => up(name))));
+      await untilWhole();
+      expect(await holderOf(api)).toBe(holder);
+    });
+
+    test("a node that leaves hands its addresses over and keeps nothing", async () => {
+      const holder = await holderOf(api);
+      await ask((node) => node.leave(), holder);
+      await untilExited(holder);
+      expect(await machines[holder].run("sh", "-c", "ip address; nft list ruleset")).not.toContain("revoada");
+      await soon(askApi).toBe("ok");
+    });
+  },
+);

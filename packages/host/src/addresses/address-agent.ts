@@ -1,0 +1,277 @@
+import type { ClusterNode } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
+import type { Service } from "@revoada/pod-network";
+import { type Informer, retry, sleep } from "@revoada/workload/controller";
+import { type AddressPool, apiPortsOf } from "@revoada/workload/internal";
+import type { RuntimeReport, ServiceContext } from "../service.ts";
+import { AddressHost } from "./address-host.ts";
+import { AddressKeeper } from "./address-keeper.ts";
+import { AddressLog } from "./address-log.ts";
+import { catalogPorts, claimRef } from "./catalog-ports.ts";
+import { readClaim } from "./core/claim.ts";
+import { fullScore, hasState, problemKey, rankNodes, scoreOf, scoresKey, states, statesKey } from "./core/offers.ts";
+import { maxPoolSize } from "./core/pool.ts";
+import type { Situation } from "./keeper-ports.ts";
+import type { AddressOptions } from "./options.ts";
+
+const refreshMs = 1_000;
+const handoverMs = 4_000;
+/** How many nodes watch each holder. */
+const maxSuccessors = 2;
+/** A gossip value has at most 512 bytes. */
+const maxProblemLength = 170;
+
+/** The Services that the node's rules were last made for. */
+export interface Forwarding {
+  readonly services: readonly Service[];
+  /** Why the node does not forward them. */
+  readonly problem: string | undefined;
+}
+
+export interface AgentSources {
+  /** Has the pool and the claims. */
+  readonly informer: Informer;
+  pool(): AddressPool;
+  forwarding(): Forwarding | undefined;
+  /** Called whenever the machine has been checked: true if it can hold an address of the pool. */
+  onChecked(isAble: boolean): void;
+}
+
+function hasPodOn({ endpoints }: Service, name: string): boolean {
+  return endpoints.some(({ node, state }) => node === name && state === "ready");
+}
+
+/** Runs a keeper for each address in use, and tells the other nodes how well this one could serve it. */
+export class AddressAgent implements AsyncDisposable {
+  readonly #context: ServiceContext;
+  readonly #sources: AgentSources;
+  readonly #host: AddressHost;
+  readonly #log: AddressLog;
+  readonly #keepers = new Map<string, AddressKeeper>();
+  readonly #gossiped = new Map<string, string>();
+  /** The addresses that stay on their link while the node restarts. */
+  readonly #parked = new Set<string>();
+  readonly #stop = new AbortController();
+  readonly #unsubscribe: () => void;
+  #members: readonly ClusterNode[] = [];
+  #suspects: ReadonlySet<string> = new Set();
+  #services: ReadonlyMap<string | undefined, readonly Service[]> = new Map();
+  /** Defined while the node stops: the addresses that it gives up. */
+  #yielded: ReadonlySet<string> | undefined;
+  #isChecked = false;
+  #isQueued = false;
+
+  constructor(context: ServiceContext, options: AddressOptions, sources: AgentSources) {
+    this.#context = context;
+    this.#sources = sources;
+    this.#host = new AddressHost(context, options);
+    this.#log = new AddressLog(context);
+    this.#unsubscribe = context.nodes.onChange(() => this.refresh());
+    const task = { ...context, signal: this.#stop.signal };
+    void retry("failed to check the links for floating addresses", task, async () => {
+      for (; !task.signal.aborted; await sleep(refreshMs, task)) {
+        if (sources.pool().addresses.length > 0) await this.#host.refresh();
+        this.#isChecked = true;
+        sources.onChecked(sources.pool().addresses.some((one) => this.#host.deviceOf(one) !== undefined));
+        this.refresh();
+      }
+    });
+  }
+
+  refresh(): void {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    this.#context.clock.nextTurn(() => {
+      this.#isQueued = false;
+      if (this.#isChecked && !this.#stop.signal.aborted) this.#update();
+    });
+  }
+
+  report(): RuntimeReport {
+    const used = this.#used();
+    const places = used.map((address) => `${address} on ${this.#holderOf(address)?.name ?? "no node"}`);
+    const problems = used.map((address) => {
+      const isConcerned = (this.#holderOf(address) ?? this.#context.node).id === this.#context.node.id;
+      return isConcerned ? this.#problemOf(address) : this.#log.problemOf(address);
+    });
+    const pending = (this.#services.get(undefined) ?? []).map(({ namespace, name }) => `${namespace}/${name}`);
+    if (pending.length > 0) problems.push(`no address for ${pending.join(", ")}: see revoada address list`);
+    const error = [...new Set([this.#host.problem, ...problems])].filter(Boolean).join("; ");
+    return {
+      name: "addresses",
+      state: "running",
+      detail: places.join(", ") || "none in use",
+      ...(error ? { error } : {}),
+    };
+  }
+
+  /** Waits until other nodes have the addresses. Over a restart, one that no other node could serve as well stays on its link. */
+  async handOver(isRestart: boolean): Promise<void> {
+    const { clock, node } = this.#context;
+    const held = [...this.#keepers].filter(([, keeper]) => keeper.isInvolved).map(([address]) => address);
+    const moving = held.filter((address) => {
+      const next = this.#candidates(address).find(({ id }) => id !== node.id);
+      return next !== undefined && (!isRestart || scoreOf(next, this.#positionOf(address)) >= this.#score(address));
+    });
+    // Without a quorum nobody could take over.
+    const yielded = moving.filter((address) => this.#log.stateOf(address) !== "unleased");
+    this.#yielded = new Set(yielded);
+    this.refresh();
+    const parking = (isRestart ? held.filter((one) => !moving.includes(one)) : []).map(async (address) => {
+      if (await this.#keepers.get(address)?.park()) this.#parked.add(address);
+    });
+    const untilMs = clock.monotonicMs() + handoverMs;
+    await waitAtMost(handoverMs, Promise.allSettled(parking), { clock });
+    const isHere = (address: string): boolean => (this.#holderOf(address) ?? node).id === node.id;
+    while (yielded.some(isHere) && clock.monotonicMs() < untilMs) await sleep(20, { clock });
+  }
+
+  /** Undoes `handOver(false)`. */
+  resume(): void {
+    this.#yielded = undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
+    this.#unsubscribe();
+    await Promise.allSettled(
+      [...this.#keepers].map(async ([address, keeper]) => this.#parked.has(address) || keeper.stop()),
+    );
+    await this.#host.links[Symbol.asyncDispose]();
+    this.#log[Symbol.dispose]();
+  }
+
+  #update(): void {
+    const { nodes, metrics } = this.#context;
+    const [pool, forwarding] = [this.#sources.pool(), this.#sources.forwarding()];
+    const balancers = (forwarding?.services ?? []).filter(({ isLoadBalancer }) => isLoadBalancer && pool.loadBalancer);
+    this.#services = Map.groupBy(balancers, ({ loadBalancerIps }) => loadBalancerIps[0]);
+    metrics.gauge("revoada_address_pending_services", this.#services.get(undefined)?.length ?? 0);
+    const addresses = pool.addresses.slice(0, maxPoolSize);
+    const problem =
+      this.#used()
+        .map((one) => this.#log.problemOf(one))
+        .find(Boolean) ?? addresses.map((one) => this.#problemOf(one)).find(Boolean);
+    this.#members = nodes.list();
+    this.#gossip(scoresKey, addresses.map((one) => (this.#yielded ? 0 : this.#score(one))).join(""));
+    this.#gossip(statesKey, addresses.map((one) => states[this.#log.stateOf(one)]).join(""));
+    this.#gossip(problemKey, (problem ?? "").slice(0, maxProblemLength).toWellFormed());
+    const { members } = nodes.membership();
+    this.#suspects = new Set(this.#members.map(({ id }) => id).filter((id) => members.get(id)?.status !== "alive"));
+    for (const address of this.#used())
+      if (!this.#keepers.has(address) && this.#score(address) > 0) this.#keepers.set(address, this.#keeperOf(address));
+    for (const [address, keeper] of this.#keepers) {
+      keeper.poke();
+      if (this.#isUsed(address) || keeper.isInvolved) continue;
+      this.#keepers.delete(address);
+      keeper.stop().catch(() => undefined);
+    }
+  }
+
+  #gossip(key: string, value: string): void {
+    if (this.#gossiped.get(key) === value) return;
+    this.#gossiped.set(key, value);
+    this.#context.cluster.gossip().set(key, value);
+    this.refresh();
+  }
+
+  #keeperOf(address: string): AddressKeeper {
+    const { node, clock } = this.#context;
+    return new AddressKeeper({
+      ...{ address, node, clock, links: this.#host.links },
+      ...catalogPorts(address, this.#context, this.#sources.informer),
+      situation: () => this.#situationOf(address),
+      chooseWitnesses: (device) => this.#host.witnesses(device, this.#sources.pool().witness),
+      isRoutedBy: (witnesses) => this.#host.isRoutedBy(witnesses, address),
+      hook: (verb, device) => this.#host.runHook(verb, address, device),
+      report: (state, detail = "") => {
+        if (this.#log.record(address, state, detail, this.#services.get(address) ?? [])) this.refresh();
+      },
+    });
+  }
+
+  #situationOf(address: string): Situation {
+    const { informer } = this.#sources;
+    const { id } = this.#context.node;
+    const claim = readClaim(informer.get(claimRef(address))?.value["spec"]);
+    const [candidates, score] = [this.#candidates(address), this.#score(address)];
+    const successors = candidates.filter((one) => one.id === id || one.id !== claim?.nodeId);
+    const rank = successors.slice(0, maxSuccessors).findIndex((one) => one.id === id);
+    return {
+      claim,
+      revision: informer.revisionOf(claimRef(address)),
+      isUsed: this.#isUsed(address),
+      device: score === 0 || this.#yielded?.has(address) ? undefined : this.#host.deviceOf(address),
+      rank: rank < 0 || this.#yielded !== undefined ? undefined : rank,
+      hasBetter: candidates.some((one) => one.id !== id && scoreOf(one, this.#positionOf(address)) > score),
+      isHolderSuspect: claim !== undefined && this.#suspects.has(claim.nodeId),
+      ignoresWitnesses: this.#sources.pool().witness === "none",
+    };
+  }
+
+  #positionOf(address: string): number {
+    return this.#sources.pool().addresses.indexOf(address);
+  }
+
+  #isUsed(address: string): boolean {
+    return (
+      address === this.#sources.pool().apiAddress || (this.#services.has(address) && this.#positionOf(address) >= 0)
+    );
+  }
+
+  #used(): readonly string[] {
+    return this.#sources.pool().addresses.filter((address) => this.#isUsed(address));
+  }
+
+  #holderOf(address: string): ClusterNode | undefined {
+    return this.#members.find((one) => one.isAlive && hasState(one, this.#positionOf(address), "held", "unleased"));
+  }
+
+  #candidates(address: string): readonly ClusterNode[] {
+    const allowed = this.#members.filter((one) => one.isAlive && this.#mayHold(one, address));
+    return rankNodes(allowed, this.#positionOf(address));
+  }
+
+  /** The replicas enforce the same for a restricted node. */
+  #mayHold({ id, name }: Pick<ClusterNode, "id" | "name">, address: string): boolean {
+    if (!this.#context.cluster.rights().isRestricted(id)) return true;
+    const follows = this.#services.get(address)?.some((one) => one.isExternalLocal && hasPodOn(one, name));
+    return follows === true && address !== this.#sources.pool().apiAddress;
+  }
+
+  #score(address: string): number {
+    const isAble = this.#host.deviceOf(address) !== undefined && this.#mayHold(this.#context.node, address);
+    if (!isAble || this.#log.stateOf(address) === "failed") return 0;
+    // An API counts double: its users can repair the rest.
+    return Math.max(1, fullScore - 2 * this.#apiFaults(address).length - this.#serviceFaults(address).length);
+  }
+
+  #problemOf(address: string): string | undefined {
+    if (this.#host.deviceOf(address) === undefined) return this.#host.whyNoDevice(address);
+    return this.#log.problemOf(address) ?? this.#apiFaults(address)[0] ?? this.#serviceFaults(address)[0];
+  }
+
+  #apiFaults(address: string): readonly string[] {
+    const { node, cluster } = this.#context;
+    if (address !== this.#sources.pool().apiAddress) return [];
+    const portsOf = (members: readonly ClusterNode[]): readonly number[] =>
+      members.flatMap(({ facts }) => apiPortsOf(facts));
+    const own = portsOf(this.#members.filter(({ id }) => id === node.id));
+    const missing = [...new Set(portsOf(this.#members))].filter(
+      (port) => !own.includes(port) || !this.#host.wildcardPorts.includes(port),
+    );
+    const stalled = cluster.replica().isStalled() ? ["the replica is stalled"] : [];
+    return [...missing.map((port) => `no API listens on 0.0.0.0:${port}`), ...stalled];
+  }
+
+  #serviceFaults(address: string): readonly string[] {
+    const { problem } = this.#sources.forwarding() ?? { problem: "the network is starting" };
+    const services = this.#services.get(address) ?? [];
+    const absent = services.filter((one) => one.isExternalLocal && !hasPodOn(one, this.#context.node.name));
+    const needsForwarding = services.length > 0 || this.#sources.forwarding() === undefined;
+    return [
+      ...(problem !== undefined && needsForwarding ? [`Services are not forwarded: ${problem}`] : []),
+      ...absent.map(({ namespace, name }) => `${namespace}/${name} has no ready pod on the node`),
+    ];
+  }
+}

@@ -1,0 +1,32 @@
+/** What nodes gossip about floating addresses, and who should hold one. It only orders the attempts: the claim decides. */
+import type { ClusterNode } from "@revoada/fabric";
+
+/** A digit for each address of the pool: 0 if the node cannot hold it, {@link fullScore} if it can serve all its users. */
+export const scoresKey = "addresses.scores";
+/** A letter of {@link states} for each address of the pool. */
+export const statesKey = "addresses.states";
+/** Why the node cannot hold or serve an address. */
+export const problemKey = "addresses.problem";
+export const fullScore = 9;
+
+export const states = { idle: "-", held: "h", unleased: "u", conflict: "c", unwitnessed: "w", failed: "f" } as const;
+export type AddressState = keyof typeof states;
+
+type Gossiper = Pick<ClusterNode, "facts">;
+
+export function scoreOf({ facts }: Gossiper, position: number): number {
+  return Number(facts.get(scoresKey)?.[position]) || 0;
+}
+
+export function hasState({ facts }: Gossiper, position: number, ...wanted: readonly AddressState[]): boolean {
+  return wanted.some((state) => facts.get(statesKey)?.[position] === states[state]);
+}
+
+/** The nodes that can hold an address, the best first. Among equals each address starts at another node, which spreads the load. */
+export function rankNodes<Node extends Gossiper>(nodes: readonly Node[], position: number): readonly Node[] {
+  const able = nodes.filter((node) => scoreOf(node, position) > 0);
+  const start = position % able.length;
+  return [...able.slice(start), ...able.slice(0, start)].toSorted(
+    (a, b) => scoreOf(b, position) - scoreOf(a, position),
+  );
+}

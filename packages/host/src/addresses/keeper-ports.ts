@@ -1,0 +1,63 @@
+import type { Clock, LeaseId } from "@revoada/fabric";
+import type { FloatingLinks } from "@revoada/pod-network";
+import type { Claim } from "./core/claim.ts";
+import type { AddressState } from "./core/offers.ts";
+
+/** An address on this link is routed to the node by the hook, and ARP plays no part. */
+export const routedDevice = "lo";
+
+/** What one node knows about one address. It may be stale. */
+export interface Situation {
+  readonly claim: Claim | undefined;
+  readonly revision: number;
+  /** False once the address has no users, or has left the pool. */
+  readonly isUsed: boolean;
+  /** Undefined if this node cannot hold the address. */
+  readonly device: string | undefined;
+  /** This node's place among the successors, from 0; undefined if it is none of the first few. */
+  readonly rank: number | undefined;
+  /** Another node could serve more of the address's users. */
+  readonly hasBetter: boolean;
+  readonly isHolderSuspect: boolean;
+  readonly ignoresWitnesses: boolean;
+}
+
+/** The cluster and the host, as the keeper of one address uses them. Every call has a deadline. */
+export interface KeeperPorts {
+  readonly address: string;
+  readonly node: { readonly id: string; readonly name: string; readonly formerIds: readonly string[] };
+  readonly clock: Clock;
+  readonly links: Pick<FloatingLinks, "put" | "remove" | "mute" | "announce" | "probe" | "reaches">;
+  readonly leases: {
+    grant(ttlMs: number): Promise<LeaseId>;
+    /** False if the lease has ended. */
+    renew(lease: LeaseId): Promise<boolean>;
+    revoke(lease: LeaseId): Promise<void>;
+    hasEnded(claim: Claim): Promise<boolean>;
+  };
+  situation(): Situation;
+  /** Replaces or deletes the claim if it still has this revision. Resolves once `situation` shows the outcome. */
+  write(claim: Claim | undefined, revision: number): Promise<unknown>;
+  chooseWitnesses(device: string): Promise<readonly string[]>;
+  /** False if a witness is known to answer IP packets, and does not answer one from the address. */
+  isRoutedBy(witnesses: readonly string[]): Promise<boolean>;
+  hook(verb: "acquire" | "release", device: string): Promise<void>;
+  /** `detail`: the MAC address of a conflict, or the message of a failure. */
+  report(state: AddressState, detail?: string): void;
+}
+
+/** Resolves as soon as `needed` of the witnesses have answered, or with false. */
+export function reachesWitnesses(
+  { links }: KeeperPorts,
+  witnesses: readonly string[],
+  needed: number,
+  device: string,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    let answers = 0;
+    const asked = witnesses.map(async (witness) => {
+      if ((await links.reaches(witness, device)) && (answers += 1) >= needed) resolve(true);
+    });
+    void Promise.allSettled(asked).then(() => resolve(answers >= needed));
+  });
+}

@@ -1,0 +1,75 @@
+import { silentLogger } from "@revoada/fabric";
+import { Informer, isDecodable } from "@revoada/workload/controller";
+import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/internal";
+import type { RuntimeReport, ServiceContext } from "../service.ts";
+import type { AddressAgent, Forwarding } from "./address-agent.ts";
+import type { AddressOptions } from "./options.ts";
+
+/** Follows the cluster's pool of floating addresses, and loads the rest once there is one. */
+export class NodeAddresses implements AsyncDisposable {
+  pool: AddressPool = readAddressPool(undefined);
+  /** Whether this node may get an address, and so has to forward Services in the kernel. Undefined until that is known. */
+  needsForwarding: boolean | undefined;
+  agent: AddressAgent | undefined;
+  readonly #stop = new AbortController();
+  readonly #onChange: () => void;
+  #forwarding: Forwarding | undefined;
+  #loading: Promise<void> | undefined;
+
+  /** Without `options` the node holds no address. `onChange` is called when the pool or `needsForwarding` has changed. */
+  constructor(context: ServiceContext, options: AddressOptions | undefined, onChange: () => void) {
+    const { signal } = this.#stop;
+    this.#onChange = onChange;
+    // It fails without a quorum, which others report, and on a restricted node whose replicas are too old to have a pool.
+    const quiet = { ...context, signal, logger: silentLogger };
+    const informer = new Informer(quiet, [{ group: addressPoolRef.group }], undefined, isDecodable);
+    let revision: number | undefined;
+    const follow = (): void => {
+      this.agent?.refresh();
+      if (revision === informer.revisionOf(addressPoolRef)) return;
+      revision = informer.revisionOf(addressPoolRef);
+      this.pool = readAddressPool(informer.get(addressPoolRef)?.value);
+      context.access.shareNames(this.pool.apiAddress === undefined ? [] : [this.pool.apiAddress]);
+      if (options === undefined || this.pool.addresses.length === 0) this.needsForwarding = false;
+      else
+        this.#loading ??= this.#load(context, options, informer).catch((error: unknown) =>
+          context.logger.error("failed to start floating addresses", { error }),
+        );
+      onChange();
+    };
+    informer.onChange(follow);
+    informer.synced().then(follow, () => undefined);
+  }
+
+  /** Called by the node's network after each pass. */
+  forwarded(forwarding: Forwarding): void {
+    this.#forwarding = forwarding;
+    this.agent?.refresh();
+  }
+
+  reports(): readonly RuntimeReport[] {
+    return this.agent === undefined || this.pool.addresses.length === 0 ? [] : [this.agent.report()];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort();
+    await this.#loading;
+    await this.agent?.[Symbol.asyncDispose]();
+    this.agent = undefined;
+  }
+
+  async #load(context: ServiceContext, options: AddressOptions, informer: Informer): Promise<void> {
+    const module = await import("./address-agent.ts");
+    if (this.#stop.signal.aborted) return;
+    this.agent = new module.AddressAgent(context, options, {
+      informer,
+      pool: () => this.pool,
+      forwarding: () => this.#forwarding,
+      onChecked: (isAble) => {
+        if (this.needsForwarding === isAble) return;
+        this.needsForwarding = isAble;
+        this.#onChange();
+      },
+    });
+  }
+}

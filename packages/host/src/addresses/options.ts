@@ -1,0 +1,19 @@
+import { InvalidValueError } from "@revoada/fabric";
+import { refuseUnknown } from "../checks.ts";
+
+/** How this node holds floating addresses. The pool belongs to the cluster. */
+export interface AddressOptions {
+  /** Default: the link whose subnet has the address. `none` holds no addresses. `lo` uses no ARP, and leaves the routing to the hook. */
+  readonly interface?: string | undefined;
+  /** A program that is run as `HOOK acquire|release ADDRESS LINK`. */
+  readonly hook?: string | undefined;
+}
+
+export function checkAddressOptions(options: AddressOptions): void {
+  refuseUnknown("workloads.addresses", options, ["interface", "hook"]);
+  const { interface: name = "none", hook } = options;
+  if (!/^\w[\w.-]{0,14}$/.test(name))
+    throw new InvalidValueError("address interface", name, "the name of a link, or none");
+  if (name === "lo" && hook === undefined)
+    throw new InvalidValueError("address interface", name, "another link, or an address hook that routes to this node");
+}

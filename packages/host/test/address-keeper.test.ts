@@ -1,0 +1,102 @@
+import { expect, test } from "vitest";
+import type { KeeperPorts } from "../src/addresses/keeper-ports.ts";
+import { Segment, type SimulatedMachine } from "./address-segment.ts";
+
+const seeds = Array.from({ length: 60 }, (_, seed) => seed);
+const nodes = ["a", "b", "c"];
+
+async function settled(witnesses = ["gateway"]) {
+  const segment = new Segment(1);
+  segment.witnesses = witnesses;
+  await segment.clock.advanceAsync(6_000);
+  const holder = segment.answering()[0] as SimulatedMachine;
+  return { segment, holder, others: segment.machines.filter((one) => one !== holder) };
+}
+
+async function runFaults(segment: Segment): Promise<void> {
+  const { random, clock, machines } = segment;
+  const faults: readonly ((machine: SimulatedMachine) => unknown)[] = [
+    (machine) => segment.kill(machine),
+    (machine) => segment.crash(machine),
+    (machine) => (machine.side = 1),
+    (machine) => machines.forEach((one) => (one.side = Number(one !== machine))),
+    (machine) => (machine.isBlocked = true),
+    (machine) => (machine.wantsToYield = true),
+    (machine) => machine.daemon?.clock.stall(random.below(6_000)),
+    (machine) =>
+      machine.daemon?.keeper
+        .park()
+        .catch(() => undefined)
+        .then(() => segment.crash(machine)),
+    () => (segment.witnesses = random.pick([["gateway"], nodes, []])),
+    (machine) => segment.heal([machine]),
+  ];
+  for (let step = 0; step < 30; step += 1) {
+    if (random.chance(0.35)) segment.heal();
+    random.pick(faults)((random.chance(0.6) && segment.answering()[0]) || random.pick(machines));
+    await clock.advanceAsync(1_200 + random.below(6_000));
+  }
+}
+
+test("under random faults no two machines answer at once, and one does after they end", async () => {
+  let takeovers = 0;
+  for (const seed of seeds) {
+    const segment = new Segment(seed);
+    await runFaults(segment);
+    segment.heal();
+    await segment.clock.advanceAsync(40_000);
+    expect([segment.overlaps, segment.answering().length], `seed ${seed}`).toEqual([0, 1]);
+    takeovers += segment.takeovers;
+  }
+  expect(takeovers).toBeGreaterThan(5 * seeds.length);
+});
+
+test.for<[string, (ports: KeeperPorts) => Partial<KeeperPorts>]>([
+  [
+    "hears no probe answered",
+    ({ links }) => ({ links: { ...links, probe: (...call) => links.probe(...call).then(() => undefined) } }),
+  ],
+  ["takes every witness for reachable", ({ links }) => ({ links: { ...links, reaches: async () => true } })],
+  [
+    "takes over without the witness",
+    (ports) => ({ situation: () => ({ ...ports.situation(), ignoresWitnesses: true }) }),
+  ],
+  ["hands over without muting", ({ links }) => ({ links: { ...links, mute: async () => true } })],
+])("the simulation finds two holders if a keeper %s", async ([, plant]) => {
+  let overlaps = 0;
+  for (let seed = 0; seed < 50 && overlaps === 0; seed += 1) {
+    const segment = new Segment(seed, (ports) => ({ ...ports, ...plant(ports) }));
+    await runFaults(segment);
+    overlaps = segment.overlaps;
+  }
+  expect(overlaps).toBeGreaterThan(0);
+});
+
+test.for([[["gateway"]], [nodes], [[]]])(
+  "with the witnesses %j, a holder that is cut off is replaced",
+  async ([witnesses]) => {
+    const { segment, holder } = await settled(witnesses);
+    holder.side = 1;
+    await segment.clock.advanceAsync(5_000);
+    expect(segment.answering()).toMatchObject([{ side: 0 }]);
+  },
+);
+
+test.for([
+  ["the gateway", ["gateway"], "kill"],
+  ["the other machines", nodes, "crash"],
+] as const)("without a quorum, a holder that reaches %s keeps the address", async ([, witnesses, fault]) => {
+  const { segment, holder, others } = await settled([...witnesses]);
+  for (const other of others) segment[fault](other);
+  await segment.clock.advanceAsync(30_000);
+  segment.heal();
+  await segment.clock.advanceAsync(10_000);
+  expect([segment.answering().map(({ name }) => name), segment.takeovers]).toEqual([[holder.name], 1]);
+});
+
+test("a holder whose cluster port is blocked gives way to the majority", async () => {
+  const { segment, holder } = await settled();
+  holder.isBlocked = true;
+  await segment.clock.advanceAsync(10_000);
+  expect(segment.answering()).toMatchObject([{ isBlocked: false }]);
+});

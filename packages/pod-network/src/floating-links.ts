@@ -1,0 +1,135 @@
+import { execFile } from "node:child_process";
+import { networkInterfaces } from "node:os";
+import { setImmediate } from "node:timers/promises";
+import { FabricError } from "@revoada/fabric";
+import { commandEnvironment, run, succeeds } from "./command.ts";
+import { contains, isAddress, parseCidr } from "./core/ipv4.ts";
+import { readListeners } from "./host-listeners.ts";
+import { IpSession } from "./ip-session.ts";
+
+/** `networkInterfaces()` lists an address under its label, which tells a floating address from the node's own. */
+export const floatingLabel = "revoada-float";
+const muteTable = "arp revoada-handover";
+
+/** Removes all floating addresses of this host, and the rule that mutes them. */
+export async function removeFloatingAddresses(): Promise<void> {
+  await succeeds(`ip -4 address flush label ${floatingLabel}`);
+  await succeeds(`nft delete table ${muteTable}`);
+}
+
+/** Puts addresses with a lifetime on the host's links, and speaks ARP for them. Methods reject with `NETWORK_COMMAND_FAILED`. */
+export class FloatingLinks implements AsyncDisposable {
+  readonly #ip = new IpSession();
+  #own: readonly { readonly device: string; readonly address: string; readonly cidr: string | null }[] = [];
+  #turn: Promise<void> = Promise.resolve();
+  #hasMuted = false;
+
+  /** Why this host cannot hold addresses; undefined if it can. */
+  static async whyUnusable(): Promise<string | undefined> {
+    if (process.platform !== "linux" || process.getuid?.() !== 0) return "floating addresses need root on Linux";
+    if (!(await succeeds("ip -Version"))) return "ip is not installed: install iproute2";
+    const version = await run("arping -V").catch(() => "");
+    return version.includes("iputils") ? undefined : "the arping of iputils is not installed: install iputils-arping";
+  }
+
+  /** Reads the host's own addresses again. Links without a carrier are left out. */
+  refresh(): void {
+    this.#own = Object.entries(networkInterfaces())
+      .filter(([label]) => !label.startsWith("revoada"))
+      .flatMap(([label, entries = []]) => entries.map((one) => ({ ...one, device: label.replace(/:.*/, "") })))
+      .filter(({ family }) => family === "IPv4");
+  }
+
+  isOwn(address: string): boolean {
+    return this.#own.some((one) => one.address === address);
+  }
+
+  isUp(device: string): boolean {
+    return this.#own.some((one) => one.device === device);
+  }
+
+  /** The link whose subnet has the address. */
+  deviceOf(address: string): string | undefined {
+    return this.#own.find(({ cidr }) => {
+      const subnet = parseCidr(cidr);
+      return subnet !== undefined && isAddress(address) && contains(subnet, address);
+    })?.device;
+  }
+
+  async gatewayOf(device: string): Promise<string | undefined> {
+    return /via ([\d.]+) /.exec(await run(`ip -4 route show default dev ${device}`))?.[1];
+  }
+
+  /** The TCP ports that answer at any address of the host. */
+  async wildcardPorts(): Promise<readonly number[]> {
+    return (await readListeners()).flatMap(({ address, protocol, port }) =>
+      !address && protocol === "tcp" ? port : [],
+    );
+  }
+
+  /** Adds or renews an address. `seconds` is asked for the lifetime at the last moment; if it is below 1, nothing changes and the result is false. */
+  put(address: string, device: string, seconds: () => number): Promise<boolean> {
+    return this.#ip.run(() => {
+      const lifetime = seconds();
+      if (lifetime < 1) return undefined;
+      return `address replace ${address}/32 dev ${device} label ${floatingLabel} valid_lft ${lifetime} preferred_lft ${lifetime}`;
+    });
+  }
+
+  async remove(address: string): Promise<void> {
+    await this.#ip.run(() => `address flush to ${address}/32 label ${floatingLabel}`);
+  }
+
+  /** Sends no ARP for the address for this long, while packets for it are still served. 0 ends that. False if the kernel cannot filter ARP. */
+  mute(address: string, seconds: number): Promise<boolean> {
+    if (seconds === 0) return succeeds(`nft delete element ${muteTable} muted { ${address} }`);
+    this.#hasMuted = true;
+    const script = [
+      `add table ${muteTable}`,
+      `add set ${muteTable} muted { type ipv4_addr; flags timeout; }`,
+      `add chain ${muteTable} output { type filter hook output priority 0; }`,
+      `flush chain ${muteTable} output`,
+      `add rule ${muteTable} output arp saddr ip @muted drop`,
+      `add element ${muteTable} muted { ${address} timeout ${seconds}s }`,
+    ];
+    return run("nft -f -", `${script.join("\n")}\n`).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** Sends a gratuitous ARP request. */
+  async announce(address: string, device: string): Promise<void> {
+    await this.#arping("-U", address, device);
+  }
+
+  /** An ARP probe (RFC 5227). Resolves with the MAC address of another host that has the address, or with undefined after a second. */
+  probe(address: string, device: string): Promise<string | undefined> {
+    return this.#arping("-D", address, device);
+  }
+
+  /** True if the address is this host's, or answers an ordinary ARP request within a second. */
+  async reaches(address: string, device: string): Promise<boolean> {
+    return this.isOwn(address) || (await this.#arping("-f", address, device)) !== undefined;
+  }
+
+  /** Addresses stay until their lifetime ends. Remove the muted ones first. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#ip[Symbol.asyncDispose]();
+    if (this.#hasMuted) await succeeds(`nft delete table ${muteTable}`);
+  }
+
+  async #arping(mode: string, address: string, device: string): Promise<string | undefined> {
+    // One start per turn of the event loop, however many addresses move at once.
+    await (this.#turn = this.#turn.then(() => setImmediate()));
+    const options = { env: commandEnvironment(), timeout: 5_000 };
+    return new Promise((resolve, reject) => {
+      // The exit status does not tell silence from a probe that was never sent.
+      execFile("arping", [mode, "-c", "1", "-w", "1", "-I", device, address], options, (error, stdout, stderr) => {
+        if (/^Sent [1-9]/m.test(stdout)) return resolve(/\[([\dA-F:]+)\]/i.exec(stdout)?.[1]?.toLowerCase());
+        const reason = (stderr || stdout).trim() || error?.message;
+        reject(new FabricError("NETWORK_COMMAND_FAILED", `arping on ${device} failed: ${reason}`, { retryable: true }));
+      });
+    });
+  }
+}

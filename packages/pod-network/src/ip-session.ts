@@ -1,0 +1,53 @@
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { FabricError } from "@revoada/fabric";
+import { commandEnvironment } from "./command.ts";
+
+const timeoutMs = 5_000;
+/** `ip` prints nothing for a change, and exits at an error. So the output of a query after the change confirms it. */
+const query = "link show dev lo";
+
+/** One long-lived `ip -batch`. Starting a process for each frequent command would block the event loop for milliseconds. */
+export class IpSession implements AsyncDisposable {
+  #child: ChildProcessWithoutNullStreams | undefined;
+  #queue: Promise<unknown> = Promise.resolve();
+  #pending: PromiseWithResolvers<void> | undefined;
+
+  /** Runs commands in order. `command` is called when its turn has come, and may decline. Rejects with `NETWORK_COMMAND_FAILED`. */
+  run(command: () => string | undefined): Promise<boolean> {
+    const result = this.#queue.then(async () => {
+      // Started and answering first, so that the command follows its decision at once.
+      if (this.#child === undefined) await this.#send("");
+      const line = command();
+      if (line !== undefined) await this.#send(line);
+      return line !== undefined;
+    });
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#queue;
+    this.#child?.stdin.end();
+  }
+
+  #send(line: string): Promise<void> {
+    const child = (this.#child ??= this.#start());
+    const timer = setTimeout(() => child.kill("SIGKILL"), timeoutMs);
+    this.#pending = Promise.withResolvers();
+    child.stdin.write(`${line}\n${query}\n`);
+    return this.#pending.promise.finally(() => clearTimeout(timer));
+  }
+
+  #start(): ChildProcessWithoutNullStreams {
+    const child = spawn("ip", ["-brief", "-batch", "-"], { env: commandEnvironment() });
+    let reason = "it ended";
+    child.on("error", (error) => (reason = error.message));
+    child.stdin.on("error", () => undefined);
+    child.stdout.on("data", (chunk: Buffer) => chunk.includes("\n") && this.#pending?.resolve());
+    child.stderr.once("data", (chunk: Buffer) => (reason = chunk.toString().split("\n", 1).join("")));
+    return child.once("close", () => {
+      this.#child = undefined;
+      this.#pending?.reject(new FabricError("NETWORK_COMMAND_FAILED", `ip failed: ${reason}`, { retryable: true }));
+    });
+  }
+}

@@ -1,0 +1,104 @@
+import type { NodeId } from "@revoada/fabric";
+import { addressPoolRef } from "@revoada/workload/internal";
+import type { KubernetesObject, Service } from "@revoada/workload/objects";
+import { expect, test } from "vitest";
+import { ingressOf } from "../src/core/controllers/load-balancer.ts";
+import { floatingAddressRule } from "../src/node-rights/address-rule.ts";
+import { TestCluster } from "./support.ts";
+
+const [api, first, second] = ["192.0.2.100", "192.0.2.101", "192.0.2.102"];
+const apiVersion = `${addressPoolRef.group}/v1`;
+const serviceRef = (name: string) => ({ kind: "Service", namespace: "default", name });
+
+class PoolCluster extends TestCluster {
+  static async start(...addresses: string[]): Promise<PoolCluster> {
+    const cluster = new PoolCluster([{ name: "a" }]);
+    await cluster.takeDuty();
+    await cluster.register();
+    await cluster.setPool({ addresses });
+    return cluster;
+  }
+
+  async setPool(spec: object): Promise<void> {
+    await this.apply({ apiVersion, kind: "AddressPool", metadata: { name: "default" }, spec } as KubernetesObject);
+  }
+
+  async expose(name: string, port: number, more = {}): Promise<void> {
+    const spec = { type: "LoadBalancer", ports: [{ port }], ...more };
+    await this.apply({ apiVersion: "v1", kind: "Service", metadata: { name, namespace: "default" }, spec } as Service);
+  }
+
+  /** By Service: its address, or why it has none. */
+  async outcomes(): Promise<Record<string, string | undefined>> {
+    await this.clock.advanceAsync(100);
+    const services = await this.list<Service>("Service");
+    return Object.fromEntries(
+      services.map((one) => [one.metadata.name, ingressOf(one)[0] ?? one.status?.conditions?.[0]?.reason]),
+    );
+  }
+}
+
+test("load balancers get the free addresses, then share that of the APIs, then wait for one", async () => {
+  await using cluster = await PoolCluster.start(api, first, second);
+  for (const name of ["a", "b", "c", "d"]) await cluster.expose(name, 80);
+  await cluster.expose("foreign", 80, { loadBalancerClass: "other" });
+  expect(await cluster.outcomes()).toEqual({ a: first, b: second, c: api, d: "PoolExhausted" });
+  await cluster.expose("a", 81);
+  expect(await cluster.outcomes()).toEqual({ a: first, b: second, c: api, d: "PoolExhausted" });
+  await cluster.expose("b", 80, { type: "ClusterIP" });
+  expect(await cluster.outcomes()).toEqual({ a: first, c: api, d: second });
+  expect(await cluster.list("Event")).toContainEqual(expect.objectContaining({ reason: "PoolExhausted" }));
+});
+
+test("a requested address is shared only on other ports, and follows the pods of one Service", async () => {
+  await using cluster = await PoolCluster.start(api, first, second);
+  const local = { loadBalancerIP: second, externalTrafficPolicy: "Local" };
+  await cluster.expose("a", 80, local);
+  await cluster.expose("b", 80, { loadBalancerIP: second });
+  await cluster.expose("c", 81, { loadBalancerIP: second });
+  await cluster.expose("d", 82, local);
+  await cluster.expose("e", 80, { loadBalancerIP: "192.0.2.9" });
+  expect(await cluster.outcomes()).toEqual({
+    a: second,
+    b: "AddressInUse",
+    c: second,
+    d: "AddressInUse",
+    e: "AddressNotInPool",
+  });
+  await cluster.setPool({});
+  expect(new Set(Object.values(await cluster.outcomes()))).toEqual(new Set(["NoPool"]));
+});
+
+test("a load balancer that is turned off takes its addresses back and leaves those of others", async () => {
+  await using cluster = await PoolCluster.start(api, first);
+  await cluster.expose("web", 80);
+  expect(await cluster.outcomes()).toEqual({ web: first });
+  await cluster.setPool({ addresses: [api, first], loadBalancer: false });
+  expect(await cluster.outcomes()).toEqual({});
+  await cluster.change<Service>(serviceRef("web"), (web) => ({
+    ...web,
+    status: { loadBalancer: { ingress: [{ ip: second }] } },
+  }));
+  expect(await cluster.outcomes()).toEqual({ web: second });
+});
+
+test("a restricted node may claim only an address that follows its own pod", async () => {
+  await using cluster = await PoolCluster.start(api, first, second);
+  await cluster.expose("web", 80, { externalTrafficPolicy: "Local" });
+  await cluster.apply({
+    ...{ apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" },
+    metadata: { name: "own", namespace: "default", labels: { "kubernetes.io/service-name": "web" } },
+    endpoints: [{ addresses: ["10.244.0.2"], nodeName: "a" }],
+  } as KubernetesObject);
+  await cluster.outcomes();
+  const claim = (node: string, name: string, holder = node) => {
+    const after = { apiVersion, kind: "FloatingAddress", metadata: { name }, spec: { holder, nodeId: node } };
+    const context = { node: { id: node as NodeId, name: node }, objects: cluster.objects, podRange: "", all: [] };
+    return floatingAddressRule({ ref: { kind: after.kind, name }, before: undefined, after }, context);
+  };
+  expect(await claim("a", first)).toBeUndefined();
+  expect(await claim("a", first, "b")).toBe("it names another holder");
+  expect(await claim("b", first)).toBe("it follows no pod of this node");
+  expect(await claim("a", second)).toBe("it follows no pod of this node");
+  expect(await claim("a", api)).toBe("it is the address of the APIs");
+});
