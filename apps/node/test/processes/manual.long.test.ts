@@ -69,6 +69,12 @@ interface Setting {
 }
 
 const settings: Record<string, Setting> = {
+  "addresses.md": {
+    before: `ip link add eth0 up type veth peer other; ip link set other up arp off; ip address add 192.0.2.11/24 dev eth0
+      ${solo} --listen 192.0.2.11:7400 --containers off --face 'kubernetes?listen=0.0.0.0:6443'`,
+    after: "eventually sh -c 'ip address | grep 192.0.2.101/32'",
+    output: /192.0.2.100 +api[^]*revoada-float/,
+  },
   "admission.md": {
     before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
     after: "kubectl --as anna -n team run root --image none --privileged 2>&1 || true",
