@@ -17,7 +17,7 @@ export type { PodOrder } from "./control/pod-control.ts";
 export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "./control/switch-control.ts";
 export type { NodeFile } from "./data-directory/node-file.ts";
 export { dataPaths, findSocket, resetMark, type DataPaths } from "./data-directory/paths.ts";
-export { defaultListen, defaultPort, defaultStateCheckSeconds } from "./defaults.ts";
+export { defaultListen, defaultPodRange, defaultPort, defaultStateCheckSeconds } from "./defaults.ts";
 export {
   CliFileError,
   CliFileTooLargeError,
@@ -27,6 +27,7 @@ export {
   NodeFailedError,
   NodeLeftError,
   NotInitialisedError,
+  OtherClusterError,
   OtherStoreError,
   PackageMissingError,
 } from "./errors.ts";

@@ -38,14 +38,22 @@ interface ListedChain {
  * The nftables table of a firewall that drops forwarded packets by default and mentions neither the bridge nor the pod range. An `accept` in this
  * package's table could not overrule it.
  */
-export async function droppingFirewall(range: string): Promise<string | undefined> {
+export function droppingFirewall(range: string): Promise<string | undefined> {
+  return droppingTable("forward", [bridgeName, range]);
+}
+
+/** The first nftables table that drops IPv4 packets at a hook by default, and whose rules mention none of `exceptions`. */
+export async function droppingTable(
+  at: "forward" | "input",
+  exceptions: readonly string[],
+): Promise<string | undefined> {
   const { nftables } = JSON.parse(await run("nft --json list chains")) as { nftables: { chain?: ListedChain }[] };
   for (const { family, table, hook, policy } of nftables.flatMap(({ chain }) => chain ?? [])) {
     // firewalld ends its chain with a rule instead of a policy.
-    const drops = hook === "forward" && (policy === "drop" || table === "firewalld");
+    const drops = hook === at && (policy === "drop" || table === "firewalld");
     if (!drops || (family !== "ip" && family !== "inet")) continue;
     const rules = await run(["nft", "--terse", "list", "table", family, table]);
-    if (!rules.includes(bridgeName) && !rules.includes(range)) return `${family} ${table}`;
+    if (!exceptions.some((text) => rules.includes(text))) return `${family} ${table}`;
   }
   return undefined;
 }

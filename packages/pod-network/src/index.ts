@@ -11,6 +11,7 @@ export { ServiceIndex } from "./core/service-index.ts";
 export { type Endpoint, type NetworkObject, readServices, type Service, type ServicePort } from "./core/services.ts";
 export { DnsServer, type SocketAddress } from "./dns-server.ts";
 export { FloatingLinks } from "./floating-links.ts";
+export { droppingFirewall, droppingTable, whyTooOld } from "./host-checks.ts";
 export {
   KernelNetwork,
   type KernelNetworkOptions,

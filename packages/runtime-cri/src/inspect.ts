@@ -9,6 +9,8 @@ export interface RuntimeInfo {
   readonly name: string;
   readonly version: string;
   readonly cniConfigDirectory: string;
+  /** Where it looks for CNI plugins; empty if it does not say. */
+  readonly cniPluginDirectories?: readonly string[];
   /** Undefined if the runtime does not report it. */
   readonly cgroupDriver: "cgroupfs" | "systemd" | undefined;
   /** True if another client, such as a kubelet, has pods in it. */
@@ -22,7 +24,7 @@ export async function inspectRuntime(socket: string): Promise<RuntimeInfo> {
   const { info } = await client.call("Status", { verbose: true }, { timeoutMs });
   const { items } = await client.call("ListPodSandbox", {}, { timeoutMs });
   const { cni, containerd } = JSON.parse(info["config"] ?? "{}") as {
-    cni?: { confDir?: string };
+    cni?: { confDir?: string; binDir?: string; binDirs?: string[] | null };
     containerd?: { defaultRuntimeName: string; runtimes: Record<string, { options?: { SystemdCgroup?: boolean } }> };
   };
   const usesSystemd = containerd?.runtimes[containerd.defaultRuntimeName]?.options?.SystemdCgroup === true;
@@ -30,6 +32,7 @@ export async function inspectRuntime(socket: string): Promise<RuntimeInfo> {
     name: runtimeName,
     version: runtimeVersion,
     cniConfigDirectory: cni?.confDir ?? "/etc/cni/net.d",
+    cniPluginDirectories: cni?.binDir ? [cni.binDir] : (cni?.binDirs ?? []),
     cgroupDriver: containerd === undefined ? undefined : usesSystemd ? "systemd" : "cgroupfs",
     hasForeignPods: items.some(({ labels }) => labels[ownerLabel] === undefined),
   };

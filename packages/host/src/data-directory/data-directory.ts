@@ -54,15 +54,7 @@ export class DataDirectory implements AsyncDisposable {
   static async open(directory: string): Promise<DataDirectory> {
     try {
       await makeDirectories(directory);
-      const names = await readdir(directory);
-      const foreign = names.find((name) => !ownNames.has(name) && !ownPatterns.some((pattern) => pattern.test(name)));
-      // Unknown files are tolerated in a directory that is initialized, or was until a reset.
-      const isOwn = names.includes("node.rvd") || names.includes(resetMark);
-      if (foreign !== undefined && !isOwn)
-        throw new FabricError(
-          "NODE_FOREIGN_DIRECTORY",
-          `${directory} is no data directory and is not empty: it holds ${JSON.stringify(foreign)}`,
-        );
+      await refuseForeignDirectory(directory);
       if (process.platform !== "win32" && ((await stat(directory)).mode & 0o077) !== 0) await chmod(directory, 0o700);
       return new DataDirectory(dataPaths(directory), await lockDirectory(directory));
     } catch (error) {
@@ -157,6 +149,19 @@ export class DataDirectory implements AsyncDisposable {
       throw new DataUnavailableError(path, "write", error);
     }
   }
+}
+
+/** Rejects with `NODE_FOREIGN_DIRECTORY` if a directory has other files and never was a node's. */
+export async function refuseForeignDirectory(directory: string): Promise<void> {
+  const names = await readdir(directory);
+  const foreign = names.find((name) => !ownNames.has(name) && !ownPatterns.some((pattern) => pattern.test(name)));
+  // Unknown files are tolerated in a directory that is initialized, or was until a reset.
+  const isOwn = names.includes("node.rvd") || names.includes(resetMark);
+  if (foreign !== undefined && !isOwn)
+    throw new FabricError(
+      "NODE_FOREIGN_DIRECTORY",
+      `${directory} is no data directory and is not empty: it holds ${JSON.stringify(foreign)}`,
+    );
 }
 
 /** Reads a node file without holding the directory. Rejects as {@link decodeNodeFile} throws, or `NODE_DATA_UNAVAILABLE`. */

@@ -194,7 +194,7 @@ export class NodeNetwork implements AsyncDisposable {
   #hostProblem(): string | undefined {
     const table = this.#kernel?.droppingTable;
     if (table !== undefined)
-      return `the firewall's table "${table}" drops forwarded packets and has no exception for the pod range: see "Host firewalls" in docs/containers.md`;
+      return `the firewall's table "${table}" drops forwarded packets and has no exception for the pod range: revoada doctor names the remedy`;
     return this.#hasNoUpstreams
       ? "no name server is configured, so pods resolve only names of the cluster: set --resolv-conf"
       : undefined;
