@@ -59,3 +59,17 @@ export class ServiceError extends FabricError {
     super("NODE_SERVICE_FAILED", message, { cause });
   }
 }
+
+/** `init` or `join` cannot work on this machine as it is. */
+export class SetupRefusedError extends FabricError {
+  constructor(why: string) {
+    super("NODE_SETUP_REFUSED", why);
+  }
+}
+
+/** A step of `init` or `join` failed. The earlier ones stay done. */
+export class SetupUnfinishedError extends FabricError {
+  constructor(why: string) {
+    super("NODE_SETUP_UNFINISHED", `${why}; once that is corrected, repeat this command`);
+  }
+}

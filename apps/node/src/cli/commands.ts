@@ -9,6 +9,7 @@ import { chainCheckpointCommand, chainProveCommand } from "./commands/chain-prov
 import { chainVerifyCommand } from "./commands/chain-verify.ts";
 import { chainCosignCommand, chainPendingCommand } from "./commands/cosign.ts";
 import { configCommands } from "./commands/config.ts";
+import { doctorCommand } from "./commands/doctor.ts";
 import { dutyListCommand } from "./commands/duties.ts";
 import { formationExplainCommand, formationProposeCommand, formationSwitchCommand } from "./commands/formation.ts";
 import { keyCreateCommand, keyRotateCommand } from "./commands/key.ts";
@@ -29,6 +30,7 @@ import { getCommand } from "./commands/get.ts";
 import { listCommand, watchCommand } from "./commands/list.ts";
 import { logsCommand } from "./commands/logs.ts";
 import { serviceInstallCommand, serviceRemoveCommand } from "./commands/service.ts";
+import { initCommand, joinCommand } from "./commands/setup.ts";
 import { snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot.ts";
 import { reloadCommand } from "./commands/reload.ts";
 import { resetCommand } from "./commands/reset.ts";
@@ -70,6 +72,9 @@ const completionCommand: CommandSpec = {
 
 /** Every command, in the order of the help. */
 export const commands: readonly CommandSpec[] = [
+  initCommand,
+  joinCommand,
+  doctorCommand,
   upCommand,
   statusCommand,
   healthCommand,

@@ -4,7 +4,7 @@ import { type FacePlugin, isFabricError } from "@revoada/fabric";
 import { builtinFaces } from "../builtins.ts";
 import { connectNode, type NodeClient } from "../client.ts";
 import type { Invocation } from "./command.ts";
-import { directoryOf } from "./commands/common.ts";
+import { daemonDirectoryOf } from "./commands/common.ts";
 import { oneLine } from "./output.ts";
 
 const known = new WeakMap<Invocation, Promise<readonly FacePlugin[]>>();
@@ -25,7 +25,7 @@ export function pluginsOf(
 }
 
 async function installedPlugins(invocation: Invocation, signal: AbortSignal): Promise<readonly FacePlugin[]> {
-  const directory = directoryOf(invocation);
+  const directory = daemonDirectoryOf(invocation);
   const { faces, workingDirectory } = await statusOf(directory, signal);
   const names = new Set(faces.map((face) => face.package)).difference(
     new Set(builtinFaces.map((face) => face.package)),

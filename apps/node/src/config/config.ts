@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { suggest } from "@revoada/fabric/util";
 import { ConfigInvalidError } from "../errors.ts";
@@ -187,10 +188,12 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value === undefined || value === "" ? undefined : value;
 }
 
-/** The data directory of a client command. */
-export function dataDirectoryOf(sources: ConfigSources): string {
+/** The data directory of a client command. `fallback` replaces a default directory that does not exist. */
+export function dataDirectoryOf(sources: ConfigSources, fallback?: string): string {
   const { environment, workingDirectory } = sources;
   checkVariables(environment);
-  const said = sources.flag("data-dir") ?? nonEmpty(environment[dataDirectoryVariable]) ?? defaultDataDirectory;
-  return resolve(workingDirectory, said);
+  const said = sources.flag("data-dir") ?? nonEmpty(environment[dataDirectoryVariable]);
+  const directory = resolve(workingDirectory, said ?? defaultDataDirectory);
+  if (said !== undefined || fallback === undefined) return directory;
+  return !existsSync(directory) && existsSync(fallback) ? fallback : directory;
 }

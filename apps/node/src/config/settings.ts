@@ -44,6 +44,8 @@ export interface Setting<T> {
 
 export const defaultAdminListen = "127.0.0.1:0";
 export const defaultDataDirectory = "./revoada-data";
+export const serviceDataDirectory = "/var/lib/revoada";
+export const serviceConfigFile = "/etc/revoada.yaml";
 export const dataDirectoryVariable = "REVOADA_DATA_DIR";
 
 /** Every setting of a daemon, by the name that it has in files. */
@@ -331,6 +333,15 @@ export const settings: Settings = {
 export const dataDirectoryFlag: FlagSpec = settings.dataDir.flag;
 
 export type SettingName = keyof Settings;
+
+/** The settings that the founder commits for the whole cluster. */
+export const foundingSettings: readonly SettingName[] = [
+  "topology",
+  "minNodes",
+  "strategy",
+  "autopilot",
+  "operatorKeys",
+];
 
 /** The parsed type of a setting. */
 export type SettingValue<Name extends SettingName> = ReturnType<Settings[Name]["parse"]>;

@@ -30,9 +30,12 @@ export async function entranceOf(config: NodeConfig): Promise<Pick<NodeOptions, 
   return { expect, declaration, join: config.join === undefined ? undefined : await readToken(config.join) };
 }
 
-async function readToken(given: string): Promise<string> {
+/** The text of a token, given as itself or as a path. */
+export async function readToken(given: string): Promise<string> {
   const text = looksLikePath(given)
-    ? Buffer.from(await readBounded(given, maxTokenFileBytes)).toString("latin1")
+    ? Buffer.from(await readBounded(given, maxTokenFileBytes))
+        .toString()
+        .trim()
     : given;
   parseJoinToken(text);
   return text;

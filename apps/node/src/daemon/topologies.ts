@@ -92,6 +92,11 @@ export async function knownTopologies(
   };
 }
 
+/** The package of a topology that is not built in. */
+export function topologyPackageOf(name: string | undefined): string | undefined {
+  return name === undefined || isBuiltIn(name) ? undefined : parseName(name)?.package;
+}
+
 function isBuiltIn(name: string): boolean {
   try {
     return topologyByName(name).name === name;

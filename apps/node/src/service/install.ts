@@ -1,13 +1,14 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
 import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host";
 import type { NodeConfig } from "../config/node-config.ts";
 import { ServiceError } from "../errors.ts";
+import { hasSystemd, readIfPresent } from "./system.ts";
 import { renderUnit, stateDirectoryOf } from "./unit.ts";
 
-const unitName = "revoada.service";
+export const unitName = "revoada.service";
 /** The grace period for pods when the service is removed. */
 const graceMs = 10_000;
 
@@ -23,7 +24,13 @@ function unitPath(root: string): string {
   return join(root, "etc", "systemd", "system", unitName);
 }
 
-function systemctl(root: string, ...words: readonly string[]): void {
+/** The text of this machine's unit. An empty file is what an interrupted installation leaves. */
+export function installedUnit(): string | undefined {
+  return readIfPresent(unitPath("/")) || undefined;
+}
+
+/** Throws `NODE_SERVICE_FAILED`. */
+export function systemctl(root: string, ...words: readonly string[]): void {
   const where = root === "/" ? [] : [`--root=${root}`];
   try {
     execFileSync("systemctl", [...where, ...words], { stdio: ["ignore", "ignore", "pipe"] });
@@ -35,7 +42,7 @@ function systemctl(root: string, ...words: readonly string[]): void {
 
 /** False when installing into an image. */
 function isLive(root: string): boolean {
-  return root === "/" && existsSync("/run/systemd/system");
+  return root === "/" && hasSystemd();
 }
 
 /** The first path component that non-root users cannot access. */
@@ -48,13 +55,12 @@ function closedPart(path: string): string | undefined {
 }
 
 /** The service runs as root only if the settings name a runtime or a routing mode. */
-function checkedUser(
-  { processes = "off", containers = "off", podNetwork = "off" }: NodeConfig,
-  config: string,
-  host: ServiceHost,
-): { readonly isRoot: boolean } {
-  if (processes !== "off" || containers !== "off" || (podNetwork !== "off" && podNetwork !== "auto"))
-    return { isRoot: true };
+export function runsAsRoot({ processes = "off", containers = "off", podNetwork = "off" }: NodeConfig): boolean {
+  return processes !== "off" || containers !== "off" || (podNetwork !== "off" && podNetwork !== "auto");
+}
+
+function checkedUser(settings: NodeConfig, config: string, host: ServiceHost): { readonly isRoot: boolean } {
+  if (runsAsRoot(settings)) return { isRoot: true };
   for (const path of [...host.command.filter((word) => word.startsWith("/")), join(host.root, config)]) {
     const closed = closedPart(path);
     if (closed !== undefined)
@@ -83,6 +89,7 @@ export function installService(
     renderUnit({ command: host.command, config: configFile, dataDirectory: config.dataDir, isRoot }),
     { flush: true },
   );
+  chmodSync(path, 0o644);
   const isStarted = isLive(host.root);
   if (isStarted) systemctl(host.root, "daemon-reload");
   systemctl(host.root, "enable", unitName);

@@ -1,3 +1,5 @@
+import { fileURLToPath } from "node:url";
+
 /** Options of the systemd unit. */
 export interface UnitOptions {
   /** The program and its first arguments, as absolute paths. */
@@ -22,7 +24,19 @@ export function stateDirectoryOf(dataDirectory: string): string | undefined {
   return name === "" || name.includes("..") ? undefined : name;
 }
 
-/** The unit `revoada.service`. */
+/** The command that starts this installation. From source, it has this process's Node options. */
+export function ownCommand(): readonly string[] {
+  const main = fileURLToPath(new URL("../main.js", import.meta.url));
+  const entry = import.meta.url.endsWith(".ts") ? [...process.execArgv, main.replace(/\.js$/, ".ts")] : [main];
+  return [process.execPath, ...entry];
+}
+
+/** Whether the text of a unit names this settings file. */
+export function readsConfig(unit: string, config: string): boolean {
+  return `${unit} `.replaceAll(/\s/g, " ").includes(` --config ${quote(config)} `);
+}
+
+/** The unit `revoada.service`. For root it has no sandboxing: that would hide the node's mounts from the container runtime. */
 export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptions): string {
   const program = command.map(quote).join(" ");
   const state = stateDirectoryOf(dataDirectory);
@@ -32,6 +46,9 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "Wants=network-online.target",
     "After=network-online.target time-sync.target",
     ...(isRoot ? ["After=containerd.service crio.service"] : []),
+    `RequiresMountsFor=${quote(dataDirectory)}`,
+    "# The node's address may come late.",
+    "StartLimitIntervalSec=0",
     "",
     "[Service]",
     `ExecStart=${program} up --config ${quote(config)}`,
@@ -45,6 +62,8 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "Delegate=yes",
     ...(isRoot ? [] : ["# Lets pods have limits. Needs systemd 254; older ones ignore it.", "DelegateSubgroup=daemon"]),
     "Restart=on-failure",
+    "# Invalid settings.",
+    "RestartPreventExitStatus=2",
     "RestartSec=1",
     "TimeoutStopSec=60",
     "",

@@ -3,7 +3,7 @@ import { FabricError, isFabricError, parseFence, parseLeaseId, type Fence, type 
 import { toPlain } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../../client.ts";
 import { type ConfigSources, dataDirectoryOf } from "../../config/config.ts";
-import { dataDirectoryFlag } from "../../config/settings.ts";
+import { dataDirectoryFlag, serviceDataDirectory } from "../../config/settings.ts";
 import { CliValueError } from "../../errors.ts";
 import type { ArgumentSpec, CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { outputFlag, type OutputFormat, type Paint, painter, renderValue } from "../output.ts";
@@ -39,9 +39,14 @@ export function directoryOf(invocation: Invocation): string {
   return dataDirectoryOf(sourcesOf(invocation));
 }
 
+/** As {@link directoryOf}, or else that of the machine's service. Not for commands that rewrite a stopped node's data. */
+export function daemonDirectoryOf(invocation: Invocation): string {
+  return dataDirectoryOf(sourcesOf(invocation), serviceDataDirectory);
+}
+
 /** Connects to the daemon, runs the callback and closes the connection. */
 export async function withNode<T>(invocation: Invocation, work: (node: NodeClient) => Promise<T>): Promise<T> {
-  const node = await connectNode(directoryOf(invocation), { signal: invocation.io.signal });
+  const node = await connectNode(daemonDirectoryOf(invocation), { signal: invocation.io.signal });
   try {
     return await work(node);
   } catch (error) {

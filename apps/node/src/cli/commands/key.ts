@@ -5,7 +5,7 @@ import { DataDirectory } from "@revoada/host";
 import { NodeFailedError } from "@revoada/host/client";
 import { connectNode } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { clientFlags, directoryOf, durationFlag, show } from "./common.ts";
+import { clientFlags, daemonDirectoryOf, directoryOf, durationFlag, show } from "./common.ts";
 
 /** `revoada key create`. */
 export const keyCreateCommand: CommandSpec = {
@@ -35,7 +35,7 @@ interface Rotation {
 
 /** Rotates through the daemon. Undefined if none is running. */
 async function rotateRunning(invocation: Invocation, timeoutMs: number): Promise<Rotation | undefined> {
-  const directory = directoryOf(invocation);
+  const directory = daemonDirectoryOf(invocation);
   const { signal } = invocation.io;
   const untilMs = performance.now() + timeoutMs;
   let rotation: Rotation;

@@ -5,7 +5,7 @@ import { dataPaths, NotInitialisedError, version } from "@revoada/host/client";
 import { namedOnly } from "../../daemon/topologies.ts";
 import type { CommandSpec } from "../command.ts";
 import { outputFlag, renderFacts } from "../output.ts";
-import { clientFlags, directoryOf, show } from "./common.ts";
+import { clientFlags, daemonDirectoryOf, show } from "./common.ts";
 
 /** `revoada identity`. */
 export const identityCommand: CommandSpec = {
@@ -14,7 +14,7 @@ export const identityCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada identity -o json", meaning: "node id, cluster id and store id" }],
   run: async (invocation) => {
-    const directory = directoryOf(invocation);
+    const directory = daemonDirectoryOf(invocation);
     const paths = dataPaths(directory);
     const file = await readNodeFile(paths);
     if (file === undefined) throw new NotInitialisedError(directory);

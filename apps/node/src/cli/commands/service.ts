@@ -1,17 +1,16 @@
 import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
+import { serviceConfigFile } from "../../config/settings.ts";
+import { ownCommand } from "../../service/unit.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { sourcesOf } from "./common.ts";
-
-const defaultConfig = "/etc/revoada.yaml";
 
 const flags: readonly FlagSpec[] = [
   {
     name: "config",
     value: "FILE",
-    summary: `the settings of the node (default: ${defaultConfig})`,
+    summary: `the settings of the node (default: ${serviceConfigFile})`,
     completes: "file",
   },
   {
@@ -35,14 +34,11 @@ function settingsOf(invocation: Invocation, config: string): Promise<NodeConfig>
 }
 
 function hostOf(invocation: Invocation): { readonly root: string; readonly command: readonly string[] } {
-  const main = fileURLToPath(new URL("../../main.js", import.meta.url));
-  // When run from source, reuse this process's Node options and entry point.
-  const entry = import.meta.url.endsWith(".ts") ? [...process.execArgv, main.replace(/\.js$/, ".ts")] : [main];
-  return { root: resolve(invocation.value("root") ?? "/"), command: [process.execPath, ...entry] };
+  return { root: resolve(invocation.value("root") ?? "/"), command: ownCommand() };
 }
 
 function configOf(invocation: Invocation): string {
-  return resolve(invocation.io.workingDirectory, invocation.value("config") ?? defaultConfig);
+  return resolve(invocation.io.workingDirectory, invocation.value("config") ?? serviceConfigFile);
 }
 
 /** `revoada service install`. */

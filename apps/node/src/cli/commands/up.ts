@@ -1,4 +1,4 @@
-import type { Logger } from "@revoada/fabric";
+import { isFabricError, type Logger } from "@revoada/fabric";
 import { runAgain } from "@revoada/host";
 import type { LogLevel, NodeConfig } from "../../config/node-config.ts";
 import type { NodeEnd, RunningNode, startNode as StartNodeFunction, StartOptions } from "../../daemon/daemon.ts";
@@ -61,6 +61,11 @@ async function up(invocation: Invocation): Promise<number> {
   let end: NodeEnd;
   try {
     end = await runAgain(() => runOnce(options, startNode, current), io.signal);
+  } catch (error) {
+    // After a reboot, systemd would restart a node that has left for ever.
+    if (!isFabricError(error, "NODE_LEFT") || io.environment["SYSTEMD_EXEC_PID"] !== String(process.pid)) throw error;
+    io.stderr.write(renderError(error, undefined));
+    return exitCodes.ok;
   } finally {
     stopListening();
   }

@@ -1,0 +1,65 @@
+import { messageOf } from "@revoada/fabric/util";
+import { foreignCniConfigs } from "@revoada/pod-network";
+import type { RuntimeInfo } from "@revoada/runtime-cri";
+import type { NodeConfig } from "../config/node-config.ts";
+import { hasProgram } from "../service/system.ts";
+import {
+  containerdConfig,
+  containerdSocket,
+  containerdSteps,
+  findCniPlugins,
+  hasCniPlugins,
+  inspectStarted,
+  runtimeSocket,
+} from "../setup/containerd.ts";
+import { failed, type Finding, needsRoot, orOk } from "./finding.ts";
+import { type Subject, usesContainers, usesPodNetwork } from "./subject.ts";
+
+const missingPlugins = failed("the CNI plugins are not installed", "apt install containernetworking-plugins");
+
+export async function checkContainers({ config, isRoot }: Subject): Promise<readonly Finding[]> {
+  if (!usesContainers(config)) return [];
+  const socket = runtimeSocket(config);
+  if (socket === containerdSocket && !hasProgram("containerd")) {
+    const remedy = "apt install containerd containernetworking-plugins, or run only processes with --containers off";
+    return [failed("containerd is not installed", remedy)];
+  }
+  if (!isRoot) return [needsRoot("ask the container runtime")];
+  if ((await containerdSteps(config)).length > 0) {
+    const plugins = usesPodNetwork(config) && findCniPlugins() === undefined ? [missingPlugins] : [];
+    const rivals = await checkRivals(config, { hasForeignPods: false, cniConfigDirectory: "/etc/cni/net.d" });
+    return orOk([...plugins, ...rivals], "containerd is installed; init and join configure it");
+  }
+  let info: RuntimeInfo;
+  try {
+    info = await inspectStarted(socket);
+  } catch (error) {
+    const remedy =
+      socket === containerdSocket
+        ? `make sure that disabled_plugins in ${containerdConfig} does not name cri, then: systemctl restart containerd`
+        : "start the runtime, or correct --containers";
+    return [failed(messageOf(error), remedy)];
+  }
+  return orOk([...checkPlugins(config, info), ...(await checkRivals(config, info))], `${info.name} ${info.version}`);
+}
+
+function checkPlugins(config: NodeConfig, { cniPluginDirectories: searched = [] }: RuntimeInfo): readonly Finding[] {
+  if (!usesPodNetwork(config) || searched.length === 0 || searched.some(hasCniPlugins)) return [];
+  const found = findCniPlugins();
+  if (found === undefined) return [missingPlugins];
+  const remedy = `set bin_dir = "${found}" in the cni section of ${containerdConfig}, then: systemctl restart containerd`;
+  return [failed(`containerd looks for the CNI plugins in ${searched.join(", ")}`, remedy)];
+}
+
+/** With `auto`, a node leaves such a runtime alone and would run no containers. */
+async function checkRivals(
+  config: NodeConfig,
+  info: Pick<RuntimeInfo, "hasForeignPods" | "cniConfigDirectory">,
+): Promise<readonly Finding[]> {
+  if ((config.containers ?? "auto") !== "auto") return [];
+  const remedy = `remove it, or use the runtime anyway with --containers ${runtimeSocket(config)}`;
+  if (info.hasForeignPods) return [failed("another orchestrator has pods in the runtime", remedy)];
+  const directory = config.cniConfigDir ?? info.cniConfigDirectory;
+  const names = usesPodNetwork(config) ? await foreignCniConfigs(directory) : [];
+  return names.map((name) => failed(`${directory}/${name} configures another pod network`, remedy));
+}

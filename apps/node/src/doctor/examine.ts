@@ -1,0 +1,56 @@
+import { messageOf } from "@revoada/fabric/util";
+import { connectNode } from "../client.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { unitName } from "../service/install.ts";
+import { isActive } from "../service/system.ts";
+import { checkClock } from "./clock.ts";
+import { checkContainers } from "./containers.ts";
+import { checkDisk, checkSync } from "./disk.ts";
+import { type CheckName, type Finding, type NamedFinding, warning } from "./finding.ts";
+import { checkCgroups, checkKernel } from "./kernel.ts";
+import { checkFirewall, checkNetwork } from "./network.ts";
+import { checkNode } from "./node.ts";
+import { checkPorts } from "./ports.ts";
+import { checkPrograms } from "./programs.ts";
+import type { Subject } from "./subject.ts";
+
+const answerMs = 5_000;
+
+const checks: Record<CheckName, (subject: Subject) => readonly Finding[] | Promise<readonly Finding[]>> = {
+  kernel: checkKernel,
+  cgroups: checkCgroups,
+  disk: checkDisk,
+  sync: checkSync,
+  clock: checkClock,
+  network: checkNetwork,
+  ports: checkPorts,
+  firewall: checkFirewall,
+  programs: checkPrograms,
+  containers: checkContainers,
+  node: checkNode,
+};
+
+/** Asks the node with these settings, if it runs and this user may. */
+export async function findSubject(config: NodeConfig): Promise<Subject> {
+  const signal = AbortSignal.timeout(answerMs);
+  await using node = await connectNode(config.dataDir, { signal }).catch(() => undefined);
+  const status = await node?.status().catch(() => undefined);
+  const addresses = await node?.control.call("address.list", null, { signal }).catch(() => undefined);
+  const { pool = [] } = (addresses ?? {}) as { readonly pool?: readonly string[] };
+  const isRunning = node !== undefined || isActive(unitName);
+  return { config, status, isRunning, isRoot: process.getuid?.() === 0, hasPool: pool.length > 0 };
+}
+
+/** Runs checks, and leaves the machine as it was. One that breaks does not hide the others. */
+export async function examine(subject: Subject, names: readonly CheckName[]): Promise<readonly NamedFinding[]> {
+  const findings: NamedFinding[] = [];
+  for (const check of names) {
+    try {
+      for (const finding of await checks[check](subject)) findings.push({ check, ...finding });
+    } catch (error) {
+      const remedy = `correct that, or leave the check out with --skip ${check}`;
+      findings.push({ check, ...warning(`not checked: ${messageOf(error)}`, remedy) });
+    }
+  }
+  return findings;
+}

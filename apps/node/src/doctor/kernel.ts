@@ -1,0 +1,53 @@
+import { existsSync } from "node:fs";
+import { release } from "node:os";
+import { join } from "node:path";
+import { whyTooOld } from "@revoada/pod-network";
+import { hasProgram, readIfPresent } from "../service/system.ts";
+import { failed, type Finding, ok, orOk, warning } from "./finding.ts";
+import { type Subject, usesContainers, usesPodNetwork } from "./subject.ts";
+
+/** Whether a module is loaded, built in or installed. Undefined without the kernel's lists, as in a container. */
+export function hasModule(name: string, root = "/"): boolean | undefined {
+  if (existsSync(join(root, "sys/module", name))) return true;
+  const lists = ["modules.builtin", "modules.dep"].flatMap(
+    (list) => readIfPresent(join(root, "lib/modules", release(), list)) ?? [],
+  );
+  return lists.length === 0 ? undefined : lists.some((list) => list.includes(`/${name}.ko`));
+}
+
+export async function checkKernel({ config, isRoot }: Subject, root = "/"): Promise<readonly Finding[]> {
+  const hasNetwork = usesPodNetwork(config);
+  const missing = [
+    ...(usesContainers(config) ? ["overlay"] : []),
+    ...(hasNetwork ? ["bridge", "br_netfilter", "veth", "nf_tables"] : []),
+    ...(config.podNetwork === "vxlan" ? ["vxlan"] : []),
+  ].filter((name) => hasModule(name, root) === false);
+  const problems: Finding[] = [];
+  if (missing.length > 0)
+    problems.push(
+      failed(
+        `Linux ${release()} lacks the modules ${missing.join(", ")}`,
+        "boot your distribution's standard kernel; on Ubuntu, install its linux-modules-extra package",
+      ),
+    );
+  const tooOld = hasNetwork && hasProgram("nft") ? await whyTooOld() : undefined;
+  // Only root can try whether the features were backported.
+  if (tooOld !== undefined)
+    problems.push((isRoot ? failed : warning)(tooOld, "upgrade the system: Debian 12 has both"));
+  return orOk(problems, `Linux ${release()}`);
+}
+
+export function checkCgroups({ config }: Subject, root = "/"): readonly Finding[] {
+  const directory = join(root, "sys/fs/cgroup");
+  const unified = readIfPresent(join(directory, "cgroup.controllers"))?.split(/\s/);
+  const version = unified === undefined ? "v1" : "v2";
+  const needed = ["cpu", "memory", "pids"];
+  const missing = needed.filter((name) => !(unified?.includes(name) ?? existsSync(join(directory, name, "tasks"))));
+  if (missing.length === 0) return [ok(`${version} with ${needed.join(", ")}`)];
+  return [
+    (usesContainers(config) ? failed : warning)(
+      `${version} without ${missing.join(", ")}: the limits of pods cannot be enforced`,
+      "remove cgroup_disable from the kernel's command line, or on a Raspberry Pi add cgroup_enable=memory to cmdline.txt, and reboot",
+    ),
+  ];
+}

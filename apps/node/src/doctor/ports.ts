@@ -1,0 +1,93 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { createServer, isIPv6 } from "node:net";
+import { parseAddress } from "@revoada/fabric/util";
+import { defaultListen } from "@revoada/host/client";
+import type { NodeConfig } from "../config/node-config.ts";
+import { failed, type Finding, ok, orOk } from "./finding.ts";
+import { type Subject, usesPodNetwork } from "./subject.ts";
+
+export interface Port {
+  readonly host: string;
+  readonly port: number;
+  readonly protocol: "tcp" | "udp";
+  /** The flag that chooses it. */
+  readonly flag: string;
+}
+
+/** The fixed ports that the settings name. */
+export function portsOf(config: NodeConfig): readonly Port[] {
+  const { listen = defaultListen, faces = [], registry = [], podNetwork } = config;
+  const at = (flag: string, address: unknown, protocol: Port["protocol"] = "tcp"): readonly Port[] => {
+    const parsed = typeof address === "string" ? parseAddress(address) : undefined;
+    return parsed === undefined || parsed.port === 0 ? [] : [{ ...parsed, protocol, flag }];
+  };
+  const tunnelPort = podNetwork === "wireguard" ? 7398 : 4789;
+  const hasTunnel = usesPodNetwork(config) && podNetwork !== "direct";
+  return [
+    ...at("--listen", listen),
+    ...at("--listen", listen, "udp"),
+    ...faces.flatMap((face) => at("--face", face["listen"])),
+    ...registry.flatMap((address) => at("--registry", address)),
+    ...at("--admin-listen", config.adminListen),
+    ...at("--libp2p-listen", config.libp2pListen),
+    ...(hasTunnel ? at("--pod-network", `0.0.0.0:${tunnelPort}`, "udp") : []),
+  ];
+}
+
+export function portName({ port, protocol }: Port): string {
+  return `${port}/${protocol}`;
+}
+
+/** The code of the error with which binding fails, if it does. */
+async function whyUnavailable({ host, port, protocol }: Omit<Port, "flag">): Promise<string | undefined> {
+  const socket =
+    protocol === "tcp"
+      ? createServer((client) => client.destroy()).listen(port, host)
+      : createSocket(isIPv6(host) ? "udp6" : "udp4").bind(port, host);
+  try {
+    await once(socket, "listening");
+    return undefined;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code;
+  } finally {
+    await new Promise<void>((resolve) => socket.close(() => resolve()));
+  }
+}
+
+async function checkPort(wanted: Port): Promise<readonly Finding[]> {
+  const code = await whyUnavailable(wanted);
+  // The service may bind ports that this user may not.
+  if (code === undefined || code === "EACCES") return [];
+  const { host, port, protocol, flag } = wanted;
+  if (code !== "EADDRINUSE")
+    return [
+      failed(`cannot listen on ${host}, ${portName(wanted)}: ${code}`, `give ${flag} an address of this machine`),
+    ];
+  const remedy = `stop the program that "ss -lnp --${protocol} sport = ${port}" shows, or change ${flag}`;
+  return [failed(`${portName(wanted)} is in use`, remedy)];
+}
+
+/** The bridge's address may not exist yet. An unusual loopback address collides with the same servers: those that listen everywhere. */
+async function checkDnsPort(): Promise<readonly Finding[]> {
+  if ((await whyUnavailable({ host: "127.0.53.53", port: 53, protocol: "udp" })) !== "EADDRINUSE") return [];
+  const remedy =
+    "bind that server to its own addresses; for dnsmasq, set bind-interfaces and except-interface=revoada0";
+  return [failed("a name server has 53/udp on all addresses, and cluster DNS needs it on one", remedy)];
+}
+
+export async function checkPorts({ config, isRunning, status }: Subject): Promise<readonly Finding[]> {
+  const ports = portsOf(config);
+  const names = ports.map(portName).join(", ");
+  if (isRunning) {
+    const errors = (status?.faces ?? []).flatMap(({ error }) => (error?.includes("EADDRINUSE") ? [error] : []));
+    const remedy = 'stop the program that "ss -lnp --tcp" shows on that port, or change --face';
+    return errors.length === 0 ? [ok(`the node runs with ${names}`)] : errors.map((error) => failed(error, remedy));
+  }
+  // The tunnel of a stopped node stays up.
+  const hasTunnel = existsSync("/sys/class/net/revoada0");
+  const problems = usesPodNetwork(config) ? [...(await checkDnsPort())] : [];
+  for (const port of ports) if (!hasTunnel || port.flag !== "--pod-network") problems.push(...(await checkPort(port)));
+  return orOk(problems, `free: ${names}`);
+}

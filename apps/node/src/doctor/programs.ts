@@ -1,0 +1,37 @@
+import { hasProgram } from "../service/system.ts";
+import { failed, type Finding, ok, warning } from "./finding.ts";
+import { hasModule } from "./kernel.ts";
+import { type Subject, usesPodNetwork } from "./subject.ts";
+
+type Program = readonly [name: string, debianPackage: string, purpose: string, isRequired: boolean];
+
+function programsOf({ config, hasPool }: Subject): readonly Program[] {
+  const needsNetwork = usesPodNetwork(config) || hasPool;
+  const isEncrypted = config.podNetwork === "wireguard";
+  // If it is unknown whether the kernel has WireGuard, a missing fallback is only a warning.
+  const inKernel = hasModule("wireguard");
+  const fallback: Program = ["wireguard-go", "wireguard-go", "WireGuard without a kernel module", inKernel === false];
+  return [
+    ["ip", "iproute2", "routes and addresses", needsNetwork],
+    ["nft", "nftables", "Services", needsNetwork],
+    ["conntrack", "conntrack", "UDP Services", false],
+    ["arping", "iputils-arping", "floating addresses", hasPool && config.addressInterface !== "none"],
+    ["wg", "wireguard-tools", "--pod-network wireguard", isEncrypted],
+    ...(isEncrypted && inKernel !== true ? [fallback] : []),
+    ["mount.nfs", "nfs-common", "NFS volumes", false],
+    ["restic", "restic", "backups", false],
+  ];
+}
+
+export function checkPrograms(subject: Subject, has: typeof hasProgram = hasProgram): readonly Finding[] {
+  const programs = programsOf(subject);
+  const missing = programs.filter(([name]) => !has(name));
+  if (missing.length === 0) return [ok(programs.map(([name]) => name).join(", "))];
+  return [true, false].flatMap((isRequired) => {
+    const group = missing.filter((program) => program[3] === isRequired);
+    if (group.length === 0) return [];
+    const names = group.map(([name, , purpose]) => `${name} (${purpose})`).join(", ");
+    const install = `apt install ${group.map(([, name]) => name).join(" ")}`;
+    return isRequired ? failed(`missing: ${names}`, install) : warning(`optional, and missing: ${names}`, install);
+  });
+}

@@ -1,0 +1,23 @@
+import type { NodeStatus } from "@revoada/host/client";
+import type { NodeConfig } from "../config/node-config.ts";
+import { hasProgram } from "../service/system.ts";
+
+/** The node that the checks are about: one that runs, or one that is planned. */
+export interface Subject {
+  readonly config: NodeConfig;
+  readonly isRoot: boolean;
+  readonly isRunning: boolean;
+  /** Undefined if the node does not run, or belongs to another user. */
+  readonly status: NodeStatus | undefined;
+  readonly hasPool: boolean;
+}
+
+/** A node whose settings say nothing does without a runtime that is not there. */
+export function usesContainers({ containers }: NodeConfig): boolean {
+  return containers === undefined ? hasProgram("containerd") : containers !== "off";
+}
+
+export function usesPodNetwork(config: NodeConfig): boolean {
+  const { podNetwork = "auto" } = config;
+  return podNetwork === "auto" ? usesContainers(config) : podNetwork !== "off";
+}

@@ -1,0 +1,115 @@
+/** Configures a containerd that is as its package left it. Any other configuration is the operator's. */
+import { existsSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { writeDurably } from "@revoada/fabric/node";
+import { messageOf } from "@revoada/fabric/util";
+import { containerDirectory } from "@revoada/host";
+import { inspectRuntime, type RuntimeInfo } from "@revoada/runtime-cri";
+import type { NodeConfig } from "../config/node-config.ts";
+import { systemctl } from "../service/install.ts";
+import { hasProgram, readIfPresent, runsWith } from "../service/system.ts";
+import { type Step, waitFor } from "./step.ts";
+
+export const containerdSocket = "/run/containerd/containerd.sock";
+export const containerdConfig = "/etc/containerd/config.toml";
+const crioSocket = "/run/crio/crio.sock";
+const unit = "containerd.service";
+const startupMs = 30_000;
+const cri = 'plugins."io.containerd.grpc.v1.cri"';
+const debianOpt = '[plugins."io.containerd.internal.v1.opt"]\npath = "/var/lib/containerd/opt"';
+/** The bit of `CAP_SYS_RESOURCE`. */
+const resourceCapability = 1n << 24n;
+
+const stockConfigs = [
+  "",
+  // Docker's package containerd.io.
+  'disabled_plugins = ["cri"]',
+  // Debian's package.
+  `version = 2 [plugins] [${cri}] [${cri}.cni] bin_dir = "/usr/lib/cni" conf_dir = "/etc/cni/net.d" ${debianOpt}`,
+];
+
+/** Comment lines and white space do not count. */
+export function isStockConfig(text: string): boolean {
+  const essence = (toml: string): string => toml.replaceAll(/^\s*#.*/gm, "").replaceAll(/\s/g, "");
+  return stockConfigs.some((stock) => essence(stock) === essence(text));
+}
+
+export function hasCniPlugins(directory: string): boolean {
+  return ["bridge", "host-local", "loopback"].every((name) => existsSync(join(directory, name)));
+}
+
+export function findCniPlugins(): string | undefined {
+  return ["/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"].find(hasCniPlugins);
+}
+
+/** The socket of the runtime that the node will use. */
+export function runtimeSocket({ containers = "auto" }: NodeConfig): string {
+  if (containers !== "auto") return containers;
+  return existsSync(crioSocket) && !existsSync(containerdSocket) ? crioSocket : containerdSocket;
+}
+
+/** containerd reports to systemd that it is ready before its CRI plugin is. */
+export async function inspectStarted(socket: string): Promise<RuntimeInfo> {
+  for (const untilMs = performance.now() + startupMs; ; await sleep(100)) {
+    try {
+      return await inspectRuntime(socket);
+    } catch (error) {
+      if (!messageOf(error).includes("not initialized yet") || performance.now() > untilMs) throw error;
+    }
+  }
+}
+
+/** Version 2 is read by containerd 1.6 to 2. */
+function renderConfig(): string {
+  const capabilities = /^CapBnd:\s*(\w+)/m.exec(readIfPresent("/proc/self/status") ?? "")?.[1] ?? "0";
+  // Inside a container, lowering a sandbox's OOM score is refused, and no pod would start.
+  const isConfined = (BigInt(`0x${capabilities}`) & resourceCapability) === 0n;
+  return `# Written by revoada, which leaves this file alone once you change it.
+version = 2
+
+[${cri}]
+restrict_oom_score_adj = ${isConfined}
+
+[${cri}.cni]
+bin_dir = "${findCniPlugins() ?? "/opt/cni/bin"}"
+
+[${cri}.containerd.runtimes.runc]
+runtime_type = "io.containerd.runc.v2"
+
+[${cri}.containerd.runtimes.runc.options]
+SystemdCgroup = ${existsSync("/sys/fs/cgroup/cgroup.controllers")}
+
+${debianOpt}
+`;
+}
+
+/** Nothing is done to a runtime that may have pods: they would not survive a change of the cgroup driver. */
+export async function containerdSteps(config: NodeConfig): Promise<readonly Step[]> {
+  if (runtimeSocket(config) !== containerdSocket || !hasProgram("containerd")) return [];
+  const info = await inspectStarted(containerdSocket).catch(() => undefined);
+  if (info?.hasForeignPods === true || existsSync(join(containerDirectory(config.dataDir), "socket-path"))) return [];
+  const [present, wanted] = [readIfPresent(containerdConfig), renderConfig()];
+  const restart: Step = {
+    summary: `restart ${unit}; containers keep running`,
+    async run(signal) {
+      systemctl("/", "enable", unit);
+      systemctl("/", "restart", unit);
+      await waitFor("containerd", () => inspectStarted(containerdSocket), signal);
+    },
+  };
+  if (present === wanted) return runsWith(unit, containerdConfig) ? [] : [restart];
+  if (!isStockConfig(present ?? "")) return [];
+  const backup = `${containerdConfig}.before-revoada`;
+  const write: Step = {
+    summary: `write ${containerdConfig}${present === undefined ? "" : `, and keep the package's file as ${backup}`}`,
+    content: wanted,
+    async run() {
+      await mkdir(dirname(containerdConfig), { recursive: true });
+      if (present !== undefined) await writeDurably(backup, [Buffer.from(present)], { mode: 0o644 });
+      await writeDurably(containerdConfig, [Buffer.from(wanted)], { mode: 0o644 });
+    },
+  };
+  return [write, restart];
+}

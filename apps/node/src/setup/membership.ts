@@ -1,0 +1,101 @@
+/** Makes a data directory a member of its cluster before the service exists. So a refusal reaches the operator, and no token is stored. */
+import { existsSync, readdirSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { ClusterDeclaration, createNode } from "@revoada/cluster";
+import { FabricError, isFabricError, type JoinToken, shortId } from "@revoada/fabric";
+import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { readNodeFile, refuseForeignDirectory } from "@revoada/host";
+import { dataPaths, NameChangedError, type NodeFile, NodeLeftError, OtherClusterError } from "@revoada/host/client";
+import { keyProbe } from "@revoada/transport-tls";
+import type { NodeConfig } from "../config/node-config.ts";
+import { checkDeclaration, declare, foundingOperators } from "../daemon/declare.ts";
+import { plainOptionsOf } from "../daemon/node-options.ts";
+import { knownTopologies, namedOnly } from "../daemon/topologies.ts";
+import { SetupRefusedError } from "../errors.ts";
+import { unsignedAttestor } from "../operator/keys.ts";
+import { readIfPresent } from "../service/system.ts";
+
+const probeTimeoutMs = 5_000;
+
+/** The membership that the directory already has, if any. Rejects if it is not the one that is asked for. No token means founding. */
+export async function presentMembership(
+  config: NodeConfig,
+  token: JoinToken | undefined,
+): Promise<NodeFile | undefined> {
+  const { dataDir } = config;
+  const paths = dataPaths(dataDir);
+  const file = await readNodeFile(paths);
+  if (file === undefined) {
+    if (existsSync(dataDir)) await refuseForeignDirectory(dataDir);
+    return undefined;
+  }
+  if (file.left === true) throw new NodeLeftError(dataDir, shortId(file.cluster));
+  if (token !== undefined && token.clusterId !== file.cluster)
+    throw new OtherClusterError(dataDir, file.cluster, token.clusterId);
+  const genesis = unsignedAttestor().openGenesis(file.genesis);
+  if (token === undefined && genesis.storeId !== file.store)
+    throw new OtherClusterError(dataDir, file.cluster, "one that this machine founded");
+  const name = readIfPresent(paths.name)?.trim();
+  if (name !== undefined && config.name !== undefined && name !== config.name)
+    throw new NameChangedError(name, config.name);
+  await checkDeclaration(config, ClusterDeclaration.decode(file.declaration ?? genesis.declaration, namedOnly));
+  return file;
+}
+
+/** Rejects if founding or joining is bound to fail. It does not use the token up. */
+export async function checkEntrance(
+  config: NodeConfig,
+  token: JoinToken | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (config.listen === undefined)
+    throw new SetupRefusedError("cannot tell at which address the other machines reach this one: give --listen");
+  if (config.bootstrapExpect !== undefined) throw new SetupRefusedError("the settings have bootstrapExpect: remove it");
+  if (token === undefined ? config.join !== undefined : config.bootstrap)
+    throw new SetupRefusedError(`the settings have ${token === undefined ? "join" : "bootstrap"}: remove it`);
+  if (token === undefined) return void (await foundingOperators(config, await declare(config)));
+  // Discovery may find the voters elsewhere.
+  if (plainOptionsOf(config).discovery?.length) return;
+  const probe = keyProbe({ privateKey: systemRandom().bytes(32), clock: systemClock(), random: systemRandom() });
+  const reasons: string[] = [];
+  for (const address of token.addresses) {
+    const answer = await probe(address, { timeoutMs: probeTimeoutMs, signal });
+    if ("peer" in answer && token.voters.includes(answer.peer)) return;
+    reasons.push(`${address}: ${"why" in answer ? answer.why : "another node listens there"}`);
+  }
+  throw new FabricError(
+    "JOIN_UNREACHABLE",
+    `no node of the token answers (${reasons.join("; ")}): run revoada doctor there, or make a new token`,
+  );
+}
+
+/** Runs a node without faces and programs until it is a member. `isLimited` is true for a worker or observer token. */
+export async function enterCluster(
+  config: NodeConfig,
+  token: string | undefined,
+  signal: AbortSignal,
+): Promise<{ readonly isLimited: boolean }> {
+  const { dataDir } = config;
+  const before = existsSync(dataDir) ? readdirSync(dataDir) : undefined;
+  try {
+    await using node = await createNode({
+      ...plainOptionsOf(config),
+      ...(token === undefined ? { declaration: await declare(config) } : { join: token }),
+      operators: (founded) => foundingOperators(config, founded),
+      topologies: () => knownTopologies(config.topology, config.topologyPackages),
+      accept: (committed) => checkDeclaration(config, committed),
+      signal,
+    });
+    return { isLimited: node.cluster.formation().nodes.get(node.status().id)?.limitedTo !== undefined };
+  } catch (error) {
+    // After any other failure the cluster may have admitted this key, and the next attempt needs it.
+    if (!isFabricError(error, "JOIN_REFUSED", "CLUSTER_NAME_TAKEN") || error.retryable) throw error;
+    if (existsSync(dataPaths(dataDir).node)) throw error;
+    const made = before === undefined ? [""] : readdirSync(dataDir).filter((name) => !before.includes(name));
+    for (const name of made) await rm(join(dataDir, name), { recursive: true });
+    if (error.code !== "JOIN_REFUSED") throw error;
+    const advice = "if the token has expired, revoada token create on a master makes a new one";
+    throw new FabricError(error.code, `${error.message}; ${advice}`, { cause: error });
+  }
+}

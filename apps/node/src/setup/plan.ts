@@ -1,0 +1,126 @@
+/** Decides what `init` and `join` do, and changes nothing. */
+import { existsSync } from "node:fs";
+import { shortId } from "@revoada/fabric";
+import { messageOf, splitAddress } from "@revoada/fabric/util";
+import { parseJoinToken } from "@revoada/host";
+import type { ConfigSources } from "../config/config.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { findSubject } from "../doctor/examine.ts";
+import type { Subject } from "../doctor/subject.ts";
+import { ConfigInvalidError, SetupRefusedError } from "../errors.ts";
+import { facePlugin } from "../face-packages.ts";
+import { installedUnit, installService, systemctl, unitName } from "../service/install.ts";
+import { hasSystemd, isActive, runsWith, unitProperty } from "../service/system.ts";
+import { ownCommand, readsConfig } from "../service/unit.ts";
+import { containerdSteps } from "./containerd.ts";
+import { checkEntrance, enterCluster, presentMembership } from "./membership.ts";
+import { checkPool } from "./pool.ts";
+import { addSettings, defaultListenOf, type MachineSettings, machineSettings, withSettings } from "./settings-file.ts";
+import type { Step } from "./step.ts";
+
+export interface SetupOrder {
+  readonly sources: ConfigSources;
+  /** Undefined to found a cluster. */
+  readonly token: string | undefined;
+  readonly pool: readonly string[];
+  readonly signal: AbortSignal;
+}
+
+/** Rejects if the input is wrong, or contradicts what the machine has. */
+export async function planSetup(
+  order: SetupOrder,
+): Promise<{ readonly subject: Subject; readonly steps: readonly Step[] }> {
+  const { sources, pool, signal } = order;
+  const token = order.token === undefined ? undefined : parseJoinToken(order.token);
+  const peers = token?.addresses.map((address) => splitAddress(address).host) ?? [];
+  const unit = installedUnit();
+  const machine = { listen: defaultListenOf(token === undefined ? pool : peers), hasService: unit !== undefined };
+  const asked = await machineSettings(sources, machine);
+  if (asked.conflict !== undefined) throw asked.conflict;
+  if (unit !== undefined && !readsConfig(unit, asked.path))
+    throw new SetupRefusedError(`${unitName} does not read ${asked.path}: name its settings with --config`);
+  const member = await presentMembership(asked.config, token);
+  // A member stays where its peers know it.
+  const settings = await machineSettings(sources, { ...machine, listen: member?.listen ?? machine.listen });
+  const { config } = settings;
+  checkPool(pool, config, peers);
+  checkFiles(config);
+  await checkFaces(config);
+  if (member === undefined) await checkEntrance(config, token, signal);
+  const subject = await findSubject(config);
+  if (subject.isRunning && !isActive(unitName))
+    throw new SetupRefusedError(`a node runs in ${config.dataDir} outside ${unitName}: stop it first`);
+  if (subject.isRunning && member === undefined)
+    throw new SetupRefusedError(`${unitName} runs, but ${config.dataDir} has no node: stop it first`);
+  const verb = token === undefined ? "found a cluster" : `join cluster ${shortId(token.clusterId)}`;
+  const steps = [
+    ...nodeSteps(settings, member === undefined ? verb : undefined, order),
+    ...(await containerdSteps(config)),
+  ];
+  return {
+    subject: { ...subject, hasPool: subject.hasPool || pool.length > 0 },
+    steps: [...steps, ...serviceSteps(settings, steps.length > 0)],
+  };
+}
+
+/** A dry run works without these. */
+export function requireRootAndSystemd(): void {
+  if (process.getuid?.() !== 0) throw new SetupRefusedError("only root can install a service");
+  if (!hasSystemd())
+    throw new SetupRefusedError("systemd does not run here: let your service manager run revoada up instead");
+}
+
+function checkFiles(config: NodeConfig): void {
+  for (const name of ["addressHook", "resolvConf"] as const) {
+    const path = config[name];
+    if (path !== undefined && !existsSync(path)) throw new ConfigInvalidError(name, `there is no ${path}`);
+  }
+}
+
+async function checkFaces({ faces = [] }: NodeConfig): Promise<void> {
+  try {
+    for (const face of faces) await (await facePlugin(face)).serve?.();
+  } catch (error) {
+    throw new ConfigInvalidError("faces", messageOf(error));
+  }
+}
+
+/** The cluster comes first, because only it can tell whether a token is still valid. */
+function nodeSteps(
+  { path, config, additions }: MachineSettings,
+  entrance: string | undefined,
+  order: SetupOrder,
+): Step[] {
+  const written = { ...additions };
+  const enter: Step = {
+    summary: `${entrance}, at ${config.advertise ?? config.listen} with the data in ${config.dataDir}`,
+    async run(signal) {
+      const { isLimited } = await enterCluster(config, order.token, signal);
+      // Such a node may serve no API.
+      if (isLimited && written.faces !== undefined)
+        written.faces = written.faces.map((face) => ({ ...face, serve: false }));
+    },
+  };
+  const names = Object.keys(additions);
+  const write: Step = {
+    summary: existsSync(path) ? `add ${names.join(", ")} to ${path}` : `write ${path}`,
+    content: withSettings("", additions),
+    run: () => addSettings(path, written),
+  };
+  return [...(entrance === undefined ? [] : [enter]), ...(names.length === 0 ? [] : [write])];
+}
+
+/** A unit that exists is kept, with whatever its operator has changed. */
+function serviceSteps({ path, config }: MachineSettings, hasChanges: boolean): readonly Step[] {
+  if (installedUnit() === undefined) {
+    const run = async (): Promise<void> => void installService(config, path, { root: "/", command: ownCommand() });
+    return [{ summary: `install and start ${unitName}`, run }];
+  }
+  if (!hasChanges && runsWith(unitName, path) && unitProperty(unitName, "UnitFileState") === "enabled") return [];
+  const run = async (): Promise<void> => {
+    systemctl("/", "daemon-reload");
+    systemctl("/", "enable", unitName);
+    systemctl("/", "restart", unitName);
+  };
+  return [{ summary: isActive(unitName) ? `restart ${unitName}; programs keep running` : `start ${unitName}`, run }];
+}

@@ -1,0 +1,52 @@
+import { FabricError, isFabricError } from "@revoada/fabric";
+import { type AddressReport, checkAddressPool } from "@revoada/host/client";
+import { addressPoolRef } from "@revoada/workload/internal";
+import type { NodeClient } from "../client.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { runsAsRoot } from "../service/install.ts";
+import { contains, type HostAddress, hostAddresses } from "./host-address.ts";
+
+/** Throws `ADDRESS_INVALID` if the cluster would refuse the pool, or this machine could not hold its addresses. */
+export function checkPool(
+  pool: readonly string[],
+  config: NodeConfig,
+  peers: readonly string[],
+  own: readonly HostAddress[] = hostAddresses(),
+): void {
+  const { podRange, faces = [], addressInterface } = config;
+  const networks = own.map(({ cidr }) => cidr);
+  const serviceRange = faces.map((face) => face["serviceRange"]).find((range) => typeof range === "string");
+  const addresses = checkAddressPool(pool, { nodeAddresses: [...networks, ...peers], podRange, serviceRange });
+  if (addresses.length === 0 || addressInterface === "none") return;
+  if (!runsAsRoot(config))
+    throw new FabricError(
+      "ADDRESS_INVALID",
+      "a service without programs does not run as root, and can hold no address: give --pod-network direct, or --address-interface none",
+    );
+  const foreign = addresses.find((address) => !networks.some((cidr) => contains(cidr, address)));
+  if (foreign !== undefined && addressInterface === undefined)
+    throw new FabricError(
+      "ADDRESS_INVALID",
+      `${foreign} is in no network of this machine (${networks.join(", ")}): correct --pool, or give --address-interface`,
+    );
+}
+
+async function ask(node: NodeClient, method: string, order = {}): Promise<AddressReport> {
+  return (await node.control.call(method, order)) as unknown as AddressReport;
+}
+
+/** Sets the pool of a cluster that never had one: an old join line must not undo what an operator has set since. Resolves with the outcome. */
+export async function offerPool(node: NodeClient, pool: readonly string[]): Promise<string> {
+  let made: AddressReport | undefined;
+  try {
+    // Unlike `address.list`, this read is current on a node that is still catching up.
+    await node.face.get(addressPoolRef, { format: "json" });
+  } catch (error) {
+    if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
+    made = await ask(node, "address.set", { pool });
+  }
+  const { pool: present, api = "no floating address" } = made ?? (await ask(node, "address.list"));
+  return present.join() === pool.join()
+    ? `the pool is ${pool.join(", ")}, and the APIs have ${api}`
+    : `the cluster keeps its pool (${present.join(", ") || "none"}); revoada address set changes it`;
+}

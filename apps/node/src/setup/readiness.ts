@@ -1,0 +1,38 @@
+import type { NodeStatus } from "@revoada/host/client";
+import { connectNode } from "../client.ts";
+import { SetupUnfinishedError } from "../errors.ts";
+import { unitName } from "../service/install.ts";
+import { outputOf, unitProperty } from "../service/system.ts";
+import { waitFor } from "./step.ts";
+
+/** Undefined once the node does all that it can: in a cluster that lacks machines, that is to wait for them. */
+function whyNotReady(status: NodeStatus): string | undefined {
+  const { condition, awaits, consensus, faces, runtimes } = status;
+  // Until it sees itself as a member, its count of the others is not current either.
+  if (["joining", "failed", "removed"].includes(status.state)) return `its state in the cluster is ${status.state}`;
+  if (condition === "forming" && awaits !== undefined) return undefined;
+  if (condition === "forming" || condition === "no-quorum") return `the cluster's condition is ${condition}`;
+  if (consensus.joint) return "the voters are changing";
+  const part = [...faces, ...runtimes].find(({ state }) => state === "starting" || state === "failed");
+  return part && `${part.name}: ${part.error ?? "still starting"}`;
+}
+
+function lastWords(): string {
+  const log = outputOf("journalctl", `_SYSTEMD_UNIT=${unitName}`, "--lines=1", "--output=cat");
+  return log || "see journalctl -u revoada";
+}
+
+/** Waits for the service. If it exits, rejects with the end of its log. */
+export function awaitService(directory: string, signal: AbortSignal): Promise<NodeStatus> {
+  const attempt = async (): Promise<NodeStatus> => {
+    await using node = await connectNode(directory, { signal }).catch((error: unknown) => {
+      const isRunning = unitProperty(unitName, "SubState") === "running";
+      throw isRunning ? error : new SetupUnfinishedError(`${unitName} has stopped: ${lastWords()}`);
+    });
+    const status = await node.status();
+    const reason = whyNotReady(status);
+    if (reason !== undefined) throw new Error(reason);
+    return status;
+  };
+  return waitFor("the node", attempt, signal);
+}

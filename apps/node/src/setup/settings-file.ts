@@ -1,0 +1,114 @@
+/** Works out the settings of a machine from its file, the command line and the defaults of a cluster of several machines. */
+import { existsSync, realpathSync, statSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { writeDurably } from "@revoada/fabric/node";
+import { splitAddress } from "@revoada/fabric/util";
+import { defaultPort } from "@revoada/host/client";
+import { parseDocument } from "yaml";
+import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig } from "../config/config.ts";
+import { parseFaces } from "../config/face-setting.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { foundingSettings, serviceConfigFile, serviceDataDirectory, type SettingName } from "../config/settings.ts";
+import { topologyPackageOf } from "../daemon/topologies.ts";
+import { ConfigInvalidError } from "../errors.ts";
+import { readIfPresent } from "../service/system.ts";
+import { chooseAddress } from "./host-address.ts";
+
+export const machineDefaults: Partial<NodeConfig> = {
+  dataDir: serviceDataDirectory,
+  containers: "auto",
+  processes: "on",
+  faces: parseFaces("kubernetes?listen=0.0.0.0:6443"),
+};
+
+export interface MachineSettings {
+  readonly path: string;
+  readonly config: NodeConfig;
+  /** What the file lacks. Nothing that it has is ever changed. */
+  readonly additions: Partial<NodeConfig>;
+  /** Why flags contradict the file. `config` has the values of the flags. */
+  readonly conflict: ConfigInvalidError | undefined;
+}
+
+function valuesOf(explained: readonly ExplainedSetting[]): Partial<NodeConfig> {
+  return Object.fromEntries(explained.map(({ name, value }) => [name, value]));
+}
+
+async function explicitSettings(sources: ConfigSources): Promise<readonly ExplainedSetting[]> {
+  return (await explainConfig(sources)).filter(({ layer }) => layer !== "default");
+}
+
+/** Where a new node listens, given addresses that it should share a network with. */
+export function defaultListenOf(neighbours: readonly string[]): string | undefined {
+  const address = chooseAddress(neighbours);
+  return address && `${address}:${defaultPort}`;
+}
+
+/** A service that is installed gets no defaults: its operator may have removed them. */
+export async function machineSettings(
+  sources: ConfigSources,
+  machine: { readonly listen: string | undefined; readonly hasService: boolean },
+): Promise<MachineSettings> {
+  const { REVOADA_CONFIG: named, ...environment } = sources.environment;
+  const path = resolve(sources.workingDirectory, sources.flag("config") ?? (named || serviceConfigFile));
+  const file = existsSync(path) ? path : undefined;
+  const ofService = { flag: () => undefined, environment: { REVOADA_CONFIG: file }, workingDirectory: "/" };
+  const stored = await explicitSettings(ofService);
+  const flag: ConfigSources["flag"] = (name) => (name === "config" ? undefined : sources.flag(name));
+  const given = await explicitSettings({ ...sources, environment, flag });
+  const chosen = valuesOf([...stored, ...given]);
+  const listen = chosen.advertise === undefined ? machine.listen : `0.0.0.0:${splitAddress(chosen.advertise).port}`;
+  const topologyPackage = topologyPackageOf(chosen.topology);
+  const defaults = {
+    ...machineDefaults,
+    ...(listen === undefined ? {} : { listen }),
+    ...(topologyPackage === undefined ? {} : { topologyPackages: [topologyPackage] }),
+  };
+  const missing = Object.entries({
+    ...(machine.hasService && file !== undefined ? {} : defaults),
+    ...valuesOf(given),
+  }).filter(([name]) => !stored.some((setting) => setting.name === name));
+  // In the file, these would found a second cluster after a reset, or stop the node after a switch of its shape.
+  const unstored: readonly SettingName[] = ["bootstrap", "join", ...foundingSettings];
+  return {
+    path,
+    config: { ...(await loadConfig(ofService)), ...Object.fromEntries(missing), ...valuesOf(given) },
+    additions: Object.fromEntries(missing.filter(([name]) => !unstored.includes(name as SettingName))),
+    conflict: conflictOf(stored, given),
+  };
+}
+
+function conflictOf(
+  stored: readonly ExplainedSetting[],
+  given: readonly ExplainedSetting[],
+): ConfigInvalidError | undefined {
+  for (const { name, value, source = name } of given) {
+    const other = stored.find((setting) => setting.name === name && !isDeepStrictEqual(setting.value, value));
+    if (other !== undefined)
+      return new ConfigInvalidError(
+        source,
+        `${other.source} has another ${name}: change it there, or leave ${source} out`,
+      );
+  }
+  return undefined;
+}
+
+/** Adds settings to the text of a file, and keeps its comments. JSON stays JSON. */
+export function withSettings(text: string, additions: Partial<NodeConfig>): string {
+  const document = parseDocument(text);
+  for (const [name, value] of Object.entries(additions)) document.set(name, value);
+  const isJson = /^\s*\{\s*["}]/.test(text);
+  return isJson ? `${JSON.stringify(document, undefined, 2)}\n` : document.toString({ lineWidth: 0 });
+}
+
+/** A new file is readable by all, for `revoada doctor`, unless the settings of a face may hold a secret. */
+export async function addSettings(path: string, additions: Partial<NodeConfig>): Promise<void> {
+  const present = readIfPresent(path);
+  const bytes = Buffer.from(withSettings(present ?? "", additions));
+  const hasSecret = /password|secret|token/i.test(JSON.stringify(additions.faces ?? []));
+  const mode = (present === undefined ? 0o644 : statSync(path).mode) & (hasSecret ? 0o770 : 0o777);
+  await mkdir(dirname(path), { recursive: true });
+  await writeDurably(present === undefined ? path : realpathSync(path), [bytes], { mode });
+}

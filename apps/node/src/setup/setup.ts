@@ -1,0 +1,88 @@
+import { FabricError, isFabricError, shortId } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
+import { parseJoinToken } from "@revoada/host";
+import { dataPaths } from "@revoada/host/client";
+import { connectNode, type NodeClient } from "../client.ts";
+import type { NodeConfig } from "../config/node-config.ts";
+import { serviceDataDirectory } from "../config/settings.ts";
+import { examine } from "../doctor/examine.ts";
+import type { CheckName, NamedFinding } from "../doctor/finding.ts";
+import { SetupUnfinishedError } from "../errors.ts";
+import { readIfPresent } from "../service/system.ts";
+import { joinLine } from "./join-line.ts";
+import { planSetup, requireRootAndSystemd, type SetupOrder } from "./plan.ts";
+import { offerPool } from "./pool.ts";
+import { awaitService } from "./readiness.ts";
+import { type Step, waitFor } from "./step.ts";
+
+/** The least time for which a printed token stays valid. */
+const tokenMarginMs = 3_600_000;
+
+export interface SetupOptions extends SetupOrder {
+  readonly checks: readonly CheckName[];
+  readonly isDryRun: boolean;
+  readonly onFindings: (findings: readonly NamedFinding[]) => void;
+  readonly say: (line: string) => void;
+}
+
+/** `revoada init` and `revoada join`. */
+export async function setUpMachine(options: SetupOptions): Promise<void> {
+  const { say, pool } = options;
+  const { subject, steps } = await planSetup(options);
+  if (!options.isDryRun) requireRootAndSystemd();
+  const findings = await examine(subject, options.checks);
+  options.onFindings(findings);
+  if (options.isDryRun) {
+    for (const { summary, content = "" } of steps)
+      say(`would ${summary}\n${content.replaceAll(/^(?=.)/gm, "    ")}`.trimEnd());
+    if (pool.length > 0)
+      say(`would give the cluster the pool ${pool.join(", ")} once it has formed, unless it has one`);
+  }
+  const failed = [...new Set(findings.filter(({ state }) => state === "failed").map(({ check }) => check))];
+  if (failed.length > 0)
+    throw new FabricError(
+      "NODE_HOST_UNFIT",
+      `nothing was changed, because checks failed: apply the remedies, or go on with --skip ${failed.join(" --skip ")}`,
+    );
+  if (steps.length === 0) say("this machine is already set up");
+  if (options.isDryRun) return;
+  for (const step of steps) await runStep(step, options);
+  await finish(subject.config, options);
+}
+
+async function runStep(step: Step, { say, signal }: SetupOptions): Promise<void> {
+  signal.throwIfAborted();
+  say(step.summary);
+  await step.run(signal).catch((error: unknown) => {
+    signal.throwIfAborted();
+    throw isFabricError(error) ? error : new SetupUnfinishedError(messageOf(error));
+  });
+}
+
+async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOptions): Promise<void> {
+  const { id, cluster, members, condition, awaits } = await awaitService(config.dataDir, signal);
+  const name = members.find((member) => member.id === id)?.name ?? shortId(id);
+  say(`\n${name} runs in cluster ${shortId(cluster)}: ${awaits ?? condition}`);
+  if (config.dataDir !== serviceDataDirectory) say(`other commands find it with --data-dir ${config.dataDir}`);
+  await using node = await connectNode(config.dataDir, { signal });
+  // A forming cluster takes no writes. The join line carries the pool to the machine that completes it.
+  if (pool.length > 0 && condition !== "forming") say(await waitFor("the pool", () => offerPool(node, pool), signal));
+  else if (pool.length > 0) say("the join that completes the cluster sets the pool");
+  if (token !== undefined) return;
+  const secret = await waitFor("a join token", () => joinToken(node, config.dataDir), signal);
+  say("\nRun this as root on each other machine. Keep it secret: for up to a day, it lets any machine join.\n");
+  say(joinLine(secret, config, pool));
+}
+
+/** The founder's first token while it lasts, so that a repeated `init` prints the same line. */
+async function joinToken(node: NodeClient, directory: string): Promise<string> {
+  const first = readIfPresent(dataPaths(directory).joinToken)?.trim();
+  if (first !== undefined) {
+    const { tokenId, voters, addresses } = parseJoinToken(first);
+    const [{ id, advertise }, tokens] = [await node.status(), await node.tokens()];
+    const leadsHere = voters.includes(id) && advertise.some((address) => addresses.includes(address));
+    const known = tokens.find((one) => one.id === tokenId);
+    if (leadsHere && known?.state === "good" && known.expiresMs > Date.now() + tokenMarginMs) return first;
+  }
+  return node.createToken({ label: "init" });
+}

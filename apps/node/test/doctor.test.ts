@@ -1,0 +1,95 @@
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { release } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import type { NodeConfig } from "../src/config/node-config.ts";
+import { judgeDisk, judgeSyncs } from "../src/doctor/disk.ts";
+import { checkCgroups, checkKernel } from "../src/doctor/kernel.ts";
+import { checkNetwork, forwardingRemedy } from "../src/doctor/network.ts";
+import { checkPorts } from "../src/doctor/ports.ts";
+import { checkPrograms } from "../src/doctor/programs.ts";
+import type { Subject } from "../src/doctor/subject.ts";
+import { temporaryDirectory } from "./helpers.ts";
+
+function planned(settings: Partial<NodeConfig> = {}): Subject {
+  const config = {
+    dataDir: "/data",
+    containers: "auto",
+    bootstrap: false,
+    adminListen: "127.0.0.1:0",
+    logLevel: "info" as const,
+    ...settings,
+  };
+  return { config, isRoot: false, isRunning: false, status: undefined, hasPool: false };
+}
+
+function rootWith(path: string, text: string): string {
+  const root = temporaryDirectory();
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text);
+  return root;
+}
+
+test("a kernel module is missing only if the kernel's lists lack it", async () => {
+  const check = (root: string) => checkKernel(planned({ podNetwork: "off" }), root);
+  const listing = (text: string) => rootWith(`lib/modules/${release()}/modules.dep`, text);
+  expect(await check(listing("kernel/fs/xfs/xfs.ko:"))).toMatchObject([{ state: "failed" }]);
+  expect(await check(listing("kernel/fs/overlayfs/overlay.ko.xz:"))).toMatchObject([{ state: "ok" }]);
+  expect(await check(temporaryDirectory())).toMatchObject([{ state: "ok" }]);
+});
+
+test("a missing cgroup controller fails for containers, and is a warning for processes", () => {
+  const root = rootWith("sys/fs/cgroup/cgroup.controllers", "cpuset cpu io pids\n");
+  expect(checkCgroups(planned(), root)).toMatchObject([
+    { state: "failed", detail: expect.stringContaining("without memory:") },
+  ]);
+  expect(checkCgroups(planned({ containers: "off" }), root)).toMatchObject([{ state: "warning" }]);
+});
+
+test("a full disk and NFS fail, and a slow disk is a warning", () => {
+  const [ext4, nfs] = [0xef53, 0x6969];
+  expect([1e10, 1e9, 1e8].map((free) => judgeDisk("/data", ext4, free).state)).toEqual(["ok", "warning", "failed"]);
+  expect(judgeDisk("/data", nfs, 1e10).state).toBe("failed");
+  expect(judgeSyncs([1, 90, 2]).state).toBe("ok");
+  expect(judgeSyncs([30, 1, 40]).state).toBe("warning");
+  expect(judgeSyncs([1, 300, 2]).state).toBe("warning");
+});
+
+test("a port in use fails, unless the node itself runs", async () => {
+  await using server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const subject = planned({ containers: "off", listen: "127.0.0.1:0", adminListen: `127.0.0.1:${port}` });
+  expect(await checkPorts(subject)).toEqual([
+    { state: "failed", detail: `${port}/tcp is in use`, remedy: expect.stringContaining("--admin-listen") },
+  ]);
+  expect(await checkPorts({ ...subject, isRunning: true })).toMatchObject([{ state: "ok" }]);
+});
+
+test.for([
+  ["10.0.0.5/8", "failed"],
+  ["10.244.7.5/24", "failed"],
+  ["10.245.0.5/16", "ok"],
+] as const)("the pod range beside %s is %s", ([cidr, state]) => {
+  expect(checkNetwork(planned(), [{ link: "eth0", address: "", cidr }])).toMatchObject([{ state }]);
+});
+
+test("a missing program fails only if the node needs it", () => {
+  const has = (name: string) => name !== "arping" && name !== "mount.nfs";
+  expect(checkPrograms(planned(), has)).toMatchObject([{ state: "warning" }]);
+  expect(checkPrograms({ ...planned(), hasPool: true }, has)).toMatchObject([
+    { state: "failed", remedy: "apt install iputils-arping" },
+    { state: "warning", remedy: "apt install nfs-common" },
+  ]);
+});
+
+test.for([
+  ["table inet firewalld {", "firewall-cmd"],
+  ["chain FORWARD { jump ufw-before-forward", "ufw route allow to 10.9.0.0/16"],
+  ["-P FORWARD DROP", "iptables -I FORWARD -s 10.9.0.0/16"],
+  ["table inet filter { chain forward {", "nftables.conf"],
+] as const)("the remedy for %s uses that firewall's own tool", ([rules, remedy]) => {
+  expect(forwardingRemedy(rules, "10.9.0.0/16")).toContain(remedy);
+});
