@@ -168,7 +168,8 @@ const settings: Record<string, Setting> = {
 };
 
 const examples = readdirSync(docs)
-  .filter((page) => page.endsWith(".md"))
+  // That page has a test of its own.
+  .filter((page) => page.endsWith(".md") && page !== "getting-started.md")
   .flatMap((page) => {
     const [, language, text] = /^```(sh|ts|yaml)\n(.*?)^```$/ms.exec(readFileSync(join(docs, page), "utf8")) ?? [];
     return text === undefined ? [] : [{ page, language, text }];
