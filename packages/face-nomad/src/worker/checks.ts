@@ -134,13 +134,15 @@ export class Checks {
     await Promise.race(runners.map(({ started }) => started));
     let passedMs = 0;
     while (!signal.aborted) {
+      const startedMs = clock.monotonicMs();
       const verdict = await probe(
         { ...check, Path: interpolate(check.Path, values) },
         this.#target(check.PortLabel || service.PortLabel),
       ).catch((error: unknown): Verdict => ({ Status: "failure", Output: `nomad: ${messageOf(error)}` }));
       if (signal.aborted) return;
-      record(verdict);
-      if (verdict.Status === "success") passedMs = clock.wallMs();
+      const wasFrozen = agent.wasFrozen?.(startedMs) === true;
+      if (!wasFrozen) record(verdict);
+      if (wasFrozen || verdict.Status === "success") passedMs = clock.wallMs();
       else await this.#restartIfDue(check, runners, passedMs);
       await sleep(passedMs === 0 ? startupIntervalMs : toMs(check.Interval), { clock, signal });
     }

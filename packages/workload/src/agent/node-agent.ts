@@ -19,6 +19,7 @@ import {
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
+import { unlessAborted } from "@revoada/fabric/util";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
@@ -39,6 +40,7 @@ import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts
 import { SourceReader } from "./pods/pod-sources.ts";
 import type { VolumeDependencies } from "./volumes/pod-volumes.ts";
 import { VolumePlugins } from "./volumes/volume-plugins.ts";
+import { PodFreezer } from "./pods/pod-freezer.ts";
 import { PodWorkers } from "./pods/pod-workers.ts";
 import { KubernetesPod } from "./pods/kubernetes-pod.ts";
 import { StaticPods } from "./pods/static-pods.ts";
@@ -107,6 +109,11 @@ export interface NodeAgent extends AsyncDisposable {
    * `AGENT_NOT_RUNNING`.
    */
   open(call: AgentCall): Promise<AgentStream>;
+  /**
+   * Runs `work` while the selected pods are frozen: they start no program and are not probed. Needs cgroup v2. They are thawed at once, and the call
+   * rejects, if the signal aborts or one is deleted. They are also thawed if this process dies or hangs.
+   */
+  whileFrozen(selects: (pod: Pod) => boolean, work: () => Promise<void>, signal: AbortSignal): Promise<void>;
   /** Extends the node's session to two minutes, so that its pods stay in place during a planned restart. */
   prepareRestart(): Promise<void>;
   /** Stops all programs, and starts no more, because the machine shuts down. Grace periods are capped at `graceMs`. */
@@ -142,6 +149,7 @@ class RunningAgent implements NodeAgent {
   readonly #context: TaskContext;
   readonly #workers: PodWorkers;
   readonly #plugins: VolumePlugins;
+  readonly #freezer: PodFreezer;
   readonly #staticPods: StaticPods;
   readonly #statuses: StatusWriter;
   readonly #events: EventWriter;
@@ -169,6 +177,7 @@ class RunningAgent implements NodeAgent {
       nodeName: node.name,
       onGranted: (uid) => this.#refreshVolumes(uid),
     });
+    this.#freezer = new PodFreezer(directory, () => this.#workers.all(), context);
     this.#workers = new PodWorkers(this.#podDependencies());
     const shared = { ...context, nodeName: node.name, objects, workers: this.#workers, plugins: this.#plugins };
     this.#staticPods = new StaticPods(shared);
@@ -204,6 +213,11 @@ class RunningAgent implements NodeAgent {
       );
     if (worker === undefined) throw new AgentError("AGENT_POD_NOT_FOUND", `this node runs no pod ${namespace}/${name}`);
     return call.verb === "statistics" ? podStatistics([worker], runtimes) : callPod(call, worker);
+  }
+
+  async whileFrozen(selects: (pod: Pod) => boolean, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    await unlessAborted(this.#listed.promise, signal);
+    await this.#freezer.whileFrozen(selects, work, AbortSignal.any([signal, this.#shutdown.signal]));
   }
 
   async prepareRestart(): Promise<void> {
@@ -262,6 +276,7 @@ class RunningAgent implements NodeAgent {
       singletons: this.#session ?? noSessions,
       workers: () => this.#workers.all(),
       hasPredecessor: (pod) => this.#workers.hasPredecessor(pod),
+      wasFrozen: (uid, sinceMs) => this.#freezer.wasFrozen(this.#workers.get(uid), sinceMs),
       backOff: { ...defaultBackOff, ...backOff },
       report: (uid) => this.#report(uid),
       recordEvent: (event) => this.#events.record(event),

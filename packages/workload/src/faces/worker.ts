@@ -36,6 +36,8 @@ export interface FaceWorkerContext {
   readonly logger: Logger;
   /** Aborts when the pod is removed or the daemon stops. Cancel timers then, and leave the programs running. */
   readonly signal: AbortSignal;
+  /** True if the pod is frozen, or was after `sinceMs` on the monotonic clock. A health check that began then says nothing. */
+  wasFrozen?(sinceMs: number): boolean;
   /** Schedules a write of the pod's status and annotations. Writes are batched, so intermediate states may be skipped. */
   report(): void;
   /** Records an event for `kubectl describe pod`. */

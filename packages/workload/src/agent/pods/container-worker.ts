@@ -208,6 +208,7 @@ export class ContainerWorker {
       {
         clock: this.#pod.dependencies.clock,
         run: (probe, timeoutMs) => this.#run("probe", probe, timeoutMs),
+        wasFrozen: (sinceMs) => this.#pod.dependencies.wasFrozen(this.#pod.uid, sinceMs),
         listener: {
           onHealth: (health) => {
             this.state.setHealth(health);

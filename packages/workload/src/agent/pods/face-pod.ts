@@ -157,6 +157,7 @@ export class FacePod extends PodWorker {
       pod: () => this.pod,
       runs: () => this.runs.latest,
       start: (spec, chosen = runtime) => this.#start(spec, chosen),
+      wasFrozen: (sinceMs) => this.dependencies.wasFrozen(uid, sinceMs),
       report: () => report(uid),
       event: (type, reason, message) => this.event(type, reason, message),
     });

@@ -60,6 +60,8 @@ export interface PodDependencies {
   readonly singletons: SingletonGuard;
   /** True while programs of a deleted pod may still use one of this pod's volume claims. */
   readonly hasPredecessor: (pod: Pod) => boolean;
+  /** True if a pod is frozen, or was after `sinceMs` on the monotonic clock. */
+  readonly wasFrozen: (uid: string, sinceMs?: number) => boolean;
   /** The workers of all pods on this node. */
   readonly workers: () => readonly Neighbour[];
   readonly backOff: BackOffLimits;

@@ -52,6 +52,11 @@ export class PodRuns {
     }
   }
 
+  /** Resolves once the starts in progress have ended. */
+  async started(): Promise<void> {
+    await Promise.allSettled(this.#starting);
+  }
+
   /** Takes an exit or a notice from a runtime. */
   observe(run: RunStatus): void {
     const known = this.#latest.get(run.program);

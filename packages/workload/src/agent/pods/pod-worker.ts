@@ -280,6 +280,8 @@ export abstract class PodWorker {
     const assertAdmitted = (): void => {
       if (this.#stage !== "active" || this.closed.aborted)
         throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${pod.metadata.name} has finished`);
+      if (this.dependencies.wasFrozen(this.uid) && !this.deleted.aborted)
+        throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the pod is frozen while its volumes are copied");
       if (admission !== undefined && !singletons.isValid(admission))
         throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the node's session ended while the pod was prepared");
     };

@@ -30,6 +30,7 @@ export class ContainerProbes implements Disposable {
   readonly #container: Container;
   readonly #clock: Clock;
   readonly #run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
+  readonly #wasFrozen: (sinceMs: number) => boolean;
   readonly #listener: ProbeListener;
   readonly #timers = new Map<ProbeKind, () => void>();
   #health: ContainerHealth;
@@ -41,6 +42,7 @@ export class ContainerProbes implements Disposable {
     dependencies: {
       readonly clock: Clock;
       readonly run: (probe: Probe, timeoutMs: number) => Promise<ActionResult>;
+      readonly wasFrozen?: (sinceMs: number) => boolean;
       readonly listener: ProbeListener;
     },
     before?: ContainerHealth,
@@ -48,6 +50,7 @@ export class ContainerProbes implements Disposable {
     this.#container = container;
     this.#clock = dependencies.clock;
     this.#run = dependencies.run;
+    this.#wasFrozen = dependencies.wasFrozen ?? (() => false);
     this.#listener = dependencies.listener;
     const isStarted = container.startupProbe === undefined || before?.isStarted === true;
     const isReady = isStarted && (container.readinessProbe === undefined || before?.isReady === true);
@@ -91,9 +94,11 @@ export class ContainerProbes implements Disposable {
     const { periodMs, timeoutMs } = probeTimes(probe);
     const look = async (): Promise<void> => {
       const startedMs = this.#clock.monotonicMs();
-      const result = await this.#run(probe, timeoutMs);
-      const { isSuccess, isError = false } = result;
+      const result = this.#wasFrozen(startedMs) ? undefined : await this.#run(probe, timeoutMs);
       if (this.#stopped.has(kind)) return;
+      if (result === undefined || this.#wasFrozen(startedMs))
+        return this.#wait(kind, probe, state, periodMs, eagerMs, countedMs);
+      const { isSuccess, isError = false } = result;
       const isEager = !isSuccess && !state.isHealthy && kind !== "liveness";
       const counts = !isEager || startedMs - countedMs >= periodMs;
       const next = counts && !isError ? afterProbe(probe, state, isSuccess) : state;

@@ -1,0 +1,66 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { PodRuntimeError } from "@revoada/fabric";
+import { onAbort, unlessAborted } from "@revoada/fabric/util";
+import type { TaskContext } from "../../helpers/retry.ts";
+import type { Pod } from "../../types/pod.ts";
+import type { PodWorker } from "./pod-worker.ts";
+
+const load = () => import("./cgroup-freezer.ts");
+
+/** Freezes pods of this node, one selection at a time. */
+export class PodFreezer {
+  readonly #record: string;
+  readonly #workers: () => readonly PodWorker[];
+  readonly #context: TaskContext;
+  #selects: ((pod: Pod) => boolean) | undefined;
+  readonly #thawedMs = new WeakMap<PodWorker, number>();
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(directory: string, workers: () => readonly PodWorker[], context: TaskContext) {
+    this.#record = join(directory, "frozen");
+    this.#workers = workers;
+    this.#context = context;
+    if (!existsSync(this.#record)) return;
+    this.#turn = load()
+      .then(({ thawRecorded }) => thawRecorded(this.#record))
+      .catch((error: unknown) => context.logger.error("failed to thaw pods", { error }));
+  }
+
+  /** True if the pod is frozen, or was after `sinceMs` on the monotonic clock. */
+  wasFrozen(worker: PodWorker | undefined, sinceMs: number = Infinity): boolean {
+    if (worker === undefined) return false;
+    return this.#selects?.(worker.pod) === true || (this.#thawedMs.get(worker) ?? -Infinity) >= sinceMs;
+  }
+
+  whileFrozen(selects: (pod: Pod) => boolean, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const done = this.#turn.then(() => this.#freeze(selects, work, signal));
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+
+  async #freeze(selects: (pod: Pod) => boolean, work: () => Promise<void>, given: AbortSignal): Promise<void> {
+    const { clock } = this.#context;
+    const workers = this.#workers().filter(({ pod }) => selects(pod));
+    const deletion = new AbortController();
+    const signal = AbortSignal.any([given, this.#context.signal, deletion.signal]);
+    // A frozen program would sleep through its grace period.
+    const listeners = workers.map(({ deleted, pod, runs }) =>
+      onAbort(deleted, () => {
+        if (runs.running().length > 0)
+          deletion.abort(new PodRuntimeError("RUNTIME_UNAVAILABLE", `pod ${pod.metadata.name} was deleted meanwhile`));
+      }),
+    );
+    this.#selects = selects;
+    try {
+      const settled = workers.map(({ deleted, removed, runs }) => (deleted.aborted ? removed : runs.started()));
+      await unlessAborted(Promise.all(settled), signal);
+      const running = workers.flatMap(({ runs }) => runs.running());
+      await (await load()).whileGroupsFrozen(running, { record: this.#record, clock, signal }, work);
+    } finally {
+      this.#selects = undefined;
+      for (const stopListening of listeners) stopListening();
+      for (const worker of workers) this.#thawedMs.set(worker, clock.monotonicMs());
+    }
+  }
+}
