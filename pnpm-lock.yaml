@@ -291,6 +291,9 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../../packages/attest-blake3
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../../packages/backup
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../../packages/catalog
@@ -571,6 +574,25 @@ importers:
       rolldown:
         specifier: 'catalog:'
         version: 1.2.19
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/backup:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -990,6 +1012,9 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../attest-blake3
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@revoada/discovery':
         specifier: workspace:^
         version: link:../discovery

@@ -47,6 +47,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("nomad-writes", () => import("./nomad/writes.ts")),
   },
   volumes: table("volumes", () => import("./volumes/failover.ts")),
+  backup: table("backup", () => import("./backup.ts")),
   units: table("units", () => import("./units.ts")),
   supervisor: table("supervisor", () => import("./supervisor.ts")),
   k8s: {

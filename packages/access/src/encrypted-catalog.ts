@@ -36,6 +36,10 @@ const accessKeys = {
   start: privateKey(accessOwner, Uint8Array.of()),
   end: privateKey(accessOwner, Uint8Array.of(255)),
 };
+const keyringKeys = {
+  start: privateKey(accessOwner, Buffer.from("keyring")),
+  end: privateKey(accessOwner, Buffer.from("keyring\0")),
+};
 const secretPrefix = Buffer.from("secret/");
 const concurrency = 16;
 
@@ -169,10 +173,11 @@ export function encryptValues(catalog: PrivateCatalog, cipher: ValueCipher): Pri
   };
 }
 
-/** Encrypts the plaintext Secrets of a snapshot, and replaces its keyring and certificate authority with those of `catalog`. */
+/** Encrypts the plaintext Secrets of a snapshot, and replaces its entries in `own` with those of `catalog`. */
 async function* adaptSnapshot(
   catalog: Catalog,
   cipher: ValueCipher,
+  own: KeyRange,
   batches: AsyncIterable<readonly RestoredEntry[]>,
 ): AsyncIterable<readonly RestoredEntry[]> {
   const isPlainSecret = ({ key, value }: RestoredEntry): boolean =>
@@ -181,17 +186,22 @@ async function* adaptSnapshot(
     isPlainSecret(entry) ? { key: entry.key, value: await cipher.encrypt(entry.key, entry.value) } : entry;
   let hasOwnKeys = false;
   for await (const batch of batches) {
-    const kept = batch.filter(({ key }) => !contains(accessKeys, key));
+    const kept = batch.filter(({ key }) => !contains(own, key));
     const entries = kept.some(isPlainSecret) ? await mapBounded(kept, encrypt) : kept;
-    const at = hasOwnKeys ? -1 : entries.findIndex(({ key }) => Buffer.compare(key, accessKeys.end) >= 0);
+    const at = hasOwnKeys ? -1 : entries.findIndex(({ key }) => Buffer.compare(key, own.end) >= 0);
     if (at >= 0) hasOwnKeys = true;
-    yield at < 0 ? entries : entries.toSpliced(at, 0, ...(await catalog.range(accessKeys)).entries);
+    yield at < 0 ? entries : entries.toSpliced(at, 0, ...(await catalog.range(own)).entries);
   }
-  if (!hasOwnKeys) yield (await catalog.range(accessKeys)).entries;
+  if (!hasOwnKeys) yield (await catalog.range(own)).entries;
 }
 
-/** {@link encryptValues} for a whole catalog. A restore encrypts plaintext Secrets, and keeps this cluster's keyring and certificate authority. */
-export function encryptedCatalog(catalog: Catalog, cipher: ValueCipher): Catalog {
+/** {@link encryptValues} for a whole catalog. A restore encrypts plaintext Secrets, and keeps this cluster's keyring and, by default, its credentials. */
+export function encryptedCatalog(
+  catalog: Catalog,
+  cipher: ValueCipher,
+  keeps: "credentials" | "keyring" = "credentials",
+): Catalog {
+  const own = keeps === "keyring" ? keyringKeys : accessKeys;
   return {
     ...encryptValues(catalog, cipher),
     leases: catalog.leases,
@@ -203,7 +213,7 @@ export function encryptedCatalog(catalog: Catalog, cipher: ValueCipher): Catalog
     restore: (chunks, options) =>
       catalog.restore(chunks, {
         ...options,
-        transform: (batches) => adaptSnapshot(catalog, cipher, options?.transform?.(batches) ?? batches),
+        transform: (batches) => adaptSnapshot(catalog, cipher, own, options?.transform?.(batches) ?? batches),
       }),
   };
 }

@@ -10,7 +10,7 @@ import {
 } from "./encrypted-catalog.ts";
 import { AccessDeniedError, describeKey } from "./errors.ts";
 import { compareAndPut } from "./json-entry.ts";
-import { mayBecomeMaster, parseKeys } from "./keyring.ts";
+import { formatKeys, mayBecomeMaster, parseKeys } from "./keyring.ts";
 
 /** The output of `revoada encryption status`. */
 export interface EncryptionReport {
@@ -121,6 +121,17 @@ export class Encryption {
     }
     const names = nodes.list().flatMap(({ id, name, isAlive }) => (isAlive && holders.includes(id) ? [name] : []));
     return { keyIds, holders: names, ...counts, unreadable };
+  }
+
+  /** The text of the key file. Rejects with `ACCESS_NOT_HELD` except on a master. */
+  async exportKeys(): Promise<string> {
+    const { keyring } = (await this.#started.promise).keys;
+    return Buffer.from(formatKeys(await keyring.keys("linearizable"))).toString();
+  }
+
+  /** Restores a snapshot with its authority, token key and revocations. Add its keys first. */
+  restoreWithCredentials(stored: Catalog, ...input: Parameters<Catalog["restore"]>): ReturnType<Catalog["restore"]> {
+    return encryptedCatalog(stored, this.#cipher, "keyring").restore(...input);
   }
 
   /** Adds the keys of a key file, or a new primary key without one, and re-encrypts all readable values with the primary key. */

@@ -46,7 +46,7 @@ export interface KeyringOptions {
 const recordKey = new TextEncoder().encode("keyring");
 const keyLine = /^revoada-key-1:([0-9a-f]{64})$/;
 
-function formatKeys(keys: Keys): Uint8Array {
+export function formatKeys(keys: Keys): Uint8Array {
   return Buffer.from(keys.map((key) => `revoada-key-1:${Buffer.from(key).toString("hex")}\n`).join(""));
 }
 

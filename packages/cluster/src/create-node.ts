@@ -68,6 +68,7 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     kubeconfig: (order) => current.kubeconfig(order),
     addresses: () => current.addresses(),
     setAddresses: (order) => current.setAddresses(order),
+    backups: () => current.backups(),
     joinToken: (order) => current.joinToken(order),
     rediscover: (sources) => current.rediscover(sources).then(() => void (options.discovery = sources)),
     rotateKey: (order) => current.rotateKey(order),

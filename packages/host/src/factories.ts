@@ -91,3 +91,11 @@ export function content(options: ContentOptions = {}): NodeService {
   requirePackage("@revoada/content-p2p", "content()");
   return { name: "content", create: async () => new (await import("./content/node-content.ts")).NodeContent(options) };
 }
+
+/** Backs the cluster up with restic, and runs the schedule; see `Node.backups`. Give it to all nodes. `restic` is the program, which only masters need. */
+export function backups(options: { readonly restic?: string | undefined } = {}): NodeService {
+  refuseUnknown("backups", options, ["restic"]);
+  const { restic = "restic" } = options;
+  const program = restic.includes("/") ? resolve(restic) : restic;
+  return { name: "backups", create: async () => (await import("./backup/node-backups.ts")).nodeBackups(program) };
+}

@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
 import { loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
+import type { Backups } from "@revoada/backup";
 import type { ReleaseStack } from "@revoada/fabric/util";
 import { controlRegistry, controlServer } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
-import { isFabricError, shortId, type FabricError, type NodeId } from "@revoada/fabric";
+import { InvalidValueError, isFabricError, shortId, type FabricError, type NodeId } from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
 import type { AddressOrder, AddressReport } from "./addresses/report.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
@@ -61,6 +62,8 @@ export interface HostedNode {
   setAddresses(order: AddressOrder): Promise<AddressReport>;
   /** A token for the option `join` of other nodes. By default it admits 64 nodes within a day. */
   joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
+  /** Creates, verifies and restores backups. Needs the service `backups()`. */
+  backups(): Promise<Backups>;
   /** Replaces the discovery sources. If one cannot start, keeps the previous ones and rejects. */
   rediscover(sources: readonly DiscoverySource[]): Promise<void>;
   /** Resolves with the reason once the node has stopped. */
@@ -140,7 +143,7 @@ export class NodeProcess implements HostedNode {
     this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
-    admin.health = () => healthFacts(cluster, services.certificateProblems());
+    admin.health = () => healthFacts(cluster, services.certificateProblems(), services.backups?.status()?.problem);
     const keeper = this.#keepName();
     if (node.origin.founding) await writeFirstToken(founding);
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);
@@ -223,6 +226,12 @@ export class NodeProcess implements HostedNode {
     return this.#parts.services.setAddresses(order);
   }
 
+  async backups(): Promise<Backups> {
+    const { backups } = this.#parts.services;
+    if (backups === undefined) throw new InvalidValueError("services", undefined, "backups() among them");
+    return backups.open();
+  }
+
   async joinToken(options?: Parameters<HostedNode["joinToken"]>[0]): Promise<string> {
     const { cluster, node } = this.#parts;
     if (options?.limitedTo !== undefined && options.fullRights !== true)
@@ -240,6 +249,7 @@ export class NodeProcess implements HostedNode {
       advertise: advertisedAddresses(config.advertise, node.transport.listening()),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
+      backup: services.backups?.status(),
       restarts: this.#parts.tasks.restarts(),
       runtimes: services.runtimes(),
     });

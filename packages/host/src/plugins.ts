@@ -5,7 +5,7 @@
  */
 export type { AddressOptions } from "./addresses/options.ts";
 export type { ContentOptions } from "./content/options.ts";
-export { containers, content, csi, nfs, processes, workloads } from "./factories.ts";
+export { backups, containers, content, csi, nfs, processes, workloads } from "./factories.ts";
 export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
 export type { NodePrograms, NodeService, Provided, ServiceContext, ServiceInstance } from "./service.ts";
 export type { PodNetworkOptions, ProcessOptions } from "./workloads/options.ts";

@@ -1,4 +1,5 @@
 import type { ClusterKeys } from "@revoada/access";
+import type { BackupContent, BackupKeys, Backups, BackupStatus, BackupVolumes } from "@revoada/backup";
 import type {
   Address,
   AgentAccess,
@@ -40,6 +41,9 @@ export interface ServiceInstance {
 /** What services offer each other. */
 export interface Provided {
   readonly programs?: NodePrograms;
+  /** The blobs of pushed images and files. */
+  readonly heldBlobs?: () => Promise<BackupContent>;
+  readonly backups?: { open(): Promise<Backups>; status(): BackupStatus | undefined };
   /** The node's image registry: its configured addresses, and a URL on loopback that needs no token for pulls. */
   readonly registry?: { readonly addresses: readonly Address[]; url(): Promise<string> };
 }
@@ -53,6 +57,8 @@ export interface NodePrograms {
   reports(): readonly RuntimeReport[];
   /** True if a program of this node may be using a PersistentVolumeClaim. */
   usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
+  /** Runs work while pods of this node are frozen. */
+  readonly whileFrozen?: BackupVolumes["whileFrozen"];
   /** The node stops and will come back. */
   prepareStop(): Promise<void>;
   /** Hands over what the node cannot once it has left. The result undoes that, in case the cluster refuses. */
@@ -90,6 +96,8 @@ export interface ServiceContext extends NodeEnvironment {
   readonly cluster: ClusterOperations;
   readonly nodes: ClusterNodes;
   readonly access: ClusterAccess & Pick<ClusterKeys, "issuePodToken" | "isCurrentToken" | "shareNames" | "onChange">;
+  /** The encryption keys, on a master. */
+  readonly keys: BackupKeys;
   readonly transport: Transport;
   /** Finds nothing unless a discovery source has a DHT. */
   readonly dht: ContentRouter;

@@ -113,6 +113,11 @@ export class NodeServices implements AsyncDisposable {
       signer: node.attestor,
       deriveKey: (purpose) =>
         new Uint8Array(hkdfSync("sha256", node.identity.seed, "revoada service key", purpose, 32)),
+      keys: {
+        exportKeys: () => this.encryption.exportKeys(),
+        importKeys: async (keyFile) => void (await this.encryption.addKeys(keyFile)),
+        restoreWithCredentials: (...input) => this.encryption.restoreWithCredentials(cluster.catalog(), ...input),
+      },
       dht: node.discovery.content,
       faces: this.#plugins,
       catalog: guard(catalog),
@@ -206,6 +211,10 @@ export class NodeServices implements AsyncDisposable {
   /** Stops all programs of this node for good. Their volumes stay. */
   async endPrograms(): Promise<void> {
     await (this.#ending ??= this.#provided.programs?.end());
+  }
+
+  get backups(): Provided["backups"] {
+    return this.#provided.backups;
   }
 
   get plugins(): readonly FacePlugin[] {

@@ -14,6 +14,7 @@ export {
   type PersistentVolume, selectedNodeAnnotation, type StorageClass, storageClassRef,
 } from "./contract/local-volume.ts";
 export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";
+export { patienceRange } from "./contract/patience.ts";
 export {
   firstIdOf, isMemberNode, type NodeRegistration, providerPrefix, registeredNode, runtimeProblemOf,
   withExtendedResources, withRuntimeProblem,

@@ -2,6 +2,7 @@ import { renderCompletion, shells, type Shell } from "./completion.ts";
 import type { CommandSpec } from "./command.ts";
 import { addressCommands } from "./commands/addresses.ts";
 import { applyCommand } from "./commands/apply.ts";
+import { backupCommands } from "./commands/backup.ts";
 import { chainArchiveCommand } from "./commands/chain-archive.ts";
 import { chainConvertCommand, chainExportCommand } from "./commands/chain-export.ts";
 import { chainShowCommand } from "./commands/chain.ts";
@@ -99,6 +100,7 @@ export const commands: readonly CommandSpec[] = [
   ...leaseCommands,
   snapshotSaveCommand,
   snapshotRestoreCommand,
+  ...backupCommands,
   ...encryptionCommands,
   chainShowCommand,
   chainExportCommand,

@@ -3,6 +3,7 @@ import type { HistoryLimits } from "@revoada/formation";
 import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
 import { readBounded } from "@revoada/host/client";
 import {
+  backups,
   containers,
   content,
   csi,
@@ -93,6 +94,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
       diskReserveBytes: config.diskReserve,
       memoryReserveBytes: config.memoryReserve,
     }),
+    backups(),
   ];
 }
 

@@ -59,6 +59,7 @@ const lasting: readonly ResetEntry[] = [
 const nodeState: readonly ResetEntry[] = [
   { path: "wal", holds: "the log" },
   { path: "store", holds: "this node's copy of all resources" },
+  { path: "backup-work", holds: "the cache of restic" },
   { path: "content", holds: "this node's copies of images and files" },
   { path: "faces", holds: "files of served APIs" },
   { path: "pods/volumes/pods", holds: "files that end with their pod, such as emptyDir volumes" },

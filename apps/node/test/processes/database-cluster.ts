@@ -7,7 +7,9 @@ import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon } from "../../src/demo/process.ts";
 import { patientStrategy, revoada, until, workspace, type Finished } from "./revoada.ts";
 
-const postgres = (existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : [])
+export const postgres: string | undefined = (
+  existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : []
+)
   .map((version) => `/usr/lib/postgresql/${version}/bin`)
   .find((directory) => existsSync(join(directory, "initdb")));
 
@@ -112,7 +114,7 @@ export class Machine {
   /** Runs a command on this node, and checks its exit code. */
   async run(command: string, code = 0): Promise<Finished> {
     const finished = await revoada(...command.split(" "), "--data-dir", this.directory);
-    expect({ command, ...finished }).toMatchObject({ code });
+    expect({ command, ...finished }, finished.err).toMatchObject({ code });
     return finished;
   }
 }

@@ -80,6 +80,10 @@ const settings: Record<string, Setting> = {
     after: "kubectl --as anna -n team run root --image none --privileged 2>&1 || true",
     output: /violates PodSecurity/,
   },
+  "backups.md": {
+    before: `mount -t tmpfs mnt /mnt; ${solo}`,
+    output: /created backup[^]* whole[^]*verified backup/,
+  },
   "chain.md": {
     before: solo,
     edit: (example) =>

@@ -14,6 +14,7 @@ import { Repositories } from "../registry/repositories.ts";
 import { registryListener } from "../registry/router.ts";
 import { UploadSessions } from "../registry/upload-sessions.ts";
 import { namedFiles, type NamedFiles } from "./files.ts";
+import { heldBlobs, type HeldBlobs } from "./held-blobs.ts";
 import { placement, type ContentMember } from "./placement.ts";
 import { recordOwner, Records } from "./records.ts";
 import { Replicator } from "./replicator.ts";
@@ -34,6 +35,7 @@ export interface ClusterContent extends AsyncDisposable {
   readonly blobs: PeerContent;
   readonly files: NamedFiles;
   readonly images: Images;
+  readonly held: HeldBlobs;
   readonly values: ValueBlobs;
   /** A request listener that serves the OCI distribution API. */
   registry(auth: RegistryAuth): RequestListener;
@@ -71,6 +73,7 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
     blobs: node,
     files: namedFiles(records, replicator, wallMs),
     images: images(backend),
+    held: heldBlobs(node, privateCatalog(catalog, recordOwner), replicator),
     values: valueBlobs(node, replicator),
     registry: (auth) => registryListener({ ...backend, uploads }, auth),
     repair: () => replicator.repair(),

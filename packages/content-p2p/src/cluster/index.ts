@@ -12,3 +12,4 @@ export { openClusterContent, type ClusterContent, type ClusterContentOptions } f
 export type { NamedFile, NamedFiles } from "./files.ts";
 export { gossipRouter, type GossipRouterOptions } from "./gossip-router.ts";
 export type { ContentMember } from "./placement.ts";
+export type { HeldBlobs } from "./held-blobs.ts";

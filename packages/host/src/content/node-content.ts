@@ -18,7 +18,8 @@ export class NodeContent implements ServiceInstance, AsyncDisposable {
   constructor(config: ContentOptions) {
     this.#config = config;
     const url = async (): Promise<string> => (await this.#load()).registries.loopbackUrl();
-    this.provides = { registry: { addresses: config.registry ?? [], url } };
+    const heldBlobs: Provided["heldBlobs"] = async () => (await this.#load()).content.held;
+    this.provides = { registry: { addresses: config.registry ?? [], url }, heldBlobs };
   }
 
   /** Stores values above 1 MiB as blobs. */

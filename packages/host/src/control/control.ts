@@ -54,7 +54,10 @@ export function registerControl(control: Control, host: ControlHost): void {
   const { cluster } = host;
   const answer = answerOn(control);
   answer("status", () => host.status());
-  answer("health", () => describeHealth(cluster, host.services.certificateProblems()));
+  answer("health", (): HealthReport => {
+    const backup = host.services.backups?.status()?.problem;
+    return { ...describeHealth(cluster, host.services.certificateProblems()), ...(backup && { ok: false, backup }) };
+  });
   answer("formation", () => describeFormation(cluster.formation()));
   answer("identity", () => identityOf(host));
   answer("stateHash", () => cluster.stateHash());
@@ -137,6 +140,8 @@ function limitOf(role: unknown, path: string): { readonly limitedTo?: LimitedRol
 export interface HealthReport extends ClusterHealth {
   readonly ok: boolean;
   readonly broken?: BrokenInvariant;
+  /** On a master: why backups need attention. */
+  readonly backup?: string;
   /** Certificates of this node that are not valid, or soon will not be. */
   readonly certificates?: readonly string[];
 }

@@ -27,6 +27,7 @@ const ownNames = new Set([
   "forks",
   "pods",
   "content",
+  "backup-work",
   "manifests",
   "lost+found",
 ]);

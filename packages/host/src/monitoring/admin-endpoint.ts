@@ -25,11 +25,16 @@ export class AdminEndpoint {
   }
 }
 
-/** The answer of `/healthz`. */
-export function healthFacts(cluster: ClusterMember, certificates: readonly string[] = []): HealthFacts {
+/** The answer of `/healthz`. A problem of backups is named and fails nothing, or load balancers would drop all masters at once. */
+export function healthFacts(
+  cluster: ClusterMember,
+  certificates: readonly string[] = [],
+  backup?: string,
+): HealthFacts {
   if (!cluster.isRunning()) return { ok: false, facts: { condition: "stopping" } };
   const { ok, condition, mode, broken } = describeHealth(cluster, certificates);
   const problems = {
+    ...(backup === undefined ? {} : { backup }),
     ...(broken === undefined ? {} : { broken }),
     ...(certificates.length === 0 ? {} : { certificates }),
   };

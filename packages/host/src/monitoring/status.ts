@@ -1,3 +1,4 @@
+import type { BackupStatus } from "@revoada/backup";
 import {
   withheldReasons,
   type ClusterHealth,
@@ -94,13 +95,15 @@ export interface NodeStatus extends Pick<
   readonly clock?: ClusterHealth["clock"];
   /** Why this node cannot apply the active declaration, if so. */
   readonly refusal?: string;
+  /** On the masters of a cluster that uses backups. */
+  readonly backup?: BackupStatus | undefined;
   readonly uptimeMs: number;
 }
 
 /** Status fields that come from the daemon. */
 export type NodeFacts = Pick<
   NodeStatus,
-  "version" | "dataDir" | "admin" | "listen" | "advertise" | "uptimeMs" | "faces" | "restarts" | "runtimes"
+  "version" | "dataDir" | "admin" | "listen" | "advertise" | "uptimeMs" | "backup" | "faces" | "restarts" | "runtimes"
 >;
 
 /** The gossip key that announces a planned restart. */
@@ -124,6 +127,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     declaration: health.id,
     version: facts.version,
     pid: process.pid,
+    ...(facts.backup && { backup: facts.backup }),
     dataDir: facts.dataDir,
     workingDirectory: process.cwd(),
     listen: facts.listen,

@@ -1,6 +1,6 @@
 /** A directory as a stream, through GNU tar. */
-import { spawn } from "node:child_process";
-import type { Readable, Writable } from "node:stream";
+import { type ChildProcessByStdio, spawn } from "node:child_process";
+import { Readable, type Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type ByteSource, whenAborted } from "@revoada/fabric/util";
 import { VolumeError } from "./errors.ts";
@@ -20,6 +20,15 @@ const packFlags = [
 /** With `--ignore-zeros`, tar reads to the end of the stream, where the sender may still fail. */
 const unpackFlags = ["--extract", "--same-owner", "--same-permissions", "--ignore-zeros", "--warning=no-timestamp"];
 
+/** Without these warnings, tar reports files that change only by exiting with 1. */
+const changeFlags = ["changed", "removed", "shrank"].map((change) => `--warning=no-file-${change}`);
+
+interface PackOptions {
+  readonly mayChange?: boolean;
+  /** A file descriptor that gets the archive instead. */
+  readonly into?: number | undefined;
+}
+
 interface Tar extends AsyncDisposable {
   readonly stdin: Writable;
   readonly stdout: Readable;
@@ -27,8 +36,11 @@ interface Tar extends AsyncDisposable {
   succeeded(): Promise<void>;
 }
 
-function startTar(flags: readonly string[], signal: AbortSignal): Tar {
-  const child = spawn("tar", [...commonFlags, ...flags], { env: { PATH: process.env["PATH"], LC_ALL: "C" } });
+function startTar(flags: readonly string[], signal: AbortSignal, { mayChange, into }: PackOptions = {}): Tar {
+  const child = spawn("tar", [...commonFlags, ...flags], {
+    env: { PATH: process.env["PATH"], LC_ALL: "C" },
+    stdio: ["pipe", into ?? "pipe", "pipe"],
+  }) as ChildProcessByStdio<Writable, Readable | null, Readable>;
   let complaint = "";
   const complain = (text: unknown): void => void (complaint = (complaint + String(text)).slice(0, maxComplaintLength));
   child.on("error", complain).stderr.on("data", complain);
@@ -39,17 +51,17 @@ function startTar(flags: readonly string[], signal: AbortSignal): Tar {
   child.stderr.on("data", () => complaint.includes("\n") && kill());
   return {
     stdin: child.stdin,
-    stdout: child.stdout,
+    stdout: child.stdout ?? Readable.from([]),
     async succeeded() {
       const status = await exited;
       signal.throwIfAborted();
-      if (status !== 0 || complaint !== "")
+      if ((status !== 0 && !(mayChange && status === 1)) || complaint !== "")
         throw new VolumeError("VOLUME_COPY_FAILED", complaint.split("\n", 1)[0] || `tar ended with ${status}`);
     },
     async [Symbol.asyncDispose]() {
       unsubscribe();
       kill();
-      child.stdout.destroy();
+      child.stdout?.destroy();
       await exited;
     },
   };
@@ -65,9 +77,17 @@ export async function hasGnuTar(signal: AbortSignal): Promise<boolean> {
   );
 }
 
-/** Streams a directory with its owners, modes, times, links, attributes and holes. Throws if a file changes while it is read. */
-export async function* pack(directory: string, signal: AbortSignal): AsyncGenerator<Uint8Array, void> {
-  await using tar = startTar([...packFlags, `--directory=${directory}`, "."], signal);
+/** Streams a directory with its owners, modes, times, links, attributes and holes. Throws if a file changes while it is read, unless `mayChange`. */
+export async function* pack(
+  directory: string,
+  signal: AbortSignal,
+  options: PackOptions = {},
+): AsyncGenerator<Uint8Array, void> {
+  await using tar = startTar(
+    [...packFlags, ...(options.mayChange ? changeFlags : []), `--directory=${directory}`, "."],
+    signal,
+    options,
+  );
   yield* tar.stdout as AsyncIterable<Uint8Array>;
   await tar.succeeded();
 }

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
-import type { AgentAccess, Formation, NodeId, VolumePlugin } from "@revoada/fabric";
+import { type AgentAccess, type Formation, type NodeId, type VolumePlugin, PodRuntimeError } from "@revoada/fabric";
 import { privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { removeTree } from "@revoada/fabric/runtime";
 import { waitAtMost } from "@revoada/fabric/util";
@@ -125,6 +125,13 @@ export class PodRunner implements AsyncDisposable {
       .flat()
       .filter(({ pod, runs }) => pod.namespace === claim.namespace && runs.some(({ state }) => state !== "exited"))
       .some(({ pod }) => known.get(pod.id)?.some(({ name }) => name === claim.name) ?? true);
+  }
+
+  async whileFrozen(...call: Parameters<NodeAgent["whileFrozen"]>): Promise<void> {
+    await waitAtMost(runtimeWaitMs, this.#starting, this.#context);
+    if (this.#agent === undefined)
+      throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the node's runtimes have not started");
+    await this.#agent.whileFrozen(...call);
   }
 
   /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */

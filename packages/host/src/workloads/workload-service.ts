@@ -19,6 +19,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
         diskReserveBytes: options.diskReserveBytes,
         reports: () => pods?.reports() ?? [],
         usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,
+        whileFrozen: (...call) => node.promise.then(() => (pods as PodRunner).whileFrozen(...call)),
         prepareStop: async () => pods?.prepareStop(),
         prepareLeave: async () => pods?.prepareLeave() ?? (() => undefined),
         end: async () => pods?.endPrograms(),

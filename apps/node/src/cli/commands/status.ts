@@ -73,6 +73,14 @@ function fullRightsFacts({ members }: NodeStatus): readonly (readonly [string, C
   });
 }
 
+function backupFacts({ backup }: NodeStatus): readonly (readonly [string, Cell])[] {
+  if (backup === undefined) return [];
+  const { success, problem, running } = backup;
+  const last = success ? `${success.id}, ${formatSpan(Math.max(0, Date.now() - success.startedMs))} old` : "none yet";
+  const text = [last, running && `a ${running} is running`, problem].filter(Boolean).join("; ");
+  return [["backup", problem === undefined ? text : { text, style: "red" }]];
+}
+
 /** Pending operator approvals. */
 function operatorFacts({ chain, waitingShifts = 0 }: NodeStatus): readonly (readonly [string, Cell])[] {
   const { operatorSignedHeight: signed, sealedHeight } = chain;
@@ -157,6 +165,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ...status.faces.map((face) => ["face", faceText(face)] as const),
       ...(status.restarts ?? []).map((restart) => ["restarted", restartText(restart)] as const),
       ["runtimes", runtimesText(status.runtimes)],
+      ...backupFacts(status),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
       ["up", `${formatSpan(status.uptimeMs)}, version ${status.version}, zone ${status.zone}`],
@@ -226,6 +235,7 @@ function renderHealth(report: HealthReport, paint: Paint): string {
           : { text: `${report.broken.name}: ${report.broken.message}`, style: "red" },
       ],
       ...(report.certificates ?? []).map((text) => ["certificate", { text, style: "red" }] as const),
+      ...(report.backup === undefined ? [] : [["backup", { text: report.backup, style: "red" }] as const]),
       ...slowDiskFacts(report.node, report.slowDisks),
       ["face", `${report.face.name} (${report.face.protocol}), ${report.face.running ? "running" : "stopped"}`],
       ["members", count(report.members)],

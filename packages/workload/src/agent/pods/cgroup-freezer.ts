@@ -76,7 +76,7 @@ export async function whileGroupsFrozen(
   };
   signal.addEventListener("abort", thaw);
   try {
-    for (const untilMs = clock.monotonicMs() + settleMs; !(await areFrozen(groups)); ) {
+    for (const untilMs = clock.monotonicMs() + settleMs; !(await areFrozen(groups));) {
       if (clock.monotonicMs() > untilMs)
         throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pods did not freeze within ${settleMs / 1000} s`);
       await sleepOrThrow(10, { clock, signal });

@@ -1,0 +1,107 @@
+/** Calls of the backup service, for `revoada backup`. */
+import { resolve } from "node:path";
+import type { BackupProgress, BackupRepository, Backups } from "@revoada/backup";
+import { FabricError } from "@revoada/fabric";
+import { toPlain } from "@revoada/host/client";
+import { CliValueError } from "../errors.ts";
+import type { FlagSpec, Invocation } from "./command.ts";
+import { withNode } from "./commands/common.ts";
+import { readInput, readStdin } from "./files.ts";
+import type { CliOutput } from "./io.ts";
+import { oneLine } from "./output.ts";
+import { formatBytes, ProgressBar } from "./progress.ts";
+
+const maxFileBytes = 65_536;
+/** How often a step is repeated in a log. */
+const lineMs = 10_000;
+
+export const repositoryFlags: readonly FlagSpec[] = [
+  {
+    name: "repository",
+    short: "r",
+    value: "LOCATION",
+    completes: "directory",
+    summary: "a directory, or a location of restic such as s3:HOST/BUCKET or sftp:HOST:/PATH",
+  },
+  {
+    name: "password-file",
+    value: "FILE",
+    completes: "file",
+    summary: "the repository's password; - is standard input",
+  },
+  {
+    name: "variables-file",
+    value: "FILE",
+    completes: "file",
+    summary: "NAME=VALUE lines for restic, such as AWS_ACCESS_KEY_ID",
+  },
+];
+
+/** Trims and decodes as restic does with a password file, so that the same file opens the repository there. */
+async function readText(invocation: Invocation, file: string): Promise<string> {
+  const bytes = await (file === "-" ? readStdin(invocation, maxFileBytes) : readInput(invocation, file, maxFileBytes));
+  try {
+    const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes).trim();
+  } catch {
+    throw new CliValueError(`${file} is not a text file`);
+  }
+}
+
+async function readVariables(invocation: Invocation, file: string): Promise<Record<string, string>> {
+  const lines = (await readText(invocation, file)).split(/\r?\n/).map((line) => line.trim());
+  const wrong = lines.findIndex((line) => !/^(#|$|(export )?\w+=.)/.test(line));
+  if (wrong >= 0) throw new CliValueError(`${file}:${wrong + 1}: expected NAME=VALUE`);
+  // Unlike in Node's `parseEnv`, a `#` in a secret begins no comment.
+  const pairs = lines.map((line) => /^(?:export )?(\w+)=(["']?)(.*)\2$/.exec(line));
+  return Object.fromEntries(pairs.flatMap((pair) => (pair === null ? [] : [[pair[1] ?? "", pair[3] ?? ""]])));
+}
+
+async function repositoryOf(invocation: Invocation): Promise<BackupRepository | undefined> {
+  const [location, passwordFile, variables] = repositoryFlags.map(({ name }) => invocation.value(name));
+  if ((location ?? passwordFile ?? variables) === undefined) return undefined;
+  if (!location || passwordFile === undefined) throw new CliValueError("give both --repository and --password-file");
+  const password = await readText(invocation, passwordFile);
+  if (password === "") throw new CliValueError(`--password-file: ${passwordFile} is empty`);
+  const isRemote = /^(?!local:)[^/]+:/.test(location);
+  return {
+    password,
+    location: isRemote ? location : resolve(invocation.io.workingDirectory, location.replace(/^local:/, "")),
+    environment: variables === undefined ? undefined : await readVariables(invocation, variables),
+  };
+}
+
+/** A bar on a terminal, and otherwise a line for each step. */
+function progressOn(output: CliOutput): (progress: BackupProgress) => void {
+  let last: { readonly step: string; readonly bar: ProgressBar; toldMs: number } | undefined;
+  return ({ step, bytes, totalBytes }) => {
+    if (last?.step !== step) last = { step, bar: new ProgressBar(output, step), toldMs: -Infinity };
+    if (bytes === 0) last.bar.show("…");
+    else last.bar.update(bytes, totalBytes);
+    if (output.isTerminal || performance.now() - last.toldMs < lineMs) return;
+    last.toldMs = performance.now();
+    const amounts = [bytes, totalBytes].filter(Boolean).map(formatBytes).join(" of ");
+    output.write(`${oneLine(step)}${amounts && `: ${amounts}`}\n`);
+  };
+}
+
+/** Adds the repository of the flags to the order. */
+export async function callBackups<Verb extends keyof Backups>(
+  invocation: Invocation,
+  verb: Verb,
+  given?: Parameters<Backups[Verb]>[0],
+): Promise<Awaited<ReturnType<Backups[Verb]>>> {
+  const { signal, stderr } = invocation.io;
+  const order = { ...given, repository: await repositoryOf(invocation) };
+  // A program that asks for JSON reads errors as JSON too.
+  const show = invocation.has("output") && !stderr.isTerminal ? undefined : progressOn(stderr);
+  return withNode(invocation, async ({ control }) => {
+    for await (const item of control.stream("backup", toPlain({ verb, order }), { signal })) {
+      const { progress, result } = item as unknown as { progress?: BackupProgress; result: never };
+      if (progress === undefined) return result;
+      show?.(progress);
+    }
+    signal.throwIfAborted();
+    throw new FabricError("CONTROL_CLOSED", "the daemon ended the call without a result");
+  }).finally(() => new ProgressBar(stderr, "").clear());
+}

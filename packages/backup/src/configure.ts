@@ -1,0 +1,60 @@
+import { InvalidValueError } from "@revoada/fabric";
+import { nextTime } from "@revoada/workload/unstable/next-time";
+import { parseCronSchedule } from "@revoada/workload/objects";
+import { withoutCredentials } from "./core/orders.ts";
+import type { BackupRetention, BackupSettings, BackupState, ConfigureOrder } from "./core/types.ts";
+import { defaultMaxFreezeMs } from "./create.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import { takeLock } from "./lock.ts";
+import { fingerprintOf, Restic } from "./restic.ts";
+import { updateState } from "./store.ts";
+
+const defaultRetention: BackupRetention = { last: 3, daily: 7, weekly: 4, monthly: 0 };
+
+export function notConfigured(): Error {
+  const advice = "give --repository and --password-file; revoada backup configure stores them";
+  return new BackupError("BACKUP_NO_REPOSITORY", `this cluster has no repository: ${advice}`);
+}
+
+function checkSchedule(schedule: string, nowMs: number): void {
+  const parsed = parseCronSchedule(schedule);
+  if (typeof parsed === "string")
+    throw new InvalidValueError("schedule", schedule, `one such as "30 3 * * *", @daily or "@every 6h" (${parsed})`);
+  if (nextTime(schedule, undefined, nowMs) === undefined)
+    throw new InvalidValueError("schedule", schedule, "a date that exists");
+}
+
+/** Stores settings, once the repository has been opened with them. */
+export async function configure(host: BackupHost, order: ConfigureOrder, signal: AbortSignal): Promise<void> {
+  const { repository } = order;
+  const nowMs = host.clock.wallMs();
+  if (order.schedule !== undefined && order.schedule !== "off") checkSchedule(order.schedule, nowMs);
+  // A running backup would be recorded as one in the new repository.
+  await using _ = repository && (await takeLock(host, "change of the repository"));
+  if (repository !== undefined) await new Restic(host, repository, signal).openOrCreate();
+  const given = repository && {
+    location: withoutCredentials(repository.location),
+    fingerprint: await fingerprintOf(repository.location),
+  };
+  const change = (state: BackupState): BackupState => {
+    const { settings: before, restoredFrom } = state;
+    const { location, fingerprint } = given ?? before ?? {};
+    if (location === undefined) throw notConfigured();
+    const schedule = order.schedule === "off" ? undefined : (order.schedule ?? before?.schedule);
+    const isSame = location === before?.location && fingerprint === before.fingerprint;
+    const settings: BackupSettings = {
+      ...{ location, fingerprint, schedule },
+      sinceMs: isSame && schedule === before.schedule ? before.sinceMs : nowMs,
+      keep: { ...defaultRetention, ...before?.keep, ...order.keep },
+      maxFreezeMs: order.maxFreezeMs ?? before?.maxFreezeMs ?? defaultMaxFreezeMs,
+    };
+    return { ...(isSame ? state : { restoredFrom }), settings };
+  };
+  await updateState(host.catalog, change, { repository });
+}
+
+export async function removeSettings(host: BackupHost): Promise<void> {
+  await using _ = await takeLock(host, "change of the repository");
+  await updateState(host.catalog, ({ restoredFrom }) => ({ restoredFrom }), { repository: null });
+}

@@ -1,0 +1,91 @@
+/** Validates orders. No error quotes a password or the value of a variable. */
+import { InvalidValueError } from "@revoada/fabric";
+import { dayMs, FieldReader, isRecord } from "@revoada/fabric/util";
+import type { BackupOrder, BackupRepository, ConfigureOrder, RepositoryOrder, RestoreOrder } from "./types.ts";
+
+const remote = /^(sftp|rest|s3|swift|b2|azure|gs|rclone):./;
+const ownVariables = /^RESTIC_(PASSWORD|REPOSITORY)/;
+
+/** Hides the passwords of URLs. */
+export function withoutCredentials(given: string): string {
+  return given.replaceAll(/(\/\/[^\s/:@]*):\S*@/g, "$1:***@");
+}
+
+function record<T>(value: unknown, path: string, read: (fields: FieldReader) => T): T {
+  const fields = new FieldReader(value ?? {}, path);
+  const result = read(fields);
+  fields.finish();
+  return result;
+}
+
+function text(value: unknown, path: string): string {
+  if (typeof value === "string" && /^[^\0]{1,8192}$/.test(value)) return value;
+  throw new InvalidValueError(path, value === "" ? value : typeof value, "a text of 1 to 8192 characters without NUL");
+}
+
+function texts(value: unknown, path: string): Readonly<Record<string, string>> {
+  if (!isRecord(value)) throw new InvalidValueError(path, typeof value, "an object");
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, text(one, `${path}.${key}`)]));
+}
+
+function between(least: number, most: number): (value: unknown, path: string) => number {
+  return (value, path) => {
+    if (typeof value === "number" && Number.isInteger(value) && value >= least && value <= most) return value;
+    throw new InvalidValueError(path, value, `a whole number from ${least} to ${most}`);
+  };
+}
+
+function parseRepository(value: unknown, path: string): BackupRepository {
+  return record(value, path, (fields) => {
+    const [location, environment] = [fields.read("location", text), fields.optional("environment", texts)];
+    if (!location.startsWith("/") && !remote.test(location)) {
+      const expected = "an absolute directory, or a location of restic such as s3:HOST/BUCKET or rest:https://HOST/";
+      throw new InvalidValueError(fields.at("location"), withoutCredentials(location), expected);
+    }
+    const own = Object.keys(environment ?? {}).find((name) => ownVariables.test(name));
+    if (own !== undefined)
+      throw new InvalidValueError(fields.at("environment"), own, "no variable for the location or the password");
+    return { location, environment, password: fields.read("password", text) };
+  });
+}
+
+function parseRetention(value: unknown, path: string): ConfigureOrder["keep"] {
+  return record(value, path, (fields) =>
+    Object.fromEntries(
+      ["last", "daily", "weekly", "monthly"].flatMap((name) => {
+        const count = fields.optional(name, between(name === "last" ? 1 : 0, 10_000));
+        return count === undefined ? [] : [[name, count]];
+      }),
+    ),
+  );
+}
+
+const repositoryOf = (fields: FieldReader) => ({ repository: fields.optional("repository", parseRepository) });
+const backupOf = (fields: FieldReader) => ({ ...repositoryOf(fields), id: fields.read("id", text) });
+
+export function parseRepositoryOrder(value: unknown): RepositoryOrder {
+  return record(value, "backup", repositoryOf);
+}
+
+export function parseBackupOrder(value: unknown): BackupOrder {
+  return record(value, "backup", backupOf);
+}
+
+export function parseConfigureOrder(value: unknown): ConfigureOrder {
+  return record(value, "backup", (fields) => ({
+    ...repositoryOf(fields),
+    schedule: fields.optional("schedule", text),
+    keep: fields.optional("keep", parseRetention),
+    maxFreezeMs: fields.optional("maxFreezeMs", between(1_000, dayMs)),
+  }));
+}
+
+export function parseRestoreOrder(value: unknown): RestoreOrder {
+  return record(value, "backup", (fields) => ({
+    ...backupOf(fields),
+    claim: fields.optional("claim", text),
+    nodes: fields.optional("nodes", texts),
+    replace: fields.boolean("replace", false),
+    dryRun: fields.boolean("dryRun", false),
+  }));
+}

@@ -1,0 +1,128 @@
+/** A restic repository. */
+export interface BackupRepository {
+  /** An absolute directory, or a location such as `s3:host/bucket` or `sftp:host:/path`. */
+  readonly location: string;
+  readonly password: string;
+  /** Variables for restic, such as `AWS_ACCESS_KEY_ID`. */
+  readonly environment?: Readonly<Record<string, string>> | undefined;
+}
+
+/** How many whole backups to keep: the latest ones, and the last one of each day, week and month that has one, in UTC. */
+export interface BackupRetention {
+  readonly last: number;
+  readonly daily: number;
+  readonly weekly: number;
+  readonly monthly: number;
+}
+
+/** A cluster's settings, without credentials. */
+export interface BackupSettings {
+  readonly location: string;
+  /** For a directory: the hash of its `config` file, by which a master knows that it has the repository. */
+  readonly fingerprint?: string | undefined;
+  /** As for a CronJob, in UTC. */
+  readonly schedule?: string | undefined;
+  /** When the schedule was set. */
+  readonly sinceMs: number;
+  readonly keep: BackupRetention;
+  readonly maxFreezeMs: number;
+}
+
+/** What a cluster stores about its backups. */
+export interface BackupState {
+  readonly settings?: BackupSettings | undefined;
+  /** The last whole backup. */
+  readonly success?:
+    | { readonly id: string; readonly startedMs: number; readonly finishedMs: number; readonly bytes: number }
+    | undefined;
+  /** The last of `count` attempts since then. Without `failedMs` it is running or was interrupted, and `error` is that of the one before. */
+  readonly attempt?:
+    | {
+        readonly node: string;
+        readonly count: number;
+        readonly startedMs: number;
+        readonly failedMs?: number;
+        readonly error?: string | undefined;
+      }
+    | undefined;
+  /** Why old backups were not deleted after the last one. */
+  readonly retentionError?: string | undefined;
+  /** The cluster whose credentials this one has taken over. */
+  readonly restoredFrom?: string | undefined;
+}
+
+/** The stored state, and what it means now. */
+export interface BackupStatus extends BackupState {
+  /** Such as `backup on attic`. */
+  readonly running?: string | undefined;
+  readonly nextMs?: number | undefined;
+  readonly isFailed: boolean;
+  readonly isStale: boolean;
+  readonly problem?: string | undefined;
+}
+
+/** A backup in a repository. */
+export interface BackupSummary {
+  readonly id: string;
+  readonly cluster: string;
+  readonly startedMs: number;
+  /** `partial`: it lacks volumes or blobs that could not be read. `incomplete`: it is running or was interrupted, or parts of it were deleted. */
+  readonly state: "whole" | "partial" | "incomplete";
+  readonly bytes: number;
+}
+
+/** The result of a backup, a verification or a restore. */
+export interface BackupReport extends BackupSummary {
+  readonly blobs: number;
+  /** Each by `namespace/claim`, with its node and how it was copied. */
+  readonly volumes: readonly {
+    readonly name: string;
+    readonly node: string;
+    readonly bytes: number;
+    readonly method: string;
+  }[];
+  /** What is not included, and what else the operator must know. */
+  readonly notes: readonly string[];
+}
+
+/** The step that is under way. */
+export interface BackupProgress {
+  readonly step: string;
+  readonly bytes: number;
+  /** 0 if it is not known. */
+  readonly totalBytes: number;
+}
+
+/** Changes of the settings. What is left out stays. */
+export interface ConfigureOrder {
+  /** Created if it does not exist. */
+  readonly repository?: BackupRepository | undefined;
+  /** `off` ends the schedule. */
+  readonly schedule?: string | undefined;
+  readonly keep?: Partial<BackupRetention> | undefined;
+  /** How long pods may stay frozen, and how long a hook may run. */
+  readonly maxFreezeMs?: number | undefined;
+}
+
+/** Chooses the repository. */
+export interface RepositoryOrder {
+  /** Default: the configured one. */
+  readonly repository?: BackupRepository | undefined;
+}
+
+/** Chooses a backup. */
+export interface BackupOrder extends RepositoryOrder {
+  /** An id, or `latest` for the last whole one. */
+  readonly id: string;
+}
+
+/** What to restore, and where. */
+export interface RestoreOrder extends BackupOrder {
+  /** Only the data of this `namespace/claim`. */
+  readonly claim?: string | undefined;
+  /** The nodes of this cluster that take the place of nodes in the backup, by the names of those. */
+  readonly nodes?: Readonly<Record<string, string>> | undefined;
+  /** Allows replacing a claim's data, or the resources of a cluster that is in use. */
+  readonly replace?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+}

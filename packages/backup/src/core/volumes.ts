@@ -1,0 +1,74 @@
+/** Which volumes a backup copies, and how. */
+import {
+  claimRefsOf,
+  localProvisioner,
+  nodeOfClaim,
+  nodeOfVolume,
+  pathOfVolume,
+  type PersistentVolume,
+} from "@revoada/workload/internal";
+import { controllerOf, isPodFinished, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
+import type { VolumeEntry } from "./manifest.ts";
+
+/** `"false"` on a claim or a volume leaves its data out. */
+const backupAnnotation = "revoada.dev/backup";
+export const hookAnnotations = {
+  before: "revoada.dev/backup-before",
+  after: "revoada.dev/backup-after",
+  container: "revoada.dev/backup-container",
+} as const;
+
+function whyExcluded(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): string | undefined {
+  const { spec = {} } = volume;
+  if ("csi" in spec) return "a CSI volume; back it up in its storage system";
+  if ("nfs" in spec) return "an NFS volume; back it up on its server";
+  if (pathOfVolume(volume) === undefined) return "not a local volume";
+  if ([volume, claim].some((one) => one?.metadata.annotations?.[backupAnnotation] === "false"))
+    return `annotated with ${backupAnnotation}: "false"`;
+  if (claim !== undefined) return controllerOf(claim)?.kind === "Pod" ? "it ends with its pod" : undefined;
+  if (spec.claimRef?.uid === undefined) return "no claim is bound to it";
+  return spec.persistentVolumeReclaimPolicy === "Delete" ? "it is being deleted" : undefined;
+}
+
+export function volumeEntries(
+  volumes: readonly PersistentVolume[],
+  claims: readonly PersistentVolumeClaim[],
+): readonly VolumeEntry[] {
+  const byUid = new Map(claims.map((claim) => [claim.metadata.uid, claim]));
+  return volumes.map((one) => {
+    const { name: volume, uid } = one.metadata;
+    const reserver = byUid.get(one.spec?.claimRef?.uid ?? "");
+    const claim = (reserver?.spec?.volumeName || volume) === volume ? reserver : undefined;
+    const path = pathOfVolume(one);
+    const node = path && ((claim && nodeOfClaim(claim)) ?? nodeOfVolume(one));
+    const name = claim === undefined ? volume : `${claim.metadata.namespace}/${claim.metadata.name}`;
+    const excluded = whyExcluded(one, claim) ?? (node ? undefined : "no pod has used it");
+    const isProvisioned = one.metadata.annotations?.["pv.kubernetes.io/provisioned-by"] === localProvisioner;
+    return { volume, uid, name, node, path, excluded, isProvisioned };
+  });
+}
+
+/** The NFS and CSI volumes that pods name without a claim. */
+export function inlineVolumes(pods: readonly Pod[]): readonly VolumeEntry[] {
+  const names = pods.flatMap((pod) => {
+    const { kind = "Pod", name = pod.metadata.name } = controllerOf(pod) ?? {};
+    const remote = (pod.spec.volumes ?? []).filter((volume) => "nfs" in volume || "csi" in volume);
+    return remote.map((volume) => `${volume.name} of ${kind} ${pod.metadata.namespace}/${name}`);
+  });
+  return [...new Set(names)].map((name) => ({ name, volume: "", uid: undefined, excluded: "an NFS or CSI volume" }));
+}
+
+export function usesAny(pod: Pod, volumes: readonly Pick<VolumeEntry, "name">[]): boolean {
+  const claims = isPodFinished(pod) ? [] : claimRefsOf(pod);
+  return claims.some((claim) => volumes.some(({ name }) => name === `${claim.namespace}/${claim.name}`));
+}
+
+/** Groups the volumes that share a pod: a database and its log must be copied at the same moment. */
+export function copiedTogether(volumes: readonly VolumeEntry[], pods: readonly Pod[]): readonly VolumeEntry[][] {
+  let groups = volumes.map((volume) => [volume]);
+  for (const pod of pods.filter((one) => claimRefsOf(one).length > 1)) {
+    const used = groups.filter((group) => group[0]?.node === pod.spec.nodeName && usesAny(pod, group));
+    if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
+  }
+  return groups;
+}

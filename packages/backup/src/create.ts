@@ -1,0 +1,185 @@
+/** Writes one backup: resources, volumes, content, and last the manifest, without which it does not count. */
+import { isDeepStrictEqual } from "node:util";
+import type { ContentHash } from "@revoada/fabric";
+import { ByteReader } from "@revoada/fabric/node";
+import { messageOf, toHex } from "@revoada/fabric/util";
+import { isMemberNode } from "@revoada/workload/internal";
+import type { Node, Pod } from "@revoada/workload/objects";
+import { manifestTags, partTags } from "./core/listing.ts";
+import {
+  contentPart,
+  gapsOf,
+  type Manifest,
+  manifestFile,
+  type Part,
+  partsOf,
+  resourcesPart,
+  totalBytes,
+  type VolumeEntry,
+  volumePart,
+} from "./core/manifest.ts";
+import type { BackupSettings, BackupSummary } from "./core/types.ts";
+import { copiedTogether, inlineVolumes } from "./core/volumes.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import type { Job } from "./job.ts";
+import { listObjects, listVolumes } from "./objects.ts";
+import type { Program } from "./program.ts";
+import type { ArchiveStart } from "./volume-export.ts";
+
+export const defaultMaxFreezeMs = 600_000;
+const maxSnapshotAttempts = 10;
+
+interface Writing extends Job {
+  readonly tags: readonly string[];
+  readonly maxFreezeMs: number;
+}
+
+/** Stores one file, unless it stays empty. */
+class PartWriter implements AsyncDisposable {
+  bytes = 0;
+  readonly #start: () => Program;
+  readonly #count: (bytes: number) => void;
+  #program: Program | undefined;
+
+  constructor(job: Writing, { file, step, bytes }: Part) {
+    this.#start = () => job.restic.writer(file, job.tags);
+    this.#count = job.begin(step, bytes);
+  }
+
+  async write(chunk: Uint8Array): Promise<void> {
+    if (chunk.length > 0) await (this.#program ??= this.#start()).write(chunk);
+    this.bytes += chunk.length;
+    this.#count(chunk.length);
+  }
+
+  async finish(): Promise<void> {
+    await this.#program?.finish();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#program?.[Symbol.asyncDispose]();
+  }
+}
+
+async function readLeasedKeys({ catalog: { leases } }: BackupHost): Promise<readonly string[]> {
+  const all: (readonly Uint8Array[])[] = [];
+  // A lease may end meanwhile.
+  for (const { id, keys } of await leases.list()) if (keys > 0) all.push(await leases.keys(id).catch(() => []));
+  return all.flat().map((key) => toHex(key));
+}
+
+/** Stores a snapshot, and returns the volumes and blobs that it refers to: those that were there both before and after it began. */
+async function writeResources(job: Writing) {
+  const { host, signal } = job;
+  const content = await host.content?.();
+  const look = async () => ({ volumes: await listVolumes(host), hashes: (await content?.list()) ?? [] });
+  await using part = new PartWriter(job, resourcesPart(0));
+  for (let attempt = 0; attempt < maxSnapshotAttempts; attempt += 1) {
+    const [leased, before] = [await readLeasedKeys(host), await look()];
+    const snapshot = new ByteReader(host.catalog.snapshot({ signal }), () => new RangeError("the snapshot is empty"));
+    try {
+      await snapshot.peek(1);
+      if (!isDeepStrictEqual(before, await look())) continue;
+      const leasedKeys = [...new Set([...leased, ...(await readLeasedKeys(host))])];
+      for await (const chunk of snapshot.stream()) await part.write(chunk);
+      await part.finish();
+      return { ...before, leasedKeys, resourceBytes: part.bytes };
+    } finally {
+      snapshot.close();
+    }
+  }
+  throw new BackupError("BACKUP_FAILED", "volumes or images kept being added and removed");
+}
+
+async function writeContent(job: Writing, hashes: readonly ContentHash[]) {
+  const [blobs, lostBlobs]: [Manifest["blobs"][number][], ContentHash[]] = [[], []];
+  const content = await job.host.content?.();
+  if (content === undefined || hashes.length === 0) return { blobs, lostBlobs };
+  await using part = new PartWriter(job, contentPart([]));
+  for (const hash of hashes) {
+    let bytes = 0;
+    try {
+      for await (const chunk of content.read(hash, job.signal)) {
+        bytes += chunk.length;
+        await part.write(chunk);
+      }
+      blobs.push({ hash, bytes });
+    } catch (error) {
+      if (bytes > 0 || job.signal.aborted) throw error;
+      job.host.logger.warn("failed to read a blob for a backup", { hash, error: messageOf(error) });
+      lostBlobs.push(hash);
+    }
+  }
+  await part.finish();
+  return { blobs, lostBlobs };
+}
+
+/** A volume that cannot be read makes the backup partial, so that one dead machine does not end the backups of all others. */
+async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Promise<readonly VolumeEntry[]> {
+  const { node = "" } = volumes[0] ?? {};
+  const parts: PartWriter[] = [];
+  let isRepositoryAtFault = false;
+  const store = (step: Promise<void> | undefined) =>
+    step?.catch((error: unknown) => {
+      isRepositoryAtFault = true;
+      throw error;
+    });
+  const emit = async (item: Uint8Array | object): Promise<void> => {
+    if (item instanceof Uint8Array) return store(parts.at(-1)?.write(item));
+    await store(parts.at(-1)?.finish());
+    const volume = volumes[parts.length];
+    if (volume === undefined) throw new BackupError("BACKUP_FAILED", `node ${node} sent too many archives`);
+    parts.push(new PartWriter(job, { ...volumePart(volume), bytes: (item as ArchiveStart).totalBytes }));
+  };
+  try {
+    job.begin(`copying ${volumes.map(({ name }) => name).join(", ")} on ${node}`);
+    const method = await job.ask(node, "export", { volumes, maxFreezeMs: job.maxFreezeMs }, { emit });
+    // The directory of a volume that has moved is deleted, perhaps while it was read.
+    const now = new Map((await listVolumes(job.host)).map((one) => [one.volume, one]));
+    if (volumes.some((one) => !isDeepStrictEqual(one, now.get(one.volume))))
+      throw new BackupError("BACKUP_FAILED", "it was moved or deleted meanwhile");
+    await store(parts.at(-1)?.finish());
+    return volumes.map((volume, at) => {
+      const bytes = parts[at]?.bytes;
+      return bytes ? { ...volume, copy: { bytes, method } } : { ...volume, error: `node ${node} sent no archive` };
+    });
+  } catch (error) {
+    if (isRepositoryAtFault || job.signal.aborted) throw error;
+    return volumes.map((volume) => ({ ...volume, error: messageOf(error) }));
+  } finally {
+    await parts.at(-1)?.[Symbol.asyncDispose]();
+  }
+}
+
+export async function writeBackup(
+  given: Job,
+  settings: BackupSettings | undefined,
+): Promise<{ readonly summary: BackupSummary; readonly manifest: Manifest }> {
+  const { host } = given;
+  const name = { id: toHex(host.random.bytes(5)), cluster: host.clusterId, startedMs: host.clock.wallMs() };
+  const job = { ...given, maxFreezeMs: settings?.maxFreezeMs ?? defaultMaxFreezeMs, tags: partTags(name) };
+  const { volumes: all, hashes, ...resources } = await writeResources(job);
+  // Keys are only ever added, so these open all of the snapshot.
+  const keys = await host.keys.exportKeys();
+  const nodes = (await listObjects<Node>(host, "Node")).filter(isMemberNode);
+  const pods = await listObjects<Pod>(host, "Pod");
+  const volumes = [...all.filter(({ excluded }) => excluded !== undefined), ...inlineVolumes(pods)];
+  const included = all.filter(({ excluded }) => excluded === undefined);
+  for (const group of copiedTogether(included, pods)) volumes.push(...(await writeVolumes(job, group)));
+  const manifest: Manifest = {
+    version: 1,
+    keys,
+    settings,
+    nodes,
+    volumes,
+    ...resources,
+    ...(await writeContent(job, hashes)),
+  };
+  const parts = partsOf(manifest);
+  const state = gapsOf(manifest).length === 0 ? "whole" : "partial";
+  const summary: BackupSummary = { ...name, state, bytes: totalBytes(parts) };
+  job.begin("keys and manifest");
+  await job.restic.writeWhole(manifestFile, manifestTags(summary, parts.length), JSON.stringify(manifest));
+  return { summary, manifest };
+}

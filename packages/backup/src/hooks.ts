@@ -1,0 +1,58 @@
+import type { AgentAccess, FaceUser } from "@revoada/fabric";
+import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { containerStatusOf, type Pod } from "@revoada/workload/objects";
+import { hookAnnotations } from "./core/volumes.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+
+const user: FaceUser = { name: "system:backup", groups: ["system:masters"] };
+const maxOutputLength = 300;
+
+export interface HookContext extends Pick<BackupHost, "transport" | "clock"> {
+  readonly agents: AgentAccess;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+}
+
+function containerOf({ metadata, spec }: Pod): string {
+  return metadata.annotations?.[hookAnnotations.container] ?? spec.containers[0]?.name ?? "";
+}
+
+/** False if the pod has no such hook, or its container is not running. A misspelt container counts, so that it is reported. */
+export function hasHook(pod: Pod, which: "before" | "after"): boolean {
+  if (!pod.metadata.annotations?.[hookAnnotations[which]] || pod.status?.phase !== "Running") return false;
+  const status = containerStatusOf(pod, containerOf(pod));
+  return status === undefined || status.state?.running !== undefined;
+}
+
+/** A JSON list of words, or a line for the shell. */
+function commandOf(text: string): readonly string[] {
+  return /^\s*\["/.test(text) ? (JSON.parse(text) as readonly unknown[]).map(String) : ["/bin/sh", "-c", text];
+}
+
+/** Runs a hook of a pod on this node. Rejects unless it exits with 0 in time. */
+export async function runHook(pod: Pod, which: "before" | "after", context: HookContext): Promise<void> {
+  const { agents, transport, timeoutMs } = context;
+  const { namespace = "default", name, annotations = {} } = pod.metadata;
+  try {
+    const command = commandOf(annotations[hookAnnotations[which]] ?? "");
+    const call = { pod: { namespace, name }, container: containerOf(pod), command, stdin: false, tty: false };
+    await using stream = await agents.open(transport.localId, { verb: "exec", ...call }, { user });
+    const succeed = async (): Promise<true> => {
+      let output = "";
+      for await (const { channel, bytes } of stream.receive()) {
+        const text = new TextDecoder().decode(bytes);
+        if (channel === "stderr") output = (output + text).slice(-maxOutputLength);
+        if (channel !== "exit") continue;
+        const { code, signal, error } = JSON.parse(text) as { code?: number; signal?: string; error?: string };
+        if (code === 0) return true;
+        throw new Error(error ?? `it ended with ${code ?? signal}${output && `: ${output.trim()}`}`);
+      }
+      throw new Error("it has no exit status");
+    };
+    if (!(await waitAtMost(timeoutMs, succeed(), context))) throw new Error(`it took over ${timeoutMs / 1000} s`);
+  } catch (error) {
+    const hook = `${hookAnnotations[which]} of pod ${namespace}/${name}`;
+    throw new BackupError("BACKUP_FAILED", `${hook} failed: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,85 @@
+import type {
+  AgentAccess,
+  Catalog,
+  Clock,
+  ClusterNodes,
+  ContentHash,
+  LeaseId,
+  Logger,
+  Messenger,
+  Metrics,
+  ObjectCatalog,
+  Protocol,
+  Random,
+} from "@revoada/fabric";
+import type { ByteSource } from "@revoada/fabric/util";
+import type { NodeAgent } from "@revoada/workload/agent";
+
+/** The cluster's encryption keys and credentials. */
+export interface BackupKeys {
+  /** The text of a key file. */
+  exportKeys(): Promise<string>;
+  importKeys(keyFile: string): Promise<void>;
+  /** Like `Catalog.restore`, but takes the authority, the token key and the revocations from the snapshot. */
+  readonly restoreWithCredentials: Catalog["restore"];
+}
+
+/** The blobs of pushed images and files. */
+export interface BackupContent {
+  list(): Promise<readonly ContentHash[]>;
+  /** Rejects, before it yields a byte, if no node has the blob. */
+  read(hash: ContentHash, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Verifies and replicates a blob, and keeps it for as long as the lease. */
+  put(hash: ContentHash, chunks: AsyncIterable<Uint8Array>, lease: LeaseId): Promise<void>;
+}
+
+/** A PersistentVolumeClaim. */
+export interface ClaimName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The local volumes of a node. */
+export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
+  /** The parent of their directories. */
+  readonly directory: string;
+  /** The disk space that temporary copies must leave free. */
+  readonly reserveBytes: number;
+  readonly agents: AgentAccess;
+  /** A directory as a tar archive, which goes to the descriptor `into` if there is one. Throws if a file changes meanwhile, unless `mayChange`. */
+  pack(
+    directory: string,
+    signal: AbortSignal,
+    options: { readonly mayChange: boolean; readonly into: number | undefined },
+  ): AsyncIterable<Uint8Array>;
+  /** Fills an empty directory, and sets its own owner and mode. */
+  unpack(chunks: ByteSource, directory: string, signal: AbortSignal): Promise<void>;
+  /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. */
+  replace(claim: ClaimName, node: string, copy: (hold: string) => Promise<string>, signal: AbortSignal): Promise<void>;
+  /** Makes a directory for a held claim, lets `write` fill it, and returns it. It is deleted unless the claim gets it. */
+  fill(claim: ClaimName, hold: string, write: (directory: string) => Promise<void>): Promise<string>;
+}
+
+/** What backups need of the node that they run on. */
+export interface BackupHost {
+  readonly clusterId: string;
+  readonly nodeName: string;
+  /** The data directory. Caches and temporary files go into its folder `backup-work`. */
+  readonly directory: string;
+  /** The name or path of the program. */
+  readonly restic: string;
+  readonly nodes: Pick<ClusterNodes, "list" | "formation">;
+  readonly transport: Pick<Messenger, "localId" | "open">;
+  /** The host passes its streams to `serve`. */
+  readonly protocol: Protocol;
+  /** It must encrypt private keys that begin with `secret/`. */
+  readonly catalog: Catalog;
+  readonly objects: ObjectCatalog;
+  readonly keys: BackupKeys;
+  readonly content: (() => Promise<BackupContent>) | undefined;
+  readonly volumes: BackupVolumes | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+}

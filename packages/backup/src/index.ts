@@ -1,0 +1,28 @@
+/**
+ * Backs up and restores a whole cluster with restic. `backups()` of `@revoada/cluster` runs it on a node.
+ *
+ * @packageDocumentation
+ */
+export {
+  type BackupCallOptions,
+  type BackupOverview,
+  type Backups,
+  type BackupService,
+  openBackups,
+} from "./backups.ts";
+export type {
+  BackupOrder,
+  BackupProgress,
+  BackupReport,
+  BackupRepository,
+  BackupRetention,
+  BackupSettings,
+  BackupState,
+  BackupStatus,
+  BackupSummary,
+  ConfigureOrder,
+  RepositoryOrder,
+  RestoreOrder,
+} from "./core/types.ts";
+export type { BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
+export { readBackupState } from "./store.ts";

@@ -1,0 +1,37 @@
+import type { Call } from "./calls.ts";
+import type { BackupHost } from "./host.ts";
+import type { Restic } from "./restic.ts";
+import { exportVolumes } from "./volume-export.ts";
+import { fillClaim, roomForVolumes, stageVolume, sweepStaged } from "./volume-import.ts";
+
+interface VolumeVerbs {
+  readonly export: typeof exportVolumes;
+  readonly room: typeof roomForVolumes;
+  readonly fill: typeof fillClaim;
+  readonly stage: typeof stageVolume;
+  readonly sweep: typeof sweepStaged;
+}
+
+/** What the master that runs restic asks of the nodes that have the volumes. */
+export const volumeVerbs: VolumeVerbs = {
+  export: exportVolumes,
+  room: roomForVolumes,
+  fill: fillClaim,
+  stage: stageVolume,
+  sweep: sweepStaged,
+};
+
+/** One command, on the master that runs restic. */
+export interface Job {
+  readonly host: BackupHost;
+  readonly restic: Restic;
+  readonly signal: AbortSignal;
+  /** Reports a step, and returns the function that counts its bytes. */
+  begin(step: string, totalBytes?: number): (bytes: number) => void;
+  ask<Verb extends keyof VolumeVerbs>(
+    node: string,
+    verb: Verb,
+    order: Parameters<VolumeVerbs[Verb]>[1],
+    call?: Partial<Call>,
+  ): ReturnType<VolumeVerbs[Verb]>;
+}

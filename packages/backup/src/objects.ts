@@ -1,0 +1,27 @@
+import type { ObjectListOptions } from "@revoada/fabric";
+import { storedFault, usableObject } from "@revoada/workload/controller";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import type { VolumeEntry } from "./core/manifest.ts";
+import { volumeEntries } from "./core/volumes.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost, BackupVolumes } from "./host.ts";
+
+/** The valid objects of a core kind. Read in small pages, because Raft shares this thread. */
+export async function listObjects<T extends KubernetesObject>({ objects }: BackupHost, kind: string): Promise<T[]> {
+  const all: T[] = [];
+  for (let from: ObjectListOptions = {}; ;) {
+    const { items, next, revision } = await objects.list({ group: "", kind }, { limit: 100, count: false, ...from });
+    for (const item of items) if (storedFault(item) === undefined) all.push(usableObject<T>(item));
+    if (next === undefined) return all;
+    from = { after: next, revision };
+  }
+}
+
+export function volumesOf({ volumes, nodeName }: BackupHost): BackupVolumes {
+  if (volumes !== undefined) return volumes;
+  throw new BackupError("BACKUP_REFUSED", `node ${nodeName} runs no workloads`);
+}
+
+export async function listVolumes(host: BackupHost): Promise<readonly VolumeEntry[]> {
+  return volumeEntries(await listObjects(host, "PersistentVolume"), await listObjects(host, "PersistentVolumeClaim"));
+}

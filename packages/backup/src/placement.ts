@@ -1,0 +1,36 @@
+import type { Node } from "@revoada/workload/objects";
+import { type Manifest, totalBytes, type VolumeEntry, volumePart } from "./core/manifest.ts";
+import { mapNodes } from "./core/node-map.ts";
+import type { RestoreOrder } from "./core/types.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import type { Job } from "./job.ts";
+import { listObjects } from "./objects.ts";
+
+/** The live node that stands for each node of a backup. Those with a worker token come last. */
+export async function chooseNodes(
+  host: BackupHost,
+  manifest: Manifest,
+  order: RestoreOrder,
+): Promise<ReadonlyMap<string, string>> {
+  const records = host.nodes.formation().nodes;
+  const objects = new Map((await listObjects<Node>(host, "Node")).map((node) => [node.metadata.name, node]));
+  const live = host.nodes.list().filter(({ isAlive }) => isAlive);
+  const rank = ({ id }: (typeof live)[number]): number => Number(records.get(id)?.limitedTo !== undefined);
+  const nodes = live
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map(({ name }): Node => objects.get(name) ?? { apiVersion: "v1", kind: "Node", metadata: { name } });
+  return mapNodes(manifest, nodes, order.nodes);
+}
+
+/** Rejects unless each node answers and has room for its volumes. */
+export async function requireRoom(job: Job, volumes: readonly VolumeEntry[]): Promise<void> {
+  const mebibytes = (bytes: number): string => `${Math.ceil(Math.max(0, bytes) / 2 ** 20)} MiB`;
+  const copies = volumes.filter(({ copy }) => copy !== undefined);
+  for (const [node, own] of Map.groupBy(copies, (volume) => volume.node ?? "")) {
+    const [needed, room] = [totalBytes(own.map(volumePart)), await job.ask(node, "room", undefined)];
+    if (needed <= room) continue;
+    const sizes = `has room for ${mebibytes(room)}, and its volumes need ${mebibytes(needed)}`;
+    throw new BackupError("BACKUP_REFUSED", `node ${node} ${sizes}; free space, or choose another with --node`);
+  }
+}

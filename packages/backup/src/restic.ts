@@ -1,0 +1,147 @@
+import { hash } from "node:crypto";
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isFabricError } from "@revoada/fabric";
+import { isWithin } from "@revoada/fabric/runtime";
+import { backupsOf, ownTag, type Snapshot, type StoredBackup } from "./core/listing.ts";
+import { withoutCredentials } from "./core/orders.ts";
+import type { BackupRepository } from "./core/types.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import { Program, type ProgramOptions, run } from "./program.ts";
+import { folderOf, makeFolder, scratchFile } from "./scratch.ts";
+
+type Host = Pick<BackupHost, "restic" | "directory" | "clock" | "clusterId" | "nodeName">;
+
+/** Newer releases retry an unreachable repository for a quarter of an hour. */
+const openMs = 120_000;
+const pruneMs = 6 * 3_600_000;
+const maxForgotten = 2_000;
+const inherited = /^(PATH|HOME|SSH_AUTH_SOCK|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
+const damage =
+  /ciphertext verification|invalid data|does not match|not found|no such file|does not exist|EOF|too short|damaged|corrupt/i;
+
+/** Identifies the repository in a directory without its password. Undefined if there is none, or for a remote location. */
+export async function fingerprintOf(location: string): Promise<string | undefined> {
+  const config = location.startsWith("/") ? await readFile(join(location, "config")).catch(() => undefined) : undefined;
+  return config && hash("sha256", config);
+}
+
+/** One repository, through restic 0.14 or newer. Reads take no lock, so they work on read-only storage and whatever locks dead machines have left. */
+export class Restic {
+  readonly #host: Host;
+  readonly #repository: BackupRepository;
+  readonly #signal: AbortSignal;
+
+  constructor(host: Host, repository: BackupRepository, signal: AbortSignal) {
+    this.#host = host;
+    this.#repository = repository;
+    this.#signal = signal;
+  }
+
+  /** Checks the password, and removes the locks of processes that have died. */
+  async unlock(): Promise<void> {
+    await this.#run(["unlock"], { idleMs: openMs });
+  }
+
+  /** Like {@link unlock}, but creates a repository that does not exist. */
+  async openOrCreate(): Promise<void> {
+    const { location } = this.#repository;
+    if (isWithin(location, this.#host.directory))
+      throw new BackupError("BACKUP_REFUSED", `${location} is in the data directory, and would be lost with it`);
+    try {
+      await this.unlock();
+    } catch (error) {
+      if (!isFabricError(error, "BACKUP_NO_REPOSITORY")) throw error;
+      const names = location.startsWith("/") ? await readdir(location).catch(() => []) : [];
+      if (names.some((name) => name !== "lost+found"))
+        throw new BackupError("BACKUP_REFUSED", `${location} is neither a repository nor empty`);
+      await this.#run(["init"], { idleMs: openMs });
+    }
+  }
+
+  async list(): Promise<readonly StoredBackup[]> {
+    const text = await this.#run(["snapshots", "--no-lock", "--json", "--tag", ownTag], { idleMs: 5 * openMs });
+    return backupsOf((JSON.parse(text) as readonly Snapshot[] | null) ?? []);
+  }
+
+  /** Stores what is written to the program as one file. */
+  writer(file: string, tags: readonly string[], options: Partial<ProgramOptions> = {}): Program {
+    const marks = ["--host", `revoada-${this.#host.clusterId.slice(0, 12)}`, "--tag", tags.join(",")];
+    const words = ["backup", "--quiet", "--stdin", `--stdin-filename=${file}`, ...marks];
+    return new Program(...this.#command(words, options));
+  }
+
+  /** Stores all of the text or nothing. From a pipe, restic would store as much as a dying daemon had written. */
+  async writeWhole(file: string, tags: readonly string[], text: string): Promise<void> {
+    await using input = await scratchFile(this.#host);
+    const bytes = Buffer.from(text);
+    // Positioned writes leave the offset at 0, from where restic reads.
+    for (let at = 0; at < bytes.length;) at += (await input.write(bytes, at, bytes.length - at, at)).bytesWritten;
+    await using program = this.writer(file, tags, { stdin: input.fd });
+    await program.finish();
+  }
+
+  /** The file of a snapshot. restic verifies each piece before it prints it. The cache would hide damage. */
+  reader({ id, paths }: Snapshot): Program {
+    return new Program(...this.#command(["dump", "--no-lock", "--no-cache", "--quiet", id, ...paths]));
+  }
+
+  async delete(snapshots: readonly Snapshot[]): Promise<void> {
+    const ids = snapshots.slice(0, maxForgotten).map(({ id }) => id);
+    if (ids.length > 0) await this.#run(["forget", "--quiet", "--prune", ...ids], { idleMs: pruneMs });
+  }
+
+  async #run(words: readonly string[], options: Partial<ProgramOptions>): Promise<string> {
+    await makeFolder(this.#host, "tmp");
+    return run(...this.#command(words, options));
+  }
+
+  #command(words: readonly string[], options: Partial<ProgramOptions> = {}): [readonly string[], ProgramOptions] {
+    const { restic, clock } = this.#host;
+    const { location, password } = this.#repository;
+    // Other users can read a process's arguments, but not its environment.
+    const environment = {
+      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
+      RESTIC_CACHE_DIR: folderOf(this.#host, "cache"),
+      TMPDIR: folderOf(this.#host, "tmp"),
+      ...this.#repository.environment,
+      RESTIC_REPOSITORY: location,
+      RESTIC_PASSWORD: password,
+    };
+    const failure = (code: number | null, stderr: string): Error =>
+      this.#failure(words[0], stderr || `it ended with ${code ?? "a signal"}`);
+    return [[restic, ...words], { clock, environment, failure, signal: this.#signal, ...options }];
+  }
+
+  /** Exit codes tell the causes apart only from 0.17 on. */
+  #failure(verb: string | undefined, stderr: string): Error {
+    const { location, password, environment = {} } = this.#repository;
+    const place = location.startsWith("/") ? `${location} on ${this.#host.nodeName}` : withoutCredentials(location);
+    if (stderr.includes("wrong password"))
+      return new BackupError("BACKUP_WRONG_PASSWORD", `the password does not open the repository ${place}`);
+    const secrets = Object.entries({ ...environment, password }).filter(([name]) =>
+      /key|secret|pass|token/i.test(name),
+    );
+    const detail = secrets
+      .reduce((text, [, secret]) => text.replaceAll(secret, "***"), withoutCredentials(stderr))
+      .replace(/^\{.*"message":"(.*)"\}$/m, (_, message: string) => message.replaceAll("\\n", "\n"))
+      .replace(/\n(Is there a repository|github\.com\/|main\.|the `unlock`)[^]*/, "")
+      .replaceAll("Fatal: ", "")
+      .split("\n")
+      .slice(-2)
+      .join("; ");
+    if (stderr.includes("unable to open config file"))
+      return new BackupError("BACKUP_NO_REPOSITORY", `found no repository at ${place}: ${detail}`);
+    if (stderr.includes("already locked")) {
+      const holder = /by PID \d+ on \S+/.exec(stderr)?.[0] ?? "by another process";
+      return new BackupError(
+        "BACKUP_LOCKED",
+        `${place} is locked ${holder}; a dead machine's lock ends after 30 minutes`,
+      );
+    }
+    if (verb === "dump" && damage.test(stderr))
+      return new BackupError("BACKUP_DAMAGED", `the backup is damaged; try an earlier one: ${detail}`);
+    return new BackupError("BACKUP_FAILED", `restic ${verb} failed for ${place}: ${detail}`);
+  }
+}

@@ -1,0 +1,59 @@
+/** Unpacks volumes on the node that gets them, into directories that nothing refers to yet. */
+import { chmod, mkdir, readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { freeBytesAt, writeDurably } from "@revoada/fabric/node";
+import { removeTree } from "@revoada/fabric/runtime";
+import { toHex } from "@revoada/fabric/util";
+import type { Call } from "./calls.ts";
+import type { BackupHost, ClaimName } from "./host.ts";
+import { volumesOf } from "./objects.ts";
+import { run } from "./program.ts";
+import { folderOf, makeFolder } from "./scratch.ts";
+
+export interface FillOrder {
+  readonly claim: ClaimName;
+  readonly hold: string;
+}
+
+/** The bytes that restored volumes may take on this node. */
+export async function roomForVolumes(host: BackupHost): Promise<number> {
+  const { directory, reserveBytes } = volumesOf(host);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  return (await freeBytesAt(directory)) - reserveBytes;
+}
+
+async function unpack(host: BackupHost, directory: string, { input, signal }: Call): Promise<void> {
+  await volumesOf(host).unpack(input ?? [], directory, signal);
+  await run(["sync", "-f", directory], { clock: host.clock, signal });
+}
+
+/** For the restore of one claim. Returns the directory. */
+export function fillClaim(host: BackupHost, { claim, hold }: FillOrder, call: Call): Promise<string> {
+  return volumesOf(host).fill(claim, hold, (directory) => unpack(host, directory, call));
+}
+
+export interface StageOrder {
+  readonly name: string;
+  readonly isEmpty: boolean;
+}
+
+/** For a whole restore, whose claims do not exist yet. Returns the directory, which is marked until {@link sweepStaged}. */
+export async function stageVolume(host: BackupHost, order: StageOrder, call: Call): Promise<string> {
+  const name = encodeURIComponent(`${order.name.replace("/", "_").slice(0, 180)}_${toHex(host.random.bytes(8))}`);
+  const directory = join(volumesOf(host).directory, name);
+  await writeDurably(join(await makeFolder(host, "staged"), name), [], { mode: 0o600 });
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  if (order.isEmpty) await chmod(directory, 0o777);
+  else await unpack(host, directory, call);
+  return directory;
+}
+
+/** Deletes the staged directories that no volume has got. The caller holds the cluster's lock. */
+export async function sweepStaged(host: BackupHost, used: readonly string[]): Promise<void> {
+  const marks = folderOf(host, "staged");
+  for (const name of await readdir(marks).catch(() => [])) {
+    const directory = join(volumesOf(host).directory, name);
+    if (!used.includes(directory)) await removeTree(directory);
+    await rm(join(marks, name), { force: true });
+  }
+}

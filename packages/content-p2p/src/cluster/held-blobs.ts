@@ -1,0 +1,42 @@
+import type { ContentHash, LeaseId, PrivateCatalog } from "@revoada/fabric";
+import type { ContentNode } from "../content-node.ts";
+import { holdKey, Records } from "./records.ts";
+import type { Replicator } from "./replicator.ts";
+
+/** The blobs of files and pushed images, which a snapshot names and does not contain. */
+export interface HeldBlobs {
+  list(): Promise<readonly ContentHash[]>;
+  /** Fetches all of a blob before it yields the first byte. */
+  read(hash: ContentHash, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Verifies and replicates a blob for a snapshot that is about to be restored. It is held until that restore, or the end of the lease. */
+  put(hash: ContentHash, chunks: AsyncIterable<Uint8Array>, lease: LeaseId): Promise<void>;
+}
+
+const restoreHolder = "restore";
+
+export function heldBlobs(node: ContentNode, catalog: PrivateCatalog, replicator: Replicator): HeldBlobs {
+  return {
+    async list() {
+      const holds = (await new Records(catalog).list("hold/")).map(({ key }) => key.split("/"));
+      const named = holds.filter(([, , holder]) => holder !== "value" && holder !== restoreHolder);
+      return [...new Set(named.map(([, hash]) => hash as ContentHash))];
+    },
+    async *read(hash, signal) {
+      await node.fetch(hash, { signal });
+      yield* node.read(hash, { signal });
+    },
+    async put(hash, chunks, lease) {
+      const writer = await node.writer();
+      try {
+        for await (const chunk of chunks) await writer.write(chunk);
+        await writer.commit(hash);
+        const hold = { key: Buffer.from(holdKey(hash, restoreHolder)), value: Buffer.from("{}"), lease };
+        await replicator.publish([hash], "spread", () =>
+          catalog.txn({ compare: [], then: [{ type: "put", ...hold }], else: [] }),
+        );
+      } finally {
+        await writer.close();
+      }
+    },
+  };
+}

@@ -1,0 +1,45 @@
+import { resolve } from "node:path";
+import { type BackupHost, type BackupService, type BackupVolumes, openBackups } from "@revoada/backup";
+import type { ServiceContext } from "../service.ts";
+import { pack, unpack } from "../volumes/archive.ts";
+import { holdClaims } from "../volumes/claim-hold.ts";
+import { volumeDirectory } from "../volumes/context.ts";
+import { newCopy } from "../volumes/copies.ts";
+
+/** More than the default at which pods are evicted. */
+const minReserveBytes = 512 * 2 ** 20;
+
+function volumesOf(context: ServiceContext): BackupVolumes | undefined {
+  const { agents, whileFrozen, diskReserveBytes = 0 } = context.provided.programs ?? {};
+  if (agents === undefined || whileFrozen === undefined) return undefined;
+  return {
+    ...{ agents, whileFrozen, pack, unpack },
+    directory: volumeDirectory(context, "claims"),
+    reserveBytes: Math.max(minReserveBytes, 1.25 * diskReserveBytes),
+    async replace(claim, target, copy, signal) {
+      await using hold = await holdClaims(context, [claim], { reason: "being restored", target, signal });
+      const path = await copy(hold.id);
+      await hold.stopPods();
+      await hold.switchTo([path]);
+    },
+    async fill(claim, hold, write) {
+      await using copy = await newCopy(context, claim, hold);
+      await write(copy.path);
+      return copy.path;
+    },
+  };
+}
+
+export function openOn(context: ServiceContext, given: Pick<BackupHost, "restic" | "protocol">): BackupService {
+  const { cluster, node, provided, logger } = context;
+  return openBackups({
+    ...context,
+    ...given,
+    clusterId: cluster.origin().genesis.clusterId,
+    nodeName: node.name,
+    directory: resolve(context.directory),
+    content: provided.heldBlobs,
+    volumes: volumesOf(context),
+    logger: logger.child({ layer: "backup" }),
+  });
+}
