@@ -5,7 +5,7 @@ import { suites } from "./sections.ts";
 export interface Command {
   readonly sections: readonly string[];
   readonly quick: boolean;
-  /** For each fault of the suite `workloads`. */
+  /** For each fault of the suites that cause faults. */
   readonly rounds?: number;
   /** Time limit of the run. */
   readonly limitMs: number;
@@ -26,7 +26,7 @@ export const usage: string = `Usage: pnpm bench [SUITE…] [flags]
 
   --only SECTION,…    measure only these sections
   --quick             a short run
-  --rounds N          the rounds for each fault of the suite workloads
+  --rounds N          the rounds for each fault, in suites such as workloads and volumes
   --json FILE         merge the figures into this file
   --from FILE         render the figures of this file without measuring
   --plots DIRECTORY   write the charts

@@ -2,7 +2,7 @@
 export interface Scope {
   /** Fewer, shorter runs, as a smoke test. */
   readonly quick: boolean;
-  /** Overrides the rounds for each fault of the suite `workloads`. */
+  /** Overrides the rounds for each fault, in suites such as `workloads` and `volumes`. */
   readonly rounds?: number | undefined;
   /** The version of etcd on the path; undefined if there is none. */
   readonly etcd: string | undefined;

@@ -168,6 +168,7 @@ export class TestCluster implements AsyncDisposable {
   members: ClusterNodes | undefined;
   sessions: SessionStrategy | undefined;
   readonly errors: string[] = [];
+  readonly counted = new Set<string>();
   readonly listedLeases: Lease[] = [];
   /** How often an old holder was refused. */
   fencedWrites = 0;
@@ -202,7 +203,7 @@ export class TestCluster implements AsyncDisposable {
       catalog: this.#dutyCatalog(token),
       clock: this.clock,
       logger,
-      metrics: silentMetrics,
+      metrics: { ...silentMetrics, count: (name) => void this.counted.add(name) },
       signal: new AbortController().signal,
       isHeld: () => compareTokens(token, this.#holder) === 0,
     };

@@ -47,6 +47,7 @@ test.each([
   await cluster.settle();
   expect([...cluster.access.keys()]).toEqual(["three"]);
   expect(await cluster.events()).toContain("ForcedDetach");
+  expect(cluster.counted).toContain("revoada_volume_forced_detaches_total");
 });
 
 describe.each([

@@ -314,7 +314,8 @@ export class WorkloadDriver implements AsyncDisposable {
     if (staged.isContended) this.#maxContendedWrites = adapt(this.#maxContendedWrites);
     else this.#maxWrites = adapt(this.#maxWrites);
     if (result.succeeded) {
-      engine.commit(result.revision);
+      for (const { reason } of engine.commit(result.revision))
+        if (reason === "ForcedDetach") metrics.count("revoada_volume_forced_detaches_total");
       mirror.wrote(staged, result.revision);
       return;
     }

@@ -60,6 +60,13 @@ const clusterScoped: readonly (readonly [string, string, object])[] = [
     },
   ],
   ["storage.k8s.io/v1", "StorageClass", { provisioner: "example.test", volumeBindingMode: "Immediate" }],
+  ["storage.k8s.io/v1", "CSIDriver", { spec: { attachRequired: true } }],
+  ["storage.k8s.io/v1", "CSINode", { spec: { drivers: [{ name: "seed", nodeID: "a", allocatable: { count: 1 } }] } }],
+  [
+    "storage.k8s.io/v1",
+    "VolumeAttachment",
+    { spec: { attacher: "seed", nodeName: "one", source: { persistentVolumeName: "seed" } } },
+  ],
   ["scheduling.k8s.io/v1", "PriorityClass", { value: 0, globalDefault: true }],
   ["node.k8s.io/v1", "RuntimeClass", { handler: "seed", overhead: { podFixed: { cpu: "1m" } } }],
   ["networking.k8s.io/v1", "ServiceCIDR", { spec: { cidrs: ["10.96.0.0/16"] } }],

@@ -219,8 +219,8 @@ export class Engine {
     this.#events.push(record);
   }
 
-  /** Records that the staged writes were committed at `revision`. */
-  commit(revision: Revision | 0): void {
+  /** Records that the staged writes were committed at `revision`. Returns the events that belong to them. */
+  commit(revision: Revision | 0): readonly EventRecord[] {
     for (const { ref } of this.#before.values()) {
       const item = this.#view.index.get(ref);
       if (item !== undefined) item.revision = revision;
@@ -231,9 +231,11 @@ export class Engine {
     }
     this.#isContendedDue = !this.#isContendedTurn;
     this.#contended.forgetWrites();
-    this.#events.push(...this.#stagedEvents);
+    const events = this.#stagedEvents;
+    this.#events.push(...events);
     this.#eventsUnderWay = [];
     this.#clear();
+    return events;
   }
 
   /** Undoes the staged writes, and requeues their tasks if `isRetried`. */
