@@ -10,6 +10,7 @@ import { isPodFinished } from "@revoada/workload/objects";
 import { isFields } from "./decode.ts";
 import { isSystem } from "./job/spec.ts";
 import { apiGroup, objectName, scoped } from "./names.ts";
+import { storageTables } from "./scheduler/claims.ts";
 import { watchDeployment } from "./scheduler/deployments.ts";
 import { drainNodes } from "./scheduler/drain.ts";
 import { collectGarbage } from "./scheduler/garbage.ts";
@@ -163,6 +164,8 @@ class Controller {
       case "quotas":
         return this.#addJobs(this.#waiting.values());
       case "kubeNodes":
+        // It may have cleaned up a mount, or got the labels of a CSI driver.
+        if (state.get("csiNodes", row.metadata.name) !== undefined) this.#addJobs(this.#waiting.values());
         return this.#nodes.add("all");
       case "nodes":
         if (state.get(table, row.ID)?.DrainStrategy) this.#draining.add(row.ID);
@@ -178,6 +181,7 @@ class Controller {
       case "scheduler":
         return this.#addJobs([...this.#waiting.values(), ...state.all("jobs").map(jobKey)]);
       default:
+        if (storageTables.some((one) => one === table)) this.#addJobs(this.#waiting.values());
     }
   }
 }

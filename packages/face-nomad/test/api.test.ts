@@ -27,7 +27,7 @@ test.each([{ listen: "4646" }, { acl: "maybe" }, { unknown: 1 }])("the setting %
 
 test.each([
   ["Consul is not supported", { Services: [{ Name: "web" }] }],
-  ["CSI volumes", { Volumes: { data: { Type: "csi" } } }],
+  ["neither host nor csi", { Volumes: { data: { Type: "nfs" } } }],
   ["Vault", { Tasks: [task("", { Vault: {} })] }],
   ['driver "qemu"', { Tasks: [task("", { Driver: "qemu" })] }],
   ['option "privileged"', { Tasks: [task("", { Driver: "docker", Config: { privileged: true } })] }],

@@ -51,6 +51,8 @@ export { type EvictionVerdict, judgeEviction } from "./core/controllers/disrupti
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
 export { faultOf, unknownFields } from "./core/engine/check-object.ts";
 export { claimRefsOf } from "./core/engine/pod-claims.ts";
+export { volumeFilter } from "./core/scheduler/face-volumes.ts";
+export { isSingleWriter } from "./core/storage/external-uses.ts";
 export { demandOf } from "./core/scheduler/demand.ts";
 export { withDataSources } from "./defaults/volume.ts";
 export { tokenLifetime } from "./helpers/token-lifetime.ts";

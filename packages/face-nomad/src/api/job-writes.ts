@@ -97,8 +97,9 @@ function submittedJob(request: Request, capability: string): JobSpec {
 
 function authorizeSubmission({ rights }: Request, spec: JobSpec): void {
   rights.requireIn(spec.Namespace, "submit-job");
-  for (const { Source, ReadOnly } of spec.TaskGroups.flatMap((group) => Object.values(group.Volumes)))
-    if (!ReadOnly || !rights.may("mount-readonly", "host_volume", Source))
+  for (const { Type, Source, ReadOnly } of spec.TaskGroups.flatMap((group) => Object.values(group.Volumes)))
+    if (Type === "csi") rights.requireIn(spec.Namespace, "csi-mount-volume");
+    else if (!ReadOnly || !rights.may("mount-readonly", "host_volume", Source))
       rights.require("mount-readwrite", "host_volume", Source);
 }
 

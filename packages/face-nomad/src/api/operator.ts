@@ -89,7 +89,7 @@ const unsupported: Readonly<Record<string, string>> = {
   "/v1/quota*": "Nomad Enterprise only endpoint",
   "/v1/sentinel/*": "Nomad Enterprise only endpoint",
   "/v1/recommendation*": "Nomad Enterprise only endpoint",
-  "/v1/volume/*": "CSI volumes are not supported",
+  "/v1/volume/*": "registering CSI volumes is not supported: create a PersistentVolumeClaim, and name it as the source",
 };
 
 export const operatorRoutes: Routes = {

@@ -36,6 +36,7 @@ import type {
   Template,
   UpdateStrategy,
 } from "./types.ts";
+import { volumeRequest } from "./volumes.ts";
 
 const maxDroppedFields = 100;
 
@@ -328,7 +329,7 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
       Meta: textMap,
       Networks: networks,
       Services: list(service(job.Name, head.Name)),
-      Volumes: map(struct({ Name: text, Type: textOr("host"), Source: text, ReadOnly: flag })),
+      Volumes: map(volumeRequest),
       Consul: struct({ Namespace: text }),
       ShutdownDelay: optional(integer),
       StopAfterClientDisconnect: optional(integer),

@@ -44,7 +44,8 @@ function* taskRefusals(task: Task, namespace: string): Generator<string> {
   yield* driverRefusals(task);
   yield* secretRefusals(task, namespace);
   if (task.Vault !== null) yield "Vault is not supported: use variables and nomadVar";
-  if (task.CSIPluginConfig !== null) yield "CSI plugins are not supported";
+  if (task.CSIPluginConfig !== null)
+    yield "CSI plugins are not supported as tasks: install the driver from its Kubernetes manifests";
   if (task.Resources.Devices.length > 0) yield "devices are not supported";
   if (task.Identities.length > 0) yield "named workload identities are not supported";
   if (task.Driver === "docker" && !/^(|root|nobody|\d+(:\d+)?)$/.test(task.User))
@@ -70,7 +71,8 @@ function* groupRefusals(group: TaskGroup, namespace: string): Generator<string> 
     else if (Provider === "consul") yield `service ${quote(Name)}: Consul is not supported: set provider = "nomad"`;
   }
   for (const [name, { Type }] of Object.entries(group.Volumes))
-    if (Type !== "host") yield `volume ${quote(name)}: ${Type.toUpperCase()} volumes are not supported`;
+    if (Type !== "host" && Type !== "csi")
+      yield `volume ${quote(name)}: the type ${quote(Type)} is neither host nor csi`;
   for (const { Mode, DNS, Hostname } of networksOf(group)) {
     if (Mode === "bridge" && !hasImages) yield 'network mode "bridge" is supported only for docker';
     if (!["", "host", "bridge"].includes(Mode)) yield `network mode ${quote(Mode)} is not supported`;

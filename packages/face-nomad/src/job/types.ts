@@ -237,12 +237,7 @@ export interface TaskGroup {
   readonly Meta: Fields<string>;
   readonly Networks: readonly Network[];
   readonly Services: readonly Service[];
-  readonly Volumes: Fields<{
-    readonly Name: string;
-    readonly Type: string;
-    readonly Source: string;
-    readonly ReadOnly: boolean;
-  }>;
+  readonly Volumes: Fields<VolumeRequest>;
   readonly Consul: { readonly Namespace: string };
   readonly ShutdownDelay: number | null;
   readonly StopAfterClientDisconnect: number | null;
@@ -292,4 +287,15 @@ export interface JobSpec {
   readonly Payload: string | null;
   /** What the submitted job set besides. Absent if it set nothing else. */
   readonly droppedFields?: readonly string[];
+}
+
+export interface VolumeRequest {
+  readonly Name: string;
+  readonly Type: string;
+  readonly Source: string;
+  readonly ReadOnly: boolean;
+  // Only the type `csi` has these.
+  readonly AccessMode?: string;
+  readonly AttachmentMode?: string;
+  readonly PerAlloc?: boolean;
 }

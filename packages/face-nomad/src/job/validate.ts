@@ -27,6 +27,7 @@ import type {
   Template,
   UpdateStrategy,
 } from "./types.ts";
+import { claimErrors } from "./volumes.ts";
 
 type Errors = Generator<string>;
 
@@ -275,6 +276,7 @@ function* groupErrors(job: JobSpec, group: TaskGroup): Errors {
   if (Tasks.length === 0 && group.Services.every(({ Connect }) => Connect === null))
     yield "Missing tasks for task group";
   yield* olderDisconnectErrors(job, group);
+  yield* claimErrors(job, group);
   yield* disconnectErrors(job, group);
   yield* placementErrors(job, group);
   yield* nested(restartErrors(group.RestartPolicy));

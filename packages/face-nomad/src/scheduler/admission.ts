@@ -55,7 +55,7 @@ export function admissionWarnings(state: State, job: JobSpec): readonly string[]
   const isOwn = ({ metadata }: Pod): boolean => metadata.labels?.[`${apiGroup}/job`] === objectName(JobID);
   return job.TaskGroups.filter(({ Count }) => Count > 0).flatMap((group) => {
     const ports = portsOf(group).map(({ Label, Value, To }) => ({ Label, Value: Value || samplePort, To, HostIP: "" }));
-    const unplaced = { ID: "", JobVersion: 0, NodeName: "", CreateTime: 0, podName: "" };
+    const unplaced = { ID: "", JobVersion: 0, NodeName: "", CreateTime: 0, podName: "", slot: 0 };
     const allocation = { ...unplaced, Namespace, JobID, ports, mayOversubscribe };
     const pod = newPod(group, { allocation, rootJob: JobID, hostVolumes: {}, valuesOf: () => ({}) });
     const verdict = admitFacePod(pod, listerOf(state), isOwn);

@@ -6,7 +6,7 @@ import { scoped } from "../names.ts";
 import { type Allocation, clientDescriptions, hasEnded, stopReasons } from "../state/records.ts";
 import { groupOf, type State } from "../state/state.ts";
 import type { Transaction } from "../state/transaction.ts";
-import { podOf } from "./pods.ts";
+import { isSingleton, podOf } from "./pods.ts";
 import { hasAttemptsLeft } from "./reschedule.ts";
 
 /** True from when the cluster gives up on the pod's node until its agent reports again. */
@@ -23,7 +23,7 @@ export function isCutOff(state: State, allocation: Allocation): boolean {
 
 /** True if the allocation's own node stops it. The cluster then deletes the pod, once it cannot run any more. */
 export function stopsOnClient(state: State, allocation: Allocation): boolean {
-  return disconnectOf(groupOf(state, allocation)).StopOnClientAfter > 0;
+  return isSingleton(groupOf(state, allocation));
 }
 
 /** True for a batch allocation without reschedule attempts. */

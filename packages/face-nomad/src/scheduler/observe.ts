@@ -103,8 +103,9 @@ function awaitReturn(tx: Transaction, allocation: Allocation): string | undefine
 /** Pods of earlier releases lack the toleration, so the cluster would delete them with their node. */
 function ensureToleration(tx: Transaction, pod: Pod, group: TaskGroup | undefined): void {
   const { tolerations = [] } = pod.spec;
-  if (!tolerations.some(({ key }) => key === unreachableTaint))
-    tx.patch("pods", pod, { spec: { ...pod.spec, tolerations: [...tolerations, ...tolerationsOf(group)] } });
+  const wanted = tolerationsOf(group);
+  if (wanted.length > 0 && !tolerations.some(({ key }) => key === unreachableTaint))
+    tx.patch("pods", pod, { spec: { ...pod.spec, tolerations: [...tolerations, ...wanted] } });
 }
 
 /** Returns the trigger of the evaluation that the change calls for, if any. */

@@ -5,6 +5,7 @@ import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";
 import { matchesGlob, portsOf } from "../job/spec.ts";
 import type { Constraint, Spread, TaskGroup } from "../job/types.ts";
+import { isClaim } from "../job/volumes.ts";
 import { schedulerConfig } from "../state/defaults.ts";
 import {
   type AllocatedPort,
@@ -16,12 +17,14 @@ import {
 } from "../state/records.ts";
 import { jobKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { claimFilter } from "./claims.ts";
 import { coreMHz, mebibyte, propertiesOf } from "./nodes.ts";
 import { cpuMHzOf, stopAnnotation } from "./pods.ts";
 
 export interface PlacementRequest {
   readonly job: Job;
   readonly group: TaskGroup;
+  readonly slot?: number;
   /** The allocation that this one replaces. Its resources count as free. */
   readonly previous?: Allocation | undefined;
   /** The only node to consider. */
@@ -93,7 +96,7 @@ export function mismatch(job: Job, group: TaskGroup, node: ClientNode): string |
   const failed = constraintsOf(job, group).find((constraint) => !satisfies(constraint, propertiesOf(node)));
   if (failed !== undefined) return `${failed.LTarget} ${failed.Operand} ${failed.RTarget}`;
   if (group.Tasks.some(({ Driver }) => node.Attributes[`driver.${Driver}`] !== "1")) return "missing drivers";
-  for (const { Source, ReadOnly } of Object.values(group.Volumes)) {
+  for (const { Source, ReadOnly } of Object.values(group.Volumes).filter((one) => !isClaim(one))) {
     const volume = own(node.HostVolumes, Source);
     if (volume === undefined || (volume.ReadOnly && !ReadOnly)) return "missing compatible host volumes";
   }
@@ -220,7 +223,7 @@ function assignPorts(tx: Transaction, group: TaskGroup, node: ClientNode, usage:
 
 /** Finds the best node, if any fits. Changes nothing. */
 export function findPlacement(tx: Transaction, request: PlacementRequest): Placement {
-  const { job, group, previous } = request;
+  const { job, group, previous, slot = 0 } = request;
   const nodes = request.node
     ? [request.node]
     : tx.all("nodes").filter((node) => isSchedulable(node) && isInScope(job, node));
@@ -230,7 +233,11 @@ export function findPlacement(tx: Transaction, request: PlacementRequest): Place
       ? [{ node, isSameGroup: allocation.TaskGroup === group.Name }]
       : [];
   });
-  const checked = nodes.map((node) => ({ node, reason: mismatch(job, group, node) ?? conflict(request, node, peers) }));
+  const claims = claimFilter(tx, { namespace: job.Namespace, group, slot, replacedId: previous?.ID });
+  const checked = nodes.map((node) => ({
+    node,
+    reason: mismatch(job, group, node) ?? conflict(request, node, peers) ?? claims(node.Name),
+  }));
   const feasible = checked
     .filter(({ reason }) => reason === undefined)
     .map(({ node }) => {

@@ -120,7 +120,8 @@ export class Plan {
     if (tx.isFull) return;
     if (kind !== undefined) this.count(group.Name, kind);
     const failure = this.failures.get(group.Name);
-    const isHopeless = failure !== undefined && request.node === undefined && previous === undefined;
+    const isAlike = !Object.values(group.Volumes).some(({ PerAlloc }) => PerAlloc);
+    const isHopeless = failure !== undefined && isAlike && request.node === undefined && previous === undefined;
     const { metrics, chosen } = isHopeless ? { metrics: failure, chosen: undefined } : findPlacement(tx, request);
     if (chosen === undefined) return this.#fail(group, metrics);
     const ID = tx.uuid();

@@ -1,4 +1,5 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
+import { posix } from "node:path";
 import { shapeFault } from "@revoada/workload/controller";
 import { capabilityName } from "@revoada/workload/internal";
 import {
@@ -15,6 +16,7 @@ import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { interpolate, interpolator, numericUser, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
+import { claimName, hasExclusiveClaim, isClaim } from "../job/volumes.ts";
 import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
 import type { AllocatedPort, Allocation, ClientNode, ClientStatus, TaskState } from "../state/records.ts";
 import { taskStates } from "../state/row-shapes.ts";
@@ -91,7 +93,16 @@ export function innerPort(group: TaskGroup, { Label, Value, To }: AllocatedPort)
 export interface PodFacts {
   readonly allocation: Pick<
     Allocation,
-    "ID" | "Namespace" | "JobID" | "JobVersion" | "NodeName" | "CreateTime" | "podName" | "ports" | "mayOversubscribe"
+    | "ID"
+    | "Namespace"
+    | "JobID"
+    | "JobVersion"
+    | "NodeName"
+    | "CreateTime"
+    | "podName"
+    | "ports"
+    | "slot"
+    | "mayOversubscribe"
   >;
   /** The id of the job, or of its parent. */
   readonly rootJob: string;
@@ -117,8 +128,21 @@ function hostVolumeName(name: string): string {
   return objectName(`host-${name}`);
 }
 
+function claimVolumeName(group: TaskGroup, name: string): string {
+  return `claim-${Object.keys(group.Volumes).indexOf(name)}`;
+}
+
+export function claimVolumes(group: TaskGroup, slot: number): NonNullable<PodSpec["volumes"]> {
+  return Object.entries(group.Volumes)
+    .filter(([, request]) => isClaim(request))
+    .map(([name, request]) => ({
+      name: claimVolumeName(group, name),
+      persistentVolumeClaim: { claimName: claimName(request, slot), readOnly: request.ReadOnly },
+    }));
+}
+
 /** Describes to admission what the worker's `Sandbox` will start. */
-function containerOf(task: Task, { allocation, valuesOf }: PodFacts): Container {
+function containerOf(group: TaskGroup, task: Task, { allocation, valuesOf }: PodFacts): Container {
   const { image, entrypoint, command, args, cpu_hard_limit } = driverConfig(task);
   const { MemoryMB, MemoryMaxMB } = task.Resources;
   const values = valuesOf(task);
@@ -140,8 +164,9 @@ function containerOf(task: Task, { allocation, valuesOf }: PodFacts): Container 
     },
     securityContext: securityContextOf(task),
     volumeMounts: task.VolumeMounts.map(({ Volume, Destination, ReadOnly }) => ({
-      name: hostVolumeName(Volume),
-      mountPath: Destination,
+      ...(isClaim(own(group.Volumes, Volume))
+        ? { name: claimVolumeName(group, Volume), mountPath: posix.resolve("/", interpolate(Destination, values)) }
+        : { name: hostVolumeName(Volume), mountPath: Destination }),
       readOnly: ReadOnly,
     })),
   };
@@ -167,9 +192,16 @@ function nameResolution(group: TaskGroup, values: Fields<string>): Partial<PodSp
   };
 }
 
+/** True if an allocation must never run beside its replacement. */
+export function isSingleton(group: TaskGroup | undefined): boolean {
+  return disconnectOf(group).StopOnClientAfter > 0 || hasExclusiveClaim(group);
+}
+
 /** The pod stays on a lost node: until `stop_on_client_after` has passed, or else until the controller deletes it. */
 export function tolerationsOf(group: TaskGroup | undefined): NonNullable<PodSpec["tolerations"]> {
-  const { StopOnClientAfter } = disconnectOf(group);
+  const { StopOnClientAfter, Replace } = disconnectOf(group);
+  // The cluster decides, as for any pod with such a volume: it knows whether the data can move.
+  if (hasExclusiveClaim(group) && StopOnClientAfter === 0 && Replace) return [];
   const limit = StopOnClientAfter > 0 ? { tolerationSeconds: Math.ceil(StopOnClientAfter / second) } : {};
   return [{ key: unreachableTaint, operator: "Exists", effect: "NoExecute", ...limit }];
 }
@@ -186,10 +218,13 @@ function volumesOf(group: TaskGroup, { allocation, rootJob, hostVolumes }: PodFa
       name: `variable-${index}`,
       secret: { secretName: secretName("variable", scoped(allocation.Namespace, path)), optional: true },
     })),
-    ...Object.entries(group.Volumes).map(([name, { Source }]) => ({
-      name: hostVolumeName(name),
-      hostPath: { path: own(hostVolumes, Source)?.Path ?? "/" },
-    })),
+    ...claimVolumes(group, allocation.slot),
+    ...Object.entries(group.Volumes)
+      .filter(([, request]) => !isClaim(request))
+      .map(([name, { Source }]) => ({
+        name: hostVolumeName(name),
+        hostPath: { path: own(hostVolumes, Source)?.Path ?? "/" },
+      })),
   ];
 }
 
@@ -221,7 +256,7 @@ export function newPod(group: TaskGroup, facts: PodFacts): Pod {
       annotations: {
         [workerAnnotation]: "nomad",
         [versionAnnotation]: String(allocation.JobVersion),
-        ...(disconnectOf(group).StopOnClientAfter > 0 ? { [singletonAnnotation]: "true" } : {}),
+        ...(isSingleton(group) ? { [singletonAnnotation]: "true" } : {}),
       },
       ownerReferences: [{ apiVersion, kind, name: ID, uid: recordUid(kind, ID), controller: true }],
     },
@@ -235,7 +270,7 @@ export function newPod(group: TaskGroup, facts: PodFacts): Pod {
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: Math.max(30, Math.ceil(stopNs / second)),
       containers: group.Tasks.map((task, index) => ({
-        ...containerOf(task, facts),
+        ...containerOf(group, task, facts),
         ...(index === 0 ? { ports } : {}),
       })),
       volumes: volumesOf(group, facts),

@@ -8,6 +8,7 @@ import {
   type KubernetesObject,
   type Node,
   objectOf,
+  type PersistentVolumeClaim,
   type Pod,
   refOf,
   type Secret,
@@ -74,6 +75,14 @@ export interface Rows {
   validatingWebhooks: KubernetesObject;
   mutatingPolicies: KubernetesObject;
   validatingPolicies: KubernetesObject;
+  // What the placement of groups with claims reads.
+  claims: PersistentVolumeClaim;
+  volumes: KubernetesObject;
+  storageClasses: KubernetesObject;
+  csiDrivers: KubernetesObject;
+  csiNodes: KubernetesObject;
+  capacities: KubernetesObject;
+  attachments: KubernetesObject;
 }
 
 export type TableName = keyof Rows;
@@ -97,6 +106,7 @@ export interface TableSchema<Row> {
 export const onlyRow = "cluster";
 const tokenNamespace = "nomad-system";
 const admissionGroup = "admissionregistration.k8s.io";
+const storageGroup = "storage.k8s.io";
 
 const noIndexes = (): IndexValues => ({});
 
@@ -261,6 +271,13 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
   validatingWebhooks: shared(admissionGroup, "ValidatingWebhookConfiguration"),
   mutatingPolicies: shared(admissionGroup, "MutatingAdmissionPolicy"),
   validatingPolicies: shared(admissionGroup, "ValidatingAdmissionPolicy"),
+  claims: shared<PersistentVolumeClaim>("", "PersistentVolumeClaim"),
+  volumes: shared("", "PersistentVolume"),
+  storageClasses: shared(storageGroup, "StorageClass"),
+  csiDrivers: shared(storageGroup, "CSIDriver"),
+  csiNodes: shared(storageGroup, "CSINode"),
+  capacities: shared(storageGroup, "CSIStorageCapacity"),
+  attachments: shared(storageGroup, "VolumeAttachment"),
 };
 
 /** The tables that the API reads. */

@@ -15,6 +15,7 @@ import { cpuMHzOf } from "../scheduler/pods.ts";
 import type { AllocationDirectory, FileOwner } from "./directory.ts";
 import { containerSettings, execIsolation } from "./isolation.ts";
 import { resolvePath, type TaskPaths } from "./task-paths.ts";
+import { isClaim } from "../job/volumes.ts";
 
 /** What the tasks of an allocation share. */
 export interface AllocationContext {
@@ -233,8 +234,10 @@ export class Sandbox {
 
   #volumeMounts(): readonly RunMount[] {
     const { group, node } = this.context.assignment;
-    return this.task.VolumeMounts.map(({ Volume, Destination, ReadOnly }) => {
+    return this.task.VolumeMounts.flatMap(({ Volume, Destination, ReadOnly }) => {
       const request = own(group.Volumes, Volume);
+      // The agent adds the mounts of claims.
+      if (isClaim(request)) return [];
       const volume = own(node.HostVolumes, request?.Source ?? "");
       if (volume === undefined) throw new Error(`the node has no host volume for ${quote(Volume)}`);
       return {
