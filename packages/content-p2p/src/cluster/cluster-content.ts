@@ -15,6 +15,7 @@ import { registryListener } from "../registry/router.ts";
 import { UploadSessions } from "../registry/upload-sessions.ts";
 import { namedFiles, type NamedFiles } from "./files.ts";
 import { heldBlobs, type HeldBlobs } from "./held-blobs.ts";
+import { inventory, type ContentItem } from "./inventory.ts";
 import { placement, type ContentMember } from "./placement.ts";
 import { recordOwner, Records } from "./records.ts";
 import { Replicator } from "./replicator.ts";
@@ -39,6 +40,8 @@ export interface ClusterContent extends AsyncDisposable {
   readonly values: ValueBlobs;
   /** A request listener that serves the OCI distribution API. */
   registry(auth: RegistryAuth): RequestListener;
+  /** All images and files, and whether reachable nodes have their bytes. After a restore they may not. */
+  inventory(): Promise<readonly ContentItem[]>;
   /** Replaces lost copies of the blobs on this node, and returns how many still have too few. Also runs in the background. */
   repair(): Promise<number>;
   /** Releases layers of abandoned pushes and deleted images, and values that were compacted. Also runs in the background. */
@@ -76,6 +79,7 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
     held: heldBlobs(node, privateCatalog(catalog, recordOwner), replicator),
     values: valueBlobs(node, replicator),
     registry: (auth) => registryListener({ ...backend, uploads }, auth),
+    inventory: () => inventory(backend, content.files),
     repair: () => replicator.repair(),
     async sweep() {
       await releaseCompactedValues(catalog, records);

@@ -13,3 +13,4 @@ export type { NamedFile, NamedFiles } from "./files.ts";
 export { gossipRouter, type GossipRouterOptions } from "./gossip-router.ts";
 export type { ContentMember } from "./placement.ts";
 export type { HeldBlobs } from "./held-blobs.ts";
+export type { ContentItem } from "./inventory.ts";

@@ -36,6 +36,7 @@ export class ContentControl {
       remove: (fields) => blobs.remove(text(fields, "blob")),
       collect: (fields) =>
         blobs.collect(fields.boolean("all") ? 0 : cluster.declaration.strategy.content.gcRetentionMs),
+      inventory: () => content.inventory(),
       listImages: () => content.images.list(),
       pruneImages: (fields) => content.images.prune(fields.number("ageMs")),
       removeImage: (fields) => content.images.remove(text(fields, "name")),
