@@ -17,7 +17,7 @@ export type { PodOrder } from "./control/pod-control.ts";
 export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "./control/switch-control.ts";
 export type { NodeFile } from "./data-directory/node-file.ts";
 export { dataPaths, findSocket, resetMark, type DataPaths } from "./data-directory/paths.ts";
-export { defaultListen, defaultPodRange, defaultPort, defaultStateCheckSeconds } from "./defaults.ts";
+export { defaultListen, defaultPodRange, defaultPort, defaultStateCheckSeconds, snapshotDefaults } from "./defaults.ts";
 export {
   CliFileError,
   CliFileTooLargeError,
@@ -36,5 +36,6 @@ export { readBounded } from "./files.ts";
 export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } from "./monitoring/status.ts";
 export type { RuntimeReport } from "./service.ts";
 export type { RestartReport } from "./thread/task-runner.ts";
+export { localSnapshots, type LocalSnapshot } from "./snapshots/files.ts";
 export { version } from "./version.ts";
 export type { MoveProgress, VolumeLine } from "./volumes/reports.ts";

@@ -8,3 +8,8 @@ export const defaultPodRange = "10.244.0.0/16";
 export const defaultStateCheckSeconds = 3600;
 /** By default a join token admits 64 nodes within a day. */
 export const tokenDefaults: { readonly ttlMs: number; readonly uses: number } = { ttlMs: 24 * 3_600_000, uses: 64 };
+/** By default a voter keeps five snapshots, 15 minutes apart. */
+export const snapshotDefaults: { readonly keep: number; readonly intervalMs: number } = {
+  keep: 5,
+  intervalMs: 900_000,
+};

@@ -67,6 +67,8 @@ export interface NodeOptions {
   readonly leaseReads?: boolean | undefined;
   /** The time between comparisons of the replicas' states. Default: an hour. */
   readonly stateCheckMs?: number | undefined;
+  /** The snapshots that a voter keeps in its data directory. Default: five, 15 minutes apart. `keep: 0` saves none. */
+  readonly snapshots?: { readonly keep?: number | undefined; readonly intervalMs?: number | undefined } | undefined;
   /** Default: silent. */
   readonly logger?: Logger | undefined;
   /** Abandons a start that is under way. */
@@ -81,6 +83,7 @@ const optionNames: readonly (keyof NodeOptions)[] = [
   ...(["name", "zone", "rack", "upgradeVersion", "faces", "services", "duties", "policies", "discovery"] as const),
   ...(["topologies", "accept", "history", "chainArchive", "leaseReads", "stateCheckMs", "logger", "signal"] as const),
   "faceMemoryBytes",
+  "snapshots",
 ];
 
 /** Checks what no layer checks before the data directory is written. Throws `FABRIC_INVALID_VALUE`. */
@@ -95,6 +98,10 @@ export function checkOptions(options: NodeOptions): void {
   if (!Number.isFinite(faceMemoryBytes) || faceMemoryBytes < 128 * 2 ** 20)
     throw new InvalidValueError("faceMemoryBytes", faceMemoryBytes, "at least 128 MiB");
   if (!(stateCheckMs > 0)) throw new InvalidValueError("stateCheckMs", stateCheckMs, "a positive number");
+  refuseUnknown("snapshots", options.snapshots ?? {}, ["keep", "intervalMs"]);
+  const { keep = 0, intervalMs = 1000 } = options.snapshots ?? {};
+  if (!Number.isInteger(keep) || keep < 0) throw new InvalidValueError("snapshots.keep", keep, "a whole number");
+  if (!(intervalMs >= 1000)) throw new InvalidValueError("snapshots.intervalMs", intervalMs, "at least 1000");
   const repeated = services.find((one, index) => services.findIndex((other) => other.name === one.name) < index);
   if (repeated !== undefined) throw new InvalidValueError("services", repeated.name, "each service once");
 }

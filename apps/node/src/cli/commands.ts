@@ -32,7 +32,7 @@ import { listCommand, watchCommand } from "./commands/list.ts";
 import { logsCommand } from "./commands/logs.ts";
 import { serviceInstallCommand, serviceRemoveCommand } from "./commands/service.ts";
 import { initCommand, joinCommand } from "./commands/setup.ts";
-import { snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot.ts";
+import { snapshotListCommand, snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot.ts";
 import { reloadCommand } from "./commands/reload.ts";
 import { resetCommand } from "./commands/reset.ts";
 import { formationCommand, healthCommand, statusCommand } from "./commands/status.ts";
@@ -99,6 +99,7 @@ export const commands: readonly CommandSpec[] = [
   ...volumeCommands,
   ...leaseCommands,
   snapshotSaveCommand,
+  snapshotListCommand,
   snapshotRestoreCommand,
   ...backupCommands,
   ...encryptionCommands,

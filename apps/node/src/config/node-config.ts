@@ -75,6 +75,8 @@ export interface NodeConfig {
   readonly historyRevisions?: number;
   readonly historySeconds?: number;
   readonly stateCheckSeconds?: number;
+  readonly snapshotKeep?: number;
+  readonly snapshotSeconds?: number;
   readonly leaseReads?: boolean;
   readonly chainArchiveDir?: string;
   readonly chainKeepBlocks?: number;

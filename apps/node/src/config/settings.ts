@@ -1,6 +1,6 @@
 import { defaultHistoryLimits, defaultKeepBlocks } from "@revoada/formation/defaults";
 import { parseSeed } from "@revoada/discovery";
-import { defaultListen, defaultStateCheckSeconds, nodeNamePattern } from "@revoada/host/client";
+import { defaultListen, defaultStateCheckSeconds, nodeNamePattern, snapshotDefaults } from "@revoada/host/client";
 import type { FlagSpec } from "../cli/command.ts";
 import { parseFaces } from "./face-setting.ts";
 import { logLevels, type NodeConfig, podNetworkModes, processModes } from "./node-config.ts";
@@ -311,6 +311,16 @@ export const settings: Settings = {
     "state-check-seconds",
     count(1, 604_800),
     `how often replicas compare state hashes while this node leads (default: ${defaultStateCheckSeconds})`,
+  ),
+  snapshotKeep: setting(
+    "snapshot-keep",
+    count(0, 1000),
+    `how many automatic snapshots a voter keeps in its data directory; 0 saves none (default: ${snapshotDefaults.keep})`,
+  ),
+  snapshotSeconds: setting(
+    "snapshot-seconds",
+    count(1, 604_800),
+    `the time between automatic snapshots (default: ${snapshotDefaults.intervalMs / 1000})`,
   ),
   leaseReads: setting(
     "lease-reads",

@@ -66,6 +66,7 @@ export function plainOptionsOf(config: NodeConfig): NodeOptions {
     discovery: discoveryOf(config),
     history: historyOf(config),
     chainArchive: { directory: config.chainArchiveDir, keepBlocks: config.chainKeepBlocks },
+    snapshots: { keep: config.snapshotKeep, intervalMs: config.snapshotSeconds && 1000 * config.snapshotSeconds },
     faceMemoryBytes: config.faceMemory,
     stateCheckMs: stateCheckSeconds === undefined ? undefined : 1000 * stateCheckSeconds,
   };

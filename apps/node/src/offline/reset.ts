@@ -21,6 +21,8 @@ import { ResetRefusedError } from "../errors.ts";
 export interface ResetOptions {
   readonly dryRun: boolean;
   readonly deleteVolumes: boolean;
+  /** Keep the images and files, for a snapshot that refers to them. */
+  readonly keepContent?: boolean;
   /** Go on if programs cannot be stopped. */
   readonly force: boolean;
   readonly graceMs: number;
@@ -55,12 +57,14 @@ const lasting: readonly ResetEntry[] = [
   { path: "forks", holds: "logs that were set aside" },
 ];
 
+const content: ResetEntry = { path: "content", holds: "this node's copies of images and files" };
+const snapshots: ResetEntry = { path: "snapshots", holds: "recent snapshots of all resources" };
+
 /** In the order of removal. The node file goes last, so that a directory whose reset was interrupted neither starts nor joins. */
 const nodeState: readonly ResetEntry[] = [
   { path: "wal", holds: "the log" },
   { path: "store", holds: "this node's copy of all resources" },
   { path: "backup-work", holds: "the cache of restic" },
-  { path: "content", holds: "this node's copies of images and files" },
   { path: "faces", holds: "files of served APIs" },
   { path: "pods/volumes/pods", holds: "files that end with their pod, such as emptyDir volumes" },
   { path: "pods/processes", holds: "logs and records of processes" },
@@ -88,7 +92,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
       : error;
   });
   const savedKeys = `${keyFile}.before-reset-${Date.now()}`;
-  const plan = await planReset(data, options.deleteVolumes, savedKeys);
+  const plan = await planReset(data, options, savedKeys);
   if (options.dryRun) return { ...plan, done: false, problems: [] };
   const problems = await stopPrograms(directory, options);
   await removePluginMounts(join(directory, "pods/volumes"), [csi(), nfs()]).catch((error: Error) => {
@@ -109,7 +113,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
 
 async function planReset(
   data: DataDirectory,
-  deleteVolumes: boolean,
+  { deleteVolumes, keepContent = false }: ResetOptions,
   savedKeys: string,
 ): Promise<Omit<ResetReport, "done" | "problems">> {
   const { directory } = data.paths;
@@ -127,10 +131,16 @@ async function planReset(
   const keys = (await namesIn(directory)).filter((one) => one.startsWith(keyFile) && !one.endsWith(".tmp"));
   const kept = [
     ...(deleteVolumes ? [] : volumes),
+    ...[...(deleteVolumes ? [] : [snapshots]), ...(keepContent ? [content] : [])].filter(exists),
     ...[...(keepsName ? [nameFile] : []), ...lasting].filter(exists),
     ...keys.map((one) => ({ path: one === keyFile ? savedKeys : one, holds: "the keys to the Secrets in snapshots" })),
   ];
-  const removed = [...(deleteVolumes ? volumes : []), ...(keepsName ? [] : [nameFile]), ...nodeState].filter(exists);
+  const removed = [
+    ...(deleteVolumes ? [...volumes, snapshots] : []),
+    ...(keepContent ? [] : [content]),
+    ...(keepsName ? [] : [nameFile]),
+    ...nodeState,
+  ].filter(exists);
   const pods = await Promise.all(
     [processDirectory(directory), containerDirectory(directory)].map((runtime) => namesIn(join(runtime, "pods"))),
   );

@@ -25,6 +25,7 @@ const ownNames = new Set([
   "control-socket",
   "faces",
   "forks",
+  "snapshots",
   "pods",
   "content",
   "backup-work",

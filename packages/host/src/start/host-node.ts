@@ -13,6 +13,8 @@ import { createMetrics } from "../monitoring/metrics.ts";
 import { NodeProcess, rootOf, type HostedNode, type NodeParts } from "../node-process.ts";
 import { checkOptions, type NodeOptions } from "../options.ts";
 import { NodeServices } from "../services.ts";
+import { withWayBack } from "../snapshots/way-back.ts";
+import { snapshotService } from "../snapshots/service.ts";
 import { TaskRunner } from "../thread/task-runner.ts";
 import { Forks } from "./forks.ts";
 import { memberLayers } from "./layers.ts";
@@ -35,7 +37,8 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
   if ((declaration ?? token ?? (await readNodeFile(dataPaths(directory)))) === undefined)
     throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
   const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
-    const { faces = [], services = [] } = config;
+    const { faces = [] } = config;
+    const services = [...(config.services ?? []), snapshotService(config.snapshots)];
     const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
       ? undefined
       : await declaredFace?.(face);
@@ -64,7 +67,7 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     );
   } catch (error) {
     await taken.release();
-    throw rootOf(error);
+    throw await withWayBack(rootOf(error), directory);
   }
 }
 

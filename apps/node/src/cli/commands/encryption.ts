@@ -33,16 +33,12 @@ function report(invocation: Invocation, method: string, parameters: PlainValue =
 }
 
 /** Tells the user when a snapshot needs a key file. Best effort: the snapshot command has already succeeded. */
-export async function noteOnSecrets({ io }: Invocation, node: NodeClient, action: "saved" | "restored"): Promise<void> {
+export async function noteOnSecrets({ io }: Invocation, node: NodeClient): Promise<void> {
   const status = await node.control.call("encryption.status", null, { signal: io.signal }).catch(() => undefined);
   if (status === undefined) return;
-  const { encrypted, unreadable } = status as unknown as EncryptionReport;
-  if (action === "saved" && encrypted > 0)
+  const { encrypted } = status as unknown as EncryptionReport;
+  if (encrypted > 0)
     io.stderr.write("note: Secrets are encrypted; another cluster needs a master's encryption.key to read them\n");
-  if (action === "restored" && unreadable.length > 0)
-    io.stderr.write(
-      `warning: Secrets that cannot be decrypted: ${unreadable.length}; run revoada encryption import with the source cluster's encryption.key\n`,
-    );
 }
 
 /** `revoada encryption status`, `rotate` and `import`. */

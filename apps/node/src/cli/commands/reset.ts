@@ -12,6 +12,7 @@ async function reset(invocation: Invocation): Promise<void> {
   const report = await resetNode(directory, {
     dryRun: invocation.has("dry-run"),
     deleteVolumes: invocation.has("delete-volumes"),
+    keepContent: invocation.has("keep-content"),
     force: invocation.has("force"),
     graceMs,
   });
@@ -46,12 +47,13 @@ export const resetCommand: CommandSpec = {
   summary: "make a stopped node ready to join or found a cluster anew; keeps its volumes",
   details: [
     "Stops the programs that still run, and removes the node's key, log and copy of the resources. Volumes, the node's name,",
-    "static manifests and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
+    "static manifests, snapshots and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
     "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
   ],
   flags: [
     { name: "dry-run", summary: "show what would be removed and kept, and change nothing" },
-    { name: "delete-volumes", summary: "also delete the data of all claims, and the node's name" },
+    { name: "delete-volumes", summary: "also delete the data of all claims, the local snapshots, and the node's name" },
+    { name: "keep-content", summary: "keep images and files, to restore a snapshot that refers to them" },
     { name: "grace-period", value: "DURATION", summary: "how long programs may take to stop (default: 30s)" },
     { name: "force", summary: "go on if the container runtime or the supervisor does not answer" },
     ...clientFlags,

@@ -2,10 +2,13 @@ import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
-import { CliFileError } from "@revoada/host/client";
+import { CliFileError, localSnapshots } from "@revoada/host/client";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
-import { clientFlags, onNode, show } from "./common.ts";
+import { counted, formatSpan, renderTable } from "../output.ts";
+import { formatBytes } from "../progress.ts";
+import { renderGaps, snapshotGaps } from "../snapshot-gaps.ts";
+import { clientFlags, directoryOf, onNode, show } from "./common.ts";
 import { noteOnSecrets } from "./encryption.ts";
 
 const fileArgument = { name: "FILE", required: true, completes: "file" } as const;
@@ -32,15 +35,41 @@ export const snapshotSaveCommand: CommandSpec = {
       throw isSystemError(error) ? new CliFileError("write", file, error) : error;
     });
     show(invocation, { file, bytes }, () => `${bytes} bytes saved to ${file}\n`);
-    await noteOnSecrets(invocation, node, "saved");
+    await noteOnSecrets(invocation, node);
   }),
+};
+
+/** `revoada snapshot list`. */
+export const snapshotListCommand: CommandSpec = {
+  path: ["snapshot", "list"],
+  summary: "list the snapshots that this node has saved by itself",
+  details: [
+    "The daemon need not run. To start anew from one after the cluster's state was lost: revoada reset --keep-content, then found",
+    "a cluster as before, then revoada encryption import DATA_DIR/encryption.key.before-reset-TIME, and revoada snapshot restore FILE.",
+  ],
+  flags: clientFlags,
+  examples: [{ command: "revoada snapshot list", meaning: "the newest first" }],
+  async run(invocation) {
+    const directory = directoryOf(invocation);
+    const snapshots = await localSnapshots(directory).catch((error: unknown) => {
+      throw new CliFileError("read", directory, error);
+    });
+    const rows = snapshots.map(({ savedMs, cluster, revision, bytes, path }) => {
+      return [formatSpan(Math.max(0, Date.now() - savedMs)), cluster, String(revision), formatBytes(bytes), path];
+    });
+    show(invocation, { snapshots }, (paint) =>
+      rows.length === 0
+        ? `${directory} has no snapshots; a voter saves its first a minute after it starts\n`
+        : renderTable(["AGE", "CLUSTER", "REVISION", "SIZE", "FILE"], rows, paint),
+    );
+  },
 };
 
 /** `revoada snapshot restore`. */
 export const snapshotRestoreCommand: CommandSpec = {
   path: ["snapshot", "restore"],
   summary: "replace all resources with those in a snapshot",
-  details: ["A corrupt file changes nothing. Watchers receive a reset."],
+  details: ["A corrupt file changes nothing. Watchers receive a reset.", "Lists the volumes, images, files and keys that the snapshot refers to and does not hold, and whether this cluster has them."],
   arguments: [fileArgument],
   flags: clientFlags,
   examples: [{ command: "revoada snapshot restore backup.rvds", meaning: "as one new revision" }],
@@ -52,8 +81,10 @@ export const snapshotRestoreCommand: CommandSpec = {
       if (!isFabricError(error, "CATALOG_SNAPSHOT_INVALID")) throw error;
       throw new CliUsageError(error.code, `${file}: ${error.message}`);
     });
-    show(invocation, { file, revision }, () => `restored as revision ${revision}\n`);
-    await noteOnSecrets(invocation, node, "restored");
+    const notHeld = await snapshotGaps(node, io.signal);
+    show(invocation, { file, revision, notHeld }, (paint) => `restored as revision ${revision}\n${renderGaps(notHeld, paint)}`);
+    const missing = notHeld.filter(({ state }) => state === "missing").length;
+    if (missing > 0) io.stderr.write(`warning: this cluster lacks ${counted(missing, "item")} that the resources refer to\n`);
   }),
 };
 

@@ -1,0 +1,11 @@
+import { isFabricError } from "@revoada/fabric";
+import { localSnapshots } from "./files.ts";
+
+/** Names the latest snapshot in the error of a node whose state is lost. */
+export async function withWayBack(error: unknown, directory: string): Promise<unknown> {
+  if (!isFabricError(error, "RAFT_MACHINE_BEHIND")) return error;
+  const [latest] = await localSnapshots(directory).catch(() => []);
+  if (latest !== undefined)
+    error.message += `; the latest snapshot is ${latest.path}, and revoada snapshot list --help says how to start from it`;
+  return error;
+}
