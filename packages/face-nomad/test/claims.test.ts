@@ -51,6 +51,17 @@ test("a job with a CSI volume is placed once a node has the driver", async () =>
   expect(await nomad.liveValues("NodeName")).toBe("c");
 });
 
+test("a job is not placed while its volume moves", async () => {
+  const nomad = await cluster();
+  const { metadata } = claim("data");
+  const hold = { apiVersion: "volumes.revoada.dev/v1", kind: "VolumeHold", metadata: { ...metadata, uid: "hold" } };
+  for (const object of [claim("data"), hold]) await nomad.store(object);
+  await nomad.run(withClaim());
+  expect(await nomad.live()).toEqual([]);
+  await nomad.remove(hold);
+  expect(await nomad.live()).toHaveLength(1);
+});
+
 test("with per_alloc, a missing claim holds back only its own allocation", async () => {
   const nomad = await cluster();
   await nomad.store(claim("data-1"));

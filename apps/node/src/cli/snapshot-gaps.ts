@@ -26,7 +26,12 @@ function contentGaps(items: readonly ContentItem[]): readonly SnapshotGap[] {
   return items.map(({ kind, name, isAvailable }) =>
     isAvailable
       ? { kind, name, state: "present", detail: "" }
-      : { kind, name, state: "missing", detail: `no reachable node has it: ${kind === "image" ? "push" : "add"} it again` },
+      : {
+          kind,
+          name,
+          state: "missing",
+          detail: `no reachable node has it: ${kind === "image" ? "push" : "add"} it again`,
+        },
   );
 }
 

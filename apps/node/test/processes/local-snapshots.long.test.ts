@@ -6,7 +6,7 @@ import { Daemon, patientStrategy, revoada, stableListen, until, workspace } from
 const manifest = `
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: sesame}}
 ---
-{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {resources: {requests: {storage: 1Mi}}}}
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}
 ---
 apiVersion: v1
 kind: Pod
@@ -42,43 +42,55 @@ const started = (node: Daemon, count: number) =>
     return out.includes(`${count} /mnt/starts`) || undefined;
   });
 
-test.skipIf(process.getuid?.() !== 0)("a sole node with a damaged store comes back from a snapshot of its own", async () => {
-  const folder = workspace();
-  const node = await found(folder, "data");
-  writeFileSync(join(folder, "db.yaml"), manifest);
-  await run(node, "apply", "-f", join(folder, "db.yaml"));
-  await run(node, "content", "add", join(folder, "db.yaml"), "--name", "notes");
-  await started(node, 1);
-  let [count, written] = [0, 0];
-  await node.ask((client) =>
-    until("the log to be compacted", async () => {
-      for (let step = 0; step < 50; step++) {
-        const body = Buffer.from(`{apiVersion: v1, kind: ConfigMap, metadata: {name: n}, data: {n: "${++count}"}}`);
-        written = (await client.face.apply({ format: "yaml", body })).revision;
-      }
-      return (await client.status()).consensus.firstIndex > 1 || undefined;
-    }),
-  );
-  const latest = async () => JSON.parse(await run(node, "snapshot", "list", "-o", "json")).snapshots[0];
-  await until("a snapshot of the last write", async () => (await latest())?.revision >= written || undefined);
-  await node.stop();
-  const { path } = await latest();
-  const store = join(node.directory, "store/data.mdb");
-  writeFileSync(store, Buffer.alloc(statSync(store).size, 7));
-  expect((await new Daemon(node.directory).ended()).err).toContain(`the latest snapshot is ${path}`);
+test.skipIf(process.getuid?.() !== 0)(
+  "a sole node with a damaged store comes back from a snapshot of its own",
+  async () => {
+    const folder = workspace();
+    const node = await found(folder, "data");
+    writeFileSync(join(folder, "db.yaml"), manifest);
+    await run(node, "apply", "-f", join(folder, "db.yaml"));
+    await run(node, "content", "add", join(folder, "db.yaml"), "--name", "notes");
+    await started(node, 1);
+    let [count, written] = [0, 0];
+    await node.ask((client) =>
+      until(
+        "the log to be compacted",
+        async () => {
+          for (let step = 0; step < 5; step++) {
+            const body = Buffer.from(
+              `{apiVersion: v1, kind: ConfigMap, metadata: {name: last, namespace: default}, data: {count: "${++count}"}}`,
+            );
+            written = (await client.face.apply({ format: "yaml", body }))[0]!.revision;
+          }
+          // The first snapshot of the log compacts nothing, and a snapshot is counted before its compaction.
+          const metrics = await (await fetch(`http://${(await client.status()).admin}/metrics`)).text();
+          return /^revoada_raft_snapshots_total\S* [3-9]/m.test(metrics) || undefined;
+        },
+        90_000,
+      ),
+    );
+    const latest = async () => JSON.parse(await run(node, "snapshot", "list", "-o", "json")).snapshots[0];
+    await until("a snapshot of the last write", async () => (await latest())?.revision >= written || undefined);
+    await node.stop();
+    const { path } = await latest();
+    const store = join(node.directory, "store/data.mdb");
+    writeFileSync(store, Buffer.alloc(statSync(store).size, 7));
+    expect((await new Daemon(node.directory).ended()).err).toContain(`the latest snapshot is ${path}`);
 
-  const elsewhere = await run(await found(folder, "empty"), "snapshot", "restore", path);
-  for (const line of [/secret +\S*db +missing/, /file +notes +missing/, /volume +default\/data +missing/])
-    expect(elsewhere).toMatch(line);
+    const elsewhere = await run(await found(folder, "empty"), "snapshot", "restore", path);
+    for (const line of [/secret +\S*db +missing/, /file +notes +missing/, /volume +default\/data +missing/])
+      expect(elsewhere).toMatch(line);
 
-  await run(node, "reset", "--keep-content");
-  const again = await found(folder, "data");
-  const keys = readdirSync(node.directory).find((name) => name.includes("before-reset"))!;
-  await run(again, "encryption", "import", join(node.directory, keys));
-  expect(JSON.parse(await run(again, "snapshot", "restore", path, "-o", "json")).notHeld).toMatchObject([
-    { name: "notes", state: "present" },
-    { name: "default/data", state: "present" },
-  ]);
-  expect(await run(again, "get", "configmap", "n", "-o", "json")).toContain(`"${count}"`);
-  await started(again, 2);
-}, 180_000);
+    await run(node, "reset", "--keep-content");
+    const again = await found(folder, "data");
+    const keys = readdirSync(node.directory).find((name) => name.includes("before-reset"))!;
+    await run(again, "encryption", "import", join(node.directory, keys));
+    expect(JSON.parse(await run(again, "snapshot", "restore", path, "-o", "json")).notHeld).toMatchObject([
+      { name: "notes", state: "present" },
+      { name: "default/data", state: "present" },
+    ]);
+    expect(await run(again, "get", "configmap", "last", "-o", "json")).toContain(`"${count}"`);
+    await started(again, 2);
+  },
+  180_000,
+);

@@ -17,6 +17,7 @@ export const storageTables = [
   "csiNodes",
   "capacities",
   "attachments",
+  "volumeHolds",
 ] as const;
 
 export interface ClaimDemand {

@@ -1,7 +1,7 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
 import { isDecodable, usableObject } from "@revoada/workload/controller";
-import { faultOf, type ResourceQuota } from "@revoada/workload/internal";
+import { faultOf, type ResourceQuota, volumeHoldKind } from "@revoada/workload/internal";
 import {
   controllerOf,
   type Deployment as KubeDeployment,
@@ -83,6 +83,7 @@ export interface Rows {
   csiNodes: KubernetesObject;
   capacities: KubernetesObject;
   attachments: KubernetesObject;
+  volumeHolds: KubernetesObject;
 }
 
 export type TableName = keyof Rows;
@@ -278,6 +279,7 @@ export const schemas: { readonly [Name in TableName]: TableSchema<Rows[Name]> } 
   csiNodes: shared(storageGroup, "CSINode"),
   capacities: shared(storageGroup, "CSIStorageCapacity"),
   attachments: shared(storageGroup, "VolumeAttachment"),
+  volumeHolds: shared(volumeHoldKind.group, volumeHoldKind.kind),
 };
 
 /** The tables that the API reads. */

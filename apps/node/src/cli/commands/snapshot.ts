@@ -69,7 +69,10 @@ export const snapshotListCommand: CommandSpec = {
 export const snapshotRestoreCommand: CommandSpec = {
   path: ["snapshot", "restore"],
   summary: "replace all resources with those in a snapshot",
-  details: ["A corrupt file changes nothing. Watchers receive a reset.", "Lists the volumes, images, files and keys that the snapshot refers to and does not hold, and whether this cluster has them."],
+  details: [
+    "A corrupt file changes nothing. Watchers receive a reset.",
+    "Lists the volumes, images, files and keys that the snapshot refers to and does not hold, and whether this cluster has them.",
+  ],
   arguments: [fileArgument],
   flags: clientFlags,
   examples: [{ command: "revoada snapshot restore backup.rvds", meaning: "as one new revision" }],
@@ -82,9 +85,14 @@ export const snapshotRestoreCommand: CommandSpec = {
       throw new CliUsageError(error.code, `${file}: ${error.message}`);
     });
     const notHeld = await snapshotGaps(node, io.signal);
-    show(invocation, { file, revision, notHeld }, (paint) => `restored as revision ${revision}\n${renderGaps(notHeld, paint)}`);
+    show(
+      invocation,
+      { file, revision, notHeld },
+      (paint) => `restored as revision ${revision}\n${renderGaps(notHeld, paint)}`,
+    );
     const missing = notHeld.filter(({ state }) => state === "missing").length;
-    if (missing > 0) io.stderr.write(`warning: this cluster lacks ${counted(missing, "item")} that the resources refer to\n`);
+    if (missing > 0)
+      io.stderr.write(`warning: this cluster lacks ${counted(missing, "item")} that the resources refer to\n`);
   }),
 };
 
