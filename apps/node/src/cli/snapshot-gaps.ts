@@ -19,7 +19,7 @@ const timeoutMs = 300_000;
 
 function secretGaps({ unreadable }: EncryptionReport): readonly SnapshotGap[] {
   const detail = "no key: revoada encryption import, with the old encryption.key";
-  return unreadable.map((name) => ({ kind: "secret", name, state: "missing", detail }));
+  return unreadable.map((name) => ({ kind: "secret", name: name.replace(/^Secret /, ""), state: "missing", detail }));
 }
 
 function contentGaps(items: readonly ContentItem[]): readonly SnapshotGap[] {

@@ -24,7 +24,7 @@ async function found(folder: string, name: string) {
   const strategy = JSON.parse(readFileSync(file, "utf8"));
   strategy.consensus.snapshotIntervalEntries = 100;
   writeFileSync(file, JSON.stringify(strategy));
-  const flags = "--bootstrap --topology solo --name sole --processes own-user --snapshot-seconds 1".split(" ");
+  const flags = `--bootstrap --topology solo --name ${name} --processes own-user --snapshot-seconds 1`.split(" ");
   const node = new Daemon(join(folder, name), ...flags, "--strategy", file, ...(await stableListen()));
   await node.until(({ mode }) => mode === "read-write");
   return node;
