@@ -260,6 +260,9 @@ importers:
       '@revoada/node':
         specifier: workspace:^
         version: link:../node
+      '@revoada/pod-network':
+        specifier: workspace:^
+        version: link:../../packages/pod-network
       '@revoada/runtime-cri':
         specifier: workspace:^
         version: link:../../packages/runtime-cri

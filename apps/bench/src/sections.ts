@@ -37,6 +37,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   kinds: table("kinds", () => import("./faces/kinds.ts")),
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
+  policies: table("policies", () => import("./containers/policies.ts")),
   content: {
     ...table("content", () => import("./content/transfer.ts")),
     ...table("content-writes", () => import("./content/consensus.ts")),

@@ -101,7 +101,7 @@ describe("apply", () => {
     ["an unknown field", deployment({ spec: "replicas: 0, replcas: 2" }), 'unknown field "spec.replcas"'],
     [
       "a kind without effect",
-      "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: p}, spec: {}}",
+      "{apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: p}, spec: {}}",
       "no effect",
     ],
     [

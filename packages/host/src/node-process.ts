@@ -252,6 +252,7 @@ export class NodeProcess implements HostedNode {
       backup: services.backups?.status(),
       restarts: this.#parts.tasks.restarts(),
       runtimes: services.runtimes(),
+      networkPolicies: services.networkPolicies(),
     });
   }
 

@@ -59,6 +59,7 @@ export interface NodePrograms {
   usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
   /** Runs work while pods of this node are frozen. */
   readonly whileFrozen?: BackupVolumes["whileFrozen"];
+  networkPolicies?(): NetworkPolicyReport | undefined;
   /** The node stops and will come back. */
   prepareStop(): Promise<void>;
   /** Hands over what the node cannot once it has left. The result undoes that, in case the cluster refuses. */
@@ -74,6 +75,17 @@ export interface RuntimeReport {
   /** The version or mode. */
   readonly detail?: string;
   readonly error?: string;
+}
+
+/** The state of NetworkPolicies on a node, as `status` shows it. */
+export interface NetworkPolicyReport {
+  /** `unknown` until the node has reached a quorum. Its earlier rules stay in force meanwhile. */
+  readonly mode: "enforced" | "paused" | "unknown";
+  /** How many the cluster has. Absent on a node that runs no pods. */
+  readonly policies?: number;
+  /** How many pods of this node they isolate. */
+  readonly isolatedPods?: number;
+  readonly problems: readonly string[];
 }
 
 /** The node that a service runs on. */

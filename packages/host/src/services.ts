@@ -27,7 +27,14 @@ import type { NodeEnvironment } from "./layers.ts";
 import { formationObjects } from "./monitoring/formation-objects.ts";
 import type { NodeOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
-import type { NodeService, Provided, RuntimeReport, ServiceContext, ServiceInstance } from "./service.ts";
+import type {
+  NetworkPolicyReport,
+  NodeService,
+  Provided,
+  RuntimeReport,
+  ServiceContext,
+  ServiceInstance,
+} from "./service.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
 import { version } from "./version.ts";
@@ -200,6 +207,10 @@ export class NodeServices implements AsyncDisposable {
 
   async setAddresses(order: unknown): Promise<AddressReport> {
     return (await import("./addresses/orders.ts")).setAddresses(this.context, order);
+  }
+
+  networkPolicies(): NetworkPolicyReport | undefined {
+    return this.#provided.programs?.networkPolicies?.();
   }
 
   /** Programs keep running across a restart, but are stopped if the node has left its cluster. */

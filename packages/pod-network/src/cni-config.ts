@@ -7,7 +7,7 @@ import type { Topology } from "./links.ts";
 
 /** Runtimes use the first configuration in lexical order. */
 export const cniFileName = "00-revoada.conflist";
-const networkName = "revoada";
+export const networkName = "revoada";
 
 /** The network configurations in a directory that this package did not write. */
 export async function foreignCniConfigs(directory: string): Promise<readonly string[]> {

@@ -1,8 +1,17 @@
+import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { run, succeeds } from "./command.ts";
 import { deleteTableScript, type Table, tableName, updateScript } from "./core/nft-table.ts";
 import { type Rules, staleUdpFlows } from "./core/service-rules.ts";
+
+/** The copy of the tables of NetworkPolicies. It is written before them, and deleted after them. */
+export const policyFileName = "policies.nft";
+
+/** True if a `PolicyFirewall` with this directory may have rules in the kernel. Saves loading it where there are none. */
+export function hasPolicyRules(directory: string): boolean {
+  return existsSync(join(directory, policyFileName));
+}
 
 /** Keeps this package's nftables table up to date. It touches no other table. */
 export class Firewall {

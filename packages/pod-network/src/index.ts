@@ -12,6 +12,7 @@ export { type Endpoint, type NetworkObject, readServices, type Service, type Ser
 export { DnsServer, type SocketAddress } from "./dns-server.ts";
 export { FloatingLinks } from "./floating-links.ts";
 export { droppingFirewall, droppingTable, whyTooOld } from "./host-checks.ts";
+export { hasPolicyRules } from "./firewall.ts";
 export {
   KernelNetwork,
   type KernelNetworkOptions,

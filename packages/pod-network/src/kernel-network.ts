@@ -78,6 +78,7 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
   await removeFloatingAddresses();
   routeLoopback(false);
   await new Firewall(directory).remove();
+  await new (await import("./policies/saved-tables.ts")).SavedTables(directory).remove();
   await removeLinks();
   await rm(directory, { recursive: true, force: true });
 }

@@ -2,12 +2,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { FabricError } from "@revoada/fabric";
 import { run, succeeds } from "./command.ts";
 import { addressAt, type Cidr, formatCidr, overlaps, parseCidr } from "./core/ipv4.ts";
-import { bridgeName } from "./core/nft-table.ts";
+import { bridgeName, vxlanId, vxlanPort } from "./core/nft-table.ts";
 import { gatewayOf, isDirect, type NetworkNode, type RoutingMode } from "./core/nodes.ts";
 import { wireGuardName, wireGuardOverheadBytes } from "./core/wireguard.ts";
 
 const vxlanName = "revoada-vxlan";
-const vxlanSettings = "id 7276 dstport 4789 nolearning";
+const vxlanSettings = `id ${vxlanId} dstport ${vxlanPort} nolearning`;
 const vxlanOverheadBytes = 50;
 const ownLinks = [vxlanName, wireGuardName, bridgeName];
 /** Tags the routes of this package, so that they are found again after a crash. Unassigned in `rtnetlink.h`. */

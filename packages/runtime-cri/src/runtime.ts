@@ -55,6 +55,8 @@ export interface CriRuntimeOptions {
   readonly mirror?: () => Promise<string>;
   /** Awaited before a sandbox is created. Rejects while the pod cannot get an address. */
   readonly networkReady?: (pod: RunPod) => Promise<void>;
+  /** Awaited once the sandbox has its address, before containers start in it. `isNew`: the pod has not had a container yet. */
+  readonly sandboxReady?: (pod: RunPod, isNew: boolean) => Promise<void>;
   /** Called when the result of `hostPorts()` may have changed. */
   readonly onHostPorts?: () => void;
   /** The size at which a log is rotated. Default: 10 MiB. */
@@ -181,6 +183,7 @@ class Runtime implements CriRuntime {
     this.#sandboxes.set(pod.id, sandbox);
     await sandbox.prepare();
     this.#announcePorts(sandbox);
+    await this.#options.sandboxReady?.(pod, sandbox.containers.size === 0);
     return sandbox.held().network;
   }
 

@@ -13,8 +13,10 @@ export {
   isReclaimable, localClass, localProvisioner, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume,
   type PersistentVolume, selectedNodeAnnotation, type StorageClass, storageClassRef,
 } from "./contract/local-volume.ts";
+export { identityOfPod, type PodIdentity, policyModeKey } from "./contract/network-policies.ts";
 export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";
 export { patienceRange } from "./contract/patience.ts";
+export { isStaticUid } from "./contract/pod-marks.ts";
 export {
   firstIdOf, isMemberNode, type NodeRegistration, providerPrefix, registeredNode, runtimeProblemOf,
   withExtendedResources, withRuntimeProblem,
@@ -57,4 +59,5 @@ export { demandOf } from "./core/scheduler/demand.ts";
 export { withDataSources } from "./defaults/volume.ts";
 export { tokenLifetime } from "./helpers/token-lifetime.ts";
 export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
+export { policyView, policyViewRanges, servedPolicyView } from "./node-rights/policy-view.ts";
 export { kindsOpenToNodes } from "./node-rights/reads.ts";

@@ -13,7 +13,15 @@ import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { objectCatalog, privateKey, resourceKey, updateObject } from "@revoada/fabric/objects";
 import { nodeAuthorizer } from "@revoada/workload";
-import { encodeClaim, encodeSession, localVolume, PodUses, registeredNode } from "@revoada/workload/internal";
+import {
+  encodeClaim,
+  encodeSession,
+  localVolume,
+  PodUses,
+  policyViewRanges,
+  servedPolicyView,
+  registeredNode,
+} from "@revoada/workload/internal";
 import { countedEvent, refOf } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { csiDriver, csiNode, driverName, storage } from "./support/storage.ts";
@@ -434,5 +442,52 @@ describe("with a CSI volume, a restricted node", () => {
   test("sees only its own attachments", async () => {
     const { items } = await (await withVolume()).node.list({ group: "storage.k8s.io", kind: "VolumeAttachment" });
     expect(items.map(({ ref }) => ref.name)).toEqual(["w"]);
+  });
+});
+
+describe("the view for NetworkPolicies", () => {
+  const identity = {
+    namespace: "shop",
+    name: "theirs",
+    uid: "uid-theirs",
+    node: "m",
+    usesNodeAddress: true,
+    ports: [],
+  };
+  const parse = ({ value }: { value: Uint8Array }) => JSON.parse(Buffer.from(value).toString() || "null");
+
+  test("shows the identity of another node's pod, and only the changes of that", async () => {
+    const { catalog, put, signal } = await setUp();
+    const { entries, revision } = await servedPolicyView(() => catalog).range(policyViewRanges.pods);
+    expect(entries.map(parse)).toContainEqual({ ...identity, labels: {}, address: "" });
+    await put(pod("theirs", "m", { annotations: { note: "secret" } }));
+    await put(pod("theirs", undefined, { uid: undefined }));
+    await put({ ...pod("theirs", "m", { labels: { a: "b" } }), status: { podIP: "10.244.0.2" } });
+    await put({ ...pod("theirs", "m"), status: { phase: "Failed", podIP: "10.244.0.2" } });
+    const events: any[] = [];
+    for await (const batch of catalog.watch({
+      ...policyViewRanges.pods,
+      fromRevision: (revision + 1) as Revision,
+      signal,
+    }))
+      if (batch.type === "events" && events.push(...batch.events) >= 2) break;
+    expect(events.map((one) => ({ ...one, entry: parse(one.entry) }))).toEqual([
+      { type: "put", entry: { ...identity, labels: { a: "b" }, address: "10.244.0.2" } },
+      { type: "put", entry: null },
+    ]);
+  });
+
+  test("reaches no other kind", async () => {
+    const { catalog, signal } = await setUp();
+    const secret = { start: privateKey("policy-view", resourceKey(refOf(find("Secret", "theirs")))) };
+    for (const range of [secret, { ...policyViewRanges.pods, end: Uint8Array.of(255, 255) }]) {
+      await expect(catalog.range(range)).rejects.toMatchObject(restricted);
+      expect(() => catalog.watch({ ...range, signal })).toThrow(/do not need/);
+    }
+  });
+
+  test("is not taken for empty where a replica does not serve it", async () => {
+    const { whole } = await setUp();
+    await expect(servedPolicyView(() => whole).range(policyViewRanges.policies)).rejects.toMatchObject(restricted);
   });
 });

@@ -20,6 +20,7 @@ import { contentCommands } from "./commands/content.ts";
 import { credentialCommands } from "./commands/credentials.ts";
 import { imageCommands } from "./commands/image.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
+import { networkPolicyCommands } from "./commands/network-policy.ts";
 import { leaveCommand, nodeRemoveCommand, nodeRestrictCommand } from "./commands/node.ts";
 import { operatorCommands } from "./commands/operator.ts";
 import { recoverCommand } from "./commands/recover.ts";
@@ -103,6 +104,7 @@ export const commands: readonly CommandSpec[] = [
   snapshotRestoreCommand,
   ...backupCommands,
   ...encryptionCommands,
+  ...networkPolicyCommands,
   chainShowCommand,
   chainExportCommand,
   chainConvertCommand,

@@ -27,7 +27,8 @@ export class ContainerCluster implements AsyncDisposable {
   readonly c = new Machine(join(this.directory, "c"));
   #boots = 0;
 
-  async start(...flags: readonly string[]): Promise<void> {
+  /** Powers all machines on, without nodes. */
+  async powerOn(): Promise<void> {
     writeFileSync(join(this.directory, "resolv.conf"), `nameserver ${routerAddress}\n`);
     await this.router.powerOn();
     await this.router.run(
@@ -37,6 +38,10 @@ export class ContainerCluster implements AsyncDisposable {
       ip address add ${routerAddress}/24 dev hub; ip address add 198.51.100.1/24 dev hub`,
     );
     await Promise.all((["a", "b", "c"] as const).map((name) => this.boot(name)));
+  }
+
+  async start(...flags: readonly string[]): Promise<void> {
+    await this.powerOn();
     await this.up("a", "--bootstrap", "--strategy", patientStrategy(this.directory, "homelab"), ...flags);
     await Promise.all(
       (["b", "c"] as const).map((name) => this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags)),

@@ -135,6 +135,11 @@ const settings: Record<string, Setting> = {
     after: "node example.ts",
     output: /written/,
   },
+  "network-policies.md": {
+    before: `${solo} --processes on`,
+    after: "revoada apply -f example.yaml; eventually sh -c 'revoada status | grep 1.stored'",
+    output: /NetworkPolicies are enforced/,
+  },
   "nomad.md": { files: { "web.nomad.hcl": job }, output: /^hello$/m },
   "operations.md": { after: "revoada status --data-dir /var/lib/revoada || true", output: /forming/ },
   "plugins.md": {

@@ -2,7 +2,7 @@
 import { at, isMap, type KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
-const kinds = /^(flowcontrol\.|resource\.|networking\.v1\.NetworkPolicy)/;
+const kinds = /^(flowcontrol\.|resource\.)/;
 
 interface Field {
   /** A dotted path, in which `*` stands for the items of a list. */

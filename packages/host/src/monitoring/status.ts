@@ -11,7 +11,7 @@ import type { Formation, Member, NodeId, NodeRecord } from "@revoada/fabric";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
 import type { RestartReport } from "../thread/task-runner.ts";
-import type { RuntimeReport } from "../service.ts";
+import type { NetworkPolicyReport, RuntimeReport } from "../service.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
 export interface MemberStatusLine {
@@ -56,6 +56,8 @@ export interface NodeStatus extends Pick<
   readonly restarts?: readonly RestartReport[];
   /** What runs the programs of pods here; empty where the settings switch on nothing. */
   readonly runtimes: readonly RuntimeReport[];
+  /** Absent without `workloads()`, and in earlier releases, which enforce none. */
+  readonly networkPolicies?: NetworkPolicyReport | undefined;
   readonly role?: string;
   readonly state: string;
   readonly replica: string;
@@ -103,7 +105,17 @@ export interface NodeStatus extends Pick<
 /** Status fields that come from the daemon. */
 export type NodeFacts = Pick<
   NodeStatus,
-  "version" | "dataDir" | "admin" | "listen" | "advertise" | "uptimeMs" | "backup" | "faces" | "restarts" | "runtimes"
+  | "version"
+  | "dataDir"
+  | "admin"
+  | "listen"
+  | "advertise"
+  | "uptimeMs"
+  | "backup"
+  | "faces"
+  | "restarts"
+  | "runtimes"
+  | "networkPolicies"
 >;
 
 /** The gossip key that announces a planned restart. */
@@ -137,6 +149,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     faces: facts.faces,
     restarts: facts.restarts ?? [],
     runtimes: facts.runtimes,
+    ...(facts.networkPolicies === undefined ? {} : { networkPolicies: facts.networkPolicies }),
     ...(record?.role === undefined ? {} : { role: record.role }),
     state: health.state,
     replica: record?.replica ?? "none",

@@ -119,6 +119,7 @@ export async function openContainers(socket: string, context: RuntimeContext): R
     directory: containerDirectory(directory),
     dns: () => network().dns(),
     networkReady: (pod) => network().assertReady(pod),
+    sandboxReady: async (pod, isNew) => network().protect?.(pod, isNew),
     onHostPorts: () => context.network()?.refresh(),
     ...(mirror === undefined ? {} : { mirror }),
     ...{ address, witness, logger },

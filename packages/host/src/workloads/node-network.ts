@@ -20,6 +20,7 @@ import { apiPortsOf } from "@revoada/workload/internal";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import { defaultPodRange } from "../defaults.ts";
+import { NodePolicies, type NodePoliciesOptions } from "../network-policies/node-policies.ts";
 import type { RuntimeReport, ServiceContext } from "../service.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
@@ -49,6 +50,7 @@ export interface NodeNetworkOptions extends TaskContext, Pick<ServiceContext, "s
   /** Undefined on a node without a container runtime. */
   readonly cniDirectory: string | undefined;
   readonly addresses: Pick<NodeAddresses, "pool" | "needsForwarding" | "forwarded">;
+  readonly policies: Pick<NodePoliciesOptions, "catalog" | "mode" | "isWorker" | "localPods">;
   readonly hostPorts: () => readonly HostPort[];
 }
 
@@ -66,6 +68,7 @@ function daemonAddresses({ addresses, facts }: ClusterNode, apiAddress: string |
 
 /** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */
 export class NodeNetwork implements AsyncDisposable {
+  readonly policies: NodePolicies;
   readonly #options: NodeNetworkOptions;
   readonly #informer: Informer;
   readonly #index = new ServiceIndex();
@@ -93,6 +96,7 @@ export class NodeNetwork implements AsyncDisposable {
     this.#queue = new WorkQueue(options, async () => {
       const delayMs = await (this.#syncing = this.#trySync());
       this.#reportForwarding();
+      this.policies.refresh();
       await sleep(pauseMs, options);
       return delayMs;
     });
@@ -102,6 +106,11 @@ export class NodeNetwork implements AsyncDisposable {
         if (changedRef(change).kind !== "Node")
           this.#index.replace(change.previous, change.type === "put" ? change.object : undefined);
       this.refresh();
+    });
+    this.policies = new NodePolicies({
+      ...{ ...options, ...options.policies, range },
+      whyNoRules: () => (this.#kernel === undefined ? "its node does not use the built-in pod network" : undefined),
+      networkNodes: () => (this.#isReady() ? this.#informer.list({ kind: "Node" }) : undefined),
     });
     this.#unsubscribe = options.nodes.onChange(() => this.refresh());
     this.refresh();
@@ -142,6 +151,10 @@ export class NodeNetwork implements AsyncDisposable {
     throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pod network is not ready: ${reason}`);
   }
 
+  protect(pod: RunPod, isNew: boolean): Promise<void> {
+    return this.policies.admit(pod, isNew);
+  }
+
   dns(): PodDns {
     return {
       clusterServers: this.#kernel?.ready?.nameServers ?? [],
@@ -164,6 +177,7 @@ export class NodeNetwork implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#unsubscribe();
     await this.#syncing;
+    await this.policies[Symbol.asyncDispose]();
     this.#proxy?.[Symbol.dispose]();
     await this.#kernel?.[Symbol.asyncDispose]();
   }

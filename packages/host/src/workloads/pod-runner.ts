@@ -23,8 +23,9 @@ import { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { AddressOptions } from "../addresses/options.ts";
 import { FacePackageError } from "../errors.ts";
 import { staticManifests } from "../faces/static-manifests.ts";
+import type { PolicyMode } from "../network-policies/policy-mode.ts";
 import { hostOf } from "../peers/addresses.ts";
-import type { RuntimeReport, ServiceContext } from "../service.ts";
+import type { NetworkPolicyReport, RuntimeReport, ServiceContext } from "../service.ts";
 import { version } from "../version.ts";
 import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
@@ -66,7 +67,7 @@ export interface WorkloadOptions {
   readonly memoryReserveBytes?: number | undefined;
 }
 
-type PodRunnerOptions = ServiceContext & WorkloadOptions;
+type PodRunnerOptions = ServiceContext & WorkloadOptions & { readonly policyMode: PolicyMode };
 
 /** The calling node's face has authorized the user. Worker-only nodes are not trusted with that, or a compromised one could run commands everywhere. */
 function isTrusted(caller: NodeId, formation: Formation): boolean {
@@ -132,6 +133,10 @@ export class PodRunner implements AsyncDisposable {
     if (this.#agent === undefined)
       throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the node's runtimes have not started");
     await this.#agent.whileFrozen(...call);
+  }
+
+  networkPolicies(): NetworkPolicyReport {
+    return { mode: this.#options.policyMode.current, problems: [], ...this.#network?.policies.report() };
   }
 
   /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
@@ -279,6 +284,12 @@ export class PodRunner implements AsyncDisposable {
       reserved: [node.adminListen ?? "", ...(provided.registry?.addresses ?? [])],
       addresses: this.#addresses,
       cniDirectory: containers?.cniDirectory,
+      policies: {
+        catalog: this.#options.catalog,
+        mode: this.#options.policyMode,
+        isWorker: () => nodes.formation().nodes.get(node.id)?.limitedTo === "worker",
+        localPods: () => this.#agent?.pods() ?? [],
+      },
       hostPorts: () => containers?.hostPorts() ?? [],
     });
   }

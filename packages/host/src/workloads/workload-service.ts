@@ -1,5 +1,6 @@
 import type { AgentAccess } from "@revoada/fabric";
 import { registerPodControl } from "../control/pod-control.ts";
+import { PolicyMode } from "../network-policies/policy-mode.ts";
 import type { ServiceContext, ServiceInstance } from "../service.ts";
 import { serveVolumes } from "../volumes/serve.ts";
 import { controllersOf, markFounded, standBy } from "./controllers.ts";
@@ -20,6 +21,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
         reports: () => pods?.reports() ?? [],
         usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,
         whileFrozen: (...call) => node.promise.then(() => (pods as PodRunner).whileFrozen(...call)),
+        networkPolicies: () => pods?.networkPolicies(),
         prepareStop: async () => pods?.prepareStop(),
         prepareLeave: async () => pods?.prepareLeave() ?? (() => undefined),
         end: async () => pods?.endPrograms(),
@@ -27,11 +29,11 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
     },
     start(context) {
       const { cluster, control, nodes } = context;
-      if (cluster.origin().founding) void markFounded(cluster, context);
+      const founded = cluster.origin().founding ? markFounded(cluster, context) : undefined;
       void standBy(context);
       serveVolumes(context, control);
       registerPodControl(control, { nodes, agents });
-      pods = new PodRunner({ ...context, ...options });
+      pods = new PodRunner({ ...context, ...options, policyMode: new PolicyMode(context, founded) });
       node.resolve(context);
       return pods;
     },

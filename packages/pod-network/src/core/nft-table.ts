@@ -1,5 +1,7 @@
 export const tableName = "ip revoada";
 export const bridgeName = "revoada0";
+export const vxlanId = 7276;
+export const vxlanPort = 4789;
 
 export interface Chain {
   /** The declaration of a base chain. */
@@ -15,6 +17,10 @@ export interface Table {
   readonly chains: Map<string, Chain>;
   /** Sets and maps. The kernel fills those without `elements`. */
   readonly sets: Map<string, { readonly kind: "set" | "map"; readonly type: string; readonly elements?: Elements }>;
+}
+
+export function setOf(type: string, keys: readonly string[]): { kind: "set"; type: string; elements: Elements } {
+  return { kind: "set", type, elements: new Map(keys.map((key) => [key, ""])) };
 }
 
 /** Succeeds whether or not the table exists. */
@@ -38,34 +44,34 @@ function differingKeys(a: Elements | undefined, b: Elements | undefined): readon
  *
  * Touching only what differs keeps updates fast with many Services, and preserves the clients in session affinity sets.
  */
-export function updateScript(current: Table | undefined, next: Table): string {
-  const declare = current === undefined ? [deleteTableScript, `add table ${tableName}`] : [];
+export function updateScript(current: Table | undefined, next: Table, table: string = tableName): string {
+  const declare = current === undefined ? ["add", "delete", "add"].map((verb) => `${verb} table ${table}`) : [];
   const fill: string[] = [];
   const remove: string[] = [];
   for (const [name, { hook, rules }] of next.chains) {
     const before = current?.chains.get(name);
     if (isSame(rules, before?.rules)) continue;
-    if (before !== undefined) declare.push(`flush chain ${tableName} ${name}`);
-    else declare.push(`add chain ${tableName} ${name}${hook === undefined ? "" : ` { ${hook}; }`}`);
-    fill.push(...rules.map((rule) => `add rule ${tableName} ${name} ${rule}`));
+    if (before !== undefined) declare.push(`flush chain ${table} ${name}`);
+    else declare.push(`add chain ${table} ${name}${hook === undefined ? "" : ` { ${hook}; }`}`);
+    for (const rule of rules) fill.push(`add rule ${table} ${name} ${rule}`);
   }
   for (const [name, { kind, type, elements }] of next.sets) {
     const before = current?.sets.get(name);
-    if (before === undefined) declare.push(`add ${kind} ${tableName} ${name} { type ${type}; }`);
+    if (before === undefined) declare.push(`add ${kind} ${table} ${name} { type ${type}; }`);
     const removed = differingKeys(before?.elements, elements);
     const added = differingKeys(elements, before?.elements).map((key) =>
       kind === "map" ? `${key} : ${elements?.get(key) ?? ""}` : key,
     );
-    if (removed.length > 0) declare.push(`delete element ${tableName} ${name} { ${removed.join(", ")} }`);
-    if (added.length > 0) fill.push(`add element ${tableName} ${name} { ${added.join(", ")} }`);
+    if (removed.length > 0) declare.push(`delete element ${table} ${name} { ${removed.join(", ")} }`);
+    if (added.length > 0) fill.push(`add element ${table} ${name} { ${added.join(", ")} }`);
   }
   for (const name of current?.chains.keys() ?? []) {
     if (next.chains.has(name)) continue;
     // Obsolete chains refer to each other, so all are emptied before any is deleted.
-    declare.push(`flush chain ${tableName} ${name}`);
-    remove.push(`delete chain ${tableName} ${name}`);
+    declare.push(`flush chain ${table} ${name}`);
+    remove.push(`delete chain ${table} ${name}`);
   }
   for (const [name, { kind }] of current?.sets ?? [])
-    if (!next.sets.has(name)) remove.push(`delete ${kind} ${tableName} ${name}`);
+    if (!next.sets.has(name)) remove.push(`delete ${kind} ${table} ${name}`);
   return [...declare, ...fill, ...remove].map((line) => `${line}\n`).join("");
 }

@@ -1,6 +1,7 @@
 import type { CatalogEntry, CatalogObject, CatalogOperation, ObjectCatalog, PrivateCatalog } from "@revoada/fabric";
 import { type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
 import { dormant } from "../contract/dormant.ts";
+import { policyModeKey } from "../contract/network-policies.ts";
 import { objectOf, valueOf } from "../helpers/objects.ts";
 import { readObject } from "../core/engine/indexed.ts";
 import { isRunningKind } from "../core/engine/triggers.ts";
@@ -29,24 +30,30 @@ function parse(entry: CatalogEntry | undefined): Activation | undefined {
 }
 
 /** Compare-and-swap. Returns false on conflict. */
-async function writeActivation(keys: PrivateCatalog, activation: Activation, expected: number): Promise<boolean> {
+async function writeActivation(
+  keys: PrivateCatalog,
+  activation: Activation,
+  expected: number,
+  ...others: readonly CatalogOperation[]
+): Promise<boolean> {
   const { succeeded } = await keys.txn({
     compare: [isAt(activationKey, expected)],
-    then: [{ type: "put", key: activationKey, value: encoder.encode(JSON.stringify(activation)) }],
+    then: [{ type: "put", key: activationKey, value: encoder.encode(JSON.stringify(activation)) }, ...others],
     else: [],
   });
   return succeeded;
 }
 
 /**
- * Records that a new cluster has no dormant objects. The founding node calls it once the catalog accepts writes, with
+ * Records that a new cluster has no dormant objects, and enforces NetworkPolicies. The founding node calls it once the catalog accepts writes, with
  * the private catalog of `workloadKeys`.
  */
 export async function foundWorkloads(keys: PrivateCatalog): Promise<void> {
   for (;;) {
     const entry = await keys.get(activationKey, { consistency: "linearizable" });
     if (parse(entry)?.since === 0) return;
-    if (await writeActivation(keys, { since: 0, isDone: true }, entry?.modRevision ?? 0)) return;
+    const enforce = { type: "put", key: policyModeKey, value: encoder.encode("enforced") } as const;
+    if (await writeActivation(keys, { since: 0, isDone: true }, entry?.modRevision ?? 0, enforce)) return;
   }
 }
 

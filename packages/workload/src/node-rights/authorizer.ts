@@ -12,6 +12,7 @@ import {
 import { keyAfter, mapAsync } from "@revoada/fabric/util";
 import { NodeLeases } from "./leases.ts";
 import { isWithinPods, mayConcern } from "./pod-audience.ts";
+import { isInPolicyView, policyView } from "./policy-view.ts";
 import { NodeReads } from "./reads.ts";
 import type { NodeAuthorizerOptions } from "./scope.ts";
 import { NodeWrites } from "./writes.ts";
@@ -48,6 +49,7 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
     const writes = new NodeWrites({ id: peer.id, name }, catalog, leases, options);
     return (known = { reads: new NodeReads(name, catalog, options), writes, leases });
   };
+  const view = policyView(catalog, options.codec);
   const forbid = (action: string): void => {
     if (peer.isRestricted()) throw new NodeRestrictedError(action);
   };
@@ -57,9 +59,11 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
     compactedRevision: () => catalog.compactedRevision(),
     counts: () => catalog.counts(),
     get: async (key, read) => (rights()?.reads ?? catalog).get(key, read),
-    range: async (request, read) => (rights()?.reads ?? catalog).range(request, read),
+    range: async (request, read) =>
+      (isInPolicyView(request.start) ? view : (rights()?.reads ?? catalog)).range(request, read),
     txn: async (transaction, call) => (rights()?.writes ?? catalog).txn(transaction, call),
     watch(request) {
+      if (isInPolicyView(request.start)) return view.watch(request);
       const { start, end = keyAfter(start), signal } = request;
       const reads = rights()?.reads;
       reads?.partsOf({ start, end });

@@ -12,6 +12,7 @@ import {
 } from "@revoada/fabric";
 import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
 import { keyAfter } from "@revoada/fabric/util";
+import { policyModeKey } from "../contract/network-policies.ts";
 import { patienceKey } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionKey, workloadKeys } from "../contract/session.ts";
 import { volumeHoldKind } from "../contract/volume-hold.ts";
@@ -41,7 +42,10 @@ interface Area extends KeyRange {
 
 function areasOf(node: string, { openKinds = [], openKeys = [] }: NodeAuthorizerOptions): readonly Area[] {
   const ofKind = (kind: string, shows: Area["shows"]): Area => ({ ...resourceRange({ group: "", kind }), shows });
-  const own = [sessionKey(node), patienceKey(node), epochKey].map((key) => ({ start: key, end: keyAfter(key) }));
+  const own = [sessionKey(node), patienceKey(node), epochKey, policyModeKey].map((key) => ({
+    start: key,
+    end: keyAfter(key),
+  }));
   const open = [
     ...[...kindsOpenToNodes, ...openKinds].map(resourceRange),
     ...[...own, claimRange].map(({ start, end }) => ({

@@ -133,6 +133,18 @@ function runtimesText(runtimes: NodeStatus["runtimes"]): Cell {
   return isHealthy ? text : { text, style: "yellow" };
 }
 
+function policiesText({ mode, policies, isolatedPods, problems }: NonNullable<NodeStatus["networkPolicies"]>): Cell {
+  const counts = policies ? ` (${policies} stored, pods isolated here: ${isolatedPods})` : "";
+  const state = {
+    enforced: `NetworkPolicies are enforced${counts}`,
+    paused: "NetworkPolicies are not enforced until you run revoada network-policy enforce",
+    unknown: "waiting for the cluster; earlier rules stay in force",
+  }[mode];
+  const more = problems.length > 2 ? [`${problems.length - 2} more with -o json`] : [];
+  const text = [state, ...problems.slice(0, 2), ...more].join("; ");
+  return mode === "enforced" && problems.length === 0 ? text : { text, style: "yellow" };
+}
+
 /** Renders `revoada status`. */
 export function renderStatus(status: NodeStatus, paint: Paint): string {
   const { consensus, chain, condition } = status;
@@ -166,6 +178,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ...(status.restarts ?? []).map((restart) => ["restarted", restartText(restart)] as const),
       ["runtimes", runtimesText(status.runtimes)],
       ...backupFacts(status),
+      ...(status.networkPolicies === undefined ? [] : [["policies", policiesText(status.networkPolicies)] as const]),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
       ["up", `${formatSpan(status.uptimeMs)}, version ${status.version}, zone ${status.zone}`],

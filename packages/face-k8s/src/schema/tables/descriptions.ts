@@ -330,7 +330,7 @@ networking.v1.IngressSpec.rules Which requests go to which service.
 networking.v1.IngressSpec.tls Certificates, by host names.
 networking.v1.IngressTLS.hosts The names in the certificate.
 networking.v1.IngressTLS.secretName The secret that holds the certificate and its key.
-networking.v1.NetworkPolicy Restricts the connections of pods. Not enforced on this cluster.
+networking.v1.NetworkPolicy Restricts the connections of pods.
 networking.v1.NetworkPolicyEgressRule.to Allowed destinations; all if empty.
 networking.v1.NetworkPolicyIngressRule.from Allowed sources; all if empty.
 networking.v1.NetworkPolicyPeer.ipBlock A range of IP addresses.

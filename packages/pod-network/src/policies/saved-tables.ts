@@ -1,0 +1,93 @@
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { run } from "../command.ts";
+import { bridgeName, type Table, updateScript } from "../core/nft-table.ts";
+import { policyFileName } from "../firewall.ts";
+
+const families = ["ip", "bridge"] as const;
+const name = "revoada-policy";
+
+type Tables = Readonly<Record<(typeof families)[number], Table>>;
+
+async function changes(current: Tables | undefined, next: Tables): Promise<string> {
+  await setImmediate();
+  return families.map((family) => updateScript(current?.[family], next[family], `${family} ${name}`)).join("");
+}
+
+/** Tells these tables from emptied ones, and from an old copy that the host's firewall has loaded. */
+function stamp(version: string): string {
+  return families
+    .map((family) => `${family} ${name} stamp`)
+    .map((chain) => `add chain ${chain}\nflush chain ${chain}\nadd rule ${chain} return comment "${version}"\n`)
+    .join("");
+}
+
+/** Without it, packets between two pods of a node skip the `ip` table. The bridge's own flag overrules the sysctl. */
+async function enableBridgeFilter(): Promise<void> {
+  const link = await run(`ip -details link show ${bridgeName}`).catch(() => undefined);
+  if (link === undefined) return;
+  if (!existsSync("/proc/sys/net/bridge")) await run("modprobe br_netfilter");
+  if (!link.includes("nf_call_iptables 1")) await run(`ip link set ${bridgeName} type bridge nf_call_iptables 1`);
+}
+
+/** The tables of NetworkPolicies, and a copy on disk from which a node repairs them even if it has restarted without a quorum. */
+export class SavedTables {
+  readonly #path: string;
+  /** Undefined while the kernel's state is unknown. */
+  #tables: Tables | undefined;
+  #version: string | undefined;
+
+  constructor(directory: string) {
+    this.#path = join(directory, policyFileName);
+  }
+
+  async apply(tables: Tables): Promise<void> {
+    // `removeKernelNetwork` may have run meanwhile.
+    if (!existsSync(this.#path)) this.#tables = undefined;
+    const update = this.#tables && (await changes(this.#tables, tables));
+    if (update === "") return;
+    // An update would put a new stamp on damaged tables.
+    const mayUpdate = update !== undefined && (await this.#isIntact());
+    const version = randomUUID();
+    this.#tables = undefined;
+    await writeFile(`${this.#path}.new`, (await changes(undefined, tables)) + stamp(version));
+    await rename(`${this.#path}.new`, this.#path);
+    this.#version = version;
+    if (mayUpdate) await this.#execute(update + stamp(version));
+    else await this.repair();
+    this.#tables = tables;
+  }
+
+  /** Resolves with true if it had to load the tables. */
+  async repair(): Promise<boolean> {
+    if (!existsSync(this.#path)) return false;
+    this.#version ??= /comment "(.+)"\n$/.exec(await readFile(this.#path, "utf8"))?.[1];
+    // A power loss can cut the copy short. No pod runs then, and none starts before the next `apply`.
+    const isLost = this.#version !== undefined && !(await this.#isIntact());
+    if (isLost) await run(["nft", "-f", this.#path]);
+    await enableBridgeFilter();
+    return isLost;
+  }
+
+  async remove(): Promise<void> {
+    if (!existsSync(this.#path)) return;
+    this.#tables = undefined;
+    // A kernel without the family `bridge` could not even add the table to delete it.
+    const present = (await run("nft list tables")).split("\n").filter((line) => line.endsWith(` ${name}`));
+    for (const table of present) await run(`nft delete ${table}`);
+    await rm(this.#path, { force: true });
+  }
+
+  async #isIntact(): Promise<boolean> {
+    const stamps = families.map((family) => run(`nft --terse list chain ${family} ${name} stamp`).catch(() => ""));
+    return (await Promise.all(stamps)).every((chain) => chain.includes(`"${this.#version}"`));
+  }
+
+  async #execute(script: string): Promise<void> {
+    await writeFile(`${this.#path}.update`, script);
+    await run(["nft", "-f", `${this.#path}.update`]);
+  }
+}
