@@ -93,7 +93,11 @@ describe("a pod that cannot start says why", () => {
     ],
     ["claim", { persistentVolumeClaim: { claimName: "disk" } }, 'persistentvolumeclaim "disk" not found'],
     ["config", { configMap: { name: "settings" } }, 'configmap "settings" not found'],
-    ["kind", { nfs: { server: "files", path: "/" } }, "volumes of the kind nfs are not supported"],
+    [
+      "kind",
+      { nfs: { server: "files", path: "/" } },
+      "volumes of the kind nfs are not supported: this node has no plugin for them",
+    ],
   ])("with a volume whose %s is not there: which one", async (what, source, problem) => {
     await fixture.create(`volume-${what}`, {
       volumes: [{ name: "data", ...source }],
