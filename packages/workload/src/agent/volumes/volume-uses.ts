@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { CatalogObject, ObjectCatalog, ObjectValue } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { Notifier, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isVolumeGranted } from "../../contract/external-volume.ts";
 import { objectOf, valueOf } from "../../helpers/objects.ts";
 import { retry, type TaskContext } from "../../helpers/retry.ts";
@@ -28,7 +28,7 @@ export class VolumeUses {
   /** By pod, the unique names of the volumes that it may have mounted. */
   readonly #held = new Map<string, readonly string[]>();
   readonly #wanted = new Map<string, string>();
-  readonly #changed = new Notifier();
+  #changed = Promise.withResolvers<void>();
   #isSyncing = false;
   #isDirty = false;
 
@@ -51,7 +51,7 @@ export class VolumeUses {
     const untilMs = clock.monotonicMs() + grantWaitMs;
     this.#wanted.delete(uid);
     do {
-      const changed = this.#changed.next();
+      const changed = this.#changed.promise;
       const stored = await unlessAborted(objects.get(ref, { consistency: "linearizable" }), signal);
       if (stored !== undefined && isVolumeGranted(objectOf<Node>(stored), name)) {
         const isNew = await this.#hold(uid, name);
@@ -78,7 +78,8 @@ export class VolumeUses {
 
   /** Takes each version of the node's own Node. */
   observe(stored: CatalogObject): void {
-    this.#changed.notify();
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
     for (const [uid, name] of this.#wanted)
       if (isVolumeGranted(objectOf<Node>(stored), name)) this.#options.onGranted(uid);
     if (this.#withUses(stored) !== "keep") void this.#sync();
