@@ -19,6 +19,7 @@ function programsOf({ config, hasPool }: Subject): readonly Program[] {
     ["wg", "wireguard-tools", "--pod-network wireguard", isEncrypted],
     ...(isEncrypted && inKernel !== true ? [fallback] : []),
     ["mount.nfs", "nfs-common", "NFS volumes", false],
+    ["tar", "tar", "moving volumes", false],
     ["restic", "restic", "backups", false],
   ];
 }

@@ -13,7 +13,7 @@ export interface HostAddress {
 export function hostAddresses(): readonly HostAddress[] {
   return Object.entries(networkInterfaces()).flatMap(([link, addresses = []]) =>
     addresses
-      .filter(({ family, internal }) => family === "IPv4" && !internal && !link.startsWith("revoada"))
+      .filter(({ family, internal }) => family === "IPv4" && !internal && !/^revoada|:rv$/.test(link))
       .map(({ address, cidr }) => ({ link, address, cidr: cidr ?? `${address}/32` })),
   );
 }

@@ -156,6 +156,8 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
   test("the app and kubectl outlive the holder of the address, which rejoins when it boots", async () => {
     const lost = await holder();
     expect(await lost.run(block("on any machine"))).toMatch(new RegExp(`192.0.2.100 .*\\b${lost.name}-`));
+    const again = lost === guests[0] ? block("on the first machine") : joinLine;
+    expect(await lost.run(again)).toContain("already set up");
     await lost.run("ip link delete eth0");
     await lost.powerOff();
     expect(await onWorkstation(block("on the workstation again"))).toContain("hello from web-");
