@@ -33,7 +33,7 @@ export class OtherClusterError extends FabricError {
   constructor(directory: string, found: string, asked: string) {
     super(
       "NODE_OTHER_CLUSTER",
-      `${directory} belongs to cluster ${found}, not to ${asked}: revoada reset lets it join another one`,
+      `${directory} belongs to cluster ${found}, not to ${asked}: revoada reset --data-dir ${directory} lets it join another one`,
     );
   }
 }
@@ -50,7 +50,7 @@ export class NodeLeftError extends FabricError {
   constructor(directory: string, cluster: string) {
     super(
       "NODE_LEFT",
-      `the node of ${directory} left cluster ${cluster}: to join again, run revoada reset, which keeps its volumes`,
+      `the node of ${directory} left cluster ${cluster}: to join again, run revoada reset --data-dir ${directory}, which keeps its volumes`,
     );
   }
 }
