@@ -68,3 +68,10 @@ test("a ReadWriteOncePod claim passes to the next pod once the first is gone", a
   await cluster.clock.advanceAsync(500);
   expect(await placed(cluster)).toHaveLength(1);
 });
+
+test("a hold without a lease, as from a snapshot, keeps no pod off its claim", async () => {
+  const hold = { ...claim("data"), apiVersion: "volumes.revoada.dev/v1", kind: "VolumeHold" };
+  await using cluster = await startedCluster(hold, claim("data", {}), deployment("web", 1, { pod: { volumes } }));
+  await cluster.clock.advanceAsync(500);
+  expect(await placed(cluster)).toHaveLength(1);
+});

@@ -1,9 +1,10 @@
-/** The protocol between nodes: one request in JSON, then answers until the stream ends. An empty message says that the work goes on. */
-import { type ClusterNode, type Duplex, InvalidValueError, isFabricError } from "@revoada/fabric";
+/** The protocol between nodes: one request in JSON, then answers until the stream ends. The first byte of an answer is its type. */
+import { type ClusterNode, type Duplex, FabricError, InvalidValueError, isFabricError } from "@revoada/fabric";
 import { FieldReader, messageOf, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { type ClaimName, type VolumeNode, volumeProtocol } from "./context.ts";
 import { VolumeError } from "./errors.ts";
 
+const types = { heartbeat: 0, data: 1, error: 2 } as const;
 const heartbeatMs = 2_000;
 const silenceMs = 20_000;
 const limits = { maxLength: 4_096 };
@@ -42,6 +43,11 @@ function parseCall(message: Uint8Array): VolumeCall {
   return { verb, claim: fields.read("claim", parseClaimName), hold: fields.string("hold", limits) };
 }
 
+function parseError(message: Uint8Array): FabricError {
+  const fields = fieldsOf(message);
+  return new FabricError(fields.string("code", limits), fields.string("message", limits), { retryable: fields.boolean("retryable") });
+}
+
 /** The live member of this name. */
 export function liveNode({ nodes }: VolumeNode, name: string): ClusterNode | undefined {
   return nodes.list().find((one) => one.name === name && one.isAlive);
@@ -67,7 +73,9 @@ export async function* callRemote(
       const next = await waitAtMost(silenceMs, messages.next(), { clock: context.clock, signal });
       if (next === undefined) throw silent;
       if (next.done === true) return;
-      if (next.value.length > 0) yield next.value;
+      const [type, body] = [next.value[0], next.value.subarray(1)];
+ if (type === types.error) throw parseError(body);
+ if (type === types.data) yield body;
     }
   } catch (error) {
     signal.throwIfAborted();
@@ -79,11 +87,10 @@ export async function* callRemote(
 }
 
 function explained(error: unknown, node: string): unknown {
-  const cause = isFabricError(error, "TRANSPORT_CLOSED") && isFabricError(error.cause) ? error.cause : error;
-  if (isFabricError(cause, "TRANSPORT_UNSUPPORTED"))
+  if (isFabricError(error, "TRANSPORT_UNSUPPORTED"))
     return new VolumeError("VOLUME_REFUSED", `node ${node} runs a release that cannot move volumes: upgrade it first`);
-  if (!isFabricError(cause) || !cause.code.startsWith("TRANSPORT_")) return cause;
-  return new VolumeError("VOLUME_INTERRUPTED", `lost the connection to node ${node}: ${cause.message}`);
+  if (!isFabricError(error) || !error.code.startsWith("TRANSPORT_")) return error;
+  return new VolumeError("VOLUME_INTERRUPTED", `lost the connection to node ${node}: ${error.message}`);
 }
 
 /** Answers the call on a stream. The work is aborted when the caller goes away. */
@@ -100,16 +107,17 @@ export async function serveStream(
   const answers = answer(parseCall(first.value), ended.signal);
   const unsubscribe = whenAborted(context.signal, end);
   messages.next().then(end, end);
+ const send = (type: number, ...body: readonly Uint8Array[]): Promise<void> => stream.send(Buffer.concat([Uint8Array.of(type), ...body]));
   try {
     for (let pending = answers.next(); ;) {
       const next = await waitAtMost(heartbeatMs, pending, { clock: context.clock });
       if (next?.done === true) return;
-      await stream.send(next?.value ?? new Uint8Array());
+      await (next === undefined ? send(types.heartbeat) : send(types.data, next.value));
       if (next !== undefined) pending = answers.next();
     }
   } catch (error) {
-    // The transport passes on no other errors.
-    throw isFabricError(error) ? error : new VolumeError("VOLUME_COPY_FAILED", messageOf(error));
+    const { code, message, retryable } = isFabricError(error) ? error : new VolumeError("VOLUME_COPY_FAILED", messageOf(error));
+    await send(types.error, toMessage({ code, message, retryable }));
   } finally {
     unsubscribe();
     end();
