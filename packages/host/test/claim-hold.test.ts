@@ -1,5 +1,15 @@
 import { existsSync, readdirSync } from "node:fs";
-import { FabricError, type Formation, type Lease, type LeaseId, type NodeId, noLeases, type ObjectCatalog, silentLogger, silentMetrics } from "@revoada/fabric";
+import {
+  FabricError,
+  type Formation,
+  type Lease,
+  type LeaseId,
+  type NodeId,
+  noLeases,
+  type ObjectCatalog,
+  silentLogger,
+  silentMetrics,
+} from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog, memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
@@ -39,7 +49,9 @@ function withOneLease() {
       return { ref, revision: found.revision, createRevision: found.createRevision, value: found.value, lease: id };
     },
     async write(transaction) {
-      const writes = transaction.writes.map((one) => (one.type === "put" ? { type: one.type, ref: one.ref, value: one.value } : one));
+      const writes = transaction.writes.map((one) =>
+        one.type === "put" ? { type: one.type, ref: one.ref, value: one.value } : one,
+      );
       const result = await inner.write({ ...transaction, writes });
       if (transaction.writes.some((one) => "lease" in one)) leasedAt = result.revision;
       return result;

@@ -45,7 +45,9 @@ function parseCall(message: Uint8Array): VolumeCall {
 
 function parseError(message: Uint8Array): FabricError {
   const fields = fieldsOf(message);
-  return new FabricError(fields.string("code", limits), fields.string("message", limits), { retryable: fields.boolean("retryable") });
+  return new FabricError(fields.string("code", limits), fields.string("message", limits), {
+    retryable: fields.boolean("retryable"),
+  });
 }
 
 /** The live member of this name. */
@@ -74,8 +76,8 @@ export async function* callRemote(
       if (next === undefined) throw silent;
       if (next.done === true) return;
       const [type, body] = [next.value[0], next.value.subarray(1)];
- if (type === types.error) throw parseError(body);
- if (type === types.data) yield body;
+      if (type === types.error) throw parseError(body);
+      if (type === types.data) yield body;
     }
   } catch (error) {
     signal.throwIfAborted();
@@ -107,7 +109,8 @@ export async function serveStream(
   const answers = answer(parseCall(first.value), ended.signal);
   const unsubscribe = whenAborted(context.signal, end);
   messages.next().then(end, end);
- const send = (type: number, ...body: readonly Uint8Array[]): Promise<void> => stream.send(Buffer.concat([Uint8Array.of(type), ...body]));
+  const send = (type: number, ...body: readonly Uint8Array[]): Promise<void> =>
+    stream.send(Buffer.concat([Uint8Array.of(type), ...body]));
   try {
     for (let pending = answers.next(); ;) {
       const next = await waitAtMost(heartbeatMs, pending, { clock: context.clock });
@@ -116,7 +119,9 @@ export async function serveStream(
       if (next !== undefined) pending = answers.next();
     }
   } catch (error) {
-    const { code, message, retryable } = isFabricError(error) ? error : new VolumeError("VOLUME_COPY_FAILED", messageOf(error));
+    const { code, message, retryable } = isFabricError(error)
+      ? error
+      : new VolumeError("VOLUME_COPY_FAILED", messageOf(error));
     await send(types.error, toMessage({ code, message, retryable }));
   } finally {
     unsubscribe();

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
-import { type AgentAccess, type Formation, type NodeId, type VolumePlugin, PodRuntimeError } from "@revoada/fabric";
+import { type AgentAccess, type NodeId, type VolumePlugin, PodRuntimeError } from "@revoada/fabric";
 import { privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { removeTree } from "@revoada/fabric/runtime";
 import { waitAtMost } from "@revoada/fabric/util";
@@ -27,6 +27,7 @@ import type { PolicyMode } from "../network-policies/policy-mode.ts";
 import { hostOf } from "../peers/addresses.ts";
 import type { NetworkPolicyReport, RuntimeReport, ServiceContext } from "../service.ts";
 import { version } from "../version.ts";
+import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
 import { isMachineShuttingDown } from "./machine-shutdown.ts";
@@ -68,12 +69,6 @@ export interface WorkloadOptions {
 }
 
 type PodRunnerOptions = ServiceContext & WorkloadOptions & { readonly policyMode: PolicyMode };
-
-/** The calling node's face has authorized the user. Worker-only nodes are not trusted with that, or a compromised one could run commands everywhere. */
-function isTrusted(caller: NodeId, formation: Formation): boolean {
-  const record = formation.nodes.get(caller);
-  return record !== undefined && record.limitedTo === undefined;
-}
 
 /**
  * Starts the node's runtimes, pod network and agent. A node without a runtime still registers itself.
@@ -334,8 +329,9 @@ export class PodRunner implements AsyncDisposable {
       clock,
       logger,
     });
+    // The calling node's face has authorized the user. Workers are not trusted with that, or a compromised one could run commands everywhere.
     const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
-      from === node.id || isTrusted(from, cluster.formation());
+      from === node.id || isTrusted(this.#options, from);
     this.#calls = serveAgentCalls({ agent: this.#agent, authorize, transport, clock, logger });
   }
 
