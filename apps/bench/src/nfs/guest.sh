@@ -16,7 +16,7 @@ if [ ! -e "$kernel/ready" ]; then
 fi
 release=$(ls "$kernel/lib/modules")
 
-mkdir -p "$work"/initrd/{host,changes,root}
+mkdir -p "$work"/initrd/{host,changes,merged}
 cp "$(command -v busybox)" "$work/initrd"
 modules=$(modprobe -d "$kernel" -S "$release" -a --show-depends virtio_pci 9pnet_virtio 9p overlay | awk '$1 == "insmod" && !seen[$2]++ { print $2 }')
 xargs cp -t "$work/initrd" <<<"$modules"
@@ -27,13 +27,13 @@ for module in $(xargs basename -a <<<"$modules" | xargs); do /busybox insmod /\$
 /busybox mount -t 9p -o ro,trans=virtio,cache=loose,msize=512000 host /host
 /busybox mount -t tmpfs changes /changes
 /busybox mkdir /changes/upper /changes/work
-/busybox mount -t overlay -o lowerdir=/host,upperdir=/changes/upper,workdir=/changes/work root /root
-/busybox mount -t proc proc /root/proc
-/busybox mount -t sysfs sys /root/sys
-/busybox mount -t cgroup2 cgroup /root/sys/fs/cgroup
-/busybox mount -t devtmpfs dev /root/dev
-/busybox mount -t tmpfs -o mode=755 run /root/run
-exec /busybox switch_root /root /bin/bash "$work/main"
+/busybox mount -t overlay -o lowerdir=/host,upperdir=/changes/upper,workdir=/changes/work root /merged
+/busybox mount -t proc proc /merged/proc
+/busybox mount -t sysfs sys /merged/sys
+/busybox mount -t cgroup2 cgroup /merged/sys/fs/cgroup
+/busybox mount -t devtmpfs dev /merged/dev
+/busybox mount -t tmpfs -o mode=755 run /merged/run
+exec /busybox switch_root /merged /bin/bash "$work/main"
 END
 chmod +x "$work/initrd/init"
 cat >"$work/main" <<END

@@ -165,7 +165,8 @@ const settings: Record<string, Setting> = {
   "volumes.md": {
     files: {
       "db.yaml": `{ apiVersion: v1, kind: List, items: [
-        { apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data-db-0 } },
+        { apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data-db-0 },
+          spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } },
         { apiVersion: v1, kind: Pod, metadata: { name: db-0 }, spec: { nodeName: garage,
           containers: [{ name: db, command: [sleep, "600"] }], volumes: [{ name: data, persistentVolumeClaim: { claimName: data-db-0 } }] } }] }`,
     },
