@@ -7,13 +7,13 @@ import { contains, isAddress, parseCidr } from "./core/ipv4.ts";
 import { readListeners } from "./host-listeners.ts";
 import { IpSession } from "./ip-session.ts";
 
-/** `networkInterfaces()` lists an address under its label, which tells a floating address from the node's own. */
-export const floatingLabel = "revoada-float";
+/** `networkInterfaces()` lists an address under its label, whose end tells a floating address from the node's own. */
+export const floatingSuffix = ":rv";
 const muteTable = "arp revoada-handover";
 
 /** Removes all floating addresses of this host, and the rule that mutes them. */
 export async function removeFloatingAddresses(): Promise<void> {
-  await succeeds(`ip -4 address flush label ${floatingLabel}`);
+  await succeeds(`ip -4 address flush label *${floatingSuffix}`);
   await succeeds(`nft delete table ${muteTable}`);
 }
 
@@ -35,7 +35,7 @@ export class FloatingLinks implements AsyncDisposable {
   /** Reads the host's own addresses again. Links without a carrier are left out. */
   refresh(): void {
     this.#own = Object.entries(networkInterfaces())
-      .filter(([label]) => !label.startsWith("revoada"))
+      .filter(([label]) => !label.startsWith("revoada") && !label.endsWith(floatingSuffix))
       .flatMap(([label, entries = []]) => entries.map((one) => ({ ...one, device: label.replace(/:.*/, "") })))
       .filter(({ family }) => family === "IPv4");
   }
@@ -69,15 +69,17 @@ export class FloatingLinks implements AsyncDisposable {
 
   /** Adds or renews an address. `seconds` is asked for the lifetime at the last moment; if it is below 1, nothing changes and the result is false. */
   put(address: string, device: string, seconds: () => number): Promise<boolean> {
+    // A label has at most 15 characters, and older versions of `ip` want it to begin with the link's name.
+    const label = device.slice(0, 15 - floatingSuffix.length) + floatingSuffix;
     return this.#ip.run(() => {
       const lifetime = seconds();
       if (lifetime < 1) return undefined;
-      return `address replace ${address}/32 dev ${device} label ${floatingLabel} valid_lft ${lifetime} preferred_lft ${lifetime}`;
+      return `address replace ${address}/32 dev ${device} label ${label} valid_lft ${lifetime} preferred_lft ${lifetime}`;
     });
   }
 
   async remove(address: string): Promise<void> {
-    await this.#ip.run(() => `address flush to ${address}/32 label ${floatingLabel}`);
+    await this.#ip.run(() => `address flush to ${address}/32 label *${floatingSuffix}`);
   }
 
   /** Sends no ARP for the address for this long, while packets for it are still served. 0 ends that. False if the kernel cannot filter ARP. */

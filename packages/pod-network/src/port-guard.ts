@@ -4,7 +4,7 @@ import { field } from "./core/fields.ts";
 import { type Cidr, isLoopback } from "./core/ipv4.ts";
 import type { HostPort } from "./core/port-rules.ts";
 import { type Listener, reviewPorts, usedPortsAnnotation, usedPortsOf, withheldFrontends } from "./core/used-ports.ts";
-import { floatingLabel } from "./floating-links.ts";
+import { floatingSuffix } from "./floating-links.ts";
 import { readListeners } from "./host-listeners.ts";
 import type { NetworkState } from "./node-port-proxy.ts";
 
@@ -63,7 +63,7 @@ export class PortGuard {
     }
     // The ports of a floating address belong to its Services, whatever listens on the node that holds it.
     const interfaces = Object.entries(networkInterfaces()).flatMap(([label, entries = []]) =>
-      label === floatingLabel ? [] : entries,
+      label.endsWith(floatingSuffix) ? [] : entries,
     );
     const others = interfaces
       .filter(({ family, internal }) => family === "IPv4" && !internal)

@@ -9,12 +9,12 @@ import { connectNode, type NodeClient } from "../../src/client.ts";
 
 const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
 const names = ["a", "b", "c"] as const;
-type Name = (typeof names)[number];
+type Name = (typeof names)[number] | "d";
 const [api, web, local, taken] = ["192.0.2.100", "192.0.2.101", "192.0.2.102", "192.0.2.103"];
-const addressOf = (name: Name) => `192.0.2.${11 + names.indexOf(name)}`;
+const addressOf = (name: Name) => `192.0.2.${11 + "abcd".indexOf(name)}`;
 const soon = <T>(look: () => T) => expect.poll(look, { timeout: 40_000, interval: 200 });
 
-/** `a` has containers and processes, `b` only processes, and `c` no runtime. The desk is their switch, gateway and client. */
+/** `a` has containers and processes, `b` and the worker `d` only processes, and `c` no runtime. The desk is their switch, gateway and client. */
 let machines: Record<Name | "desk", Machine>;
 let directory: string;
 const running = new Set<Name>();
@@ -39,6 +39,12 @@ function apply(kind: string, name: string, spec: object): Promise<unknown> {
 }
 const expose = (name: string, app: string, spec = {}) =>
   apply("Service", name, { type: "LoadBalancer", selector: { app }, ports: [{ port: 80, targetPort: 8080 }], ...spec });
+
+/** A process that answers with its client's address. */
+function runEcho(name: string, nodeName: Name): Promise<unknown> {
+  const echo = "http.createServer((q, r) => r.end(q.socket.remoteAddress)).listen(8080, '0.0.0.0')";
+  return apply("Pod", name, { nodeName, containers: [{ name: "main", command: [process.execPath, "-e", echo] }] });
+}
 
 /** The running machines that have the address on a link. */
 const carriers = (address: string): Name[] =>
@@ -76,8 +82,9 @@ async function boot(name: Name): Promise<void> {
 
 async function up(name: Name, ...flags: string[]): Promise<void> {
   await machines[name].startService("revoada", [
-    ...[...program, "up", "--name", name, "--listen", `${addressOf(name)}:7400`, ...flags],
-    ...["--data-dir", machines[name].dataDirectory, "--face", "kubernetes?listen=0.0.0.0:6443"],
+    ...[...program, "up", "--name", name, "--listen", "0.0.0.0:7400", ...flags],
+    ...["--data-dir", machines[name].dataDirectory],
+    ...(name === "d" ? [] : ["--face", "kubernetes?listen=0.0.0.0:6443"]),
     ...["--containers", name === "a" ? machines.a.socket : "off", "--processes", name === "c" ? "off" : "own-user"],
     ...["--address-hook", join(directory, "hook"), "--resolv-conf", join(directory, "resolv.conf")],
   ]);
@@ -114,7 +121,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     beforeAll(async () => {
       directory = mkdtempSync(join(tmpdir(), "revoada-addresses-"));
       const machine = (name: string) => new Machine(join(directory, name));
-      machines = { a: machine("a"), b: machine("b"), c: machine("c"), desk: machine("desk") };
+      machines = { a: machine("a"), b: machine("b"), c: machine("c"), d: machine("d"), desk: machine("desk") };
       writeFileSync(join(directory, "resolv.conf"), "nameserver 192.0.2.1\n");
       const hook = `#!/bin/sh\necho "$REVOADA_NODE $*" >>${directory}/hook.log\n`;
       writeFileSync(join(directory, "hook"), hook, { mode: 0o755 });
@@ -132,7 +139,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
 
     afterEach(async ({ task }) => {
       if (task.result?.state !== "fail") return;
-      for (const name of names) {
+      for (const name of running) {
         const log = readFileSync(join(directory, name, "revoada.log"), "utf8")
           .split("\n")
           .slice(-25)
@@ -157,11 +164,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       await revoada("a", "address", "set", "--pool", `${api}-${taken}`);
       const page = "mkdir /www; echo -n container >/www/index.html; exec httpd -f -p 8080 -h /www";
       await apply("Pod", "box", { containers: [{ name: "main", image: testImage, command: ["sh", "-c", page] }] });
-      const echo = "http.createServer((q, r) => r.end(q.socket.remoteAddress)).listen(8080, '0.0.0.0')";
-      await apply("Pod", "echo", {
-        nodeName: "b",
-        containers: [{ name: "main", command: [process.execPath, "-e", echo] }],
-      });
+      await runEcho("echo", "b");
       await expose("web", "box");
       await expose("local", "echo", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
       await expose("late", "echo", { loadBalancerIP: taken, loadBalancerSourceRanges: ["192.0.2.1/32"] });
@@ -172,6 +175,8 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       await soon(() => get(web)).toBe("container");
       await soon(() => get(local)).toBe("192.0.2.1");
       expect(await holderOf(local)).toBe("b");
+      for (const name of names)
+        expect((await ask((node) => node.status(), name)).advertise).toEqual([`${addressOf(name)}:7400`]);
     });
 
     test("an address that another host has is reported, and taken once it is free", async () => {
@@ -241,12 +246,23 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       expect(await holderOf(api)).toBe(holder);
     });
 
-    test("a node that leaves hands its addresses over and keeps nothing", async () => {
+    test("a leave that is refused moves no address", async () => {
       const holder = await holderOf(api);
-      await ask((node) => node.leave(), holder);
-      await untilExited(holder);
-      expect(await machines[holder].run("sh", "-c", "ip address; nft list ruleset")).not.toContain("revoada");
-      await soon(askApi).toBe("ok");
+      await expect(ask((node) => node.leave(), holder)).rejects.toThrow("let another node join first");
+      expect(carriers(api)).toEqual([holder]);
+    });
+
+    test("a worker holds the address that follows its pod, and keeps nothing when it leaves", async () => {
+      await boot("d");
+      await up("d", "--join", await ask((node) => node.createToken({ role: "worker" })));
+      await runEcho("edge", "d");
+      await expose("local", "edge", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
+      await soon(async () => (await lineOf(local))?.holder).toBe("d");
+      await soon(() => get(local)).toBe("192.0.2.1");
+      await ask((node) => node.leave(), "d");
+      await untilExited("d");
+      expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
+      expect(carriers(local)).not.toEqual([]);
     });
   },
 );

@@ -73,7 +73,7 @@ const settings: Record<string, Setting> = {
     before: `ip link add eth0 up type veth peer other; ip link set other up arp off; ip address add 192.0.2.11/24 dev eth0
       ${solo} --listen 192.0.2.11:7400 --containers off --face 'kubernetes?listen=0.0.0.0:6443'`,
     after: "eventually sh -c 'ip address | grep 192.0.2.101/32'",
-    output: /192.0.2.100 +api[^]*revoada-float/,
+    output: /192.0.2.100 +api[^]*eth0:rv/,
   },
   "admission.md": {
     before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,

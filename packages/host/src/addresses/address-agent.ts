@@ -9,17 +9,25 @@ import { AddressKeeper } from "./address-keeper.ts";
 import { AddressLog } from "./address-log.ts";
 import { catalogPorts, claimRef } from "./catalog-ports.ts";
 import { readClaim } from "./core/claim.ts";
-import { fullScore, hasState, problemKey, rankNodes, scoreOf, scoresKey, states, statesKey } from "./core/offers.ts";
+import {
+  encodeProblems,
+  fullScore,
+  hasState,
+  problemsKey,
+  rankNodes,
+  scoreOf,
+  scoresKey,
+  states,
+  statesKey,
+} from "./core/offers.ts";
 import { maxPoolSize } from "./core/pool.ts";
 import type { Situation } from "./keeper-ports.ts";
 import type { AddressOptions } from "./options.ts";
 
 const refreshMs = 1_000;
-const handoverMs = 4_000;
+const handoverMs = 5_000;
 /** How many nodes watch each holder. */
 const maxSuccessors = 2;
-/** A gossip value has at most 512 bytes. */
-const maxProblemLength = 170;
 
 /** The Services that the node's rules were last made for. */
 export interface Forwarding {
@@ -148,14 +156,11 @@ export class AddressAgent implements AsyncDisposable {
     this.#services = Map.groupBy(balancers, ({ loadBalancerIps }) => loadBalancerIps[0]);
     metrics.gauge("revoada_address_pending_services", this.#services.get(undefined)?.length ?? 0);
     const addresses = pool.addresses.slice(0, maxPoolSize);
-    const problem =
-      this.#used()
-        .map((one) => this.#log.problemOf(one))
-        .find(Boolean) ?? addresses.map((one) => this.#problemOf(one)).find(Boolean);
+    const problems = this.#used().map((one) => [this.#positionOf(one), this.#problemOf(one)] as const);
     this.#members = nodes.list();
     this.#gossip(scoresKey, addresses.map((one) => (this.#yielded ? 0 : this.#score(one))).join(""));
     this.#gossip(statesKey, addresses.map((one) => states[this.#log.stateOf(one)]).join(""));
-    this.#gossip(problemKey, (problem ?? "").slice(0, maxProblemLength).toWellFormed());
+    this.#gossip(problemsKey, encodeProblems(this.#host.problem, problems));
     const { members } = nodes.membership();
     this.#suspects = new Set(this.#members.map(({ id }) => id).filter((id) => members.get(id)?.status !== "alive"));
     for (const address of this.#used())
@@ -257,7 +262,7 @@ export class AddressAgent implements AsyncDisposable {
     const portsOf = (members: readonly ClusterNode[]): readonly number[] =>
       members.flatMap(({ facts }) => apiPortsOf(facts));
     const own = portsOf(this.#members.filter(({ id }) => id === node.id));
-    const missing = [...new Set(portsOf(this.#members))].filter(
+    const missing = [...new Set(portsOf(this.#members.filter((one) => this.#mayHold(one, address))))].filter(
       (port) => !own.includes(port) || !this.#host.wildcardPorts.includes(port),
     );
     const stalled = cluster.replica().isStalled() ? ["the replica is stalled"] : [];

@@ -17,14 +17,13 @@ const recheckMs = 5_000;
 /** What this machine offers to floating addresses: links, listeners, witnesses and the hook. */
 export class AddressHost {
   readonly links: FloatingLinks = new FloatingLinks();
-  /** Why it can hold no address at all. */
-  problem: string | undefined;
   wildcardPorts: readonly number[] = [];
   readonly #context: ServiceContext;
   readonly #options: AddressOptions;
   readonly #witnesses = new Map<string, { readonly chosen: Promise<readonly string[]>; readonly untilMs: number }>();
   /** Whether each witness answered TCP when it was first chosen. Some gateways drop it. */
   readonly #answersTcp = new Map<string, boolean>();
+  #unusable: string | undefined;
   #checkAtMs = -Infinity;
 
   constructor(context: ServiceContext, options: AddressOptions) {
@@ -32,14 +31,21 @@ export class AddressHost {
     this.#options = options;
   }
 
+  /** Why it can hold no address at all, although it is meant to. */
+  get problem(): string | undefined {
+    const { interface: named = "none" } = this.#options;
+    const isDown = named !== "none" && !this.links.isUp(named);
+    return this.#unusable ?? (isDown ? `the link ${named} is missing, down or without an IPv4 address` : undefined);
+  }
+
   async refresh(): Promise<void> {
     const nowMs = this.#context.clock.monotonicMs();
     if (this.#options.interface === "none") return;
     if (nowMs >= this.#checkAtMs) {
-      this.problem = (await FloatingLinks.whyUnusable()) ?? (await this.#hookProblem());
-      this.#checkAtMs = this.problem === undefined ? Infinity : nowMs + recheckMs;
+      this.#unusable = (await FloatingLinks.whyUnusable()) ?? (await this.#hookProblem());
+      this.#checkAtMs = this.#unusable === undefined ? Infinity : nowMs + recheckMs;
     }
-    if (this.problem !== undefined) return;
+    if (this.#unusable !== undefined) return;
     this.links.refresh();
     this.wildcardPorts = await this.links.wildcardPorts();
   }
@@ -52,13 +58,10 @@ export class AddressHost {
   }
 
   whyNoDevice(address: string): string {
-    const named = this.#options.interface;
     if (this.problem !== undefined) return this.problem;
-    if (named === "none") return "its address interface is none";
+    if (this.#options.interface === "none") return "its address interface is none";
     if (this.links.isOwn(address)) return `${address} is an address of the machine itself`;
-    return named === undefined
-      ? `no link is in the subnet of ${address}`
-      : `the link ${named} is down or has no IPv4 address`;
+    return `no link is in the subnet of ${address}`;
   }
 
   /** The named witness or the gateway while it answers, else the voters on the segment. */

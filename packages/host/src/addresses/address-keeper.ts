@@ -119,7 +119,8 @@ export class AddressKeeper {
     }
     if (!isCandidate) return;
     this.#succession ??= new Succession(this.#ports, situation, () => this.#step(false));
-    if (this.#succession.mayTake(situation)) this.#change(() => this.#claim([], revision));
+    // With the same witnesses at first: the quorum may end when the predecessor stops.
+    if (this.#succession.mayTake(situation)) this.#change(() => this.#claim(claim?.witnesses ?? [], revision));
     if (isTick) this.#succession.look(situation, device).catch((error: unknown) => this.#fail(error));
   }
 

@@ -5,7 +5,7 @@ import { type KeeperPorts, reachesWitnesses, routedDevice } from "./keeper-ports
 const announcePausesMs = [300, 1_000, 2_000];
 const announceMs = 10_000;
 /** How long a muted address still serves clients that have not heard of the successor. */
-const lingerSeconds = 4;
+const lingerSeconds = 6;
 
 /** One stay of an address on a link of this node. */
 export class Holding {
@@ -14,6 +14,7 @@ export class Holding {
   #expiresMs = -Infinity;
   #announcements = 0;
   #announceAtMs = -Infinity;
+  #unmuted: Promise<unknown> | undefined;
   #acquired: Promise<void> | undefined;
   #isEnded = false;
 
@@ -61,6 +62,7 @@ export class Holding {
     const { address, links } = this.#ports;
     const wasOnLink = this.isOnLink;
     this.#isEnded = true;
+    if (lingers) await this.#unmuted;
     if (lingers && wasOnLink && (await links.mute(address, 3 * lingerSeconds)))
       await links.put(address, this.device, () => lingerSeconds);
     else await links.remove(address);
@@ -85,9 +87,8 @@ export class Holding {
     if (this.#isEnded) return;
     const { address, links } = this.#ports;
     const announced = this.#announce();
-    this.#acquired ??= Promise.all([links.mute(address, 0), announced]).then(() =>
-      this.#ports.hook("acquire", this.device),
-    );
+    this.#unmuted ??= links.mute(address, 0);
+    this.#acquired ??= Promise.all([this.#unmuted, announced]).then(() => this.#ports.hook("acquire", this.device));
     await this.#acquired;
   }
 

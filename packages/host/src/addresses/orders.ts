@@ -1,15 +1,14 @@
 /** `revoada address set` and `list`. */
-import { networkInterfaces } from "node:os";
 import { type CatalogObject, type ClusterNode, InvalidValueError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { FieldReader } from "@revoada/fabric/util";
 import { isDecodable } from "@revoada/workload/controller";
 import { type AddressPool, addressPoolRef, faultOf, readAddressPool } from "@revoada/workload/internal";
 import { type Node, objectOf, type Service } from "@revoada/workload/objects";
-import { hostOf } from "../peers/addresses.ts";
+import { hostOf, ownInterfaces } from "../peers/addresses.ts";
 import type { ServiceContext } from "../service.ts";
 import { claimKind, readClaim } from "./core/claim.ts";
-import { fullScore, hasState, problemKey, scoreOf } from "./core/offers.ts";
+import { fullScore, hasState, problemOf, scoreOf } from "./core/offers.ts";
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
@@ -54,14 +53,11 @@ async function surroundingsOf(context: Context): Promise<PoolSurroundings> {
   const registered = (await listValid(context, "", "Node")).flatMap(
     (item) => objectOf<Node>(item).status?.addresses ?? [],
   );
-  const own = Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
-    name.startsWith("revoada") ? [] : all,
-  );
   return {
     nodeAddresses: [
       ...context.nodes.list().flatMap(({ addresses }) => addresses.map(hostOf)),
       ...registered.map(({ address }) => address),
-      ...own.flatMap(({ cidr }) => cidr ?? []),
+      ...ownInterfaces().flatMap(({ cidr }) => cidr ?? []),
     ],
     podRange: context.provided.programs?.podRange,
     serviceRange: range?.cidrs?.[0],
@@ -96,8 +92,7 @@ function problemAt(
   holder: ClusterNode | undefined,
   alive: readonly ClusterNode[],
 ): string | undefined {
-  const told = ({ name, facts }: ClusterNode): string =>
-    `${name}: ${facts.get(problemKey) || "has not offered to hold it"}`;
+  const told = (node: ClusterNode): string => `${node.name}: ${problemOf(node, position) ?? "see its status"}`;
   if (holder !== undefined)
     return scoreOf(holder, position) < fullScore || hasState(holder, position, "unleased") ? told(holder) : undefined;
   const hindered = alive.find((one) => hasState(one, position, "conflict", "unwitnessed", "failed"));

@@ -1,16 +1,17 @@
-import { networkInterfaces } from "node:os";
+import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import type { Address, Clock } from "@revoada/fabric";
 import { splitAddress } from "@revoada/fabric/util";
 
 const maxAddresses = 16;
 
+/** Leaves out the links of the pod network and floating addresses, on which peers cannot rely. */
+export function ownInterfaces(): readonly NetworkInterfaceInfo[] {
+  return Object.entries(networkInterfaces()).flatMap(([label, all = []]) => (/^revoada|:rv$/.test(label) ? [] : all));
+}
+
 /** This host's addresses, without loopback and link-local ones. */
 function hostAddresses(): readonly string[] {
-  // The links of the pod network and the label of floating addresses are named revoada*. Peers cannot rely on those.
-  const all = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
-    name.startsWith("revoada") ? [] : addresses,
-  );
-  return all
+  return ownInterfaces()
     .filter(
       ({ internal, address, family }) => !internal && !(family === "IPv6" && address.toLowerCase().startsWith("fe80")),
     )

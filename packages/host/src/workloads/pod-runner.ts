@@ -151,8 +151,14 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async prepareLeave(): Promise<() => void> {
-    await this.#addresses.agent?.handOver(false);
-    return () => this.#addresses.agent?.resume();
+    const [{ node, nodes }, { agent }] = [this.#options, this.#addresses];
+    // A leave that the cluster will refuse must not break connections.
+    if (agent !== undefined)
+      await nodes.checkOrder?.("remove", node.id).then(
+        () => agent.handOver(false),
+        () => undefined,
+      );
+    return () => agent?.resume();
   }
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */

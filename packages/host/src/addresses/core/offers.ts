@@ -5,8 +5,9 @@ import type { ClusterNode } from "@revoada/fabric";
 export const scoresKey = "addresses.scores";
 /** A letter of {@link states} for each address of the pool. */
 export const statesKey = "addresses.states";
-/** Why the node cannot hold or serve an address. */
-export const problemKey = "addresses.problem";
+/** Why the node cannot hold or serve addresses: lines of a position in the pool and a text. */
+export const problemsKey = "addresses.problems";
+const maxValueBytes = 512;
 export const fullScore = 9;
 
 export const states = { idle: "-", held: "h", unleased: "u", conflict: "c", unwitnessed: "w", failed: "f" } as const;
@@ -20,6 +21,24 @@ export function scoreOf({ facts }: Gossiper, position: number): number {
 
 export function hasState({ facts }: Gossiper, position: number, ...wanted: readonly AddressState[]): boolean {
   return wanted.some((state) => facts.get(statesKey)?.[position] === states[state]);
+}
+
+/** `general` stands for every position that is not listed. */
+export function encodeProblems(
+  general: string | undefined,
+  problems: readonly (readonly [number, string | undefined])[],
+): string {
+  const lines = [["*", general], ...problems].flatMap(([at, text]) => (text === undefined ? [] : `${at} ${text}`));
+  return lines
+    .map((line) => line.replaceAll(/[^ -~]/g, " "))
+    .join("\n")
+    .slice(0, maxValueBytes);
+}
+
+export function problemOf({ facts }: Gossiper, position: number): string | undefined {
+  const find = (at: string): string | undefined =>
+    new RegExp(`^${at} ([ -~]+)`, "m").exec(facts.get(problemsKey) ?? "")?.[1];
+  return find(String(position)) ?? find("[*]");
 }
 
 /** The nodes that can hold an address, the best first. Among equals each address starts at another node, which spreads the load. */

@@ -22,7 +22,7 @@ function whyNotShared(address: string, service: Service, pool: AddressPool, view
   const ports = portsOf(service);
   const isApi = address === pool.apiAddress;
   const apiPort = (isApi ? [...view.members.values()] : [])
-    .flatMap(({ apiPorts = [] }) => apiPorts)
+    .flatMap(({ record, apiPorts = [] }) => (record?.limitedTo === undefined ? apiPorts : []))
     .find((port) => ports.includes(`${port}/TCP`));
   if (apiPort !== undefined) return `port ${apiPort}/TCP of ${address} is used by the cluster's API`;
   for (const other of otherUsers(address, service, view)) {
