@@ -71,6 +71,10 @@ export class WitnessedNodes implements ClusterNodes, Disposable {
     return this.#options.nodes.order(...given);
   }
 
+  async checkOrder(...given: Parameters<ClusterNodes["order"]>): Promise<void> {
+    await this.#options.nodes.checkOrder?.(...given);
+  }
+
   list(): readonly ClusterNode[] {
     return this.#options.nodes.list().map((node) => {
       // The change may not have been announced yet.
