@@ -125,7 +125,11 @@ export class Segment {
       await sleep(hasQuorum() ? this.random.below(20) : 1_500, { clock });
       if (!hasQuorum()) throw new Error("no quorum");
     };
-    const call = <T>(work: () => T): Promise<T> => travel().then(work).finally(travel);
+    const call = async <T>(work: () => T): Promise<T> => {
+      const result = await travel().then(work);
+      await travel();
+      return result;
+    };
     const extend = (id: LeaseId, ttlMs: number): LeaseId => {
       this.#leases.set(id, { ttlMs, untilMs: this.clock.monotonicMs() + ttlMs });
       return id;

@@ -179,6 +179,17 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
         expect((await ask((node) => node.status(), name)).advertise).toEqual([`${addressOf(name)}:7400`]);
     });
 
+    test("a Service that has no pod anywhere does not move the address that it shares", async () => {
+      await holderOf(api);
+      const moves = () => readFileSync(join(directory, "hook.log"), "utf8").split(api).length;
+      const before = moves();
+      await expose("early", "none", { loadBalancerIP: api, externalTrafficPolicy: "Local" });
+      await soon(async () => (await lineOf(api))?.problem).toContain("default/early has no ready pod");
+      await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "early" }));
+      await holderOf(api);
+      expect(moves()).toBe(before);
+    });
+
     test("an address that another host has is reported, and taken once it is free", async () => {
       await soon(() => revoada("a", "address", "list")).toContain(`${taken} is in use by the host 02:00:00:00:00:01`);
       expect(carriers(taken)).toEqual([]);

@@ -119,7 +119,7 @@ export class AddressAgent implements AsyncDisposable {
     const held = [...this.#keepers].filter(([, keeper]) => keeper.isInvolved).map(([address]) => address);
     const moving = held.filter((address) => {
       const next = this.#candidates(address).find(({ id }) => id !== node.id);
-      return next !== undefined && (!isRestart || scoreOf(next, this.#positionOf(address)) >= this.#score(address));
+      return next !== undefined && (!isRestart || this.#fitness(address, next) >= this.#fitness(address));
     });
     // Without a quorum nobody could take over.
     const yielded = moving.filter((address) => this.#log.stateOf(address) !== "unleased");
@@ -199,7 +199,7 @@ export class AddressAgent implements AsyncDisposable {
     const { informer } = this.#sources;
     const { id } = this.#context.node;
     const claim = readClaim(informer.get(claimRef(address))?.value["spec"]);
-    const [candidates, score] = [this.#candidates(address), this.#score(address)];
+    const [candidates, score, fitness] = [this.#candidates(address), this.#score(address), this.#fitness(address)];
     const successors = candidates.filter((one) => one.id === id || one.id !== claim?.nodeId);
     const rank = successors.slice(0, maxSuccessors).findIndex((one) => one.id === id);
     return {
@@ -208,7 +208,7 @@ export class AddressAgent implements AsyncDisposable {
       isUsed: this.#isUsed(address),
       device: score === 0 || this.#yielded?.has(address) ? undefined : this.#host.deviceOf(address),
       rank: rank < 0 || this.#yielded !== undefined ? undefined : rank,
-      hasBetter: candidates.some((one) => one.id !== id && scoreOf(one, this.#positionOf(address)) > score),
+      hasBetter: candidates.some((one) => one.id !== id && this.#fitness(address, one) > fitness),
       isHolderSuspect: claim !== undefined && this.#suspects.has(claim.nodeId),
       ignoresWitnesses: this.#sources.pool().witness === "none",
     };
@@ -234,7 +234,7 @@ export class AddressAgent implements AsyncDisposable {
 
   #candidates(address: string): readonly ClusterNode[] {
     const allowed = this.#members.filter((one) => one.isAlive && this.#mayHold(one, address));
-    return rankNodes(allowed, this.#positionOf(address));
+    return rankNodes(allowed, this.#positionOf(address), (one) => this.#fitness(address, one));
   }
 
   /** The replicas enforce the same for a restricted node. */
@@ -248,12 +248,23 @@ export class AddressAgent implements AsyncDisposable {
     const isAble = this.#host.deviceOf(address) !== undefined && this.#mayHold(this.#context.node, address);
     if (!isAble || this.#log.stateOf(address) === "failed") return 0;
     // An API counts double: its users can repair the rest.
-    return Math.max(1, fullScore - 2 * this.#apiFaults(address).length - this.#serviceFaults(address).length);
+    return Math.max(1, fullScore - 2 * this.#apiFaults(address).length - this.#forwardingFaults(address).length);
+  }
+
+  /** By default this node's. Pods are counted from one view for all nodes: by gossip, the first to notice a loss would seem the worst. */
+  #fitness(address: string, other?: ClusterNode): number {
+    const score = other === undefined ? this.#score(address) : scoreOf(other, this.#positionOf(address));
+    return score - this.#podFaults(address, (other ?? this.#context.node).name).length;
   }
 
   #problemOf(address: string): string | undefined {
     if (this.#host.deviceOf(address) === undefined) return this.#host.whyNoDevice(address);
-    return this.#log.problemOf(address) ?? this.#apiFaults(address)[0] ?? this.#serviceFaults(address)[0];
+    return (
+      this.#log.problemOf(address) ??
+      this.#apiFaults(address)[0] ??
+      this.#forwardingFaults(address)[0] ??
+      this.#podFaults(address, this.#context.node.name)[0]
+    );
   }
 
   #apiFaults(address: string): readonly string[] {
@@ -269,14 +280,16 @@ export class AddressAgent implements AsyncDisposable {
     return [...missing.map((port) => `no API listens on 0.0.0.0:${port}`), ...stalled];
   }
 
-  #serviceFaults(address: string): readonly string[] {
-    const { problem } = this.#sources.forwarding() ?? { problem: "the network is starting" };
-    const services = this.#services.get(address) ?? [];
-    const absent = services.filter((one) => one.isExternalLocal && !hasPodOn(one, this.#context.node.name));
-    const needsForwarding = services.length > 0 || this.#sources.forwarding() === undefined;
-    return [
-      ...(problem !== undefined && needsForwarding ? [`Services are not forwarded: ${problem}`] : []),
-      ...absent.map(({ namespace, name }) => `${namespace}/${name} has no ready pod on the node`),
-    ];
+  #forwardingFaults(address: string): readonly string[] {
+    const forwarding = this.#sources.forwarding();
+    if (forwarding === undefined) return ["the network is starting"];
+    const { problem } = forwarding;
+    return problem !== undefined && this.#services.has(address) ? [`Services are not forwarded: ${problem}`] : [];
+  }
+
+  #podFaults(address: string, node: string): readonly string[] {
+    return (this.#services.get(address) ?? [])
+      .filter((one) => one.isExternalLocal && !hasPodOn(one, node))
+      .map(({ namespace, name }) => `${namespace}/${name} has no ready pod on the node`);
   }
 }

@@ -8,7 +8,7 @@ import { type Node, objectOf, type Service } from "@revoada/workload/objects";
 import { hostOf, ownInterfaces } from "../peers/addresses.ts";
 import type { ServiceContext } from "../service.ts";
 import { claimKind, readClaim } from "./core/claim.ts";
-import { fullScore, hasState, problemOf, scoreOf } from "./core/offers.ts";
+import { hasState, problemOf, scoreOf } from "./core/offers.ts";
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
@@ -93,8 +93,7 @@ function problemAt(
   alive: readonly ClusterNode[],
 ): string | undefined {
   const told = (node: ClusterNode): string => `${node.name}: ${problemOf(node, position) ?? "see its status"}`;
-  if (holder !== undefined)
-    return scoreOf(holder, position) < fullScore || hasState(holder, position, "unleased") ? told(holder) : undefined;
+  if (holder !== undefined) return problemOf(holder, position) && told(holder);
   const hindered = alive.find((one) => hasState(one, position, "conflict", "unwitnessed", "failed"));
   if (hindered !== undefined) return told(hindered);
   if (alive.some((one) => scoreOf(one, position) > 0)) return "waiting for a node to take it, which needs a quorum";

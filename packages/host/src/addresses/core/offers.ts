@@ -1,7 +1,7 @@
 /** What nodes gossip about floating addresses, and who should hold one. It only orders the attempts: the claim decides. */
 import type { ClusterNode } from "@revoada/fabric";
 
-/** A digit for each address of the pool: 0 if the node cannot hold it, {@link fullScore} if it can serve all its users. */
+/** A digit for each address of the pool: 0 if the node cannot hold it, {@link fullScore} if its APIs and its forwarding work. */
 export const scoresKey = "addresses.scores";
 /** A letter of {@link states} for each address of the pool. */
 export const statesKey = "addresses.states";
@@ -42,10 +42,12 @@ export function problemOf({ facts }: Gossiper, position: number): string | undef
 }
 
 /** The nodes that can hold an address, the best first. Among equals each address starts at another node, which spreads the load. */
-export function rankNodes<Node extends Gossiper>(nodes: readonly Node[], position: number): readonly Node[] {
+export function rankNodes<Node extends Gossiper>(
+  nodes: readonly Node[],
+  position: number,
+  fitnessOf: (node: Node) => number,
+): readonly Node[] {
   const able = nodes.filter((node) => scoreOf(node, position) > 0);
   const start = position % able.length;
-  return [...able.slice(start), ...able.slice(0, start)].toSorted(
-    (a, b) => scoreOf(b, position) - scoreOf(a, position),
-  );
+  return [...able.slice(start), ...able.slice(0, start)].toSorted((a, b) => fitnessOf(b) - fitnessOf(a));
 }
