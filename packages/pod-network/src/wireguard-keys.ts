@@ -27,6 +27,14 @@ function statement(publicKey: string, { name, address, pods }: Place): string {
   return ["revoada wireguard key 1", publicKey, name, address, formatCidr(pods)].join("\n");
 }
 
+/** As in RFC 7748, section 5. The kernel stores this form, and would take any other for a new key and renew all sessions. */
+function clamped(privateKey: Uint8Array): Buffer {
+  const key = Buffer.from(privateKey);
+  key[0] = key.readUInt8(0) & 248;
+  key[31] = (key.readUInt8(31) & 127) | 64;
+  return key;
+}
+
 /** This node's WireGuard keys, in base64, and the signatures that bind public keys to members. */
 export class WireGuardKeys {
   readonly privateKey: string;
@@ -39,7 +47,7 @@ export class WireGuardKeys {
     const { privateKey } = options;
     if (privateKey.length !== 32) throw new InvalidValueError("wireGuard.privateKey.length", privateKey.length, "32");
     const key = createPrivateKey({ key: Buffer.concat([pkcs8Prefix, privateKey]), format: "der", type: "pkcs8" });
-    this.privateKey = Buffer.from(privateKey).toString("base64");
+    this.privateKey = clamped(privateKey).toString("base64");
     this.publicKey = createPublicKey(key).export({ format: "der", type: "spki" }).subarray(-32).toString("base64");
     this.#options = options;
   }
