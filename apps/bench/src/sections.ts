@@ -38,6 +38,12 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
   policies: table("policies", () => import("./containers/policies.ts")),
+  addresses: {
+    ...table("addresses-kill", async () => (await import("./addresses/suite.ts")).withFault("kill")),
+    ...table("addresses-cut", async () => (await import("./addresses/suite.ts")).withFault("cut")),
+    ...table("addresses-blip", async () => (await import("./addresses/suite.ts")).withFault("blip")),
+    ...table("addresses-restart", async () => (await import("./addresses/suite.ts")).withFault("restart")),
+  },
   content: {
     ...table("content", () => import("./content/transfer.ts")),
     ...table("content-writes", () => import("./content/consensus.ts")),
