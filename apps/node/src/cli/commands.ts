@@ -31,6 +31,7 @@ import { execCommand } from "./commands/exec.ts";
 import { getCommand } from "./commands/get.ts";
 import { listCommand, watchCommand } from "./commands/list.ts";
 import { logsCommand } from "./commands/logs.ts";
+import { manifestCommand } from "./commands/manifest.ts";
 import { serviceInstallCommand, serviceRemoveCommand } from "./commands/service.ts";
 import { initCommand, joinCommand } from "./commands/setup.ts";
 import { snapshotListCommand, snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot.ts";
@@ -117,6 +118,7 @@ export const commands: readonly CommandSpec[] = [
   ...operatorCommands,
   ...addressCommands,
   kubeconfigCommand,
+  manifestCommand,
   ...credentialCommands,
   systemctlCommand,
   ...tokenCommands,

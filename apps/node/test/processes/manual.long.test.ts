@@ -119,6 +119,10 @@ const settings: Record<string, Setting> = {
     after: "revoada get nomadjobs web -o json",
     output: /"Count": 3[^]*echo production|echo production[^]*"Count": 3/,
   },
+  "ingress.md": {
+    before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
+    output: /traefik +LoadBalancer/,
+  },
   "kubernetes.md": {
     after:
       "revoada kubeconfig --data-dir ./node >kubeconfig; eventually kubectl --kubeconfig kubeconfig get namespace default",

@@ -1,0 +1,112 @@
+# Traefik as the default ingress controller, on ports 80 and 443 of a LoadBalancer Service.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: traefik
+  labels: { pod-security.kubernetes.io/enforce: restricted }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: traefik, namespace: traefik }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: traefik }
+rules:
+  # A certificate is a Secret in the namespace of its Ingress.
+  - { apiGroups: [""], resources: [nodes, secrets, services], verbs: [get, list, watch] }
+  - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch] }
+  - { apiGroups: [networking.k8s.io], resources: [ingressclasses, ingresses], verbs: [get, list, watch] }
+  - { apiGroups: [networking.k8s.io], resources: [ingresses/status], verbs: [update] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: traefik }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: traefik }
+subjects: [{ kind: ServiceAccount, name: traefik, namespace: traefik }]
+---
+apiVersion: networking.k8s.io/v1
+kind: IngressClass
+metadata:
+  name: traefik
+  annotations: { ingressclass.kubernetes.io/is-default-class: "true" }
+spec: { controller: traefik.io/ingress-controller }
+---
+# The next holder of the address has a running pod already.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: traefik, namespace: traefik }
+spec:
+  selector:
+    matchLabels: { app.kubernetes.io/name: traefik }
+  # The holder keeps a ready pod, so an update does not move the address.
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: traefik }
+    spec:
+      serviceAccountName: traefik
+      # Its Service would set variables that begin with TRAEFIK_, as Traefik's settings do.
+      enableServiceLinks: false
+      # Its token reads all Secrets, which a node that joined as a worker must not.
+      nodeSelector: { node-role.kubernetes.io/control-plane: "" }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65534
+        runAsGroup: 65534
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: traefik
+          image: docker.io/library/traefik:v3.7.1
+          args:
+            - --global.checknewversion=false
+            - --global.sendanonymoususage=false
+            - --entrypoints.web.address=:8000
+            - --entrypoints.web.asdefault=true
+            - --entrypoints.websecure.address=:8443
+            - --entrypoints.websecure.asdefault=true
+            - --entrypoints.websecure.http.tls=true
+            - --entrypoints.health.address=:8082
+            - --ping.entrypoint=health
+            - --log.nocolor=true
+            - --providers.kubernetesingress.ingressendpoint.publishedservice=traefik/traefik
+            - --providers.kubernetesingress.strictprefixmatching=true
+            - --serverstransport.forwardingtimeouts.dialtimeout=3s
+          # By default, client-go watches a dead API server for 45 s, and Traefik keeps using the pods that died with it.
+          env:
+            - { name: HTTP2_READ_IDLE_TIMEOUT_SECONDS, value: "2" }
+            - { name: HTTP2_PING_TIMEOUT_SECONDS, value: "3" }
+          ports:
+            - { name: web, containerPort: 8000 }
+            - { name: websecure, containerPort: 8443 }
+            - { name: health, containerPort: 8082 }
+          readinessProbe:
+            httpGet: { path: /ping, port: health }
+            # The ping answers before the first routes are loaded.
+            initialDelaySeconds: 3
+            periodSeconds: 2
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: { path: /ping, port: health }
+            failureThreshold: 6
+            timeoutSeconds: 5
+          resources:
+            requests: { cpu: 50m, memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: traefik, namespace: traefik }
+spec:
+  type: LoadBalancer
+  # Traefik sees the visitor's address.
+  externalTrafficPolicy: Local
+  selector: { app.kubernetes.io/name: traefik }
+  ports:
+    - { name: web, port: 80, targetPort: web }
+    - { name: websecure, port: 443, targetPort: websecure }
