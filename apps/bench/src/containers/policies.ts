@@ -31,7 +31,7 @@ export async function measure({ quick }: Scope): Promise<string> {
       row("derive and load all rules", "first", "load"),
       row("update them for one pod", "change", "load"),
       row("longest pause of the event loop in both", "stall"),
-      row("baseline: 100,000 pings between two pods without policies", "open"),
+      row("baseline: 100 MB of TCP between two pods, without offloading", "open"),
       row("the same with both pods isolated", "filtered", "open"),
     ],
   );

@@ -39,7 +39,7 @@ const policies = times(500, (index) => ({
 
 // Services need connection tracking anyway, so the baseline has it too.
 shell(`ip link add revoada0 up type bridge nf_call_iptables 1; ip address add 10.244.0.1/24 dev revoada0
-  nft 'table ip tracked { chain all { type filter hook forward priority 0; ct state new accept; }; }'`);
+  nft 'table ip tracked { chain tracked { type filter hook forward priority 0; ct state new accept; }; }'`);
 for (const path of [`${directory}/leases/revoada`, "/var/lib/cni/results"]) mkdirSync(path, { recursive: true });
 for (const [index, { uid, address }] of pods.slice(0, 100).entries()) {
   const mac = `02:00:00:00:00:${String(index).padStart(2, "0")}`;
@@ -51,7 +51,7 @@ for (const [index, { uid, address }] of pods.slice(0, 100).entries()) {
   );
   if (index % 50 === 0)
     shell(`ip netns add ${uid}; ip link add ${uid} master revoada0 up type veth peer eth0 address ${mac} netns ${uid}
-      ip -n ${uid} link set eth0 up; ip -n ${uid} address add ${address}/24 dev eth0`);
+      ip -n ${uid} link set eth0 gso_max_segs 1 up; ip -n ${uid} address add ${address}/24 dev eth0`);
 }
 
 async function timeMs(work: () => unknown): Promise<number> {
@@ -61,17 +61,19 @@ async function timeMs(work: () => unknown): Promise<number> {
 }
 
 const firewall = new PolicyFirewall({ node: { name: "node0" }, directory, range: "10.244.0.0/16" });
-const ping = () => shell("ip netns exec pod0 busybox ping -q -A -c 100000 10.244.0.52");
+const send = () =>
+  shell(`ip netns exec pod50 socat -u TCP-LISTEN:80,reuseaddr /dev/null &
+    ip netns exec pod0 socat -u /dev/zero,readbytes=100000000 TCP:10.244.0.52:80,retry=500,interval=0.01; wait`);
 const rounds: PolicyRound[] = [];
 while (rounds.length < Number(process.argv[2])) {
-  const open = await timeMs(ping);
+  const open = await timeMs(send);
   const delays = monitorEventLoopDelay({ resolution: 1 });
   delays.enable();
   const first = await timeMs(() => firewall.sync({ nodes, policies, namespaces: [], pods: pods.slice(0, -1) }));
   const change = await timeMs(() => firewall.sync({ nodes, policies, namespaces: [], pods }));
   delays.disable();
   const load = await timeMs(() => shell(`nft -f ${directory}/policies.nft`));
-  rounds.push({ open, first, change, load, stall: delays.max / 1e6, filtered: await timeMs(ping) });
+  rounds.push({ open, first, change, load, stall: delays.max / 1e6, filtered: await timeMs(send) });
   await firewall.remove();
 }
 process.stdout.write(JSON.stringify(rounds));
