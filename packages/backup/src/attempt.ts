@@ -69,7 +69,7 @@ export async function attemptBackup(
     host.logger.info("made a backup", { id, bytes });
     return reportOf(summary, manifest, retentionError ? [`old backups were not deleted: ${retentionError}`] : []);
   } catch (error) {
-    host.logger.warn("the backup failed", { error: messageOf(error) });
+    if (!cancelled()) host.logger.warn("the backup failed", { error: messageOf(error) });
     // If this is not recorded, the attempt counts as interrupted.
     if (cancelled() || !job.signal.aborted)
       await record({ attempt: cancelled() ? before.attempt : failed(host, attempt, error) }).catch(() => undefined);

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
+  backups,
   Cluster,
   createNode,
   prescribedHomelab,
@@ -57,6 +58,16 @@ test.for([
   const where = place();
   await expect(createNode({ ...where, ...(options as Record<string, unknown>) })).rejects.toThrow(message);
   expect(existsSync(where.directory)).toBe(false);
+});
+
+test("a node with backups() refuses a repository while restic is missing, and stores nothing", async () => {
+  const where = place();
+  await using node = await createNode({ ...where, declaration, services: [backups({ restic: "./no-restic" })] });
+  await node.ready();
+  const service = await node.backups();
+  const repository = { location: `${where.directory}-backups`, password: "example" };
+  await expect(service.configure({ repository })).rejects.toThrow("no-restic is not installed");
+  expect((await service.status()).settings).toBeUndefined();
 });
 
 test("a misspelled option of a service or runtime is refused", () => {

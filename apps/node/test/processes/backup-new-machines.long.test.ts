@@ -100,6 +100,7 @@ async function fillAndBackUp(folder: string, repository: string): Promise<number
   await using old = new Site("old", folder);
   await old.start();
   await old.run(`address set --pool ${floating}`);
+  await old.run("network-policy pause");
   buildImage(join(folder, "image.tar"), { name: image });
   await old.run(`image import ${folder}/image.tar`);
   writeFileSync(join(folder, "job.hcl"), job);
@@ -145,7 +146,12 @@ test.skipIf(obstacle !== undefined)(
     expect(await site.kubectl("config", "view", "--minify")).toContain(floating);
     expect(await site.kubectl("exec", "db-0", "--", "/bin/sh", "-c", "echo $PASSWORD")).toBe("example\n");
     expect(await site.kubectl("get", "nodes", "-o", "name")).toBe("node/new-a\nnode/new-b\nnode/new-c\n");
-    await expect.poll(() => site.nomad("job", "allocs", "clerk"), eventually).toMatch(/run +running/);
+    const askClerk = async (): Promise<string> => {
+      const [id = "none"] = /^\w+(?=.* run +running)/m.exec(await site.nomad("job", "allocs", "clerk")) ?? [];
+      return site.nomad("alloc", "exec", "-i=false", id, "echo", "here");
+    };
+    await expect.poll(askClerk, eventually).toBe("here\n");
+    expect(await site.run("status")).toContain("NetworkPolicies are not enforced");
     await site.run(`content get job.hcl ${folder}/restored.hcl`, "c");
     expect(readFileSync(join(folder, "restored.hcl"), "utf8")).toBe(job);
     expect((await site.list<{ large: string }>("Ledger"))[0]?.large === large).toBe(true);
