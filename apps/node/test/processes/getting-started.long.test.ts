@@ -139,6 +139,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
     const ssh = `ssh() { [ "$*" = "root@192.0.2.11 revoada kubeconfig" ] && cat ../shared/kubeconfig; }`;
     expect(await onWorkstation(`${ssh}\n${block("on the workstation")}`)).toContain("hello from web-");
     expect(await podMachines()).toEqual(["a", "b", "c"]);
+    expect(await a.run("revoada status -o json")).toContain('"mode": "enforced"');
   });
 
   test("doctor passes on a running node, also without root", async () => {

@@ -8,7 +8,7 @@ import type { CommandSpec } from "../command.ts";
 import { counted, formatSpan, renderTable } from "../output.ts";
 import { formatBytes } from "../progress.ts";
 import { renderGaps, snapshotGaps } from "../snapshot-gaps.ts";
-import { clientFlags, directoryOf, onNode, show } from "./common.ts";
+import { clientFlags, daemonDirectoryOf, onNode, show } from "./common.ts";
 import { noteOnSecrets } from "./encryption.ts";
 
 const fileArgument = { name: "FILE", required: true, completes: "file" } as const;
@@ -50,7 +50,7 @@ export const snapshotListCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada snapshot list", meaning: "the newest first" }],
   async run(invocation) {
-    const directory = directoryOf(invocation);
+    const directory = daemonDirectoryOf(invocation);
     const snapshots = await localSnapshots(directory).catch((error: unknown) => {
       throw new CliFileError("read", directory, error);
     });
