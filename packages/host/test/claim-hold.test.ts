@@ -112,6 +112,23 @@ test("nodes that are down at the switch delete the old directory and keep the ne
   expect(await mount(target)).toBe(path);
 });
 
+test("an old directory stays if another volume has a part of it", async () => {
+  const { objects, source, target, hold, old, path, left } = await copied();
+  const value = { metadata: { name: "shared" }, spec: { local: { path: `${old}/media` } } };
+  await objects.write({ writes: [{ type: "put", ref: { kind: "PersistentVolume", name: "shared" }, value }] });
+  await hold.switchTo([path]);
+  await settled(source, target);
+  expect(left()).toEqual({ old: true, copy: true });
+});
+
+test("a node gives up no directory for a claim whose volume is elsewhere", async () => {
+  const { master, hold, path, apply } = await copied();
+  await hold.switchTo([path]);
+  await apply();
+  await using next = await holdClaims(master, [claim], { reason: "moving", target: "other", signal: master.signal });
+  await expect(next.stopPods()).rejects.toThrow("has its data on node target");
+});
+
 test("a switch whose answer was lost succeeds", async () => {
   const { objects, target, hold, path } = await copied();
   const write = objects.write.bind(objects);

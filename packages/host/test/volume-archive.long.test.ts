@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { buffer } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { archiveDigest } from "../src/volumes/archive-digest.ts";
 import { pack, unpack } from "../src/volumes/archive.ts";
@@ -55,6 +56,12 @@ describe.skipIf(!canRun)("as root, with attr and acl", () => {
     };
     const before = await after("printf x | dd of=file bs=1 seek=70000; truncate -s 1M file; ln -s file link");
     expect((await after(change)) === before).toBe(isSame);
+  });
+
+  test("an archive that ends between two files has no digest", async () => {
+    const archive = await buffer(pack(temporaryDirectory(), signal));
+    const cut = archive.subarray(0, 512 * Math.ceil(archive.findLastIndex(Boolean) / 512));
+    await expect(archiveDigest([cut])).rejects.toThrow("damaged");
   });
 
   test("a sender that fails after the last byte fails the copy", async () => {

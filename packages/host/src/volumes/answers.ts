@@ -2,7 +2,7 @@
 import { access } from "node:fs/promises";
 import type { Duplex, NodeId } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
-import { pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
+import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
 import { measureDirectories } from "@revoada/workload/unstable/volumes";
 import { objectOf } from "@revoada/workload/objects";
 import { hasGnuTar, pack } from "./archive.ts";
@@ -58,7 +58,13 @@ async function idleDirectory(
     await sleepOrThrow(pollMs, { clock, signal });
   }
   const stored = await objects.get({ kind: "PersistentVolume", name: volume });
-  return stored && pathOfVolume(objectOf<PersistentVolume>(stored));
+  if (stored === undefined) return undefined;
+  const found = objectOf<PersistentVolume>(stored);
+  // The hold has its source from the claim, which users of the namespace can change.
+  const home = nodeOfVolume(found) ?? node.name;
+  if (home !== node.name)
+    throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(claim)} has its data on node ${home}`);
+  return pathOfVolume(found);
 }
 
 /** Only the target of a hold may read a volume, and only from its source: a worker chooses the paths of its own volumes. */

@@ -72,10 +72,12 @@ export async function archiveDigest(chunks: ByteSource): Promise<string> {
   const reader = new ByteReader(chunks, damaged);
   const [layout, data] = [createHash("sha256"), createHash("sha256")];
   let records: ReadonlyMap<string, string> = new Map();
+  let hasEnded = false;
   try {
     while ((await reader.peek(1)).length > 0) {
       const block = await reader.read(blockBytes);
-      if (block.equals(zeros)) continue;
+      hasEnded = block.equals(zeros);
+      if (hasEnded) continue;
       const header = block.toString("latin1");
       const size = bounded(Number(records.get("size") ?? Number.parseInt(header.slice(124, 136), 8)));
       if (header[156] === "x") {
@@ -98,5 +100,7 @@ export async function archiveDigest(chunks: ByteSource): Promise<string> {
   } finally {
     reader.close();
   }
+  // tar accepts an archive that was cut between two files.
+  if (!hasEnded) throw damaged();
   return layout.update(data.digest()).digest("hex");
 }

@@ -5,10 +5,11 @@ import { basename, dirname, join, resolve } from "node:path";
 import { readJsonFile, writeDurably } from "@revoada/fabric/node";
 import { removeTree, runTool } from "@revoada/fabric/runtime";
 import { sleepOrThrow } from "@revoada/fabric/util";
-import { retry, uuidOf } from "@revoada/workload/controller";
+import { retry, usableObject, uuidOf } from "@revoada/workload/controller";
 import { holdRef, pathOfVolume, type PersistentVolume, type VolumeHold } from "@revoada/workload/internal";
 import { objectOf } from "@revoada/workload/objects";
 import { directoryName, keptMark } from "../workloads/local-volumes.ts";
+import { allStored } from "./claims.ts";
 import { type ClaimName, claimText, volumeDirectory, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";
 
@@ -70,6 +71,9 @@ async function deleteIfObsolete(context: VolumeNode, entry: Unsettled): Promise<
   const stored = await objects.get({ kind: "PersistentVolume", name: entry.volume });
   const inUse = stored && pathOfVolume(objectOf<PersistentVolume>(stored));
   if (basename(inUse ?? "") === entry.directory) return;
+  // An operator's volume may share the directory, or a part of it.
+  const all = await allStored(context, { group: "", kind: "PersistentVolume" });
+  if (all.some((one) => pathOfVolume(usableObject(one))?.split("/").includes(entry.directory))) return;
   const path = join(volumeDirectory(context, "claims"), entry.directory);
   const isCertain = (entry.isNew || inUse !== undefined) && entry.epoch === (await epochOf(context));
   if (isCertain && !existsSync(keptMark(path))) await removeTree(path);
