@@ -43,6 +43,8 @@ export interface ClaimName {
 export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   /** The parent of their directories. */
   readonly directory: string;
+  /** Has a file for each directory that a restore may still delete. The host removes it before a pod uses the directory of that name. */
+  readonly stagedMarks: string;
   /** The disk space that temporary copies must leave free. */
   readonly reserveBytes: number;
   readonly agents: AgentAccess;

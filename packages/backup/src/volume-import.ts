@@ -1,6 +1,6 @@
 /** Unpacks volumes on the node that gets them, into directories that nothing refers to yet. */
 import { chmod, mkdir, readdir, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { freeBytesAt, writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
 import { toHex } from "@revoada/fabric/util";
@@ -8,7 +8,6 @@ import type { Call } from "./calls.ts";
 import type { BackupHost, ClaimName } from "./host.ts";
 import { volumesOf } from "./objects.ts";
 import { run } from "./program.ts";
-import { folderOf, makeFolder } from "./scratch.ts";
 
 export interface FillOrder {
   readonly claim: ClaimName;
@@ -41,7 +40,9 @@ export interface StageOrder {
 export async function stageVolume(host: BackupHost, order: StageOrder, call: Call): Promise<string> {
   const name = encodeURIComponent(`${order.name.replace("/", "_").slice(0, 180)}_${toHex(host.random.bytes(8))}`);
   const directory = join(volumesOf(host).directory, name);
-  await writeDurably(join(await makeFolder(host, "staged"), name), [], { mode: 0o600 });
+  const { stagedMarks } = volumesOf(host);
+  await mkdir(stagedMarks, { recursive: true, mode: 0o700 });
+  await writeDurably(join(stagedMarks, name), [], { mode: 0o600 });
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (order.isEmpty) await chmod(directory, 0o777);
   else await unpack(host, directory, call);
@@ -50,10 +51,11 @@ export async function stageVolume(host: BackupHost, order: StageOrder, call: Cal
 
 /** Deletes the staged directories that no volume has got. The caller holds the cluster's lock. */
 export async function sweepStaged(host: BackupHost, used: readonly string[]): Promise<void> {
-  const marks = folderOf(host, "staged");
+  if (host.volumes === undefined) return;
+  const { directory, stagedMarks: marks } = host.volumes;
   for (const name of await readdir(marks).catch(() => [])) {
-    const directory = join(volumesOf(host).directory, name);
-    if (!used.includes(directory)) await removeTree(directory);
+    // By name: the data directory may have had another path.
+    if (used.every((path) => basename(path) !== name)) await removeTree(join(directory, name));
     await rm(join(marks, name), { force: true });
   }
 }

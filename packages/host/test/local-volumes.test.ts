@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, rmdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
@@ -7,7 +7,7 @@ import { objectCatalog } from "@revoada/fabric/objects";
 import { localVolume, type PersistentVolume, selectedNodeAnnotation } from "@revoada/workload/internal";
 import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
-import { claimDirectory, keepVolumes, reclaimVolumes } from "../src/workloads/local-volumes.ts";
+import { claimDirectory, keepVolumes, reclaimVolumes, stagedMarks } from "../src/workloads/local-volumes.ts";
 import { temporaryDirectory } from "./helpers.ts";
 
 const claim = (uid: string, node = "a") => ({
@@ -113,4 +113,16 @@ test("a claim whose directory has vanished gets no empty one", async () => {
   });
   mkdirSync(path);
   expect(await claimDirectory(node, "default", "data")).toBe(path);
+});
+
+test("no restore may delete a staged volume after a pod has used it, or a reset has kept it", async () => {
+  const node = nodeA();
+  const marks = stagedMarks(node.directory);
+  mkdirSync(marks);
+  for (const name of ["default_data_1", "unused"]) writeFileSync(join(marks, name), "");
+  for (const object of [claim("1"), released(node, "1").bound]) await node.put(object);
+  await claimDirectory(node, "default", "data");
+  expect(readdirSync(marks)).toEqual(["unused"]);
+  await keepVolumes(node.directory);
+  expect(existsSync(marks)).toBe(false);
 });

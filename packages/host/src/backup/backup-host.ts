@@ -5,6 +5,7 @@ import { pack, unpack } from "../volumes/archive.ts";
 import { holdClaims } from "../volumes/claim-hold.ts";
 import { volumeDirectory } from "../volumes/context.ts";
 import { newCopy } from "../volumes/copies.ts";
+import { stagedMarks } from "../workloads/local-volumes.ts";
 
 /** More than the default at which pods are evicted. */
 const minReserveBytes = 512 * 2 ** 20;
@@ -15,6 +16,7 @@ function volumesOf(context: ServiceContext): BackupVolumes | undefined {
   return {
     ...{ agents, whileFrozen, pack, unpack },
     directory: volumeDirectory(context, "claims"),
+    stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
     reserveBytes: Math.max(minReserveBytes, 1.25 * diskReserveBytes),
     async replace(claim, target, copy, signal) {
       await using hold = await holdClaims(context, [claim], { reason: "being restored", target, signal });

@@ -34,6 +34,11 @@ export function keptMark(volume: string): string {
   return join(dirname(dirname(volume)), "kept", basename(volume));
 }
 
+/** The marks of the volumes in `directory` that a restore has unpacked and no pod has used. The next restore may delete those. */
+export function stagedMarks(directory: string): string {
+  return join(dirname(directory), "staged");
+}
+
 /** With a new `id`, a later claim of the same name starts empty. */
 export function directoryName(claim: { readonly namespace: string; readonly name: string }, id: string): string {
   return encodeURIComponent(`${claim.namespace}_${claim.name.slice(0, 128)}_${id}`);
@@ -41,6 +46,7 @@ export function directoryName(claim: { readonly namespace: string; readonly name
 
 /** Exempts all volumes in `directory` from reclaiming, each until a pod uses it again. */
 export async function keepVolumes(directory: string): Promise<void> {
+  await removeTree(stagedMarks(directory));
   for (const name of existsSync(directory) ? await readdir(directory) : []) {
     const mark = keptMark(join(directory, name));
     await mkdir(dirname(mark), { recursive: true, mode: 0o700 });
@@ -82,6 +88,7 @@ export async function claimDirectory(
     if ((isOwn || ref.name === localVolumeName(claim)) && !existsSync(path))
       return refuse(`has lost its directory on node ${node}: restore it, or start empty with mkdir -p -m 777 ${path}`);
     if (isOwn) await rm(keptMark(resolve(path)), { force: true });
+    if (isOwn) await rm(join(stagedMarks(directory), basename(resolve(path))), { force: true });
     return path;
   }
   if (ref.name !== localVolumeName(claim)) return refuse(`needs persistentvolume "${ref.name}", which does not exist`);
