@@ -1,8 +1,8 @@
 /** Makes a backup, records its outcome in the catalog, and deletes the backups that it replaces. */
 import { messageOf } from "@revoada/fabric/util";
-import { expiredBackups } from "./core/listing.ts";
+import { expiredBackups, hadLaterSettings } from "./core/listing.ts";
 import { gapsOf, reportOf } from "./core/manifest.ts";
-import type { BackupReport, BackupRetention, BackupState, BackupSummary } from "./core/types.ts";
+import type { BackupReport, BackupSettings, BackupState, BackupSummary } from "./core/types.ts";
 import { writeBackup } from "./create.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
@@ -23,9 +23,17 @@ export function failed({ clock }: BackupHost, attempt: Attempt, error: unknown):
 }
 
 /** Returns the error, which does not undo the backup. */
-async function retain(job: Job, lock: Lock, made: BackupSummary, keep: BackupRetention): Promise<string | undefined> {
+export async function retain(
+  job: Job,
+  lock: Lock,
+  made: BackupSummary,
+  settings: BackupSettings,
+): Promise<string | undefined> {
   try {
-    const expired = expiredBackups(await job.restic.list(), made, keep);
+    const all = await job.restic.list({ isStrict: true });
+    if (hadLaterSettings(all, made, settings.changedMs))
+      return "a restored snapshot has brought back older settings; check them, and set any with revoada backup configure";
+    const expired = expiredBackups(all, made, settings.keep);
     if (expired.length === 0) return undefined;
     // Otherwise an incomplete backup in the list could be that of a successor.
     await lock.confirm();
@@ -62,7 +70,7 @@ export async function attemptBackup(
     const { id, state, startedMs, bytes } = summary;
     const success = { id, startedMs, bytes, finishedMs: host.clock.wallMs() };
     if (state === "whole") await record({ success, attempt: undefined });
-    const retentionError = isConfigured && settings ? await retain(job, lock, summary, settings.keep) : undefined;
+    const retentionError = isConfigured && settings ? await retain(job, lock, summary, settings) : undefined;
     if (retentionError !== before.retentionError) await record({ retentionError });
     if (state !== "whole")
       throw new BackupError("BACKUP_PARTIAL", `backup ${id} is partial; it lacks ${gapsOf(manifest).join("; ")}`);

@@ -46,6 +46,7 @@ export async function configure(host: BackupHost, order: ConfigureOrder, signal:
     const settings: BackupSettings = {
       ...{ location, fingerprint, schedule },
       sinceMs: isSame && schedule === before.schedule ? before.sinceMs : nowMs,
+      changedMs: nowMs,
       keep: { ...defaultRetention, ...before?.keep, ...order.keep },
       maxFreezeMs: order.maxFreezeMs ?? before?.maxFreezeMs ?? defaultMaxFreezeMs,
     };

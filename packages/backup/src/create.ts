@@ -2,9 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ContentHash } from "@revoada/fabric";
 import { ByteReader } from "@revoada/fabric/node";
-import { messageOf, toHex } from "@revoada/fabric/util";
+import { messageOf, toHex, waitAtMost } from "@revoada/fabric/util";
 import { isMemberNode } from "@revoada/workload/internal";
 import type { Node, Pod } from "@revoada/workload/objects";
+import type { Call } from "./calls.ts";
 import { manifestTags, partTags } from "./core/listing.ts";
 import {
   contentPart,
@@ -29,6 +30,9 @@ import type { ArchiveStart } from "./volume-export.ts";
 
 export const defaultMaxFreezeMs = 600_000;
 const maxSnapshotAttempts = 10;
+/** A node sends nothing while it copies volumes to its own disk. */
+const maxSilenceMs = 6 * 3_600_000;
+const maxTextLength = 1_000;
 
 interface Writing extends Job {
   readonly tags: readonly string[];
@@ -115,8 +119,38 @@ async function writeContent(job: Writing, hashes: readonly ContentHash[]) {
   return { blobs, lostBlobs };
 }
 
+/** Returns the method. A node with a hung disk still answers its peers, and would keep the cluster's lock for ever. */
+async function exportFrom(
+  job: Writing,
+  node: string,
+  volumes: readonly VolumeEntry[],
+  take: Required<Call>["emit"],
+): Promise<string> {
+  const {
+    maxFreezeMs,
+    host: { clock },
+  } = job;
+  const silence = new AbortController();
+  const signal = AbortSignal.any([job.signal, silence.signal]);
+  let hasMoved = true;
+  const emit: typeof take = async (item) => {
+    signal.throwIfAborted();
+    hasMoved = true;
+    await take(item);
+  };
+  const answer = job.ask(node, "export", { volumes, maxFreezeMs }, { emit, signal }).then(String);
+  while (hasMoved) {
+    hasMoved = false;
+    // Two hooks and the freeze.
+    const method = await waitAtMost(maxSilenceMs + 3 * maxFreezeMs, answer, { clock });
+    if (method !== undefined) return method.slice(0, maxTextLength);
+  }
+  silence.abort(new BackupError("BACKUP_FAILED", `node ${node} sent nothing for hours; its disk may hang`));
+  throw silence.signal.reason;
+}
+
 /** A volume that cannot be read makes the backup partial, so that one dead machine does not end the backups of all others. */
-async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Promise<readonly VolumeEntry[]> {
+export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Promise<readonly VolumeEntry[]> {
   const { node = "" } = volumes[0] ?? {};
   const parts: PartWriter[] = [];
   let isRepositoryAtFault = false;
@@ -134,7 +168,7 @@ async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Prom
   };
   try {
     job.begin(`copying ${volumes.map(({ name }) => name).join(", ")} on ${node}`);
-    const method = await job.ask(node, "export", { volumes, maxFreezeMs: job.maxFreezeMs }, { emit });
+    const method = await exportFrom(job, node, volumes, emit);
     // The directory of a volume that has moved is deleted, perhaps while it was read.
     const now = new Map((await listVolumes(job.host)).map((one) => [one.volume, one]));
     if (volumes.some((one) => !isDeepStrictEqual(one, now.get(one.volume))))
@@ -146,7 +180,7 @@ async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Prom
     });
   } catch (error) {
     if (isRepositoryAtFault || job.signal.aborted) throw error;
-    return volumes.map((volume) => ({ ...volume, error: messageOf(error) }));
+    return volumes.map((volume) => ({ ...volume, error: messageOf(error).slice(0, maxTextLength) }));
   } finally {
     await parts.at(-1)?.[Symbol.asyncDispose]();
   }
@@ -180,6 +214,10 @@ export async function writeBackup(
   const state = gapsOf(manifest).length === 0 ? "whole" : "partial";
   const summary: BackupSummary = { ...name, state, bytes: totalBytes(parts) };
   job.begin("keys and manifest");
-  await job.restic.writeWhole(manifestFile, manifestTags(summary, parts.length), JSON.stringify(manifest));
+  await job.restic.writeWhole(
+    manifestFile,
+    manifestTags(summary, parts.length, settings?.changedMs),
+    JSON.stringify(manifest),
+  );
   return { summary, manifest };
 }

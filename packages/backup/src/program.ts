@@ -29,6 +29,7 @@ export class Program implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal;
   #hasMoved = false;
+  #stderr = "";
 
   constructor([name = "", ...words]: readonly string[], options: ProgramOptions) {
     const { clock, stdin = "pipe", idleMs = defaultIdleMs } = options;
@@ -40,8 +41,9 @@ export class Program implements AsyncDisposable {
     const child = (this.#child = spawn(name, words, { env, cwd: "/", stdio: [stdin, "pipe", "pipe"] }));
     // It would inherit the daemon's protection, and the kernel would kill a database instead.
     writeFile(`/proc/${child.pid}/oom_score_adj`, "1000").catch(() => undefined);
-    let stderr = "";
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => (stderr = (stderr + text).slice(-maxErrorLength)));
+    child.stderr
+      ?.setEncoding("utf8")
+      .on("data", (text: string) => (this.#stderr = (this.#stderr + text).slice(-maxErrorLength)));
     child.stdin?.on("error", () => undefined);
     // Without a listener, Node discards the output of a child that exits before it is read.
     child.stdout?.on("readable", () => undefined);
@@ -65,7 +67,7 @@ export class Program implements AsyncDisposable {
       this.#exit.reject(failed(code === "ENOENT" ? `${name} is not installed` : message)),
     );
     child.once("close", (code) => {
-      const error: unknown = signal.reason ?? (code === 0 ? undefined : failure(code, stderr.trim()));
+      const error: unknown = signal.reason ?? (code === 0 ? undefined : failure(code, this.stderr));
       if (error === undefined) this.#exit.resolve();
       else this.#exit.reject(error);
     });
@@ -74,6 +76,11 @@ export class Program implements AsyncDisposable {
       stopListening();
     };
     this.#exit.promise.then(release, release);
+  }
+
+  /** The end of its standard error. */
+  get stderr(): string {
+    return this.#stderr.trim();
   }
 
   async write(chunk: Uint8Array): Promise<void> {

@@ -18,6 +18,7 @@ const openMs = 120_000;
 const pruneMs = 6 * 3_600_000;
 const maxForgotten = 2_000;
 const inherited = /^(PATH|HOME|SSH_AUTH_SOCK|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
+const unreadSnapshot = /(could not|failed to) load snapshot.*|Ignoring ".*/;
 const damage =
   /ciphertext verification|invalid data|does not match|not found|no such file|does not exist|EOF|too short|damaged|corrupt/i;
 
@@ -60,9 +61,15 @@ export class Restic {
     }
   }
 
-  async list(): Promise<readonly StoredBackup[]> {
-    const text = await this.#run(["snapshots", "--no-lock", "--json", "--tag", ownTag], { idleMs: 5 * openMs });
-    return backupsOf((JSON.parse(text) as readonly Snapshot[] | null) ?? []);
+  /** restic only warns of snapshots that it cannot read, so their backups look incomplete. That is an error if `isStrict`, or if no others are left. */
+  async list({ isStrict = false }: { readonly isStrict?: boolean } = {}): Promise<readonly StoredBackup[]> {
+    await makeFolder(this.#host, "tmp");
+    const words = ["snapshots", "--no-lock", "--json", "--tag", ownTag];
+    await using program = new Program(...this.#command(words, { idleMs: 5 * openMs }));
+    const snapshots = (JSON.parse(await program.finish()) as readonly Snapshot[] | null) ?? [];
+    const [warning] = unreadSnapshot.exec(program.stderr) ?? [];
+    if (warning !== undefined && (isStrict || snapshots.length === 0)) throw this.#failure(words[0], warning);
+    return backupsOf(snapshots);
   }
 
   /** Stores what is written to the program as one file. */

@@ -21,8 +21,14 @@ export function partTags({ id, cluster, startedMs }: Omit<BackupSummary, "state"
   return [ownTag, `backup=${id}`, `cluster=${cluster}`, `started=${startedMs}`];
 }
 
-export function manifestTags(summary: BackupSummary, parts: number): readonly string[] {
-  return [...partTags(summary), `state=${summary.state}`, `bytes=${summary.bytes}`, `parts=${parts}`];
+export function manifestTags(summary: BackupSummary, parts: number, settingsMs = 0): readonly string[] {
+  return [
+    ...partTags(summary),
+    `state=${summary.state}`,
+    `bytes=${summary.bytes}`,
+    `parts=${parts}`,
+    `settings=${settingsMs}`,
+  ];
 }
 
 function tagOf(snapshot: Snapshot | undefined, name: string): string | undefined {
@@ -46,6 +52,14 @@ export function backupsOf(all: readonly Snapshot[]): readonly StoredBackup[] {
     return [{ snapshots, summary: { id, cluster, state, bytes, startedMs: Number(started) } }];
   });
   return backups.toSorted((one, other) => one.summary.startedMs - other.summary.startedMs);
+}
+
+/** True if an earlier backup of the cluster had later settings than `made`: a restored snapshot has brought old ones back. */
+export function hadLaterSettings(all: readonly StoredBackup[], made: BackupSummary, settingsMs = 0): boolean {
+  return all
+    .filter(({ summary }) => summary.cluster === made.cluster)
+    .map(({ snapshots }) => Number(tagOf(snapshotOf(snapshots, manifestFile), "settings")))
+    .some((timeMs) => timeMs > settingsMs && timeMs <= made.startedMs);
 }
 
 const periods: Readonly<Record<keyof BackupRetention, (timeMs: number) => number>> = {

@@ -24,6 +24,8 @@ export interface BackupSettings {
   readonly schedule?: string | undefined;
   /** When the schedule was set. */
   readonly sinceMs: number;
+  /** When the settings were last stored. */
+  readonly changedMs?: number | undefined;
   readonly keep: BackupRetention;
   readonly maxFreezeMs: number;
 }
@@ -120,6 +122,8 @@ export interface BackupOrder extends RepositoryOrder {
 export interface RestoreOrder extends BackupOrder {
   /** Only the data of this `namespace/claim`. */
   readonly claim?: string | undefined;
+  /** Volumes to treat as if the backup lacked them, by `namespace/claim`. Not with `claim`. */
+  readonly skip?: readonly string[] | undefined;
   /** The nodes of this cluster that take the place of nodes in the backup, by the names of those. */
   readonly nodes?: Readonly<Record<string, string>> | undefined;
   /** Allows replacing a claim's data, or the resources of a cluster that is in use. */
