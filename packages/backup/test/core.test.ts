@@ -1,4 +1,5 @@
 import { dayMs } from "@revoada/fabric/util";
+import { localVolume } from "@revoada/workload/internal";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { backupsOf, expiredBackups, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";
@@ -117,6 +118,14 @@ test.for([
   expect([entry?.name, entry?.excluded ?? "included"]).toEqual(["n/c", expect.stringMatching(why)]);
 });
 
+test("a bound volume is copied from its own node, also if its claim names another or cannot be read", () => {
+  const annotations = { "volume.kubernetes.io/selected-node": "b" };
+  const claim = object<Node>("PersistentVolumeClaim", { namespace: "n", name: "c", uid: "u", annotations }) as never;
+  const bound = localVolume(claim, undefined, { node: "a", path: "/v" });
+  for (const claims of [[claim], []])
+    expect(volumeEntries([bound], claims)).toMatchObject([{ node: "a", excluded: undefined }]);
+});
+
 test("an NFS volume without a claim is named too", () => {
   expect(inlineVolumes([pod([{ name: "media", nfs: {} }, { name: "tmp" }])])).toMatchObject([
     { name: "media of Pod n/p" },
@@ -168,6 +177,6 @@ test.for([
   expect(() => parseConfigureOrder({ repository })).toThrow(/^(?!.*hidden).*backup\.repository/);
 });
 
-test("a location is shown without its password", () => {
-  expect(withoutCredentials("rest:https://me:p@ss@host:8000/r")).toBe("rest:https://me:***@host:8000/r");
+test.for(["me", "me@example.org"])("a location with the user %s is shown without its password", (user) => {
+  expect(withoutCredentials(`rest:https://${user}:p@ss@host:8000/r`)).toBe(`rest:https://${user}:***@host:8000/r`);
 });

@@ -8,7 +8,7 @@ const ownVariables = /^RESTIC_(PASSWORD|REPOSITORY)/;
 
 /** Hides the passwords of URLs. */
 export function withoutCredentials(given: string): string {
-  return given.replaceAll(/(\/\/[^\s/:@]*):\S*@/g, "$1:***@");
+  return given.replaceAll(/(\/\/[^\s/:]*):\S*@/g, "$1:***@");
 }
 
 function record<T>(value: unknown, path: string, read: (fields: FieldReader) => T): T {
@@ -26,6 +26,11 @@ function text(value: unknown, path: string): string {
 function texts(value: unknown, path: string): Readonly<Record<string, string>> {
   if (!isRecord(value)) throw new InvalidValueError(path, typeof value, "an object");
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, text(one, `${path}.${key}`)]));
+}
+
+function textList(value: unknown, path: string): readonly string[] {
+  if (!Array.isArray(value)) throw new InvalidValueError(path, typeof value, "a list");
+  return value.map((one: unknown) => text(one, path));
 }
 
 function between(least: number, most: number): (value: unknown, path: string) => number {
@@ -84,6 +89,7 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
   return record(value, "backup", (fields) => ({
     ...backupOf(fields),
     claim: fields.optional("claim", text),
+    skip: fields.optional("skip", textList),
     nodes: fields.optional("nodes", texts),
     replace: fields.boolean("replace", false),
     dryRun: fields.boolean("dryRun", false),

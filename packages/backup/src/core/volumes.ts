@@ -1,6 +1,7 @@
 /** Which volumes a backup copies, and how. */
 import {
   claimRefsOf,
+  isReclaimable,
   localProvisioner,
   nodeOfClaim,
   nodeOfVolume,
@@ -27,7 +28,8 @@ function whyExcluded(volume: PersistentVolume, claim: PersistentVolumeClaim | un
     return `annotated with ${backupAnnotation}: "false"`;
   if (claim !== undefined) return controllerOf(claim)?.kind === "Pod" ? "it ends with its pod" : undefined;
   if (spec.claimRef?.uid === undefined) return "no claim is bound to it";
-  return spec.persistentVolumeReclaimPolicy === "Delete" ? "it is being deleted" : undefined;
+  // A volume stays bound while its claim cannot be read.
+  return isReclaimable(volume) ? "it is being deleted" : undefined;
 }
 
 export function volumeEntries(
@@ -40,7 +42,8 @@ export function volumeEntries(
     const reserver = byUid.get(one.spec?.claimRef?.uid ?? "");
     const claim = (reserver?.spec?.volumeName || volume) === volume ? reserver : undefined;
     const path = pathOfVolume(one);
-    const node = path && ((claim && nodeOfClaim(claim)) ?? nodeOfVolume(one));
+    // Users of the namespace can change the node that the claim names.
+    const node = path && (nodeOfVolume(one) ?? (claim && nodeOfClaim(claim)));
     const name = claim === undefined ? volume : `${claim.metadata.namespace}/${claim.metadata.name}`;
     const excluded = whyExcluded(one, claim) ?? (node ? undefined : "no pod has used it");
     const isProvisioned = one.metadata.annotations?.["pv.kubernetes.io/provisioned-by"] === localProvisioner;
