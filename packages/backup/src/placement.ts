@@ -34,3 +34,9 @@ export async function requireRoom(job: Job, volumes: readonly VolumeEntry[]): Pr
     throw new BackupError("BACKUP_REFUSED", `node ${node} ${sizes}; free space, or choose another with --node`);
   }
 }
+
+/** Checks the directory that a node says it has filled. The path outlives the node: a machine that takes its name over mounts it. */
+export function checkedDirectory(node: string, path: unknown): string {
+  if (typeof path === "string" && /^\/.{1,4000}_[\da-f-]{16,36}$/s.test(path)) return path;
+  throw new BackupError("BACKUP_FAILED", `node ${node} named no directory of a volume`);
+}

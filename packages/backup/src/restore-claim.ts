@@ -6,11 +6,12 @@ import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
 import { volumesOf } from "./objects.ts";
 import { openBackup } from "./opened-backup.ts";
-import { chooseNodes, requireRoom } from "./placement.ts";
+import { checkedDirectory, chooseNodes, requireRoom } from "./placement.ts";
 
 /** Replaces the data of one claim. Its pods run on the old data until all of the new is on disk. */
 export async function restoreClaim(job: Job, order: RestoreOrder): Promise<BackupReport> {
   const { host } = job;
+  if (order.skip?.length) throw new BackupError("BACKUP_REFUSED", "give either --claim or --skip");
   const backup = await openBackup(job, order.id, host.clusterId);
   const { summary, manifest } = backup;
   const volume = manifest.volumes.find(({ name }) => name === order.claim);
@@ -42,7 +43,7 @@ export async function restoreClaim(job: Job, order: RestoreOrder): Promise<Backu
   const copy = async (hold: string): Promise<string> => {
     const path = await job.ask(node, "fill", { claim, hold }, { input: backup.read(volumePart(volume)) });
     job.begin("stopping its pods");
-    return path;
+    return checkedDirectory(node, path);
   };
   await volumesOf(host).replace(claim, node, copy, job.signal);
   host.logger.info("restored a claim", { id: summary.id, claim: volume.name, node });

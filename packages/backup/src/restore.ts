@@ -1,9 +1,10 @@
 /** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
+import { FabricError, isFabricError } from "@revoada/fabric";
 import { ByteReader } from "@revoada/fabric/node";
 import { mapAsync, messageOf } from "@revoada/fabric/util";
 import { uuidOf } from "@revoada/workload/controller";
 import { isPodFinished, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
-import { contentPart, reportOf, resourcesPart, type VolumeEntry, volumePart } from "./core/manifest.ts";
+import { contentPart, reportOf, resourcesPart, type VolumeEntry, volumePart, withoutVolumes } from "./core/manifest.ts";
 import type { Place, Relocation } from "./core/relocation.ts";
 import type { BackupReport, BackupState, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
@@ -12,7 +13,7 @@ import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { listObjects, listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
-import { chooseNodes, requireRoom } from "./placement.ts";
+import { checkedDirectory, chooseNodes, requireRoom } from "./placement.ts";
 import { restoreTransform } from "./restored-entries.ts";
 import { chunksOf, scratchFile } from "./scratch.ts";
 import { readBackupState } from "./store.ts";
@@ -82,7 +83,14 @@ async function placeOf(
     if (volume.isProvisioned !== true) return undefined;
   }
   const input = backup.read(volumePart(volume));
-  return { node, path: await job.ask(node, "stage", { name, isEmpty: copy === undefined }, { input }) };
+  try {
+    const staged = await job.ask(node, "stage", { name, isEmpty: copy === undefined }, { input });
+    return { node, path: checkedDirectory(node, staged) };
+  } catch (error) {
+    if (!isFabricError(error) || copy === undefined || job.signal.aborted) throw error;
+    const message = `volume ${name} on ${node}: ${error.message}; --skip ${name} restores the rest`;
+    throw new FabricError(error.code, message, { retryable: error.retryable, cause: error });
+  }
 }
 
 /** The state of backups after the restore: a new cluster without settings continues the schedule. */
@@ -104,7 +112,7 @@ function notesOf(nodes: Relocation["nodes"], replaced: readonly VolumeEntry[], n
 export async function restoreCluster(job: Job, lock: Lock, order: RestoreOrder): Promise<BackupReport> {
   const { host, signal } = job;
   const backup = await openBackup(job, order.id);
-  const { summary, manifest } = backup;
+  const [{ summary }, manifest] = [backup, withoutVolumes(backup.manifest, order.skip)];
   await requireConsent(host, backup, order);
   const nodes = await chooseNodes(host, manifest, order);
   const volumes = manifest.volumes.map((volume) => ({ ...volume, node: nodes.get(volume.node ?? "") }));

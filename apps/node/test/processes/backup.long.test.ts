@@ -187,6 +187,8 @@ test.skipIf(!canRun)("a restore changes nothing until it has read all, and can b
   for (const { err } of await Promise.all([a.run("backup verify", 1), a.run("backup restore latest --replace", 1)]))
     expect(err).toContain("BACKUP_DAMAGED");
   expect(readdirSync(join(volume, ".."))).toHaveLength(1);
+  expect((await a.run("backup restore latest --replace --skip default/data")).out).toContain("it was skipped");
+  await untilTicks(volume);
   writeFileSync(pack, intact);
 
   await site.holding(

@@ -1,4 +1,4 @@
-import type { ContentHash } from "@revoada/fabric";
+import { type ContentHash, InvalidValueError } from "@revoada/fabric";
 import type { Node } from "@revoada/workload/objects";
 import type { BackupReport, BackupSettings, BackupSummary } from "./types.ts";
 
@@ -21,7 +21,7 @@ export interface VolumeEntry {
   readonly excluded?: string | undefined;
   /** Why this backup lacks it. */
   readonly error?: string;
-  readonly copy?: { readonly bytes: number; readonly method: string };
+  readonly copy?: { readonly bytes: number; readonly method: string } | undefined;
 }
 
 /** The last file of a backup. */
@@ -68,6 +68,15 @@ export function partsOf({ resourceBytes, blobs, volumes }: Manifest): readonly P
   return [resourcesPart(resourceBytes), contentPart(blobs), ...volumes.map(volumePart)].filter(
     ({ bytes }) => bytes > 0,
   );
+}
+
+/** The manifest of a backup that lacks these volumes. */
+export function withoutVolumes(manifest: Manifest, names: readonly string[] = []): Manifest {
+  const held = manifest.volumes.flatMap(({ name, copy }) => (copy === undefined ? [] : name));
+  const unknown = names.find((name) => !held.includes(name));
+  if (unknown !== undefined) throw new InvalidValueError("skip", unknown, `a volume of the backup: ${held.join(", ")}`);
+  const skipped = (volume: VolumeEntry): VolumeEntry => ({ ...volume, copy: undefined, error: "it was skipped" });
+  return { ...manifest, volumes: manifest.volumes.map((one) => (names.includes(one.name) ? skipped(one) : one)) };
 }
 
 /** What a backup should hold and does not. */

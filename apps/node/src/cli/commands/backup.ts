@@ -112,6 +112,7 @@ const restoreCommand: CommandSpec = {
   flags: [
     { name: "claim", value: "NAME", summary: "only the data of this PersistentVolumeClaim" },
     namespaceFlag,
+    { name: "skip", value: "NAMESPACE/CLAIM", repeatable: true, summary: "restore all but the data of this claim" },
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
     { name: "replace", summary: "confirm that present resources or data are replaced" },
     { name: "dry-run", summary: "show what would go where" },
@@ -131,7 +132,8 @@ const restoreCommand: CommandSpec = {
       nodes[from] = to;
     }
     const [claim, replace, dryRun] = [claimOf(invocation), invocation.has("replace"), invocation.has("dry-run")];
-    const report = await callBackups(invocation, "restore", { id, claim, nodes, replace, dryRun });
+    const skip = invocation.values("skip");
+    const report = await callBackups(invocation, "restore", { id, claim, skip, nodes, replace, dryRun });
     showReport(invocation, `${dryRun ? "would restore" : "restored"}${claim === undefined ? "" : " from"}`, report);
   },
 };
