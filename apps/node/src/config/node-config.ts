@@ -63,6 +63,7 @@ export interface NodeConfig {
   readonly cniConfigDir?: string;
   readonly kubeletDir?: string;
   readonly resolvConf?: string;
+  readonly loadBalancer?: "on" | "off";
   readonly addressInterface?: string;
   readonly addressHook?: string;
   readonly registry?: readonly string[];

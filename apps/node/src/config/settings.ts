@@ -264,6 +264,11 @@ export const settings: Settings = {
     file,
     "resolver configuration with the upstream servers of cluster DNS (default: the host's)",
   ),
+  loadBalancer: setting(
+    "load-balancer",
+    choice("MODE", ["on", "off"] as const, [true, false]),
+    "off leaves LoadBalancer Services to MetalLB or kube-vip; set for the whole cluster at each start (default: as it is, at first on)",
+  ),
   addressInterface: setting(
     "address-interface",
     nameLike("the name of a link, or none", /^\w[\w.-]{0,14}$/),

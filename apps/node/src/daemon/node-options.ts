@@ -91,7 +91,11 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
       ],
       volumes: [csi({ kubeletDirectory: config.kubeletDir }), nfs()],
       network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },
-      addresses: { interface: config.addressInterface, hook: config.addressHook },
+      addresses: {
+        interface: config.addressInterface,
+        hook: config.addressHook,
+        loadBalancer: config.loadBalancer && config.loadBalancer === "on",
+      },
       diskReserveBytes: config.diskReserve,
       memoryReserveBytes: config.memoryReserve,
     }),

@@ -1,4 +1,5 @@
 import { silentLogger } from "@revoada/fabric";
+import { retry } from "@revoada/fabric/util";
 import { Informer, isDecodable } from "@revoada/workload/controller";
 import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/internal";
 import type { RuntimeReport, ServiceContext } from "../service.ts";
@@ -39,6 +40,13 @@ export class NodeAddresses implements AsyncDisposable {
     };
     informer.onChange(follow);
     informer.synced().then(follow, () => undefined);
+    const loadBalancer = options?.loadBalancer;
+    if (loadBalancer === undefined) return;
+    void retry("failed to switch the load balancer", { ...context, signal }, async () => {
+      await informer.synced();
+      if (this.pool.loadBalancer === loadBalancer) return;
+      await (await import("./orders.ts")).setAddresses({ ...context, signal }, { loadBalancer });
+    });
   }
 
   /** Called by the node's network after each pass. */

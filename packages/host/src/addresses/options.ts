@@ -7,11 +7,14 @@ export interface AddressOptions {
   readonly interface?: string | undefined;
   /** A program that is run as `HOOK acquire|release ADDRESS LINK`. */
   readonly hook?: string | undefined;
+  /** Turns the built-in load balancer of the whole cluster on or off, at each start. Default: leaves it as it is. */
+  readonly loadBalancer?: boolean | undefined;
 }
 
 export function checkAddressOptions(options: AddressOptions): void {
-  refuseUnknown("workloads.addresses", options, ["interface", "hook"]);
-  const { interface: name = "none", hook } = options;
+  refuseUnknown("workloads.addresses", options, ["interface", "hook", "loadBalancer"]);
+  const { interface: name = "none", hook, loadBalancer = true } = options;
+  if (typeof loadBalancer !== "boolean") throw new InvalidValueError("loadBalancer", loadBalancer, "true or false");
   if (!/^\w[\w.-]{0,14}$/.test(name))
     throw new InvalidValueError("address interface", name, "the name of a link, or none");
   if (name === "lo" && hook === undefined)
