@@ -94,7 +94,7 @@ test("a restricted node may claim only an address that follows its own pod", asy
   const claim = (node: string, name: string, holder = node) => {
     const after = { apiVersion, kind: "FloatingAddress", metadata: { name }, spec: { holder, nodeId: node } };
     const context = { node: { id: node as NodeId, name: node }, objects: cluster.objects, podRange: "", all: [] };
-    return floatingAddressRule({ ref: { kind: after.kind, name }, before: undefined, after }, context);
+    return floatingAddressRule({ ref: { kind: after.kind, name }, before: undefined, after }, context as never);
   };
   expect(await claim("a", first)).toBeUndefined();
   expect(await claim("a", first, "b")).toBe("it names another holder");

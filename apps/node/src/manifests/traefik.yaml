@@ -59,7 +59,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: traefik
-          image: docker.io/library/traefik:v3.7.1
+          image: traefik:v3.7.1
           args:
             - --global.checknewversion=false
             - --global.sendanonymoususage=false

@@ -10,7 +10,6 @@ import { DebianGuest, debianRoot } from "./debian-guest.ts";
 const page = readFileSync(join(import.meta.dirname, "../../../../docs/getting-started.md"), "utf8");
 const blocks = new Map(Array.from(page.matchAll(/^```sh\n# (.*?)\n(.*?)^```$/gms), ([, place, text]) => [place, text]));
 const patiently = { timeout: 60_000, interval: 500 };
-const images = ["docker.io/library/busybox:1.37", "registry.k8s.io/pause:3.6"];
 const files = "find /etc /var/lib/revoada* -type f -printf '%p %T@\\n' 2>&1 | sort";
 const network =
   "ip -brief link | cut -d@ -f1; ip -4 -oneline address | awk '{print $4}'; ip route; ip rule; nft list ruleset";
@@ -68,6 +67,8 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
     folder = mkdtempSync(join(tmpdir(), "revoada-debian-"));
     const shared = join(folder, "shared");
     mkdirSync(shared);
+    const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
+    const images = ["docker.io/library/busybox:1.37", /sandbox_image = "(.+)"/.exec(defaults)![1]!];
     for (const [index, name] of images.entries())
       buildImage(join(shared, `${index}.tar`), { name, config: { Cmd: ["sleep", "1000000"] } });
     const guestOf = (name: string) => new DebianGuest(name, join(folder, name), shared);

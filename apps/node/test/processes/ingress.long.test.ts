@@ -37,7 +37,7 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", { t
     const manifest = await cluster.revoada("a", "manifest", "traefik");
     const archive = join(cluster.directory, "traefik.tar");
     buildImage(archive, {
-      name: `${/image: (\S+)/.exec(manifest)?.[1]}`,
+      name: `docker.io/library/${/image: (\S+)/.exec(manifest)?.[1]}`,
       config: { Entrypoint: ["/traefik"] },
       populate: (root) => {
         copyFileSync(pathOf("traefik"), join(root, "traefik"));

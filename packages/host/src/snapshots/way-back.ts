@@ -2,7 +2,7 @@ import { isFabricError } from "@revoada/fabric";
 import { localSnapshots } from "./files.ts";
 
 /** Names the latest snapshot in the error of a node whose state is lost. */
-export async function withWayBack(error: unknown, directory: string): Promise<unknown> {
+export async function withWayBack(directory: string, error: unknown): Promise<unknown> {
   if (!isFabricError(error, "RAFT_MACHINE_BEHIND")) return error;
   const [latest] = await localSnapshots(directory).catch(() => []);
   if (latest !== undefined)

@@ -67,7 +67,7 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     );
   } catch (error) {
     await taken.release();
-    throw await withWayBack(rootOf(error), directory);
+    throw await withWayBack(directory, rootOf(error));
   }
 }
 

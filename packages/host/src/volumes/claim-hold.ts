@@ -129,7 +129,7 @@ export class ClaimHold implements AsyncDisposable {
     const { reason, target } = this.#options;
     const { claim, volume } = await readClaim(this.#context, name);
     const isExternal = claim.object.metadata.annotations?.[externalClaimAnnotation] !== undefined;
- if (isExternal || (volume !== undefined && pathOfVolume(volume.object) === undefined))
+    if (isExternal || (volume !== undefined && pathOfVolume(volume.object) === undefined))
       throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(name)} has no local volume`);
     const other = await this.#context.objects.get(holdRef(name));
     if (other?.lease === this.#lease) return [];
