@@ -48,7 +48,7 @@ const ignoredByProcesses: readonly Field[] = [
 const refusedByContainers: readonly Field[] = [["hostUsers", false]];
 
 const volumeKinds =
-  "name configMap downwardAPI emptyDir ephemeral hostPath persistentVolumeClaim projected secret".split(" ");
+  "name configMap csi downwardAPI emptyDir ephemeral hostPath nfs persistentVolumeClaim projected secret".split(" ");
 
 /** The paths below `value` at which a field is set. */
 function pathsOf(
@@ -64,8 +64,8 @@ function pathsOf(
   return isSet ? [path] : [];
 }
 
-/** Names the fields of a pod spec that have no effect, and those with which the pod does not start. */
-export function ineffectiveFieldWarnings(path: string, spec: unknown): readonly string[] {
+/** Names the fields of a pod spec that have no effect, and those with which the pod does not start. `getsClaims`: its StatefulSet adds some. */
+export function ineffectiveFieldWarnings(path: string, spec: unknown, getsClaims: boolean): readonly string[] {
   const find = (fields: readonly Field[]): readonly string[] =>
     fields.flatMap(([steps, ...values]) => pathsOf(path, spec, steps.split("."), values));
   const pod = typed<Pod>({ metadata: {}, spec: { containers: [], ...mapAt(spec) } });
@@ -78,8 +78,7 @@ export function ineffectiveFieldWarnings(path: string, spec: unknown): readonly 
   const hugePages = find([["volumes.*.emptyDir.medium", "HugePages", "HugePages-2Mi", "HugePages-1Gi"]]);
   const mayHaveDriver =
     find([["volumes.*.csi"], ["volumes.*.ephemeral"], ["volumes.*.persistentVolumeClaim"]]).length > 0;
-  // The claims of a StatefulSet are not in its template.
-  const ownership = mayHaveDriver || path !== "spec" ? [] : find([["securityContext.fsGroupChangePolicy", "Always"]]);
+  const ownership = mayHaveDriver || getsClaims ? [] : find([["securityContext.fsGroupChangePolicy", "Always"]]);
   const sctp = listAt(spec, "containers").flatMap((container, index) =>
     listAt(container, "ports").flatMap((port, place) =>
       at(port, "protocol") === "SCTP" && at(port, "hostPort")

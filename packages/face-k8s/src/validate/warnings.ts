@@ -86,7 +86,7 @@ function repeated(path: string, list: readonly unknown[], field: string): readon
   });
 }
 
-function specWarnings(path: string, spec: unknown): readonly string[] {
+function specWarnings(path: string, spec: unknown, getsClaims = false): readonly string[] {
   const seconds = at(spec, "terminationGracePeriodSeconds");
   const grace = `${path}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`;
   return [
@@ -108,7 +108,7 @@ function specWarnings(path: string, spec: unknown): readonly string[] {
         isMap(at(volume, type)) ? [`${path}.volumes[${index}].${type}: ${text}`] : [],
       ),
     ),
-    ...ineffectiveFieldWarnings(path, spec),
+    ...ineffectiveFieldWarnings(path, spec, getsClaims),
     ...(listAt(spec, "containers").length === 0 ? [] : unenforcedFields(spec as PodSpec)).map(
       (field) => `${path}.${field.path}: ${field.problem}`,
     ),
@@ -127,7 +127,8 @@ export function podWarnings(pod: KubeObject): readonly string[] {
 
 /** Warnings for a workload's pod template. */
 export function templateWarnings(object: KubeObject): readonly string[] {
-  return specWarnings("spec.template.spec", at(object, "spec", "template", "spec"));
+  const getsClaims = listAt(object, "spec", "volumeClaimTemplates").length > 0;
+  return specWarnings("spec.template.spec", at(object, "spec", "template", "spec"), getsClaims);
 }
 
 export function cronJobWarnings(cronJob: KubeObject): readonly string[] {

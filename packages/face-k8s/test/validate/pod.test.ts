@@ -196,7 +196,9 @@ test("fields that nothing honours cause a warning, by the pod's runtime", () => 
     securityContext: { supplementalGroupsPolicy: "Merge" },
     volumes: [
       { name: "data", image: { reference: "data:1" } },
+      { name: "disk", fc: { wwids: ["1"] } },
       { name: "shared", nfs: { server: "nas", path: "/" } },
+      { name: "inline", csi: { driver: "d" } },
     ],
   };
   const common = [
@@ -207,13 +209,13 @@ test("fields that nothing honours cause a warning, by the pod's runtime", () => 
     `spec.volumes${field}: is not supported on this cluster, so the pod will not start`;
   expect(warningsFor("Pod", { spec: { ...spec, containers: [{ ...main, image: "a" }] } })).toEqual([
     ...common,
-    refused("[1].nfs"),
+    refused("[1].fc"),
   ]);
   expect(warningsFor("Pod", { spec: { ...spec, containers: [main] } })).toEqual([
     ...common,
     "spec.hostAliases: has no effect on a pod that runs as processes",
     refused("[0].image"),
-    refused("[1].nfs"),
+    refused("[1].fc"),
   ]);
 });
 
@@ -229,4 +231,13 @@ test("isolation that processes do not get causes a warning, and the same in a co
     "spec.containers[0].securityContext.capabilities.add: NET_ADMIN is granted to processes only on nodes with --processes own-user",
   ]);
   expect(warningsFor("Pod", { spec: { containers: [{ ...isolated, image: "a" }] } })).toEqual([]);
+});
+
+test("fsGroupChangePolicy causes a warning in a template whose pods can have no CSI volume", () => {
+  const template = pod({ securityContext: { fsGroupChangePolicy: "Always" } });
+  expect(warningsFor("StatefulSet", { spec: { template } })).toEqual([
+    "spec.template.spec.securityContext.fsGroupChangePolicy: has no effect on this cluster",
+  ]);
+  const volumeClaimTemplates = [{ metadata: { name: "data" } }];
+  expect(warningsFor("StatefulSet", { spec: { template, volumeClaimTemplates } })).toEqual([]);
 });
