@@ -134,6 +134,12 @@ test("pods with a ReadWriteMany volume spread, and are replaced without waiting"
   expect(cluster.mounts.size).toBe(3);
 });
 
+test("a ReadWriteOnce volume stays on one node even if its claim is changed to ReadWriteMany", async () => {
+  await using cluster = await StorageCluster.start(...setups["without attach"], claim(), web(1));
+  await cluster.settle(claim("data", { accessModes: ["ReadWriteMany"] }), web(2), pod("x", { nodeName: "two" }));
+  expect([...cluster.mounts.keys()]).toEqual(["one"]);
+});
+
 test("a ReadWriteOncePod volume of a force-deleted pod passes on only after its unmount", async () => {
   const exclusive = { accessModes: ["ReadWriteOncePod"] };
   await using cluster = await StorageCluster.start(

@@ -23,10 +23,13 @@ export interface ExternalUse {
   readonly isEphemeral: boolean;
 }
 
-/** True if only one node at a time may mount a claim's volume. */
-export function isSingleWriter({ spec }: PersistentVolumeClaim): boolean {
-  const modes = spec?.accessModes ?? [];
-  return modes.length === 0 || (!modes.includes("ReadWriteMany") && modes.some((mode) => mode !== "ReadOnlyMany"));
+function isForOneNode(modes: readonly string[] = []): boolean {
+  return !modes.includes("ReadWriteMany") && modes.some((mode) => mode !== "ReadOnlyMany");
+}
+
+/** True if only one node at a time may mount a claim's volume. The status has the modes of the volume, which may allow less than the claim asks. */
+export function isSingleWriter({ spec, status }: PersistentVolumeClaim): boolean {
+  return !spec?.accessModes?.length || isForOneNode(spec.accessModes) || isForOneNode(status?.accessModes);
 }
 
 export function externalUsesOf({ index }: StorageView, pod: Pod): readonly ExternalUse[] {
