@@ -439,6 +439,16 @@ describe("with a CSI volume, a restricted node", () => {
     ).toBe(isAllowed || "ACCESS_SECRET_UNREADABLE");
   });
 
+  test("drops the grants of a Node only when it takes that over from another machine", async () => {
+    const { put, write } = await withVolume();
+    const nodeOf = (machine: string, status: object) =>
+      object("Node", "w", {}, { spec: { providerID: `revoada://${machine}` }, status });
+    await put(nodeOf(id, { volumesAttached: [{ name: "a" }] }));
+    await expect(write(nodeOf(id, {}))).rejects.toMatchObject(restricted);
+    await put(nodeOf("other", { volumesAttached: [{ name: "a" }] }));
+    expect(await write(nodeOf(id, {}))).toMatchObject({ succeeded: true });
+  });
+
   test("sees only its own attachments", async () => {
     const { items } = await (await withVolume()).node.list({ group: "storage.k8s.io", kind: "VolumeAttachment" });
     expect(items.map(({ ref }) => ref.name)).toEqual(["w"]);

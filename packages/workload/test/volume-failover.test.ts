@@ -1,8 +1,10 @@
 import { hash } from "node:crypto";
+import type { NodeId } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { afterDeletion, isSingletonPod, type Pod, refOf } from "@revoada/workload/objects";
+import { afterDeletion, isSingletonPod, type Node, type Pod, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { encodePatience, patienceKey } from "../src/contract/patience.ts";
+import { registeredNode } from "../src/contract/registered-node.ts";
 import { deployment, statefulSet } from "./support.ts";
 import {
   claim,
@@ -91,6 +93,48 @@ describe.each([
   });
 });
 
+function registerAs(cluster: StorageCluster, id: string, formerIds: readonly NodeId[] = []) {
+  const capacity = { cpu: "1", memory: "1Gi", pods: "9" };
+  const registration = { id: id as NodeId, formerIds, name: "one", capacity, runtimes: ["process"], addresses: [] };
+  return cluster.change<Node>({ kind: "Node", name: "one" }, (node) => registeredNode(node, registration));
+}
+
+test.each(Object.entries(setups))(
+  "a volume (%s) does not pass to another machine of its node's name",
+  async (_, objects) => {
+    await using cluster = await StorageCluster.start(...objects, claim(), database);
+    await registerAs(cluster, "other");
+    cluster.mounts.clear();
+    await cluster.settle();
+    await deleteGracefully(cluster, pod("db-0"));
+    await cluster.settle();
+    expect(cluster.mounts.size).toBe(0);
+    const [attachment] = await cluster.list("VolumeAttachment");
+    expect(await cluster.events()).toContain(`kubectl delete volumeattachment ${attachment?.metadata.name}`);
+    await deleteGracefully(cluster, attachment);
+    await cluster.settle();
+    expect(cluster.mounts.size).toBe(1);
+  },
+);
+
+test("a volume stays granted through key rotations", async () => {
+  await using cluster = await StorageCluster.start(...setups.unfenced, claim(), database);
+  await registerAs(cluster, "second", [cluster.nodes.idOf("one")]);
+  await registerAs(cluster, "third", ["second" as NodeId]);
+  await cluster.settle();
+  expect((await cluster.get<Node>({ kind: "Node", name: "one" }))?.status?.volumesAttached).toHaveLength(1);
+});
+
+test("a fenced machine gets no new access when its Node, which lists its old mount, is deleted", async () => {
+  await using cluster = await StorageCluster.start(...setups.fenced, claim(), pod("a", { nodeName: "one" }));
+  await cluster.lose("one");
+  await cluster.change(refOf(pod("a")), () => undefined);
+  await cluster.settle();
+  await cluster.change({ kind: "Node", name: "one" }, () => undefined);
+  await cluster.settle(pod("b", { nodeName: "one" }));
+  expect([cluster.mounts.size, cluster.access.size]).toEqual([1, 0]);
+});
+
 test("a detach that no attacher would confirm is not forced", async () => {
   await using cluster = await StorageCluster.start(...setups.fenced, claim(), database);
   const [attachment] = await cluster.list<any>("VolumeAttachment");
@@ -170,7 +214,7 @@ function faultsOf(cluster: StorageCluster, node: string, isFenced: boolean): rea
     onPods((one) => cluster.change(refOf(one), () => undefined)),
     onPods((one) => deleteGracefully(cluster, one)),
     () => cluster.apply(pod(`on-${node}`, { nodeName: node })),
-    // With the Node goes the record of a revoked mount. Its cleanup is then up to the agent alone.
+    // Unlike an agent, `register` does not report a revoked mount.
     () =>
       (cluster.mounts.get(node) === undefined || !isFenced) &&
       cluster.change({ kind: "Node", name: node }, () => undefined).then(() => cluster.register()),

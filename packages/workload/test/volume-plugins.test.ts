@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { VolumePlugin } from "@revoada/fabric";
+import type { NodeId, VolumePlugin } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { isPodReady, type Node, objectOf, type Pod, refOf, workerAnnotation } from "@revoada/workload/objects";
@@ -91,6 +91,25 @@ test("a program does not restart on a mount whose grant was withdrawn", async ()
   await grant(uniqueName);
   await fixture.pod("db", (one) => isPodReady(one) && one.status?.containerStatuses?.[0]?.restartCount === 1);
   expect(log.map((line) => line.split(" ")[0])).toEqual(["mount", "unmount", "mount"]);
+});
+
+test("a Node that is registered anew lists the volumes in use from its first version", async () => {
+  const { fixture } = await setUp();
+  await fixture.objects.write({ writes: [{ type: "delete", ref: nodeRef }] });
+  const stored = await fixture.until(nodeRef, (one) => JSON.stringify(one?.value ?? {}).includes(uniqueName));
+  expect(stored?.revision).toBe(stored?.createRevision);
+});
+
+test("a machine that takes over a name does not use its grants", async () => {
+  const { directory, fixture, log, untilFree } = await setUp();
+  await fixture.agent[Symbol.asyncDispose]();
+  await fixture.create("second", withClaim);
+  await fixture.create("other", { containers });
+  const node = { id: "2".repeat(64) as NodeId, name: "one", address: "127.0.0.1" };
+  await fixture.restart({ node, directory: join(directory, "new") });
+  await fixture.pod("other", isPodReady);
+  expect(objectOf<Node>((await untilFree())!).status?.volumesAttached).toBeUndefined();
+  expect(log).toHaveLength(1);
 });
 
 test("a returning node starts only the pods of drivers until its stale mounts are gone", async () => {

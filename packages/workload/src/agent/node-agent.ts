@@ -175,6 +175,7 @@ class RunningAgent implements NodeAgent {
       directory,
       objects,
       nodeName: node.name,
+      machine: node,
       onGranted: (uid) => this.#refreshVolumes(uid),
     });
     this.#freezer = new PodFreezer(directory, () => this.#workers.all(), context);
@@ -326,7 +327,8 @@ class RunningAgent implements NodeAgent {
     return updateObject(
       objects,
       { kind: "Node", name: node.name },
-      (current) => valueOf(registeredNode(current === undefined ? undefined : objectOf<Node>(current), registration)),
+      (current) =>
+        valueOf(this.#plugins.uses.listedIn(registeredNode(current && objectOf<Node>(current), registration))),
       { signal: this.#stop.signal },
     );
   }

@@ -13,7 +13,7 @@ export const fencingAnnotation: string = "revoada.dev/fencing";
 export const fencingModes: readonly string[] = ["detach", "none"];
 /** On the VolumeAttachments that controllers manage: the volume's unique name. */
 export const attachedVolumeAnnotation = "revoada.dev/volume";
-/** On a VolumeAttachment whose node has got the grant. */
+/** On a VolumeAttachment whose node has got the grant: the ids of that machine, separated by a space. */
 export const grantedAnnotation = "revoada.dev/granted";
 
 /** The name of an external volume in the status of a Node. Undefined for other volumes. */

@@ -30,6 +30,19 @@ export function firstIdOf(node: Node | undefined): string {
   return node?.metadata.annotations?.[firstIdAnnotation] ?? node?.spec?.providerID?.slice(providerPrefix.length) ?? "";
 }
 
+/** The first and the current id of the machine that has a Node. */
+export function machineIdsOf(node: Node | undefined): readonly string[] {
+  return [...new Set([firstIdOf(node), node?.spec?.providerID?.slice(providerPrefix.length) ?? ""])];
+}
+
+/** True if the Node was last registered by this machine, and not by another one of its name. */
+export function isOwnNode(
+  node: Node | undefined,
+  { id, formerIds = [] }: Pick<NodeRegistration, "id" | "formerIds">,
+): boolean {
+  return [id, ...formerIds].some((one) => node?.spec?.providerID === providerPrefix + one);
+}
+
 function metadataOf(current: Node | undefined, { id, name, formerIds = [] }: NodeRegistration): Node["metadata"] {
   const metadata = { ...current?.metadata, name };
   const before = current?.spec?.providerID?.slice(providerPrefix.length);
@@ -80,6 +93,7 @@ export function runtimeProblemOf(node: Node | undefined): string | undefined {
 export function registeredNode(current: Node | undefined, registration: NodeRegistration): Node {
   const { id, capacity, allocatable = capacity, runtimes, addresses, nodeInfo = {} } = registration;
   const conditions = runtimeProblemOf(current) === undefined ? undefined : current?.status?.conditions;
+  const { volumesAttached, ...status } = current?.status ?? {};
   return {
     apiVersion: "v1",
     kind: "Node",
@@ -87,7 +101,9 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
     metadata: metadataOf(current, registration),
     spec: { ...current?.spec, providerID: `${providerPrefix}${id}` },
     status: {
-      ...current?.status,
+      ...status,
+      // The former machine of this name may still have them mounted.
+      ...(volumesAttached && isOwnNode(current, registration) && { volumesAttached }),
       ...(conditions && { conditions: conditions.filter(({ type }) => type !== runtimeCondition) }),
       // Operators advertise extended resources by patching the capacity.
       capacity: { ...withExtendedResources({}, current?.status?.capacity), ...capacity },

@@ -39,7 +39,9 @@ export async function nodeRule({ ref, before, after }: ObjectChange<Node>, conte
   const labels = { ...metadata.labels, ...Object.fromEntries(added) };
   if (!isSame(operatorsPart({ ...former, metadata: { ...metadata, labels } }), operatorsPart(after)))
     return "a node changes neither its labels nor its taints";
-  if (!isSame(before?.status?.volumesAttached ?? [], after.status?.volumesAttached ?? []))
+  const grants = after.status?.volumesAttached;
+  const dropsInherited = grants === undefined && before?.spec?.providerID !== after.spec?.providerID;
+  if (!dropsInherited && !isSame(before?.status?.volumesAttached ?? [], grants ?? []))
     return "only controllers grant volumes";
   if (![`${providerPrefix}${id}`, before?.spec?.providerID].includes(after.spec?.providerID))
     return "its providerID is the node's id";

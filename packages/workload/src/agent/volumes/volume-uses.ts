@@ -6,6 +6,7 @@ import { writeDurably } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isVolumeGranted } from "../../contract/external-volume.ts";
+import { isOwnNode, type NodeRegistration } from "../../contract/registered-node.ts";
 import { objectOf, valueOf } from "../../helpers/objects.ts";
 import { retry, type TaskContext } from "../../helpers/retry.ts";
 import type { Node } from "../../types/core.ts";
@@ -17,6 +18,7 @@ const suffix = ".uses";
 export interface VolumeUsesOptions extends TaskContext {
   readonly directory: string;
   readonly nodeName: string;
+  readonly machine: Pick<NodeRegistration, "id" | "formerIds">;
   readonly objects: ObjectCatalog;
   /** Called when a pod that has stopped waiting can have its volume. */
   readonly onGranted: (uid: string) => void;
@@ -53,7 +55,7 @@ export class VolumeUses {
     do {
       const changed = this.#changed.promise;
       const stored = await unlessAborted(objects.get(ref, { consistency: "linearizable" }), signal);
-      if (stored !== undefined && isVolumeGranted(objectOf<Node>(stored), name)) {
+      if (stored !== undefined && this.#isGranted(stored, name)) {
         const isNew = await this.#hold(uid, name);
         const next = this.#withUses(stored);
         if (next === "keep" && !isNew) return "granted";
@@ -80,9 +82,21 @@ export class VolumeUses {
   observe(stored: CatalogObject): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
-    for (const [uid, name] of this.#wanted)
-      if (isVolumeGranted(objectOf<Node>(stored), name)) this.#options.onGranted(uid);
+    for (const [uid, name] of this.#wanted) if (this.#isGranted(stored, name)) this.#options.onGranted(uid);
     if (this.#withUses(stored) !== "keep") void this.#sync();
+  }
+
+  /** The Node with the volumes that are in use. The same object if it lists them already. */
+  listedIn(node: Node): Node {
+    const { volumesInUse: listed, ...status } = node.status ?? {};
+    const volumesInUse = [...new Set([...this.#held.values()].flat())].toSorted();
+    if (String(Array.isArray(listed) ? listed.map(String).toSorted() : []) === String(volumesInUse)) return node;
+    return { ...node, status: volumesInUse.length === 0 ? status : { ...status, volumesInUse } };
+  }
+
+  #isGranted(stored: CatalogObject, name: string): boolean {
+    const node = objectOf<Node>(stored);
+    return isOwnNode(node, this.#options.machine) && isVolumeGranted(node, name);
   }
 
   async #hold(uid: string, name: string): Promise<boolean> {
@@ -98,11 +112,8 @@ export class VolumeUses {
   #withUses(stored: CatalogObject | undefined): ObjectValue | "keep" {
     if (stored === undefined) return "keep";
     const node = objectOf<Node>(stored);
-    const { volumesInUse: listed, ...status } = node.status ?? {};
-    const volumesInUse = [...new Set([...this.#held.values()].flat())].toSorted();
-    if (String(Array.isArray(listed) ? listed.map(String).toSorted() : []) === String(volumesInUse)) return "keep";
-    const next: Node = { ...node, status: volumesInUse.length === 0 ? status : { ...status, volumesInUse } };
-    return valueOf(next);
+    const next = this.listedIn(node);
+    return next === node || !isOwnNode(node, this.#options.machine) ? "keep" : valueOf(next);
   }
 
   async #sync(): Promise<void> {

@@ -1,5 +1,6 @@
 import { attachedVolumeAnnotation, grantedAnnotation } from "../../contract/external-volume.ts";
 import { asSingleton, isSingletonPod } from "../../contract/pod-marks.ts";
+import { machineIdsOf } from "../../contract/registered-node.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
@@ -12,7 +13,15 @@ import { type ClusterView, hasSessionEnded, standingOf } from "../engine/cluster
 import { attachmentsByNode, podsWithClaimsByNode } from "../engine/lookups.ts";
 import type { Controller } from "../engine/tasks.ts";
 import { type ExternalUse, externalUsesOf, isSingletonByVolume, isSingleWriter, needsAttach } from "./external-uses.ts";
-import { attachmentOn, describeHold, hasStaleMount, holdersOf, mayBeMounted, whyUnfenced } from "./fencing.ts";
+import {
+  attachmentOn,
+  describeHold,
+  hasStaleMount,
+  holdersOf,
+  isInherited,
+  mayBeMounted,
+  whyUnfenced,
+} from "./fencing.ts";
 
 const component = "attachdetach-controller";
 /** No sidecar acts on attachments with this attacher. They only record which node holds a single-writer volume that needs no attach. */
@@ -53,16 +62,30 @@ class NodeVolumes {
       .flatMap(({ object }) => object.metadata.annotations?.[attachedVolumeAnnotation] ?? []);
     for (const name of new Set([...this.#granted, ...attached, ...wanted.keys()])) {
       if (this.#plan.isFull) break;
+      const users = wanted.get(name) ?? [];
+      const attachment = attachmentOn(this.#view, name, this.#nodeName);
+      if (attachment !== undefined && isInherited(this.#view, attachment)) {
+        this.#withhold(name, attachment, users);
+        continue;
+      }
       // Restores both entries in a Node that was deleted and created again. Only its agent can tell that the volume is not in use.
       if (mayBeMounted(this.#view, name, this.#nodeName))
         for (const list of [this.#granted, this.#inUse]) list.add(name);
-      const users = wanted.get(name) ?? [];
       if (!this.#granted.has(name)) for (const { pod } of users) this.#makeSingleton(pod);
       const first = users.find(({ use }) => isSingleWriter(use.claim)) ?? users[0];
       if (first === undefined) this.#release(name);
       else this.#provide(first.use, first.pod);
     }
     this.#writeNode();
+  }
+
+  /** The new machine cannot speak for the mounts of the old one, and a detach is no fence: attachers take the node's id from its present CSINode. */
+  #withhold(name: string, attachment: VolumeAttachment, users: readonly { pod: Pod; use: ExternalUse }[]): void {
+    this.#granted.delete(name);
+    const writers = users.filter(({ use }) => isSingleWriter(use.claim));
+    if (writers.length === 0 && users.length > 0) this.#plan.remove(attachment);
+    for (const { pod, use } of writers)
+      this.#warn(pod, "FailedAttachVolume", describeHold(this.#view, use, this.#nodeName));
   }
 
   /** For pods that got their node past the scheduler. Without the grant, they cannot have started. */
@@ -90,6 +113,8 @@ class NodeVolumes {
 
   #attach(use: ExternalUse, pod: Pod, node: Node): void {
     const subject = `volume "${use.volume.metadata.name}"`;
+    // A Node that was created again shows its mounts only once its agent has registered.
+    if (node.status?.capacity === undefined) return;
     if (hasStaleMount(this.#view, use, node))
       return this.#warn(pod, "FailedAttachVolume", `waiting for the node to clean up its former mount of ${subject}`);
     // With a grant, this only replaces an attachment that somebody deleted.
@@ -126,9 +151,10 @@ class NodeVolumes {
 
   #grant({ name, volume }: ExternalUse, pod: Pod, attachment: VolumeAttachment): void {
     this.#granted.add(name);
-    if (attachment.metadata.annotations?.[grantedAnnotation] !== undefined) return;
-    this.#plan.put(annotated(attachment, grantedAnnotation, "true"));
-    if (attachment.spec.attacher === holdAttacher) return;
+    const [before, ids] = [attachment.metadata.annotations?.[grantedAnnotation], machineIdsOf(this.#node).join(" ")];
+    if (before === undefined || (ids !== before && ids !== ""))
+      this.#plan.put(annotated(attachment, grantedAnnotation, ids));
+    if (before !== undefined || attachment.spec.attacher === holdAttacher) return;
     const message = `attached volume "${volume.metadata.name}" to node ${this.#nodeName}`;
     this.#plan.event({ about: pod, type: "Normal", reason: "SuccessfulAttachVolume", message, component });
   }

@@ -5,6 +5,7 @@ import {
   isVolumeGranted,
   isVolumeInUse,
 } from "../../contract/external-volume.ts";
+import { machineIdsOf } from "../../contract/registered-node.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolume, StorageClass, VolumeAttachment } from "../../types/storage.ts";
@@ -29,6 +30,13 @@ export function isOutOfService(view: ClusterView, node: string): boolean {
 
 export function attachmentOn({ index }: StorageView, name: string, node: string): VolumeAttachment | undefined {
   return index.find(attachmentsByVolume, name).find(({ object }) => object.spec.nodeName === node)?.object;
+}
+
+/** True if the attachment was granted to another machine than the one that now has its node's name. */
+export function isInherited({ index }: StorageView, { metadata, spec }: VolumeAttachment): boolean {
+  const node = index.usable<Node>({ kind: "Node", name: spec.nodeName });
+  const ids = metadata.annotations?.[grantedAnnotation]?.split(" ");
+  return node?.spec?.providerID !== undefined && ids?.some((id) => machineIdsOf(node).includes(id)) === false;
 }
 
 /** True if the node got the volume and has not reported its unmount. The attachment remembers the grant of a Node that was deleted. */
@@ -112,6 +120,8 @@ export function describeHold(view: ClusterView, { name, volume }: ExternalUse, n
     const error = attachment.status?.detachError?.message;
     return `waiting for the attacher of ${attachment.spec.attacher} to detach ${subject} from node ${node}${error ? `: ${error}` : ""}`;
   }
+  if (attachment !== undefined && isInherited(view, attachment))
+    return `a former machine of the name ${node} may still write to ${subject}. Once it is off or reset, run: kubectl delete volumeattachment ${attachment.metadata.name}`;
   const member = view.members.get(node);
   if (member?.isAlive === true) return `node ${node} uses ${subject}, which only one node may mount`;
   const why =
