@@ -13,7 +13,7 @@ async function startedTask(Type: string) {
   await nomad.run(job({ Type }, { RestartPolicy: { Attempts: 0 } }));
   const [pod] = await nomad.objects("Pod");
   const runs = new Map<string, RunStatus>();
-  const node = { hasSession: true, starts: 0 };
+  const node = { hasSession: true, hasVolume: true, starts: 0 };
   const context = {
     ...nomad.context,
     uid: pod.metadata.uid,
@@ -24,6 +24,7 @@ async function startedTask(Type: string) {
     report: () => undefined,
     start: async ({ name }: { name: string }) => {
       if (!node.hasSession) throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "no session");
+      if (!node.hasVolume) throw new PodRuntimeError("RUNTIME_VOLUME_NOT_READY", "not attached");
       node.starts += 1;
       const startedMs = nomad.clock.wallMs() + node.starts;
       const run: RunStatus = { pod: "", program: name, run: 0, state: "running", startedMs, notes: [] };
@@ -77,4 +78,17 @@ test("a service task starts again after a reboot", async () => {
   reboot();
   await until(() => node.starts === 2);
   expect(state()).toMatchObject({ State: "running", Failed: false });
+});
+
+test("a task waits for its volume, says so once, and uses no restart attempt", async () => {
+  const { nomad, node, state, until, reboot } = await startedTask("service");
+  node.hasVolume = false;
+  reboot();
+  const notes = () => state()?.Events.filter((event: any) => event.DisplayMessage === "not attached") ?? [];
+  await until(() => notes().length > 0);
+  for (let minute = 0; minute < 3; minute += 1) await nomad.pass(60);
+  expect([state().Failed, notes().length]).toEqual([false, 1]);
+  node.hasVolume = true;
+  await nomad.pass(2);
+  await until(() => node.starts === 2);
 });

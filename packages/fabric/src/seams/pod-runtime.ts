@@ -326,12 +326,14 @@ export type PodRuntimeErrorCode =
   | "RUNTIME_PORT_IN_USE"
   | "RUNTIME_SESSION_ENDED"
   | "RUNTIME_START_FAILED"
-  | "RUNTIME_UNSUPPORTED";
+  | "RUNTIME_UNSUPPORTED"
+  | "RUNTIME_VOLUME_NOT_READY";
 
 const retryableCodes: readonly PodRuntimeErrorCode[] = [
   "RUNTIME_UNAVAILABLE",
   "RUNTIME_PORT_IN_USE",
   "RUNTIME_SESSION_ENDED",
+  "RUNTIME_VOLUME_NOT_READY",
 ];
 
 /** A call to a runtime failed. */

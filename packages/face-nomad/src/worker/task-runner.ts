@@ -18,6 +18,7 @@ import { Templates } from "./templates.ts";
 type Outcome = "success" | "failure" | "fatal" | "restart";
 
 const retryMs = 500;
+const mountRetryMs = 2_000;
 /** How long a start waits for the runtime, or for a stopping allocation to free a port. */
 const startPatienceMs = 60_000;
 
@@ -213,17 +214,26 @@ export class TaskRunner {
   async #start(signal: AbortSignal): Promise<RunStatus> {
     const { clock } = this.#agent;
     let deadlineMs = clock.monotonicMs() + startPatienceMs;
+    let shown = "";
     for (;;) {
       signal.throwIfAborted();
       try {
         this.#starting = this.#agent.start(this.#sandbox.programSpec());
         return await this.#starting;
       } catch (error) {
-        const isBusy = isFabricError(error, "RUNTIME_UNAVAILABLE", "RUNTIME_PORT_IN_USE");
+        const lacksVolume = isFabricError(error, "RUNTIME_VOLUME_NOT_READY");
+        const isBusy = lacksVolume || isFabricError(error, "RUNTIME_UNAVAILABLE", "RUNTIME_PORT_IN_USE");
+        if (lacksVolume && error.message !== shown) {
+          shown = error.message;
+          this.record.event("Task Setup", shown, { Message: shown });
+        }
+        // A post-stop task would keep its allocation from ending.
+        const waitsForVolume = lacksVolume && this.task.Lifecycle?.Hook !== "poststop";
         // With `stop_on_client_after`, a task waits for as long as its node is cut off.
-        if (isFabricError(error, "RUNTIME_SESSION_ENDED")) deadlineMs = clock.monotonicMs() + startPatienceMs;
+        if (waitsForVolume || isFabricError(error, "RUNTIME_SESSION_ENDED"))
+          deadlineMs = clock.monotonicMs() + startPatienceMs;
         else if (!isBusy || clock.monotonicMs() > deadlineMs) throw error;
-        await sleep(retryMs, { clock, signal });
+        await sleep(lacksVolume ? mountRetryMs : retryMs, { clock, signal });
       }
     }
   }

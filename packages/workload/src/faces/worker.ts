@@ -17,7 +17,8 @@ export interface FaceWorkerContext {
   /**
    * Starts a program on `runtime` (default: the pod's), after preparing the pod there with its declared ports if necessary.
    *
-   * The program also gets the `volumeMounts` and `volumeDevices` of the container of its name that refer to claims or to volumes of plugins.
+   * The program also gets the `volumeMounts` and `volumeDevices` of the container of its name that refer to claims or to volumes of plugins. Until
+   * they are mounted, it rejects with `RUNTIME_VOLUME_NOT_READY`.
    *
    * For a singleton pod it checks the node's claim and adds the fencing token. Rejects as `PodRuntime.start` does; errors marked `retryable`, such
    * as `RUNTIME_SESSION_ENDED`, are not the program's fault.

@@ -165,8 +165,10 @@ export class FacePod extends PodWorker {
 
   async #start(spec: ProgramSpec, runtime: PodRuntime): Promise<RunStatus> {
     const assertAdmitted = await this.prepare(runtime);
+    if (!this.deleted.aborted && (await this.dependencies.plugins.mustWait(this.pod)))
+      throw new PodRuntimeError("RUNTIME_UNAVAILABLE", staleMountsMessage);
     const claimed = await this.#mountsOf(spec);
-    if (isUnresolved(claimed)) throw new PodRuntimeError("RUNTIME_UNAVAILABLE", claimed.problem);
+    if (isUnresolved(claimed)) throw new PodRuntimeError("RUNTIME_VOLUME_NOT_READY", claimed.problem);
     const mounts = [...(spec.mounts ?? []), ...claimed];
     assertAdmitted();
     const token = super.annotations()[fencingTokenAnnotation];
@@ -219,7 +221,6 @@ export class FacePod extends PodWorker {
   /** What the container of the program's name mounts of the agent's volumes. */
   async #mountsOf({ name, environment = {} }: ProgramSpec): Promise<readonly RunMount[] | Unresolved> {
     const { pod, dependencies } = this;
-    if (!this.deleted.aborted && (await dependencies.plugins.mustWait(pod))) return { problem: staleMountsMessage };
     const names = new Set(this.#ownVolumes().map((volume) => volume.name));
     const container = containersOf(pod).find((one) => one.name === name);
     if (names.size === 0 || container === undefined) return [];
