@@ -1,3 +1,4 @@
+import { singletonGroupAnnotation } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { job, task } from "./support/jobs.ts";
 import { cluster, type Simulated } from "./support/simulated.ts";
@@ -91,6 +92,18 @@ test("an update takes over the claim of the allocation that it replaces", async 
   await nomad.run(withClaim({}, { Meta: { version: "2" } }));
   const [next] = await nomad.live();
   expect((await nomad.get(`allocation/${next.ID}`)).PreviousAllocation).toBe(ID);
+});
+
+test("the successor of a writer whose pod was deleted by force is in its singleton group", async () => {
+  const nomad = await cluster();
+  await nomad.store(claim("data", { accessModes: ["ReadWriteMany"] }));
+  await nomad.run(withClaim());
+  const [first] = await nomad.objects("Pod");
+  await nomad.remove(first);
+  const groups = [first, ...(await nomad.objects("Pod"))].map(
+    ({ metadata }) => metadata.annotations[singletonGroupAnnotation],
+  );
+  expect(groups).toEqual(["claim/data", "claim/data"]);
 });
 
 test("a multi-node access mode is not granted by a claim for one node", async () => {

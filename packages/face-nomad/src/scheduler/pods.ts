@@ -8,6 +8,7 @@ import {
   type Pod,
   type PodSpec,
   singletonAnnotation,
+  singletonGroupAnnotation,
   unreachableTaint,
   workerAnnotation,
 } from "@revoada/workload/objects";
@@ -16,7 +17,7 @@ import { disconnectOf } from "../job/disconnect.ts";
 import { driverConfig } from "../job/driver-config.ts";
 import { interpolate, interpolator, numericUser, runtimeOf } from "../job/spec.ts";
 import type { Task, TaskGroup } from "../job/types.ts";
-import { claimName, hasExclusiveClaim, isClaim } from "../job/volumes.ts";
+import { claimName, claimRequests, hasExclusiveClaim, isClaim, isSoleWriter } from "../job/volumes.ts";
 import { apiGroup, apiVersion, objectName, scoped } from "../names.ts";
 import type { AllocatedPort, Allocation, ClientNode, ClientStatus, TaskState } from "../state/records.ts";
 import { taskStates } from "../state/row-shapes.ts";
@@ -197,6 +198,15 @@ export function isSingleton(group: TaskGroup | undefined): boolean {
   return disconnectOf(group).StopOnClientAfter > 0 || hasExclusiveClaim(group);
 }
 
+/** Makes a writer wait for an earlier one that may still run although its pod is gone, as after `lost_after`. A shared volume has no other fence. */
+function writerGroupOf(group: TaskGroup, slot: number): Fields<string> {
+  const [first] = claimRequests(group)
+    .filter(isSoleWriter)
+    .map((request) => claimName(request, slot))
+    .toSorted();
+  return first === undefined ? {} : { [singletonGroupAnnotation]: `claim/${first}` };
+}
+
 /** The pod stays on a lost node: until `stop_on_client_after` has passed, or else until the controller deletes it. */
 export function tolerationsOf(group: TaskGroup | undefined): NonNullable<PodSpec["tolerations"]> {
   const { StopOnClientAfter, Replace } = disconnectOf(group);
@@ -257,6 +267,7 @@ export function newPod(group: TaskGroup, facts: PodFacts): Pod {
         [workerAnnotation]: "nomad",
         [versionAnnotation]: String(allocation.JobVersion),
         ...(isSingleton(group) ? { [singletonAnnotation]: "true" } : {}),
+        ...writerGroupOf(group, allocation.slot),
       },
       ownerReferences: [{ apiVersion, kind, name: ID, uid: recordUid(kind, ID), controller: true }],
     },
