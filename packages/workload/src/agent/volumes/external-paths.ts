@@ -6,6 +6,7 @@ import { removeTree, runTool, unmountBelow } from "@revoada/fabric/runtime";
 /** Work inside a plugin's mount. */
 export type HelperTask =
   | { readonly type: "bind"; readonly root: string; readonly subPath: string; readonly target: string }
+  | { readonly type: "open"; readonly root: string }
   | { readonly type: "own"; readonly root: string; readonly group: number; readonly trustsRoot: boolean };
 
 /** A volume may have millions of files. */

@@ -2,7 +2,7 @@
 import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { pinPath, runTool } from "@revoada/fabric/runtime";
 import type { HelperTask } from "./external-paths.ts";
-import { giveToGroup } from "./ownership.ts";
+import { giveToGroup, openIfNew } from "./ownership.ts";
 import { resolveSubPath } from "./sub-path.ts";
 
 async function bind(root: string, subPath: string, target: string): Promise<void> {
@@ -18,6 +18,7 @@ try {
   const task = JSON.parse(process.argv[2] ?? "") as HelperTask;
   const root = realpathSync(task.root);
   if (task.type === "bind") await bind(root, task.subPath, task.target);
+  else if (task.type === "open") openIfNew(root);
   else giveToGroup(root, task.group, task.trustsRoot);
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);

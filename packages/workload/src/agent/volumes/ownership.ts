@@ -49,3 +49,11 @@ function tolerantly(change: () => void): void {
 export function giveToGroup(root: string, group: number, trustsRoot: boolean): void {
   if (!trustsRoot || !isOwned(statSync(root), group)) tolerantly(() => visit(Buffer.from(root), group));
 }
+
+/** Opens a volume to all users, like a new local one, if it is as mkfs left it. Blocks. */
+export function openIfNew(root: string): void {
+  tolerantly(() => {
+    const isEmpty = readdirSync(root).every((name) => name === "lost+found");
+    if (isEmpty && (statSync(root).mode & 0o7777) === 0o755) chmodSync(root, 0o777);
+  });
+}

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { ObjectCatalog, ObjectValue, RunMount, VolumePlugin, VolumeRequest } from "@revoada/fabric";
 import { KeyedMutex } from "@revoada/fabric/util";
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
+import { workerAnnotation } from "../../contract/pod-marks.ts";
 import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import { objectOf } from "../../helpers/objects.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -131,12 +132,15 @@ export class PluginVolumes {
   }
 
   /** Once for each pod and boot: a program may tighten the modes afterwards, and expect them so at its restart. */
-  async #own({ spec }: Pod, name: string, root: string, signal: AbortSignal): Promise<void> {
+  async #own({ metadata, spec }: Pod, name: string, root: string, signal: AbortSignal): Promise<void> {
     const { bootId } = this.#dependencies;
     const { fsGroup: group, fsGroupChangePolicy } = spec.securityContext ?? {};
     const mark = join(this.#directory, `${name}.owned`);
-    if (group === undefined || (await readFile(mark, "utf8").catch(() => undefined)) === bootId) return;
-    await runHelper({ type: "own", root, group, trustsRoot: fsGroupChangePolicy === "OnRootMismatch" }, signal);
+    // The manifests of other faces have no `fsGroup`, and their processes are not root.
+    if (group === undefined && metadata.annotations?.[workerAnnotation] === undefined) return;
+    if ((await readFile(mark, "utf8").catch(() => undefined)) === bootId) return;
+    const trustsRoot = fsGroupChangePolicy === "OnRootMismatch";
+    await runHelper(group === undefined ? { type: "open", root } : { type: "own", root, group, trustsRoot }, signal);
     await mkdir(this.#directory, { recursive: true });
     await writeFile(mark, bootId);
   }
