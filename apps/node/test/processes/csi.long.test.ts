@@ -14,7 +14,7 @@ import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testin
 import { isPodReady, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { connectNode } from "../../src/client.ts";
-import { ContainerCluster } from "./container-cluster.ts";
+import { ContainerCluster, type NodeName } from "./container-cluster.ts";
 import { patientStrategy, until } from "./revoada.ts";
 
 const withinMs = 45_000;
@@ -23,8 +23,8 @@ let cluster: ContainerCluster;
 let driver: LoopDriver;
 let sidecars: ReturnType<typeof runSidecars>;
 
-const rootOf = (name: "a" | "b") => join(cluster[name].directory, "kubelet");
-const flagsOf = (name: "a" | "b") => ["--processes", "on", "--kubelet-dir", rootOf(name)];
+const rootOf = (name: NodeName) => join(cluster[name].directory, "kubelet");
+const flagsOf = (name: NodeName) => ["--processes", "on", "--kubelet-dir", rootOf(name)];
 const metadataOf = (name: string) => ({ name, namespace: "default" });
 const claimSpec = (change: object = {}) => ({
   storageClassName: "loop",
@@ -42,7 +42,7 @@ const claimed = (claimName: string) => ({ name: "data", persistentVolumeClaim: {
 const atData = { name: "data", mountPath: "/data" };
 const exec = (pod: string, script: string) => cluster.exec(pod, script, "b");
 const logOfB = () => readFileSync(join(cluster.b.directory, "revoada.log"), "utf8");
-const mountsOfB = () => cluster.b.run("sh", "-c", "grep -E 'kubelet/|sub-paths' /proc/mounts; true");
+const mountsOf = (name: NodeName) => cluster[name].run("sh", "-c", "grep -E 'kubelet/|sub-paths' /proc/mounts; true");
 
 /** A pod on `b`, which has a worker's rights. */
 function podOf(name: string, volumes: readonly object[], container: object, spec: object = {}): object {
@@ -70,7 +70,12 @@ async function eventually(what: string, holds: () => Promise<boolean>): Promise<
       ({ type }) => type === "Warning",
     );
     const pods = (await cluster.list<Pod>("Pod")).map(({ metadata, status }) =>
-      JSON.stringify([metadata.name, status?.containerStatuses?.[0]?.state ?? status]),
+      JSON.stringify([
+        metadata.name,
+        metadata.annotations,
+        status?.conditions,
+        status?.containerStatuses?.[0]?.state ?? status,
+      ]),
     );
     const log = logOfB().slice(-2_500);
     throw new Error(
@@ -95,7 +100,12 @@ async function ready(...names: readonly string[]): Promise<void> {
 
 async function remove(...names: readonly string[]): Promise<void> {
   for (const name of names) await cluster.delete("Pod", name);
-  await eventually("the mounts to go", async () => (await mountsOfB()) === "");
+  await eventually("the mounts to go", async () => (await mountsOf("b")) === "");
+}
+
+async function joinWorker(name: NodeName): Promise<void> {
+  const { token } = JSON.parse(await cluster.revoada("a", "token", "create", "--role", "worker", "-o", "json"));
+  await cluster.up(name, "--join", token, ...flagsOf(name));
 }
 
 const skipped = whyNoContainers() ?? whyNoLoopDriver();
@@ -106,13 +116,9 @@ beforeAll(async () => {
   cluster = new ContainerCluster();
   driver = new LoopDriver(join(cluster.directory, "images"));
   sidecars = runSidecars(driver, [() => connectNode(cluster.a.dataDirectory)]);
-  writeFileSync(join(cluster.directory, "resolv.conf"), "");
-  await cluster.router.powerOn();
-  await cluster.router.run("ip", "link", "add", "hub", "up", "type", "bridge");
-  for (const name of ["a", "b"] as const) {
-    await cluster.boot(name);
+  await cluster.powerOn();
+  for (const name of ["a", "b", "c"] as const)
     await driver.serve({ name, root: rootOf(name), run: (...command) => cluster[name].run(...command) });
-  }
   await cluster.up(
     "a",
     "--bootstrap",
@@ -122,8 +128,7 @@ beforeAll(async () => {
     "solo",
     ...flagsOf("a"),
   );
-  const { token } = JSON.parse(await cluster.revoada("a", "token", "create", "--role", "worker", "-o", "json"));
-  await cluster.up("b", "--join", token, ...flagsOf("b"));
+  await joinWorker("b");
   await cluster.apply(...loopDriverObjects);
 }, options.timeout);
 
@@ -226,7 +231,7 @@ describe("volumes of a CSI driver", options, () => {
         }),
       );
     }
-    await eventually("the hung mounts", async () => (await mountsOfB()).match(/^hung/gm)?.length === names.length);
+    await eventually("the hung mounts", async () => (await mountsOf("b")).match(/^hung/gm)?.length === names.length);
     await cluster.apply(
       claimOf("db"),
       podOf("free", [claimed("db")], { volumeMounts: [atData], securityContext: { readOnlyRootFilesystem: true } }),
@@ -237,6 +242,44 @@ describe("volumes of a CSI driver", options, () => {
     await cluster.delete("Pod", "driver");
   });
 });
+
+/** Runs an `exec` task, on `c` if possible, that adds its node's name to a file in the claim of the job's name. */
+async function runJob(name: string): Promise<void> {
+  const file = join(cluster.directory, `${name}.nomad.hcl`);
+  const job = `job "${name}" {
+    affinity {
+      attribute = "\${node.unique.name}"
+      value     = "c"
+      weight    = 100
+    }
+    group "g" {
+      volume "v" {
+        type   = "csi"
+        source = "${name}"
+      }
+      task "main" {
+        driver = "exec"
+        config {
+          command = "/bin/sh"
+          args    = ["-ec", "cd /data; echo \${node.unique.name} >>log; sync log .; cp log synced; exec sleep 3600"]
+        }
+        volume_mount {
+          volume      = "v"
+          destination = "/data"
+        }
+      }
+    }
+  }`;
+  writeFileSync(file, job);
+  await cluster.revoada("a", "apply", "-f", file);
+}
+
+function jobHasLogged(name: string, node: NodeName, log: string): Promise<void> {
+  return eventually(`job ${name} on ${node}`, async () => {
+    const pod = (await cluster.list<Pod>("Pod")).find(({ metadata }) => metadata.name.startsWith(`${name}-g-`));
+    return (await cluster.exec(pod?.metadata.name ?? "", "cat /data/synced", node)) === log;
+  });
+}
 
 describe("a node with a mounted volume", options, () => {
   const db = (name = "db", spec?: object) => podOf(name, [claimed("db")], { volumeMounts: [atData] }, spec);
@@ -308,9 +351,35 @@ describe("a node with a mounted volume", options, () => {
     const image = driver.imageOf(await volumeOf("db"));
     await cluster.down("b");
     await cluster.revoada("b", "reset", "--delete-volumes");
-    expect(await mountsOfB()).toBe("");
+    expect(await mountsOf("b")).toBe("");
     expect(spawnSync("fsck.ext4", ["-fn", image]).status).toBe(0);
     expect(String(spawnSync("debugfs", ["-R", "cat /file", image]).stdout)).toBe("newer\n");
+    expect(driver.violations).toEqual([]);
+  });
+});
+
+describe("a Nomad job with a claim", options, () => {
+  test("follows a CSI volume when its machine dies, and waits for a local one", async () => {
+    await joinWorker("c");
+    await cluster.apply(claimOf("moving"), claimOf("staying", { storageClassName: "local-path" }));
+    await eventually("the driver", async () => Boolean(await find("CSINode", "c")));
+    for (const name of ["moving", "staying"]) await runJob(name);
+    for (const name of ["moving", "staying"]) await jobHasLogged(name, "c", "c\n");
+    await driver.cutPower("c");
+    await cluster.c.powerOff();
+    await jobHasLogged("moving", "a", "c\na\n");
+    await cluster.boot("c");
+    await cluster.up("c", ...flagsOf("c"));
+    await jobHasLogged("staying", "c", "c\nc\n");
+  });
+
+  test("follows it when its node leaves, which unmounts it", async () => {
+    await cluster.apply(claimOf("leaving"));
+    await runJob("leaving");
+    await jobHasLogged("leaving", "c", "c\n");
+    await cluster.revoada("c", "leave");
+    await jobHasLogged("leaving", "a", "c\na\n");
+    await eventually("the mounts to go", async () => (await mountsOf("c")) === "");
     expect(driver.violations).toEqual([]);
   });
 });
