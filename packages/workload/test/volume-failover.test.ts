@@ -184,6 +184,13 @@ test("a ReadWriteOnce volume stays on one node even if its claim is changed to R
   expect([...cluster.mounts.keys()]).toEqual(["one"]);
 });
 
+test("a volume and its claim that are applied again stay bound, though another claim waits", async () => {
+  await using cluster = await StorageCluster.start(...setups.nfs, claim());
+  await cluster.settle(claim("another"));
+  await cluster.settle(...setups.nfs, claim());
+  expect(await cluster.list("PersistentVolume")).toMatchObject([{ spec: { claimRef: { name: "data" } } }]);
+});
+
 test("a ReadWriteOncePod volume of a force-deleted pod passes on only after its unmount", async () => {
   const exclusive = { accessModes: ["ReadWriteOncePod"] };
   await using cluster = await StorageCluster.start(

@@ -3,6 +3,7 @@ import { isSame } from "../../helpers/canonical.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
+import type { PersistentVolume } from "../../types/storage.ts";
 import { withContentFinalizer } from "./namespace.ts";
 import { pendingPod } from "./new-pod.ts";
 import type { Moment } from "./plan.ts";
@@ -18,9 +19,16 @@ function stillBound(pod: Pod, before: Pod | undefined): Pod {
   return nodeName === undefined ? pod : { ...pod, spec: { ...pod.spec, nodeName } };
 }
 
+/** A bound volume that is applied again keeps its claim. Another one could otherwise get its data. */
+function stillClaimed(volume: PersistentVolume, before: PersistentVolume | undefined): PersistentVolume {
+  const claimRef = before?.status?.phase === "Bound" ? before.spec?.claimRef : undefined;
+  return claimRef === undefined ? volume : { ...volume, spec: { claimRef, ...volume.spec } };
+}
+
 function withServerFields(object: KubernetesObject, before: KubernetesObject | undefined): WithSpecAndStatus {
   if (object.apiVersion !== "v1") return object;
   if (object.kind === "Pod") return stillBound(pendingPod(object as Pod), before as Pod | undefined);
+  if (object.kind === "PersistentVolume") return stillClaimed(object, before);
   return object.kind === "Namespace" ? withContentFinalizer(object) : object;
 }
 
