@@ -8,6 +8,8 @@ import type { Topology } from "./links.ts";
 /** Runtimes use the first configuration in lexical order. */
 export const cniFileName = "00-revoada.conflist";
 export const networkName = "revoada";
+/** Where libcni, which containerd and CRI-O use, keeps the result of each `ADD`. Unlike its interface, a pod cannot change that. */
+export const resultDirectory = "/var/lib/cni/results";
 
 /** The network configurations in a directory that this package did not write. */
 export async function foreignCniConfigs(directory: string): Promise<readonly string[]> {
@@ -16,10 +18,18 @@ export async function foreignCniConfigs(directory: string): Promise<readonly str
 }
 
 /** The `host-local` plugin does not sync its leases. One that a power loss has emptied names no container, and would never be released. */
-export async function removeEmptyLeases(leaseDirectory: string): Promise<void> {
-  const directory = join(leaseDirectory, networkName);
+export function removeEmptyLeases(leaseDirectory: string): Promise<void> {
+  return removeEmptyFiles(join(leaseDirectory, networkName), isIPv4);
+}
+
+/** Nor does libcni sync its results. Version 1.1 fails each `DEL` for an empty one, so the runtime could never replace that sandbox. */
+export function removeEmptyResults(directory: string = resultDirectory): Promise<void> {
+  return removeEmptyFiles(directory, (name) => name.startsWith(`${networkName}-`));
+}
+
+async function removeEmptyFiles(directory: string, isOwn: (name: string) => boolean): Promise<void> {
   for (const name of await readdir(directory).catch(() => [])) {
-    const stats = isIPv4(name) ? await stat(join(directory, name)).catch(() => undefined) : undefined;
+    const stats = isOwn(name) ? await stat(join(directory, name)).catch(() => undefined) : undefined;
     if (stats?.size === 0) await rm(join(directory, name), { force: true });
   }
 }

@@ -4,7 +4,7 @@ import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { InvalidValueError } from "@revoada/fabric";
-import { cniFileName, removeEmptyLeases, writeCniConfig } from "./cni-config.ts";
+import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
@@ -253,6 +253,7 @@ export class KernelNetwork implements AsyncDisposable {
         cniDirectory === undefined ? "" : resolve(cniDirectory, cniFileName),
       );
       await removeEmptyLeases(resolve(directory, "leases"));
+      if (cniDirectory !== undefined) await removeEmptyResults();
     }
     await syncBridge(topology);
     if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));

@@ -172,6 +172,18 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
       .toHaveLength(3);
   });
 
+  test("the app comes back after all machines have lost their power, and the files that CNI had not synced", async () => {
+    const members = guests.slice(0, 3);
+    for (const guest of members) await guest.run("truncate --no-create --size 0 /var/lib/cni/results/*");
+    await Promise.all(members.map((guest) => guest.run("ip link delete eth0").then(() => guest.powerOff())));
+    await Promise.all(members.map(boot));
+    // The stored status of a pod may be from before, so each must answer.
+    const answers = new Set<string>();
+    const ask = async () => answers.add(await onWorkstation("curl --fail --max-time 1 http://192.0.2.100")).size;
+    await expect.poll(ask, { ...patiently, interval: 100 }).toBe(3);
+    for (const guest of members) await expect.poll(() => guest.run("revoada doctor"), patiently).toMatch(/ok +node/);
+  });
+
   test("join keeps an operator's settings and containerd configuration", async () => {
     const d = guests[3];
     await d.run(`printf '# ours\\nlogLevel: info\\n' >/etc/revoada.yaml

@@ -1,13 +1,10 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { networkName } from "../cni-config.ts";
+import { networkName, resultDirectory } from "../cni-config.ts";
 import { list, text } from "../core/fields.ts";
 import { isAddress } from "../core/ipv4.ts";
 import { bridgeName } from "../core/nft-table.ts";
 import type { Attachment } from "../core/policies/pod-index.ts";
-
-/** Where libcni, which containerd and CRI-O use, keeps the result of each `ADD`. Unlike its interface, a pod cannot change that. */
-export const resultDirectory = "/var/lib/cni/results";
 
 async function readAttachment(file: string, address: string): Promise<Attachment | undefined> {
   const cached: unknown = JSON.parse(await readFile(join(resultDirectory, file), "utf8"));

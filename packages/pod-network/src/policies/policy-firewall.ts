@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { FabricError } from "@revoada/fabric";
+import { resultDirectory } from "../cni-config.ts";
 import { isWithin, parseCidr } from "../core/ipv4.ts";
 import { readNodes } from "../core/nodes.ts";
 import { bridgeTable } from "../core/policies/bridge-table.ts";
@@ -9,7 +10,7 @@ import { FilterTable } from "../core/policies/filter-table.ts";
 import type { PolicyPod } from "../core/policies/pod-index.ts";
 import { matches, type Policy, readPolicy } from "../core/policies/policy.ts";
 import type { NetworkObject } from "../core/services.ts";
-import { Attachments, resultDirectory } from "./attachments.ts";
+import { Attachments } from "./attachments.ts";
 import { SavedTables } from "./saved-tables.ts";
 
 const sliceMs = 10;
