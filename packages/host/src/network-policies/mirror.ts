@@ -1,4 +1,4 @@
-import { type Catalog, type CatalogEntry, type Revision, silentLogger } from "@revoada/fabric";
+import { type Catalog, type CatalogEntry, isFabricError, type Revision, silentLogger } from "@revoada/fabric";
 import { keyAfter, Notifier } from "@revoada/fabric/util";
 import type { KeyRange } from "@revoada/workload";
 import { keepWatching, type TaskContext } from "@revoada/workload/controller";
@@ -14,8 +14,8 @@ const idOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
 
 /** Follows a range of keys until the signal aborts. Without a quorum it keeps what it has. */
 export class Mirror<Item> {
-  /** Why the last list failed. */
-  error: unknown;
+  /** True on a worker whose master runs an earlier release. It stays so while no master answers. */
+  isRefused = false;
   readonly #options: MirrorOptions<Item>;
   readonly #entries = new Map<string, { readonly revision: Revision; readonly item: Item | undefined }>();
   readonly #advanced = new Notifier();
@@ -45,10 +45,13 @@ export class Mirror<Item> {
   async #follow(): Promise<void> {
     const { catalog, range, signal } = this.#options;
     const { revision, entries } = await this.#list(false, signal).catch((error: unknown) => {
-      this.error = error;
+      if (!this.isRefused && isFabricError(error, "CLUSTER_NODE_RESTRICTED")) {
+        this.isRefused = true;
+        this.#options.onChange();
+      }
       throw error;
     });
-    this.error = undefined;
+    this.isRefused = false;
     this.#entries.clear();
     for (const entry of entries.sort((a, b) => a.modRevision - b.modRevision)) this.#put(entry);
     this.#advance(revision);

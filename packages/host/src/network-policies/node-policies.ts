@@ -1,4 +1,4 @@
-import { isFabricError, PodRuntimeError, type RunPod } from "@revoada/fabric";
+import { PodRuntimeError, type RunPod } from "@revoada/fabric";
 import { Notifier } from "@revoada/fabric/util";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { hasPolicyRules } from "@revoada/pod-network";
@@ -76,7 +76,8 @@ export class NodePolicies implements AsyncDisposable {
     const { mode, clock, whyNoRules } = this.#options;
     if (pod.hostNetwork || whyNoRules() !== undefined) return;
     // Such a worker is as good as one of the earlier release, unless it has rules that would cut the pod off.
-    if (this.#isRefused() && this.#enforcer === undefined) return;
+    const isExempt = (): boolean => this.#isRefused() && this.#enforcer === undefined;
+    if (isExempt()) return;
     const late = new AbortController();
     const cancel = clock.schedule(admissionMs, () => late.abort(new Error("the node has not learnt them in time")));
     const signal = AbortSignal.any([late.signal, this.#options.signal]);
@@ -85,7 +86,7 @@ export class NodePolicies implements AsyncDisposable {
       if (isNew && !isStaticUid(pod.id)) await Promise.all([mode.catchUp(signal), this.#policies.catchUp(signal)]);
       const request = this.#request();
       const isCovered = (): boolean => this.#enforcer === undefined || this.#enforcer.coverage.covered.has(pod.id);
-      await this.#passed.until(() => this.#applied >= request && isCovered(), signal);
+      await this.#passed.until(() => isExempt() || (this.#applied >= request && isCovered()), signal);
     } catch (error) {
       const reason = this.#error ?? (error as Error).message;
       throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pod's NetworkPolicies are not in force: ${reason}`);
@@ -99,7 +100,7 @@ export class NodePolicies implements AsyncDisposable {
   }
 
   #isRefused(): boolean {
-    return this.#options.mode.isRefused || isFabricError(this.#policies.error, "CLUSTER_NODE_RESTRICTED");
+    return this.#options.mode.isRefused || this.#policies.isRefused;
   }
 
   #request(): number {

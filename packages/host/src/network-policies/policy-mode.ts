@@ -1,4 +1,4 @@
-import { isFabricError, NodeRestrictedError, silentLogger } from "@revoada/fabric";
+import { NodeRestrictedError, silentLogger } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { FieldReader, keyAfter } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
@@ -51,7 +51,7 @@ export class PolicyMode {
 
   /** True on a worker whose master runs an earlier release, which refuses the key. */
   get isRefused(): boolean {
-    return isFabricError(this.#mirror.error, "CLUSTER_NODE_RESTRICTED");
+    return this.#mirror.isRefused;
   }
 
   catchUp(signal: AbortSignal): Promise<void> {
