@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { successorRank } from "../src/addresses/core/offers.ts";
 import type { KeeperPorts } from "../src/addresses/keeper-ports.ts";
 import { Segment, type SimulatedMachine } from "./address-segment.ts";
 
@@ -99,4 +100,11 @@ test("a holder whose cluster port is blocked gives way to the majority", async (
   holder.isBlocked = true;
   await segment.clock.advanceAsync(10_000);
   expect(segment.answering()).toMatchObject([{ isBlocked: false }]);
+});
+
+test("a holder that ranks last may take its lapsed claim again, which the others cannot without its witness", () => {
+  const ranked = ["a", "b", "c", "d"].map((id) => ({ id }));
+  const ranks = (released: boolean) => ranked.map(({ id }) => successorRank(ranked, id, { nodeId: "d", released }));
+  expect(ranks(false)).toEqual([0, 1, undefined, 2]);
+  expect(ranks(true)).toEqual([0, 1, undefined, undefined]);
 });

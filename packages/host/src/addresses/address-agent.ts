@@ -19,6 +19,7 @@ import {
   scoresKey,
   states,
   statesKey,
+  successorRank,
 } from "./core/offers.ts";
 import { maxPoolSize } from "./core/pool.ts";
 import type { Situation } from "./keeper-ports.ts";
@@ -26,8 +27,6 @@ import type { AddressOptions } from "./options.ts";
 
 const refreshMs = 1_000;
 const handoverMs = 5_000;
-/** How many nodes watch each holder. */
-const maxSuccessors = 2;
 
 /** The Services that the node's rules were last made for. */
 export interface Forwarding {
@@ -200,14 +199,12 @@ export class AddressAgent implements AsyncDisposable {
     const { id } = this.#context.node;
     const claim = readClaim(informer.get(claimRef(address))?.value["spec"]);
     const [candidates, score, fitness] = [this.#candidates(address), this.#score(address), this.#fitness(address)];
-    const successors = candidates.filter((one) => one.id === id || one.id !== claim?.nodeId);
-    const rank = successors.slice(0, maxSuccessors).findIndex((one) => one.id === id);
     return {
       claim,
       revision: informer.revisionOf(claimRef(address)),
       isUsed: this.#isUsed(address),
       device: score === 0 || this.#yielded?.has(address) ? undefined : this.#host.deviceOf(address),
-      rank: rank < 0 || this.#yielded !== undefined ? undefined : rank,
+      rank: this.#yielded === undefined ? successorRank(candidates, id, claim) : undefined,
       hasBetter: candidates.some((one) => one.id !== id && this.#fitness(address, one) > fitness),
       isHolderSuspect: claim !== undefined && this.#suspects.has(claim.nodeId),
       ignoresWitnesses: this.#sources.pool().witness === "none",

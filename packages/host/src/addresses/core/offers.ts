@@ -1,5 +1,6 @@
 /** What nodes gossip about floating addresses, and who should hold one. It only orders the attempts: the claim decides. */
 import type { ClusterNode } from "@revoada/fabric";
+import type { Claim } from "./claim.ts";
 
 /** A digit for each address of the pool: 0 if the node cannot hold it, {@link fullScore} if its APIs and its forwarding work. */
 export const scoresKey = "addresses.scores";
@@ -9,6 +10,8 @@ export const statesKey = "addresses.states";
 export const problemsKey = "addresses.problems";
 const maxValueBytes = 512;
 export const fullScore = 9;
+/** How many nodes watch each holder. */
+const maxSuccessors = 2;
 
 export const states = { idle: "-", held: "h", unleased: "u", conflict: "c", unwitnessed: "w", failed: "f" } as const;
 export type AddressState = keyof typeof states;
@@ -50,4 +53,15 @@ export function rankNodes<Node extends Gossiper>(
   const able = nodes.filter((node) => scoreOf(node, position) > 0);
   const start = position % able.length;
   return [...able.slice(start), ...able.slice(0, start)].toSorted((a, b) => fitnessOf(b) - fitnessOf(a));
+}
+
+/** The turn of a node among those that may replace a claim; undefined if it has none. The holder always has one, as only it needs no witness. */
+export function successorRank(
+  ranked: readonly { readonly id: string }[],
+  self: string,
+  claim: Pick<Claim, "nodeId" | "released"> | undefined,
+): number | undefined {
+  const rank = ranked.filter(({ id }) => id === self || id !== claim?.nodeId).findIndex(({ id }) => id === self);
+  if (rank < maxSuccessors) return rank < 0 ? undefined : rank;
+  return claim?.nodeId === self && !claim.released ? maxSuccessors : undefined;
 }
