@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { judgeDisk, judgeSyncs } from "../src/doctor/disk.ts";
-import { checkCgroups, checkKernel } from "../src/doctor/kernel.ts";
+import { checkBridgeFamily, checkCgroups, checkKernel } from "../src/doctor/kernel.ts";
 import { checkNetwork, forwardingRemedy } from "../src/doctor/network.ts";
 import { checkPorts } from "../src/doctor/ports.ts";
 import { checkPrograms } from "../src/doctor/programs.ts";
@@ -38,6 +38,12 @@ test("a kernel module is missing only if the kernel's lists lack it", async () =
   expect(await check(listing("kernel/fs/xfs/xfs.ko:"))).toMatchObject([{ state: "failed" }]);
   expect(await check(listing("kernel/fs/overlayfs/overlay.ko.xz:"))).toMatchObject([{ state: "ok" }]);
   expect(await check(temporaryDirectory())).toMatchObject([{ state: "ok" }]);
+});
+
+test("the bridge family is missing only if nft accepts another", () => {
+  const check = (accepted: RegExp) => checkBridgeFamily((...words) => (accepted.test(words.join()) ? "" : undefined));
+  expect(check(/table ip/)).toMatchObject([{ state: "warning" }]);
+  expect([...check(/table/), ...check(/^$/)]).toEqual([]);
 });
 
 test("a missing cgroup controller fails for containers, and is a warning for processes", () => {

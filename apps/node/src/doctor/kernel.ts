@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { release } from "node:os";
 import { join } from "node:path";
 import { whyTooOld } from "@revoada/pod-network";
-import { hasProgram, readIfPresent } from "../service/system.ts";
+import { hasProgram, outputOf, readIfPresent } from "../service/system.ts";
 import { failed, type Finding, ok, orOk, warning } from "./finding.ts";
 import { type Subject, usesContainers, usesPodNetwork } from "./subject.ts";
 
@@ -34,7 +34,23 @@ export async function checkKernel({ config, isRoot }: Subject, root = "/"): Prom
   // Only root can try whether the features were backported.
   if (tooOld !== undefined)
     problems.push((isRoot ? failed : warning)(tooOld, "upgrade the system: Debian 12 has both"));
+  if (isRoot && hasNetwork && usesContainers(config)) problems.push(...checkBridgeFamily());
   return orOk(problems, `Linux ${release()}`);
+}
+
+/** The family is no module of its own. With `--check`, the kernel tries a chain and commits nothing. */
+export function checkBridgeFamily(run: typeof outputOf = outputOf): readonly Finding[] {
+  const chain = "chain probe { type filter hook forward priority 0; }";
+  const accepts = (family: string): boolean =>
+    run("nft", "--check", `table ${family} revoada-probe {\n${chain}\n}`) !== undefined;
+  // Other checks report an `nft` that does not work at all.
+  if (accepts("bridge") || !accepts("ip")) return [];
+  return [
+    warning(
+      "nftables lacks the bridge family, so pods cannot start here once the cluster enforces a NetworkPolicy",
+      "boot a kernel with CONFIG_NF_TABLES_BRIDGE, such as your distribution's standard one",
+    ),
+  ];
 }
 
 export function checkCgroups({ config }: Subject, root = "/"): readonly Finding[] {
