@@ -16,7 +16,7 @@ export { toPlain } from "./control/plain.ts";
 export type { PodOrder } from "./control/pod-control.ts";
 export type { DeclarationReport, ProgressReport, ShiftLine, SwitchReport } from "./control/switch-control.ts";
 export type { NodeFile } from "./data-directory/node-file.ts";
-export { dataPaths, findSocket, resetMark, type DataPaths } from "./data-directory/paths.ts";
+export { dataPaths, findSocket, foundedMark, resetMark, type DataPaths } from "./data-directory/paths.ts";
 export { defaultListen, defaultPodRange, defaultPort, defaultStateCheckSeconds, snapshotDefaults } from "./defaults.ts";
 export {
   CliFileError,

@@ -13,7 +13,7 @@ import {
   removePodNetwork,
   stopProcesses,
 } from "@revoada/host";
-import { DataUnavailableError, resetMark } from "@revoada/host/client";
+import { DataUnavailableError, foundedMark, resetMark } from "@revoada/host/client";
 import { csi, nfs } from "@revoada/host/plugins";
 import { removePluginMounts } from "@revoada/workload/agent";
 import { ResetRefusedError } from "../errors.ts";
@@ -71,6 +71,7 @@ const nodeState: readonly ResetEntry[] = [
   { path: "pods/containers", holds: "logs and records of containers" },
   { path: "pods/network", holds: "records of the pod network" },
   { path: "peers", holds: "addresses of other nodes" },
+  { path: foundedMark, holds: "the mark of a new cluster" },
   { path: "join-token", holds: "the first join token" },
   { path: "expect.rvd", holds: "the agreed genesis" },
   { path: "former-ids", holds: "ids before key rotations" },

@@ -1,12 +1,19 @@
 /** Makes a data directory a member of its cluster before the service exists. So a refusal reaches the operator, and no token is stored. */
 import { existsSync, readdirSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ClusterDeclaration, createNode } from "@revoada/cluster";
 import { FabricError, isFabricError, type JoinToken, shortId } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { readNodeFile, refuseForeignDirectory } from "@revoada/host";
-import { dataPaths, NameChangedError, type NodeFile, NodeLeftError, OtherClusterError } from "@revoada/host/client";
+import {
+  dataPaths,
+  foundedMark,
+  NameChangedError,
+  type NodeFile,
+  NodeLeftError,
+  OtherClusterError,
+} from "@revoada/host/client";
 import { keyProbe } from "@revoada/transport-tls";
 import type { NodeConfig } from "../config/node-config.ts";
 import { checkDeclaration, declare, foundingOperators } from "../daemon/declare.ts";
@@ -87,6 +94,7 @@ export async function enterCluster(
       accept: (committed) => checkDeclaration(config, committed),
       signal,
     });
+    if (token === undefined) await writeFile(join(dataDir, foundedMark), "");
     return { isLimited: node.cluster.formation().nodes.get(node.status().id)?.limitedTo !== undefined };
   } catch (error) {
     // After any other failure the cluster may have admitted this key, and the next attempt needs it.

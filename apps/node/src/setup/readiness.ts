@@ -13,7 +13,6 @@ function whyNotReady(status: NodeStatus): string | undefined {
   if (condition === "forming" && awaits !== undefined) return undefined;
   if (condition === "forming" || condition === "no-quorum") return `the cluster's condition is ${condition}`;
   if (consensus.joint) return "the voters are changing";
-  // What is stored before the controllers' first start counts as an earlier release's, and stays dormant.
   if (status.role === "master" && status.duties.some(({ duty, nodes }) => duty === "workloads" && nodes.length === 0))
     return "no master runs the controllers";
   const part = [...faces, ...runtimes].find(({ state }) => state === "starting" || state === "failed");

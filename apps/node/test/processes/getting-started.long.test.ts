@@ -135,12 +135,14 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
 
   test("after the third machine has joined, the app runs on all three and answers at one address", async () => {
     const [a, , c] = guests;
+    expect(await a.run("ls /var/lib/revoada")).toContain("just-founded");
     await c.run(joinLine);
     await a.run("revoada kubeconfig >/mnt/kubeconfig");
     const ssh = `ssh() { [ "$*" = "root@192.0.2.11 revoada kubeconfig" ] && cat ../shared/kubeconfig; }`;
     expect(await onWorkstation(`${ssh}\n${block("on the workstation")}`)).toContain("hello from web-");
     expect(await podMachines()).toEqual(["a", "b", "c"]);
     expect(await a.run("revoada status -o json")).toContain('"mode": "enforced"');
+    expect(await a.run("ls /var/lib/revoada")).not.toContain("just-founded");
   });
 
   test("doctor passes on a running node, also without root", async () => {

@@ -45,6 +45,9 @@ export function dataPaths(directory: string): DataPaths {
 /** An empty file that `revoada reset` leaves. */
 export const resetMark = "was-reset";
 
+/** An empty file from a founder without workloads. The next start then records that the cluster has no objects of an earlier release. */
+export const foundedMark = "just-founded";
+
 /** Where a daemon's socket is: in the data directory, or where its record says. */
 export async function findSocket(directory: string): Promise<string> {
   const { socket, socketRecord } = dataPaths(directory);

@@ -1,9 +1,12 @@
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { type AgentAccess, type Duty, isFabricError, type ResourceSelector, silentLogger } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { onAbort } from "@revoada/fabric/util";
-import type { ClusterOperations } from "@revoada/formation";
 import { foundWorkloads, workloadKeys } from "@revoada/workload";
-import { retry, sleep, type TaskContext } from "@revoada/workload/controller";
+import { retry, sleep } from "@revoada/workload/controller";
+import { foundedMark } from "../data-directory/paths.ts";
 import { runFaceControllers } from "../faces/face-controllers.ts";
 import { untilExists } from "../faces/triggers.ts";
 import type { ServiceContext } from "../service.ts";
@@ -89,11 +92,15 @@ export async function standBy(context: ServiceContext): Promise<void> {
   });
 }
 
-/** Marks a new cluster as having no dormant objects, as soon as it accepts writes. */
-export async function markFounded(cluster: ClusterOperations, context: TaskContext): Promise<void> {
+/** On the founder, marks a new cluster as having no dormant objects, as soon as it accepts writes. */
+export async function markFounded(context: ServiceContext): Promise<void> {
+  const { cluster, directory } = context;
+  const mark = join(directory, foundedMark);
+  if (!cluster.origin().founding && !existsSync(mark)) return;
   while (!context.signal.aborted) {
     try {
-      return await foundWorkloads(privateCatalog(cluster.catalog(), workloadKeys));
+      await foundWorkloads(privateCatalog(cluster.catalog(), workloadKeys));
+      return await rm(mark, { force: true });
     } catch (error) {
       // The write is idempotent, so an unknown outcome is retried too.
       if (!isFabricError(error) || !(error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN"))

@@ -28,8 +28,8 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
       },
     },
     start(context) {
-      const { cluster, control, nodes } = context;
-      const founded = cluster.origin().founding ? markFounded(cluster, context) : undefined;
+      const { control, nodes } = context;
+      const founded = markFounded(context);
       void standBy(context);
       serveVolumes(context, control);
       registerPodControl(control, { nodes, agents });
