@@ -184,11 +184,13 @@ test("a ReadWriteOnce volume stays on one node even if its claim is changed to R
   expect([...cluster.mounts.keys()]).toEqual(["one"]);
 });
 
-test("a volume and its claim that are applied again stay bound, though another claim waits", async () => {
-  await using cluster = await StorageCluster.start(...setups.nfs, claim());
-  await cluster.settle(claim("another"));
-  await cluster.settle(...setups.nfs, claim());
-  expect(await cluster.list("PersistentVolume")).toMatchObject([{ spec: { claimRef: { name: "data" } } }]);
+test("a volume and its claim that are applied again stay bound, though a smaller volume is free", async () => {
+  const manifests = [claim(), volume("disk", { capacity: { storage: "2Gi" } })];
+  await using cluster = await StorageCluster.start(...manifests);
+  await cluster.settle(volume("spare"));
+  await Promise.all(manifests.map((one) => cluster.apply(one)));
+  await cluster.settle();
+  expect(await cluster.list("PersistentVolumeClaim")).toMatchObject([{ spec: { volumeName: "disk" } }]);
 });
 
 test("a ReadWriteOncePod volume of a force-deleted pod passes on only after its unmount", async () => {

@@ -177,13 +177,14 @@ function setsWaitingFor({ before, after }: IndexChange, { index }: ClusterView):
 }
 
 /**
- * True for an object that lacks a uid and needs one: a workload, claim or budget, or an object that had one before it
+ * True for an object that lacks a uid and needs one: a workload, volume, claim or budget, or an object that had one before it
  * was overwritten.
  */
 function isIncomplete(item: Indexed, { overwritten }: ClusterView): boolean {
   if (item.object.metadata.uid !== undefined) return false;
-  const isCounted =
-    kindKey(item.ref) === "/PersistentVolumeClaim" || kindKey(item.ref) === "policy/PodDisruptionBudget";
+  const isCounted = ["/PersistentVolume", "/PersistentVolumeClaim", "policy/PodDisruptionBudget"].includes(
+    kindKey(item.ref),
+  );
   return isCounted || isRunningKind(item.ref) || overwritten.has(refText(item.ref));
 }
 
