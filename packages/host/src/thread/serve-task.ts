@@ -18,9 +18,11 @@ export function serveTask(services: TaskServices, onError: (error: unknown) => v
   const { port1, port2: port } = new MessageChannel();
   const revision = new BigInt64Array(new SharedArrayBuffer(8));
   let sent: NodeState | undefined;
+  let hasState = false;
   const beforeFlush = (): ["stateChanged", [NodeState]] | undefined => {
     // The cluster may have stopped already.
-    if (services.signal.aborted && sent !== undefined) return undefined;
+    if (services.signal.aborted && hasState) return undefined;
+    hasState = true;
     Atomics.store(revision, 0, BigInt(catalog.revision()));
     const [formation, leader, strategy] = [nodes.formation(), nodes.leader(), services.strategy()];
     if (sent?.formation.generation === formation.generation && sent.leader === leader && sent.strategy === strategy)

@@ -127,6 +127,17 @@ test("the formation that a task reads is as new as its last answer", async () =>
   expect(listener).toHaveBeenCalledOnce();
 });
 
+test("a change of the nodes during a stop does not read the stopped cluster", async () => {
+  const stop = new AbortController();
+  const onChange = vi.fn<(listener: () => void) => () => void>(() => () => undefined);
+  const { node, channel } = await bridge({ signal: stop.signal, nodes: { ...testServices().nodes, onChange } });
+  stop.abort();
+  const read = vi.spyOn(node.nodes, "formation");
+  onChange.mock.lastCall![0]();
+  channel.flush();
+  expect(read).not.toHaveBeenCalled();
+});
+
 test("an agent's stream gives a frame only when it is asked for, and closes with its signal", async () => {
   const queue = new FrameQueue();
   const stream = queuedStream({ queue, send: (sent) => queue.push(sent), close: async () => undefined });
