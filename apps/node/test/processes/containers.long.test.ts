@@ -127,9 +127,15 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
 
   test("session affinity keeps a client on one pod", async () => {
     await cluster.apply(service("sticky", { sessionAffinity: "ClientIP" }));
-    // A connection that starts before the Service's rules exist is never translated, and hangs for minutes.
     await eventually(() => cluster.exec("solo", "timeout 3 wget -qO- sticky"));
     expect(await spread("sticky")).toHaveLength(1);
+  });
+
+  test("the first connection after a new Service's name resolves does not hang", async () => {
+    const script =
+      "until nslookup -type=a fresh.default.svc.cluster.local >/dev/null 2>&1; do :; done; timeout 10 wget -qO- fresh 2>&1; true";
+    const [answer] = await Promise.all([cluster.exec("solo", script), cluster.apply(service("fresh"))]);
+    expect(answer).toMatch(/web-|refused/);
   });
 
   test("a Service without endpoints refuses connections", async () => {
@@ -153,7 +159,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     const ports = [{ port: 6443, targetPort: 8080 }];
     const spec = { type: "LoadBalancer", selector: { app: "solo" }, externalIPs: [addresses.a], ports };
     await cluster.apply(service("taker", spec));
-    expect(await eventually(() => cluster.exec("solo", "wget -qO- taker:6443"))).toBe("solo\n");
+    expect(await eventually(() => cluster.exec("solo", "timeout 3 wget -qO- taker:6443"))).toBe("solo\n");
     const stored = (await cluster.list<Service>("Service")).find((one) => one.metadata.name === "taker");
     expect(stored?.status?.loadBalancer).toEqual({ ingress: [] });
     expect(stored?.status?.conditions?.[0]?.message).toContain("port 6443/TCP is used by a program on node");
