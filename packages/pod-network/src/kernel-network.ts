@@ -163,8 +163,12 @@ export class KernelNetwork implements AsyncDisposable {
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const services = withoutPodsOf(cutOff, state.services);
     this.#rules = { ...state, services, self, range, withheld: await this.#guard.review(state, range) };
-    // A name resolves only after its rules exist: a connection that starts before them is never translated, and hangs.
-    await this.#applyRules(this.#rules).finally(() => this.#serveDns(self, state));
+    try {
+      await this.#applyRules(this.#rules);
+    } finally {
+      // A name resolves only after its rules exist: a connection that starts before them is never translated, and hangs.
+      await this.#serveDns(self, state);
+    }
     const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
     this.#ready = {
