@@ -46,6 +46,7 @@ export type {
   Cosignature, ExportVerdict, FollowOptions, Genesis, GenesisInput, JoinToken, OperatorVerdict, Seal, SealAttestor,
   SealSignature, Signer, TokenAttestor, TokenInput, TokenRecord,
 } from "./seams/attestor.ts";
+export type { AuditEvent, Auditor, AuditOutcome } from "./seams/audit.ts";
 export type {
   Catalog, CatalogEntry, CatalogEvent, CatalogOperation, CatalogTransaction, Compare, Consistency, OperationResult,
   PrivateCatalog, RangeRequest, RangeResult, ReadOptions, RestoredEntry, RestoreOptions, TransactionResult, WatchBatch,

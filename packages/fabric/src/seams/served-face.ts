@@ -2,6 +2,7 @@ import type { Formation } from "../formation/formation.ts";
 import type { NodeId } from "../ids.ts";
 import type { PrivateCatalog } from "./catalog.ts";
 import type { AgentAccess, FaceUser } from "./agent.ts";
+import type { Auditor } from "./audit.ts";
 import type { Clock, Random } from "./clock.ts";
 import type { FormatRegistry } from "./format-adapter.ts";
 import type { Logger, Metrics } from "./logger.ts";
@@ -16,6 +17,8 @@ export interface ServedFaceManifest {
   readonly api: string;
   /** The API group of its own objects. Once one exists, a master runs the `./controller` export of the package. */
   readonly group?: string;
+  /** True if it passes each request to `context.audit`. Otherwise the node records the face's use of its context. */
+  readonly auditsRequests?: boolean;
 }
 
 /** The addresses of a face. */
@@ -128,6 +131,8 @@ export interface ServedFaceContext {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;
+  /** Absent if the node keeps no audit log. See {@link ServedFaceManifest.auditsRequests}. */
+  readonly audit?: Auditor | undefined;
   /** Aborts when the node stops. */
   readonly signal: AbortSignal;
 }
