@@ -1,5 +1,6 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { Authorizer } from "./access/authorizer.ts";
+import { spend } from "@revoada/format";
+import { Authorizer } from "@revoada/workload/rbac";
 import { livePolicy } from "./access/live-policy.ts";
 import type { AddressRange } from "./admission/service-addresses.ts";
 import type { KubeObject } from "./api/object.ts";
@@ -62,6 +63,7 @@ export class Cluster {
         bindings: this.informer(rbac, "RoleBinding"),
         clusterBindings: this.informer(rbac, "ClusterRoleBinding"),
       }),
+      spend,
     );
     this.namespaces = this.informer("", "Namespace");
     this.definitions = this.informer("apiextensions.k8s.io", "CustomResourceDefinition");

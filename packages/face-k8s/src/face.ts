@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
 import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
-import { Authenticator } from "./access/authenticator.ts";
+import { Authenticator } from "@revoada/workload/rbac";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
 import { NodePorts } from "./admission/node-ports.ts";

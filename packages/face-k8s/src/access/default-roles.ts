@@ -1,5 +1,5 @@
+import type { PolicyRule } from "@revoada/workload/rbac";
 import type { KubeObject } from "../api/object.ts";
-import type { PolicyRule } from "./authorizer.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 const marks = {

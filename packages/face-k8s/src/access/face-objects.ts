@@ -1,11 +1,10 @@
 /** Other faces keep pods, Secrets and ConfigMaps in namespaces. Rights in a namespace do not extend to them; rights in the whole cluster do. */
 import { faceOfName, faceOfPod } from "@revoada/workload/internal";
+import { type Authorizer, describeDenial, type ResourceAttributes, type User } from "@revoada/workload/rbac";
 import { type KubeObject, typed } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { ResourceCall } from "../serve/resources.ts";
-import { type Authorizer, describeDenial, type ResourceAttributes } from "./authorizer.ts";
-import type { User } from "./user.ts";
 
 const guardedKinds = new Set(["Pod", "Secret", "ConfigMap", "Service"]);
 /** As everywhere, these need `create`, also where a WebSocket makes the request a GET. */

@@ -1,7 +1,7 @@
 import type { FaceUser } from "@revoada/fabric";
 import { spend } from "@revoada/format";
+import type { PolicyRule } from "@revoada/workload/rbac";
 import { maxListed } from "../api/status.ts";
-import type { PolicyRule } from "./authorizer.ts";
 
 /** Expands a rule into one rule per verb and resource or path. */
 function* parts(rule: PolicyRule): Generator<PolicyRule, void, undefined> {

@@ -1,14 +1,16 @@
-import type { Exchange } from "../http/exchange.ts";
-import { badRequest, forbiddenStatus } from "../api/status.ts";
-import { type Authorizer, describeDenial, type ResourceAttributes } from "./authorizer.ts";
 import {
   anonymous,
   authenticatedGroup,
+  type Authorizer,
+  describeDenial,
+  type ResourceAttributes,
   serviceAccountOf,
   serviceAccountUser,
   unauthenticatedGroup,
   type User,
-} from "./user.ts";
+} from "@revoada/workload/rbac";
+import type { Exchange } from "../http/exchange.ts";
+import { badRequest, forbiddenStatus } from "../api/status.ts";
 
 const extraPrefix = "impersonate-extra-";
 

@@ -1,6 +1,6 @@
 import { faceMarksOf, userPodRefusals } from "@revoada/workload/internal";
 import { type Pod, processAnnotation } from "@revoada/workload/objects";
-import type { Authorizer } from "../access/authorizer.ts";
+import type { Authorizer } from "@revoada/workload/rbac";
 import { faceOf, requireClusterWide } from "../access/face-objects.ts";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";

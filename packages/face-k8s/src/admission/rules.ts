@@ -1,5 +1,5 @@
 import type { Random, ServedFaceContext } from "@revoada/fabric";
-import { serviceAccountUser } from "../access/user.ts";
+import { serviceAccountUser } from "@revoada/workload/rbac";
 import type { Cluster } from "../cluster.ts";
 import { type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { RequestAuthorizer } from "../schema/index.ts";

@@ -1,5 +1,5 @@
-import type { Authorizer } from "../access/authorizer.ts";
-import { frontProxyName, mastersGroup } from "../access/user.ts";
+import { type Authorizer, mastersGroup } from "@revoada/workload/rbac";
+import { frontProxyName } from "../access/system-users.ts";
 import { at, equal, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import { clientSigner, requestedUser } from "../controllers/client-certificates.ts";

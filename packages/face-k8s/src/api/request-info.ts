@@ -1,4 +1,4 @@
-import type { ResourceAttributes } from "../access/authorizer.ts";
+import type { ResourceAttributes } from "@revoada/workload/rbac";
 import { parseFieldSelector } from "./field-selector.ts";
 
 /** A resource request, parsed from method, path and query. */

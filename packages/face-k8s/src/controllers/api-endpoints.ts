@@ -1,7 +1,7 @@
 import { isIPv4 } from "node:net";
 import type { ClusterNode, ServedFaceContext } from "@revoada/fabric";
 import { WorkQueue } from "@revoada/workload/controller";
-import { frontProxyName } from "../access/user.ts";
+import { frontProxyName } from "../access/system-users.ts";
 import type { AddressRange } from "../admission/service-addresses.ts";
 import { copy, equal, type KubeObject, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";

@@ -2,7 +2,7 @@ import type { ServedFaceContext } from "@revoada/fabric";
 import { admissionGate } from "@revoada/workload/controller";
 import { faceOfPod } from "@revoada/workload/internal";
 import { controllerOf } from "@revoada/workload/objects";
-import { serviceAccountUser } from "../access/user.ts";
+import { serviceAccountUser } from "@revoada/workload/rbac";
 import { awaitsAdmission } from "../admission/pods.ts";
 import { copy, listAt, mapAt, textAt, typed } from "../api/object.ts";
 import { StatusError } from "../api/status.ts";

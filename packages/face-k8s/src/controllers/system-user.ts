@@ -1,4 +1,4 @@
-import type { User } from "../access/user.ts";
+import type { User } from "@revoada/workload/rbac";
 import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/target.ts";

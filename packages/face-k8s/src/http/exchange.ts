@@ -5,11 +5,11 @@ import type { Socket } from "node:net";
 import type { Duplex, Writable } from "node:stream";
 import type { PlainValue } from "@revoada/fabric";
 import { Budget, writeYaml } from "@revoada/format";
+import { anonymous, type User } from "@revoada/workload/rbac";
 import { copy } from "../api/object.ts";
 import type { ResponseFormat } from "../api/accept.ts";
 import { pathSegments, requestInfo, type RequestInfo } from "../api/request-info.ts";
 import { type StatusError, statusBody } from "../api/status.ts";
-import { anonymous, type User } from "../access/user.ts";
 import { encodeProtobuf } from "../schema/protobuf-encode.ts";
 import { compressedBody, minCompressedBytes } from "./compression.ts";
 

@@ -5,7 +5,7 @@ import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { unzip } from "node:zlib";
 import { messageOf } from "@revoada/fabric/util";
-import { withoutToken } from "../access/authenticator.ts";
+import { withoutToken } from "@revoada/workload/rbac";
 import { StatusError } from "../api/status.ts";
 import type { Exchange } from "./exchange.ts";
 import { type ProxyLocation, rewriteHtml, rewriteUrl } from "./links.ts";

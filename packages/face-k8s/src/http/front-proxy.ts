@@ -1,7 +1,8 @@
 import { KeyObject, X509Certificate } from "node:crypto";
 import type { Duplex } from "node:stream";
 import type { Clock, ClusterAccess } from "@revoada/fabric";
-import { frontProxyName, type User } from "../access/user.ts";
+import type { User } from "@revoada/workload/rbac";
+import { frontProxyName } from "../access/system-users.ts";
 import type { Json } from "../api/object.ts";
 import { backendUrl, connectBackend, type ServiceDialer } from "./backend.ts";
 

@@ -1,13 +1,13 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Authenticator, Authorizer } from "@revoada/workload/rbac";
 import { nodeHttp } from "../http/node-http.ts";
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import type { Clock, Logger, Metrics, Random } from "@revoada/fabric";
-import { type Authorizer, requirePermission } from "../access/authorizer.ts";
-import type { Authenticator } from "../access/authenticator.ts";
+import { requirePermission } from "../access/permission.ts";
 import { impersonated } from "../access/impersonation.ts";
 import type { RequestInfo } from "../api/request-info.ts";
-import { noSuchResource, StatusError, statusOf } from "../api/status.ts";
+import { noSuchResource, StatusError, statusOf, unauthorized } from "../api/status.ts";
 import type { AuditLog } from "../http/audit.ts";
 import { Exchange, type UpgradeRequest } from "../http/exchange.ts";
 import { ConcurrencyLimit, LargeWriteLimit, type ServerLimits } from "../http/limits.ts";
@@ -77,7 +77,10 @@ export class Api {
     const { authenticator } = this.#dependencies;
     authenticator.forget();
     for (const [{ request }, cutOff] of this.#streams)
-      authenticator.authenticate(request).catch((error: unknown) => statusOf(error).httpStatus === 401 && cutOff());
+      authenticator.authenticate(request).then(
+        (user) => user === undefined && cutOff(),
+        () => undefined,
+      );
   }
 
   /** Handles a protocol upgrade. */
@@ -170,7 +173,9 @@ export class Api {
   /** Authenticates and authorizes; rejects with a 401 or a 403. */
   async #authorize(exchange: Exchange): Promise<void> {
     const { authenticator, authorizer } = this.#dependencies;
-    exchange.authenticated(await authenticator.authenticate(exchange.request));
+    const sender = await authenticator.authenticate(exchange.request);
+    if (sender === undefined) throw unauthorized();
+    exchange.authenticated(sender);
     const other = impersonated(exchange, authorizer);
     if (other !== undefined) exchange.impersonating(other);
     const { info, user } = exchange;

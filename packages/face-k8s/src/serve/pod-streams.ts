@@ -1,6 +1,6 @@
 import { type AgentAccess, type AgentCall, type AgentStream, type ClusterNodes, isFabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
-import type { User } from "../access/user.ts";
+import type { User } from "@revoada/workload/rbac";
 import { listAt, type KubeObject, textAt } from "../api/object.ts";
 import { flag } from "../api/request-info.ts";
 import { badRequest, forbiddenStatus, internalError, notFound, StatusError } from "../api/status.ts";

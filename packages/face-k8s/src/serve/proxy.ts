@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import { matchesLabels } from "@revoada/workload/objects";
-import { apiServerUser } from "../access/user.ts";
+import { apiServerUser } from "../access/system-users.ts";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
 import { secure } from "../http/backend.ts";

@@ -1,7 +1,6 @@
 import type { ClusterAccess, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload/objects";
-import type { Authenticator } from "../access/authenticator.ts";
-import type { Authorizer } from "../access/authorizer.ts";
+import type { Authenticator, Authorizer } from "@revoada/workload/rbac";
 import type { Admission } from "../admission/admission.ts";
 import { negotiate } from "../api/accept.ts";
 import { jsonPatch, mergePatch } from "../api/patch-json.ts";

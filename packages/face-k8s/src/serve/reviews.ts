@@ -1,10 +1,8 @@
+import { apiAudience, type Attributes, type Authenticator, type Authorizer, type User } from "@revoada/workload/rbac";
 import { negotiate } from "../api/accept.ts";
 import { invalid, type FieldError } from "../api/field-error.ts";
 import { at, isMap, type Json, listAt, mapAt, textAt } from "../api/object.ts";
 import { badRequest, invalidObject } from "../api/status.ts";
-import { apiAudience, type Authenticator } from "../access/authenticator.ts";
-import type { Attributes, Authorizer } from "../access/authorizer.ts";
-import type { User } from "../access/user.ts";
 import type { ResourceCall, ResourceDependencies } from "./resources.ts";
 
 const authorization = "authorization.k8s.io";

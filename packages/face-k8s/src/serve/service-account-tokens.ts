@@ -1,11 +1,10 @@
 import { tokenLifetime } from "@revoada/workload/internal";
 import { timestamp } from "@revoada/workload/objects";
+import { apiAudience, serviceAccountUser } from "@revoada/workload/rbac";
 import { negotiate } from "../api/accept.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, listAt, numberAt, textAt } from "../api/object.ts";
 import { badRequest, invalidObject } from "../api/status.ts";
-import { apiAudience } from "../access/authenticator.ts";
-import { serviceAccountUser } from "../access/user.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import type { Store } from "../store/store.ts";
 import { type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";

@@ -1,7 +1,7 @@
 import type { ClusterNode, ServedFaceContext } from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
 import type { PodUsage } from "@revoada/workload/objects";
-import { apiServerUser } from "../access/user.ts";
+import { apiServerUser } from "../access/system-users.ts";
 
 const sampleTimeoutMs = 5_000;
 /** The shortest window for a CPU rate. */

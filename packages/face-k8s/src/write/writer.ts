@@ -1,11 +1,12 @@
 import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
 import { timestamp } from "@revoada/workload/objects";
+import type { Authorizer } from "@revoada/workload/rbac";
 import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
 import { revisionOfVersion } from "../api/resource-version.ts";
 import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
-import { type Authorizer, requirePermission } from "../access/authorizer.ts";
+import { requirePermission } from "../access/permission.ts";
 import type { Admission } from "../admission/admission.ts";
 import type { NodePorts } from "../admission/node-ports.ts";
 import type { Quotas } from "../admission/quotas.ts";

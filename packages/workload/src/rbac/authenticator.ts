@@ -3,8 +3,7 @@ import type { Http2ServerRequest } from "node:http2";
 import { TLSSocket } from "node:tls";
 import type { ClusterAccess } from "@revoada/fabric";
 import { setBounded } from "@revoada/fabric/util";
-import { mapAt, textAt, type KubeObject } from "../api/object.ts";
-import { unauthorized } from "../api/status.ts";
+import { mapAt, textAt } from "./fields.ts";
 import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./user.ts";
 
 /** The default audience of tokens. */
@@ -15,14 +14,13 @@ export type BoundObjectLookup = (
   kind: "ServiceAccount" | "Pod" | "Secret",
   namespace: string,
   name: string,
-) => Promise<KubeObject | undefined>;
+) => Promise<object | undefined>;
 
 const maxKnownTokens = 1000;
 /** How long a verified signature is cached. Bound objects are still looked up on every request. */
 const knownTokenMs = 10_000;
 
 type Claims = Readonly<Record<string, unknown>>;
-type Verifier = Pick<ClusterAccess, "verifyToken" | "verifyClient">;
 
 interface ClientCertificate {
   readonly user: User;
@@ -41,7 +39,7 @@ function textsOf(value: unknown): readonly string[] {
 /** Reads a client certificate: CN is the user's name, and each O is a group. */
 function readCertificate(socket: TLSSocket): ClientCertificate | "none" | "untrusted" {
   // A closed socket has no certificate any more.
-  if (socket.destroyed) throw unauthorized();
+  if (socket.destroyed) return "untrusted";
   const { subject, valid_to: validTo, raw: der } = socket.getPeerCertificate();
   if (!socket.authorized) return der === undefined ? "none" : "untrusted";
   const [name] = textsOf(subject?.CN);
@@ -50,7 +48,7 @@ function readCertificate(socket: TLSSocket): ClientCertificate | "none" | "untru
   return { user, expiresMs: Date.parse(validTo), der };
 }
 
-function certificateOf(request: IncomingMessage): ClientCertificate | "none" | "untrusted" {
+function certificateOf(request: IncomingMessage | Http2ServerRequest): ClientCertificate | "none" | "untrusted" {
   const { socket } = request;
   // In HTTP/2, each request has a proxy of its own for the socket.
   const connection = (request as Partial<Pick<Http2ServerRequest, "stream">>).stream?.session ?? socket;
@@ -74,7 +72,7 @@ export function withoutToken(header: string | undefined): string {
     .join(", ");
 }
 
-function tokenOf({ headers }: IncomingMessage): string | undefined {
+function tokenOf({ headers }: IncomingMessage | Http2ServerRequest): string | undefined {
   if (headers.authorization !== undefined) return /^bearer +(\S+) *$/i.exec(headers.authorization)?.[1];
   const offered = protocolsOf(headers["sec-websocket-protocol"]).find((one) => one.startsWith(tokenProtocol));
   return offered && Buffer.from(offered.slice(tokenProtocol.length), "base64url").toString();
@@ -82,13 +80,17 @@ function tokenOf({ headers }: IncomingMessage): string | undefined {
 
 /** Authenticates requests by client certificate or bearer token. */
 export class Authenticator {
-  readonly #access: Verifier;
+  readonly #access: Pick<ClusterAccess, "verifyToken" | "verifyClient">;
   readonly #find: BoundObjectLookup;
   readonly #nowMs: () => number;
   #known = new Map<string, { readonly claims: Claims; readonly untilMs: number }>();
   #validCertificates = new WeakSet<ClientCertificate>();
 
-  constructor(access: Verifier, find: BoundObjectLookup, nowMs: () => number) {
+  constructor(
+    access: Pick<ClusterAccess, "verifyToken" | "verifyClient">,
+    find: BoundObjectLookup,
+    nowMs: () => number,
+  ) {
     this.#access = access;
     this.#find = find;
     this.#nowMs = nowMs;
@@ -100,18 +102,13 @@ export class Authenticator {
     this.#validCertificates = new WeakSet();
   }
 
-  /** Rejects with a 401 for invalid credentials. A request without any is {@link anonymous}. */
-  async authenticate(request: IncomingMessage): Promise<User> {
+  /** Undefined for invalid credentials. A request without any is {@link anonymous}. */
+  async authenticate(request: IncomingMessage | Http2ServerRequest): Promise<User | undefined> {
     const certificate = certificateOf(request);
     if (typeof certificate === "object" && (await this.#isValid(certificate))) return certificate.user;
     const token = tokenOf(request);
-    if (token === undefined) {
-      if (request.headers.authorization !== undefined || certificate !== "none") throw unauthorized();
-      return anonymous;
-    }
-    const found = await this.review(token, [apiAudience]);
-    if (found === undefined) throw unauthorized();
-    return found.user;
+    if (token !== undefined) return (await this.review(token))?.user;
+    return request.headers.authorization === undefined && certificate === "none" ? anonymous : undefined;
   }
 
   /** A connection can outlive its certificate's expiry, revocation or authority. */
@@ -126,7 +123,7 @@ export class Authenticator {
   /** Returns a token's user and its matching audiences; undefined for an invalid token. */
   async review(
     token: string,
-    audiences: readonly string[],
+    audiences: readonly string[] = [apiAudience],
   ): Promise<{ readonly user: User; readonly audiences: readonly string[] } | undefined> {
     const claims = await this.#claims(token);
     if (claims === undefined) return undefined;
@@ -185,6 +182,6 @@ export class Authenticator {
   /** A token is valid only while the objects it is bound to exist. */
   async #exists(kind: "ServiceAccount" | "Pod" | "Secret", namespace: string, reference: unknown): Promise<boolean> {
     const found = await this.#find(kind, namespace, textAt(reference, "name"));
-    return found !== undefined && found.metadata.uid === textAt(reference, "uid");
+    return found !== undefined && textAt(found, "metadata", "uid") === textAt(reference, "uid");
   }
 }

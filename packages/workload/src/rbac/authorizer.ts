@@ -1,5 +1,4 @@
-import { listAt, mapAt, textAt, type KubeObject } from "../api/object.ts";
-import { forbiddenStatus } from "../api/status.ts";
+import { listAt, mapAt, textAt } from "./fields.ts";
 import { mastersGroup, serviceAccountOf, type User } from "./user.ts";
 
 /** The attributes by which a resource request is authorized. */
@@ -14,8 +13,10 @@ export interface ResourceAttributes {
   readonly name: string;
 }
 
+/** What a request wants: a resource, or a path such as `/metrics`. */
 export type Attributes = ResourceAttributes | { readonly type: "path"; readonly verb: string; readonly path: string };
 
+/** One rule of a role. */
 export interface PolicyRule {
   readonly verbs: readonly string[];
   readonly apiGroups?: readonly string[];
@@ -26,15 +27,15 @@ export interface PolicyRule {
 
 /** The current roles and bindings. */
 export interface Policy {
-  role(kind: "Role" | "ClusterRole", namespace: string, name: string): KubeObject | undefined;
-  clusterBindings(): Iterable<KubeObject>;
-  bindings(namespace: string): Iterable<KubeObject>;
+  role(kind: "Role" | "ClusterRole", namespace: string, name: string): object | undefined;
+  clusterBindings(): Iterable<object>;
+  bindings(namespace: string): Iterable<object>;
 }
 
 const all = "*";
 
 /** A role's rules, ignoring malformed entries. */
-export function rulesOf(role: KubeObject | undefined): readonly PolicyRule[] {
+export function rulesOf(role: object | undefined): readonly PolicyRule[] {
   const texts = (rule: unknown, field: string): readonly string[] =>
     listAt(rule, field).filter((one): one is string => typeof one === "string");
   return listAt(role, "rules").map((rule) => ({
@@ -92,8 +93,11 @@ function isSubject(subject: unknown, user: User, bindingNamespace: string): bool
 /** The RBAC authorizer. */
 export class Authorizer {
   readonly #policy: Policy;
+  readonly #spend: (steps: number) => void;
 
-  constructor(policy: Policy) {
+  /** `spend` is told of the work done, and may throw to bound it. */
+  constructor(policy: Policy, spend: (steps: number) => void = () => undefined) {
+    this.#spend = spend;
     this.#policy = policy;
   }
 
@@ -115,25 +119,22 @@ export class Authorizer {
   }
 
   /** The role that a binding refers to, if it exists. */
-  roleOfBinding(binding: KubeObject, namespace: string): KubeObject | undefined {
+  roleOfBinding(binding: object, namespace: string): object | undefined {
     const reference = mapAt(binding, "roleRef");
     const kind = textAt(reference, "kind") === "Role" ? "Role" : "ClusterRole";
     return this.#policy.role(kind, namespace, textAt(reference, "name"));
   }
 
-  *#bound(bindings: Iterable<KubeObject>, user: User, namespace: string): Generator<PolicyRule, void, undefined> {
+  *#bound(bindings: Iterable<object>, user: User, namespace: string): Generator<PolicyRule, void, undefined> {
     for (const binding of bindings) {
-      if (listAt(binding, "subjects").some((subject) => isSubject(subject, user, namespace)))
-        yield* rulesOf(this.roleOfBinding(binding, namespace));
+      const subjects = listAt(binding, "subjects");
+      this.#spend(1 + 2 * subjects.length);
+      if (!subjects.some((subject) => isSubject(subject, user, namespace))) continue;
+      const rules = rulesOf(this.roleOfBinding(binding, namespace));
+      this.#spend(4 + 5 * rules.length);
+      yield* rules;
     }
   }
-}
-
-/** Throws a 403 unless the user is authorized. */
-export function requirePermission(authorizer: Authorizer, user: User, wanted: Attributes): void {
-  if (authorizer.isAllowed(user, wanted)) return;
-  const about = wanted.type === "resource" ? wanted : { group: "", resource: "", name: "" };
-  throw forbiddenStatus(about, about.name, describeDenial(user, wanted));
 }
 
 /** Kubernetes' message for a denied request. */

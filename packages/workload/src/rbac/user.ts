@@ -1,3 +1,4 @@
+/** Who sent a request. */
 export interface User {
   readonly name: string;
   readonly uid?: string;
@@ -7,17 +8,13 @@ export interface User {
 
 /** The group of all authenticated users. */
 export const authenticatedGroup = "system:authenticated";
+/** The group of requests without credentials. */
 export const unauthenticatedGroup = "system:unauthenticated";
+/** The group that may do everything, whatever the roles say. */
 export const mastersGroup = "system:masters";
 
 /** The user of requests without credentials. The standard roles allow it health and version only. */
 export const anonymous: User = { name: "system:anonymous", groups: [unauthenticatedGroup] };
-
-/** The API server itself, when it calls agents. */
-export const apiServerUser: User = { name: "system:apiserver", groups: [mastersGroup] };
-
-/** The common name of the certificate whose identity headers extension servers trust. */
-export const frontProxyName = "system:front-proxy";
 
 const accountPrefix = "system:serviceaccount:";
 
