@@ -51,6 +51,11 @@ export type {
   Catalog, CatalogEntry, CatalogEvent, CatalogOperation, CatalogTransaction, Compare, Consistency, OperationResult,
   PrivateCatalog, RangeRequest, RangeResult, ReadOptions, RestoredEntry, RestoreOptions, TransactionResult, WatchBatch,
 } from "./seams/catalog.ts";
+export { keySpaceLimits } from "./seams/key-space.ts";
+export type {
+  KeySpace, SpaceBatch, SpaceCompare, SpaceEntry, SpaceEvent, SpaceOperation, SpaceOutcome, SpacePage, SpaceQuery,
+  SpaceRange, SpaceReadOptions, SpaceResult, SpaceStatus, SpaceTransaction, SpaceWatch, SpaceWatchRequest,
+} from "./seams/key-space.ts";
 export type { Clock, Random, WaitOptions } from "./seams/clock.ts";
 export type {
   AnnexRecord, AnnexStateMachine, AppliedEntry, Committed, Configuration, Consensus, ConsensusRole, ConsensusStatus,

@@ -5,6 +5,7 @@ import type { AgentAccess, FaceUser } from "./agent.ts";
 import type { Auditor } from "./audit.ts";
 import type { Clock, Random } from "./clock.ts";
 import type { FormatRegistry } from "./format-adapter.ts";
+import type { KeySpace } from "./key-space.ts";
 import type { Logger, Metrics } from "./logger.ts";
 import type { MembershipView } from "./membership.ts";
 import type { ObjectCatalog } from "./objects.ts";
@@ -123,6 +124,8 @@ export interface ServedFaceContext {
   readonly objects: ObjectCatalog;
   /** Keys and values of this face alone. */
   readonly keys: PrivateCatalog;
+  /** A store of this face alone for the data of its clients, with leases and nested transactions. Apart from `keys`. */
+  readonly space?: KeySpace;
   readonly nodes: ClusterNodes;
   readonly access: ClusterAccess;
   readonly agents: AgentAccess;

@@ -1,0 +1,211 @@
+import type { WaitOptions } from "./clock.ts";
+
+/** Limits of a {@link KeySpace}. */
+export const keySpaceLimits = {
+  /** Longest key that can be put. Each zero byte counts twice. */
+  keyBytes: 900,
+  valueBytes: 1_572_864,
+  /** Keys and values of a transaction, in all its branches and conditions. */
+  transactionBytes: 3_145_728,
+  /** Conditions and operations of a transaction, nested ones included. */
+  operations: 16_384,
+  /** Levels of nested transactions. */
+  depth: 128,
+  /** Keys that one transaction may change. */
+  changes: 65_536,
+  /** Keys that one transaction may compare, count, read or delete. */
+  visits: 262_144,
+  /** Entries that one transaction may return, each counting 32 bytes beside its key and value. */
+  resultBytes: 6_291_456,
+  leases: 65_536,
+  /** Keys that may be attached to one lease. */
+  leaseKeys: 16_384,
+  leaseTtlMinMs: 1_000,
+  leaseTtlMaxMs: 9_000_000_000_000,
+} as const;
+
+/** One key, or the keys from `key` up to `end`. */
+export interface SpaceRange {
+  readonly key: Uint8Array;
+  /** Exclusive. Empty: no upper bound. Absent: only `key` itself. */
+  readonly end?: Uint8Array | undefined;
+}
+
+/** One key's value at a revision. */
+export interface SpaceEntry {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  /** 1 at creation, +1 per change. */
+  readonly version: number;
+  /** The lease that this value was put with, even if it has ended since. */
+  readonly lease?: bigint | undefined;
+}
+
+/** A condition that every key of a range must meet. If there is none, revisions, version and lease count as 0, and a condition on the value fails. */
+export type SpaceCompare = SpaceRange & { readonly is: "=" | "!=" | "<" | ">" } & (
+    | { readonly target: "createRevision" | "modRevision" | "version"; readonly value: number }
+    | { readonly target: "value"; readonly value: Uint8Array }
+    | { readonly target: "lease"; readonly value: bigint }
+  );
+
+/** A step of a transaction. It sees the earlier steps. With `previous`, its result has what it replaced or deleted. */
+export type SpaceOperation =
+  | {
+      readonly type: "put";
+      readonly key: Uint8Array;
+      /** `keep`, here and in `lease`, rejects with `CATALOG_KEY_NOT_FOUND` if the key does not exist. */
+      readonly value: Uint8Array | "keep";
+      /** Absent: the key is detached from its lease. */
+      readonly lease?: bigint | "keep" | undefined;
+      readonly previous?: boolean | undefined;
+    }
+  | (SpaceRange & {
+      readonly type: "delete";
+      /** Deletes only the first keys, so that a range of any size can be deleted in steps. */
+      readonly limit?: number | undefined;
+      readonly previous?: boolean | undefined;
+    })
+  | (SpaceRange & {
+      readonly type: "get";
+      /** 0 only counts. */
+      readonly limit?: number | undefined;
+      readonly keysOnly?: boolean | undefined;
+    })
+  | (SpaceTransaction & { readonly type: "txn" });
+
+/** Runs `then` if all conditions hold, and otherwise `else`. Conditions see the state before the outermost transaction. */
+export interface SpaceTransaction {
+  readonly compare: readonly SpaceCompare[];
+  readonly then: readonly SpaceOperation[];
+  readonly else: readonly SpaceOperation[];
+}
+
+/** The result of a {@link SpaceOperation}. `count` ignores the limit. */
+export type SpaceResult =
+  | { readonly type: "put"; readonly previous?: SpaceEntry }
+  | { readonly type: "delete"; readonly deleted: number; readonly previous: readonly SpaceEntry[] }
+  | { readonly type: "get"; readonly entries: readonly SpaceEntry[]; readonly count: number }
+  | { readonly type: "txn"; readonly succeeded: boolean; readonly results: readonly SpaceResult[] };
+
+/** The result of a {@link SpaceTransaction}. */
+export interface SpaceOutcome {
+  readonly succeeded: boolean;
+  /** The revision of the space after the transaction. */
+  readonly revision: number;
+  readonly results: readonly SpaceResult[];
+}
+
+/** A request of {@link KeySpace.range}. */
+export interface SpaceQuery extends SpaceRange {
+  /** Absent: the newest. Rejects with `CATALOG_COMPACTED` or `CATALOG_FUTURE_REVISION`. */
+  readonly revision?: number | undefined;
+  /** 0 only counts. */
+  readonly limit?: number | undefined;
+  /** Ends the result early, with `more`, at about this many bytes. The first entry is always returned. */
+  readonly maxBytes?: number | undefined;
+  readonly keysOnly?: boolean | undefined;
+  /** False if `count` is not needed, which is faster for a page of a long range. */
+  readonly count?: boolean | undefined;
+}
+
+/** The result of {@link KeySpace.range}. */
+export interface SpacePage {
+  /** The newest revision of the space, also if an older one was read. */
+  readonly revision: number;
+  readonly entries: readonly SpaceEntry[];
+  readonly more: boolean;
+  /** The number of keys in the range, ignoring the limit. */
+  readonly count: number;
+}
+
+/** A change of one key. */
+export type SpaceEvent =
+  | { readonly type: "put"; readonly entry: SpaceEntry; readonly previous?: SpaceEntry }
+  | { readonly type: "delete"; readonly key: Uint8Array; readonly previous?: SpaceEntry };
+
+/** A notification of a {@link SpaceWatch}. */
+export type SpaceBatch =
+  /** All changes of the range at one revision. */
+  | { readonly type: "events"; readonly revision: number; readonly events: readonly SpaceEvent[] }
+  /** Every change up to `revision` has been delivered. */
+  | { readonly type: "progress"; readonly revision: number }
+  /** Changes up to `revision` were compacted, or replaced by a restore. The watch ends. */
+  | { readonly type: "compacted"; readonly revision: number };
+
+/** A request of {@link KeySpace.watch}. */
+export interface SpaceWatchRequest extends SpaceRange {
+  /** The first revision to deliver: usually one more than that of a read. */
+  readonly fromRevision: number;
+  /** Adds previous values, up to 4 MiB a batch. Read further ones at the revision before. */
+  readonly previous?: boolean | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** The changes of a range, in order and exactly once. It can be iterated once. A slow consumer is served from history. */
+export interface SpaceWatch extends AsyncIterable<SpaceBatch> {
+  /**
+   * Asks for a `progress` that is at least as new as every answer of this node so far. It follows the events up to its revision. Requests may share
+   * one, and `progress` also comes unasked.
+   */
+  requestProgress(): void;
+}
+
+/** The result of {@link KeySpace.status}. */
+export interface SpaceStatus {
+  readonly revision: number;
+  /** The oldest revision that can be read. A watch can start at the next one. */
+  readonly compactedRevision: number;
+  /** The size of the live keys and values. */
+  readonly bytes: number;
+  readonly leases: number;
+  /** The replicated log, as the answering replica knows it. Absent if there is none. */
+  readonly log?: {
+    readonly clusterId: string;
+    readonly term: number;
+    readonly commitIndex: number;
+    readonly appliedIndex: number;
+  };
+}
+
+/** Options of reads. `stale` answers from one replica without asking the leader. */
+export interface SpaceReadOptions {
+  readonly consistency?: "linearizable" | "stale";
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * A replicated key-value store with etcd's data model that belongs to one owner. Its keys and leases are apart from the cluster's and from those of
+ * other spaces, are part of snapshots, and are not encrypted.
+ *
+ * Its revision is that of the last change of its keys, or 1. Revisions rise with gaps. The owner chooses the id of a lease: a signed 64-bit integer
+ * other than 0.
+ *
+ * Calls reject like those of `Catalog` and `Leases`, within {@link keySpaceLimits}. Writes reject with `CATALOG_SPACES_UNSUPPORTED` while a member of
+ * the cluster runs a release without key spaces.
+ */
+export interface KeySpace {
+  range(query: SpaceQuery, options?: SpaceReadOptions): Promise<SpacePage>;
+  /**
+   * Commits all changes at one revision, or none. Rejects with `CATALOG_INVALID_TRANSACTION` if the steps that run put a key twice, or change it
+   * both ways, and with `CATALOG_QUOTA_EXCEEDED` if they would grow the space beyond `quotaBytes`. Concurrent calls share a log entry.
+   */
+  txn(transaction: SpaceTransaction, options?: WaitOptions & { readonly quotaBytes?: number }): Promise<SpaceOutcome>;
+  watch(request: SpaceWatchRequest): SpaceWatch;
+  status(options?: SpaceReadOptions): Promise<SpaceStatus>;
+  /** Rejects with `CATALOG_LEASE_EXISTS` if the id is in use. The revision does not change. */
+  grant(
+    lease: { readonly id: bigint; readonly ttlMs: number },
+    options?: WaitOptions,
+  ): Promise<{ readonly revision: number }>;
+  /** Ends a lease and deletes its keys at one revision. */
+  revoke(id: bigint, options?: WaitOptions): Promise<{ readonly revision: number }>;
+  /** Renews a lease, without a log entry. Count `ttlMs` from before the call. */
+  keepAlive(id: bigint, options?: WaitOptions): Promise<{ readonly ttlMs: number }>;
+  timeToLive(id: bigint, options?: WaitOptions): Promise<{ readonly ttlMs: number; readonly remainingMs: number }>;
+  /** The keys of a lease, in byte order. */
+  leaseKeys(id: bigint, options?: SpaceReadOptions): Promise<readonly Uint8Array[]>;
+  /** The ids of all leases, in no particular order. */
+  leases(options?: SpaceReadOptions): Promise<readonly bigint[]>;
+}
