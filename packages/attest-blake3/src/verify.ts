@@ -21,6 +21,7 @@ export { timeBoundMs } from "./core/proof.ts";
 export type { ChainSpan, SequenceVerdict } from "./core/sequence.ts";
 export { verifySequenceWith } from "./core/sequence.ts";
 export { verifyChainWith } from "./core/verify-chain.ts";
+export { type IncidentVerdict, verifyIncident } from "./core/verify-incident.ts";
 export type { VerifyOptions } from "./core/verify-options.ts";
 export { verifyProofWith } from "./core/verify-proof.ts";
 export { portableVerifier } from "./portable-verifier.ts";

@@ -78,6 +78,7 @@ export type { FaceFile, FaceFileContent, FaceFileFormat, FaceFileReader, FileRes
 export type { FaceKinds, FaceKindsContext, ListedKind, ResourceReader, ResourceReview } from "./seams/face-kinds.ts";
 export type { FormatAdapter, FormatRegistry, PlainValue, ResourceDocument } from "./seams/format-adapter.ts";
 export type { Identity, SignatureVerifier } from "./seams/identity.ts";
+export type { Incident, IncidentBlock, IncidentProgram } from "./seams/incident.ts";
 export {
   compareTokens, type Fence, type FencingToken, type HeldDuty, type Leadership, type Lease, type LeaseId,
   type LeaseOptions, type LeaseRequest, type Leases, type LeaseStatus, LeasesUnsupportedError, noLeases, parseDutyName,
@@ -100,6 +101,7 @@ export {
   type ObjectPage, type ObjectTransaction, type ObjectTransactionResult, type ObjectValue, type ObjectWatchBatch,
   type ObjectWrite,
 } from "./seams/objects.ts";
+export type { ClusterOverview, OverviewAddress, OverviewBackup, OverviewHealth, OverviewVolume } from "./seams/overview.ts";
 export {
   type HeldPod, type MemoryMountOptions, type PodNetwork, type PodRuntime, PodRuntimeError, type PodRuntimeErrorCode,
   type PodRuntimeManifest, type RequestedUser, type RunExecOptions, type RunImageMount, type RunLimits,

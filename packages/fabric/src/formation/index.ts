@@ -14,6 +14,7 @@ export {
   type SealingVoters,
 } from "./chain-rules.ts";
 export { maxDeclarationBytes, maxSwitchMs } from "./formation.ts";
+export { describeIncident, type IncidentText } from "./incident-text.ts";
 export { maxOperators } from "./operators.ts";
 export { configurationOf, hasFollowed, replicasOf, sameReplicas } from "./replicas.ts";
 export {

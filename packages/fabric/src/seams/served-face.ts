@@ -9,6 +9,7 @@ import type { KeySpace } from "./key-space.ts";
 import type { Logger, Metrics } from "./logger.ts";
 import type { MembershipView } from "./membership.ts";
 import type { ObjectCatalog } from "./objects.ts";
+import type { ClusterOverview } from "./overview.ts";
 
 /** The properties of a served face. */
 export interface ServedFaceManifest {
@@ -129,6 +130,8 @@ export interface ServedFaceContext {
   readonly nodes: ClusterNodes;
   readonly access: ClusterAccess;
   readonly agents: AgentAccess;
+  /** Health, incidents, backups, addresses and volumes. Absent in hosts of earlier releases. */
+  readonly overview?: ClusterOverview | undefined;
   readonly formats: FormatRegistry;
   readonly clock: Clock;
   readonly random: Random;

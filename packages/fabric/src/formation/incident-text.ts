@@ -1,0 +1,98 @@
+import type { Incident, IncidentBlock, IncidentProgram } from "../seams/incident.ts";
+
+/** An incident in words. */
+export interface IncidentText {
+  /** Such as `node-4 lost at 03:12:07, noticed after 0.3 s, web answering on node-2 after 1.1 s`. */
+  readonly summary: string;
+  /** In order of time; those without a time last. A step with a `block` is signed, the others are observed. */
+  readonly steps: readonly {
+    readonly text: string;
+    readonly atMs?: number | undefined;
+    readonly block?: IncidentBlock | undefined;
+  }[];
+}
+
+const programsInSummary = 3;
+const causes = {
+  closed: "its connections were closed",
+  silent: "it was silent",
+  stopped: "it had announced a restart",
+  disk: "it had lost its data",
+};
+
+function duration(ms: number): string {
+  if (ms < 95) return `${Math.round(ms)} ms`;
+  if (ms < 120_000) return `${(ms / 1000).toFixed(1)} s`;
+  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`;
+}
+
+function blockText({ verb, name, role, replica }: IncidentBlock): string {
+  if (verb === "evict") return `${name} evicted`;
+  if (verb === "admit") return `${name} back`;
+  if (verb === "remove" || verb === "forget") return `${name} removed`;
+  if (verb === "recover") return `${name} continued alone`;
+  const gained = [role, replica === "voter" ? replica : undefined].filter((one) => one !== undefined);
+  return gained.length === 0 ? `${name} no longer votes` : `${name} became ${gained.join(" and ")}`;
+}
+
+function programState({ state, node }: IncidentProgram): string {
+  return (state === "answering" || state === "kept") && node !== undefined ? `${state} on ${node}` : state;
+}
+
+/** One pod for each program: one that still waits, else the last to answer. Those that wait come first. */
+function slowestOfEach(programs: readonly IncidentProgram[]): readonly IncidentProgram[] {
+  const delay = ({ state, answeringMs = 0 }: IncidentProgram): number =>
+    state === "waiting" ? Number.MAX_SAFE_INTEGER : answeringMs;
+  return programs
+    .filter(({ state }) => state === "waiting" || state === "answering")
+    .toSorted((one, other) => delay(other) - delay(one))
+    .filter(
+      (one, _, all) => one === all.find(({ namespace, name }) => namespace === one.namespace && name === one.name),
+    );
+}
+
+function stepsOf(incident: Incident, names: string): IncidentText["steps"] {
+  const { kind, cause, lostMs, noticedMs, restoredMs, awaits, blocks, programs, omittedPrograms = 0 } = incident;
+  const observed = [
+    { text: kind === "quorum" ? "quorum lost" : `last heartbeat of ${names}`, atMs: lostMs },
+    { text: `${names} declared dead${cause === undefined ? "" : `: ${causes[cause]}`}`, atMs: noticedMs },
+    { text: "quorum back", atMs: restoredMs },
+  ];
+  const steps: IncidentText["steps"] = [
+    ...observed.filter(({ atMs }) => atMs !== undefined),
+    ...blocks.map((block) => ({ text: blockText(block), atMs: block.timeMs, block })),
+    ...(awaits === undefined ? [] : [{ text: `waiting: ${awaits}` }]),
+    ...programs.map((program) => {
+      const { namespace, name, pod, replacement = pod, reason, answeringMs } = program;
+      const why = reason === undefined ? "" : `: ${reason}`;
+      return { text: `${name} (${namespace}/${replacement}) ${programState(program)}${why}`, atMs: answeringMs };
+    }),
+    ...(omittedPrograms === 0 ? [] : [{ text: `${omittedPrograms} more pods are not listed` }]),
+  ];
+  const never = Number.MAX_SAFE_INTEGER;
+  return steps.toSorted((one, other) => (one.atMs ?? never) - (other.atMs ?? never));
+}
+
+/** Words an incident. `formatTime` writes a time of day. Remove the programs that the reader may not see first. */
+export function describeIncident(incident: Incident, formatTime: (timeMs: number) => string): IncidentText {
+  const { kind, cause, lostMs, noticedMs, restoredMs, blocks } = incident;
+  const names = incident.nodes.map(({ name }) => name).join(", ");
+  const fromMs = lostMs ?? noticedMs ?? blocks[0]?.timeMs;
+  // A time before the loss comes from another leader's clock.
+  const after = (atMs: number | undefined): string =>
+    atMs === undefined || fromMs === undefined || atMs < fromMs ? "" : ` after ${duration(atMs - fromMs)}`;
+  const subject = kind === "quorum" ? "quorum lost" : `${names} ${cause === "stopped" ? cause : "lost"}`;
+  const firstSeen = lostMs !== undefined ? "" : noticedMs === undefined ? ", evicted" : ", noticed";
+  const parts = [fromMs === undefined ? subject : `${subject}${firstSeen} at ${formatTime(fromMs)}`];
+  if (kind === "quorum") parts.push(`without ${names}`);
+  else if (cause === "stopped") parts.push("not back in time");
+  else if (lostMs !== undefined && noticedMs !== undefined) parts.push(`noticed${after(noticedMs)}`);
+  if (restoredMs !== undefined) parts.push(`back${after(restoredMs)}`);
+  const programs = slowestOfEach(incident.programs);
+  for (const program of programs.slice(0, programsInSummary))
+    parts.push(`${program.name} ${programState(program)}${after(program.answeringMs)}`);
+  if (programs.length > programsInSummary) parts.push(`${programs.length - programsInSummary} more`);
+  for (const block of blocks)
+    if (block.verb === "admit" || block.node !== blocks[0]?.node) parts.push(blockText(block) + after(block.timeMs));
+  return { summary: parts.join(", "), steps: stepsOf(incident, names) };
+}

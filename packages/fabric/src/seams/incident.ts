@@ -1,0 +1,72 @@
+import type { ReplicaKind, Role, TransitionVerb } from "../formation/formation.ts";
+import type { Hash, NodeId } from "../ids.ts";
+
+/** A block of the chain. Its seal proves all of this except `name`. */
+export interface IncidentBlock {
+  readonly height: number;
+  readonly hash: Hash;
+  /** The leader's clock when it proposed the change. */
+  readonly timeMs: number;
+  readonly verb: TransitionVerb;
+  readonly node: NodeId;
+  readonly name: string;
+  readonly role?: Role | undefined;
+  readonly replica?: ReplicaKind | undefined;
+  readonly reason: string;
+  /** The height of the seal that covers it. Absent until the voters have signed. */
+  readonly sealHeight?: number | undefined;
+}
+
+/** A pod that was on the lost node, and what became of it. Observed, not signed. */
+export interface IncidentProgram {
+  readonly namespace: string;
+  /** Of the Deployment, job or unit that the pod belongs to, else of the pod. */
+  readonly name: string;
+  readonly pod: string;
+  /**
+   * `answering`: it, or the pod that replaces it, is ready again. `kept`: it was never replaced or seen to stop. `ended`: it has finished or was
+   * deleted, and nothing replaces it.
+   */
+  readonly state: "waiting" | "answering" | "kept" | "ended";
+  /** Why it waits. */
+  readonly reason?: string | undefined;
+  /** The pod that replaces it. */
+  readonly replacement?: string | undefined;
+  /** Where it runs, or is to run. */
+  readonly node?: string | undefined;
+  /** When it was reported ready. */
+  readonly answeringMs?: number | undefined;
+}
+
+/** The loss of a node or of the quorum, and its repair. Times are milliseconds since the epoch; one that no node observed is absent. */
+export interface Incident {
+  /** The same on every node. */
+  readonly id: string;
+  readonly kind: "node" | "quorum";
+  /** `repairing` while a vote, a program or the quorum is missing. */
+  readonly state: "repairing" | "over";
+  /** True for what this node has seen and the cluster has not stored, as without a quorum. It may be this node that is cut off. */
+  readonly isLocal?: boolean | undefined;
+  /** The lost node as it was then, or the voters that the quorum lacked. */
+  readonly nodes: readonly {
+    readonly id: NodeId;
+    readonly name: string;
+    readonly role?: Role | undefined;
+    readonly replica?: ReplicaKind | undefined;
+  }[];
+  /** `closed`: its connections were closed. `silent`: its heartbeats ended. `stopped`: it announced a restart and stayed away. `disk`: it lost its data. */
+  readonly cause?: "closed" | "silent" | "stopped" | "disk" | undefined;
+  /** The node's last heartbeat, or when the quorum ended. */
+  readonly lostMs?: number | undefined;
+  /** When gossip declared the node dead. */
+  readonly noticedMs?: number | undefined;
+  /** When the quorum was back. The return of a node is among the blocks. */
+  readonly restoredMs?: number | undefined;
+  /** What the formation or the quorum waits for. */
+  readonly awaits?: string | undefined;
+  /** The eviction, the moves of role and vote, and the node's return or removal. */
+  readonly blocks: readonly IncidentBlock[];
+  readonly programs: readonly IncidentProgram[];
+  /** How many more pods the node had, of any namespace. */
+  readonly omittedPrograms?: number | undefined;
+}

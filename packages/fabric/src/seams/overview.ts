@@ -1,0 +1,64 @@
+import type { ClusterId } from "../ids.ts";
+import type { Incident } from "./incident.ts";
+
+/** The cluster's health as one node sees it. */
+export interface OverviewHealth {
+  readonly clusterId: ClusterId;
+  readonly condition: "forming" | "healthy" | "degraded" | "no-quorum";
+  /** What is wrong with the cluster or this node. */
+  readonly problems: readonly string[];
+  /** Present while this node reaches no quorum. Roles, objects, incidents, addresses, volumes and backups are then old; liveness is not. */
+  readonly stale?: { readonly sinceMs?: number | undefined; readonly remedy: string } | undefined;
+}
+
+/** The state of the cluster's backups. */
+export interface OverviewBackup {
+  /** The last whole backup. */
+  readonly last?: { readonly id: string; readonly finishedMs: number; readonly bytes: number } | undefined;
+  readonly schedule?: string | undefined;
+  readonly problem?: string | undefined;
+}
+
+/** A floating address that is in use. */
+export interface OverviewAddress {
+  readonly address: string;
+  /** `api`, and Services as `namespace/name`. */
+  readonly users: readonly string[];
+  /** The name of the node that has it. */
+  readonly holder?: string | undefined;
+  readonly problem?: string | undefined;
+}
+
+/** A PersistentVolumeClaim. */
+export interface OverviewVolume {
+  readonly namespace: string;
+  readonly name: string;
+  /** `local`, `hostPath`, `nfs` or `csi`. Absent until it has a volume. */
+  readonly kind?: string | undefined;
+  /** The node of a local volume. */
+  readonly node?: string | undefined;
+  readonly capacityBytes?: number | undefined;
+  /** The unfinished pods that have it. */
+  readonly users: readonly string[];
+  /** As in `revoada volume ls`, such as `bound` or `node down`. */
+  readonly state: string;
+  readonly reason?: string | undefined;
+}
+
+/**
+ * What operators ask about a cluster. Nothing is filtered by user: a face authorizes what it shows.
+ *
+ * No call needs a quorum. On a node without a replica, all but `health` reject if no replica answers, or with `CLUSTER_NODE_RESTRICTED`.
+ */
+export interface ClusterOverview {
+  health(): Promise<OverviewHealth>;
+  /** The newest first. */
+  incidents(): Promise<readonly Incident[]>;
+  /** The signed blocks of an incident, for `verifyIncident` of `@revoada/attest-blake3/verify`. Undefined if there is no such incident. */
+  evidence(incident: string): Promise<Uint8Array | undefined>;
+  /** Undefined if the cluster does not use backups. */
+  backup(): Promise<OverviewBackup | undefined>;
+  addresses(): Promise<readonly OverviewAddress[]>;
+  /** Reads all pods, so do not call it every second. */
+  volumes(): Promise<readonly OverviewVolume[]>;
+}
