@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { VolumePlugin } from "@revoada/fabric";
+import { InvalidValueError, type VolumePlugin } from "@revoada/fabric";
 import { checkAddressOptions } from "./addresses/options.ts";
 import { refuseUnknown, requirePackage } from "./checks.ts";
 import type { ContentOptions } from "./content/options.ts";
@@ -44,16 +44,21 @@ export function processes(options: ProcessOptions = {}): RuntimePlugin {
 
 /**
  * Runs images through the CRI runtime at `socket`. The default, `auto`, takes the machine's runtime if no other orchestrator uses it; `off` only
- * removes the containers of earlier starts. Needs `@revoada/runtime-cri` and `@revoada/pod-network`.
+ * removes the containers of earlier starts. `logs`, by default `/var/log`, gets kubelet's `pods` and `containers`; `private` keeps logs in the data
+ * directory. Needs `@revoada/runtime-cri` and `@revoada/pod-network`.
  */
-export function containers(options: { readonly socket?: string | undefined } = {}): RuntimePlugin {
-  refuseUnknown("containers", options, ["socket"]);
+export function containers(
+  options: { readonly socket?: string | undefined; readonly logs?: string | undefined } = {},
+): RuntimePlugin {
+  refuseUnknown("containers", options, ["socket", "logs"]);
+  const { socket = "auto", logs = "/var/log" } = options;
+  if (!/^(private$|\/)/.test(logs)) throw new InvalidValueError("containers.logs", logs, "private or an absolute path");
   requirePackage("@revoada/runtime-cri", "containers()");
   const load = () => import("./workloads/container-runtime.ts");
   return {
     name: "cri",
     needsNetwork: true,
-    open: async (context) => (await load()).openContainers(options.socket ?? "auto", context),
+    open: async (context) => (await load()).openContainers(socket, logs === "private" ? undefined : logs, context),
     remove: async (directory, graceMs) => (await load()).removeContainers(directory, graceMs),
   };
 }

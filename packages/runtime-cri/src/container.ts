@@ -17,6 +17,7 @@ import { containerState, type ContainerStatus } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";
 import { commandStream } from "./cri/streams.ts";
 import { ExecSessions } from "./exec-sessions.ts";
+import type { PodLogs } from "./pod-logs.ts";
 import { killContainer, signalContainer } from "./watchdog/cgroup.ts";
 import type { Watchdog } from "./watchdog/watchdog.ts";
 
@@ -33,12 +34,17 @@ export interface ContainerContext {
   readonly onExit: (status: RunStatus) => void;
 }
 
-export function terminationMessagePath(directory: string, run: number): string {
-  return join(directory, `${run}.message`);
+export interface ContainerFiles {
+  readonly logs: PodLogs;
+  /** The file that the container writes its termination message to. */
+  readonly message: string;
 }
 
-async function readTerminationMessage(path: string): Promise<string> {
-  await using file = await open(path).catch(() => undefined);
+/** Containers of earlier releases have the file beside their logs, at `formerPath`. */
+async function readTerminationMessage(path: string, formerPath: string): Promise<string> {
+  await using file = await open(formerPath)
+    .catch(() => open(path))
+    .catch(() => undefined);
   const read = await file?.read(Buffer.alloc(maxTerminationMessageBytes));
   return read?.buffer.toString("utf8", 0, read.bytesRead) ?? "";
 }
@@ -48,6 +54,7 @@ export class Container implements RunEnd {
   readonly id: string;
   status: RunStatus;
   readonly #context: ContainerContext;
+  readonly #files: ContainerFiles;
   readonly #directory: string;
   readonly #labels: Readonly<Record<string, string>>;
   readonly #exitListeners = new Set<() => void>();
@@ -55,11 +62,12 @@ export class Container implements RunEnd {
   #isStopping = false;
 
   /** Counts as running until `observe` or `refresh` finds otherwise. */
-  constructor(context: ContainerContext, pod: string, directory: string, { status, info }: ContainerStatus) {
+  constructor(context: ContainerContext, pod: string, files: ContainerFiles, { status, info }: ContainerStatus) {
     const { pid = 0 } = JSON.parse(info["info"] ?? "{}") as { pid?: number };
     this.id = status.id;
     this.#context = context;
-    this.#directory = directory;
+    this.#files = files;
+    this.#directory = join(files.logs.directory, status.metadata.name);
     this.#labels = status.labels;
     this.status = {
       pod,
@@ -95,7 +103,10 @@ export class Container implements RunEnd {
   /** Records and reports an exit, once. Undefined means that the container was removed from the runtime. */
   async observe(response: ContainerStatus | undefined): Promise<void> {
     if (response !== undefined && response.status.state !== containerState.exited) return;
-    const message = await readTerminationMessage(terminationMessagePath(this.#directory, this.status.run));
+    const message = await readTerminationMessage(
+      this.#files.message,
+      join(this.#directory, `${this.status.run}.message`),
+    );
     if (this.isOver()) return;
     const { exitCode = killedExitCode, finishedAt = Date.now() * 1e6, reason } = response?.status ?? {};
     const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
@@ -174,11 +185,16 @@ export class Container implements RunEnd {
     }
   }
 
+  linkLog(): void {
+    this.#files.logs.link(this.status.program, this.status.run, this.id);
+  }
+
   /** Starts a new log file if the current one exceeds `maxBytes`, and keeps two older ones. */
   async rotateLog(maxBytes: number): Promise<void> {
     const path = this.#logPath(this.status.run);
     const size = (await stat(path).catch(() => undefined))?.size;
-    if (size !== undefined) {
+    if (size === undefined) this.linkLog();
+    else {
       if (size <= maxBytes) return;
       if (existsSync(`${path}.1`)) await rename(`${path}.1`, `${path}.2`);
       await rename(path, `${path}.1`);

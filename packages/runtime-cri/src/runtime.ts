@@ -31,6 +31,7 @@ import { portStream } from "./cri/streams.ts";
 import { type ImageRetention, Images } from "./images.ts";
 import { inspectRuntime, type RuntimeInfo } from "./inspect.ts";
 import { cgroupOf, ownerOf, removeCgroups } from "./owner.ts";
+import { unpublishLogs } from "./pod-logs.ts";
 import { RuntimeProcesses } from "./runtime-processes.ts";
 import { Sandbox, type SandboxContext } from "./sandbox.ts";
 import { unstageMounts } from "./staged-mounts.ts";
@@ -59,6 +60,8 @@ export interface CriRuntimeOptions {
   readonly sandboxReady?: (pod: RunPod, isNew: boolean) => Promise<void>;
   /** Called when the result of `hostPorts()` may have changed. */
   readonly onHostPorts?: () => void;
+  /** Keeps logs in its subdirectories `pods` and `containers`, as kubelet does in `/var/log`. Default: logs stay in `directory`. */
+  readonly logRoot?: string | undefined;
   /** The size at which a log is rotated. Default: 10 MiB. */
   readonly logFileBytes?: number;
   /** The node's id and listening addresses, at which the watchdog confirms to other nodes that containers run. */
@@ -126,6 +129,8 @@ class Runtime implements CriRuntime {
       client,
       owner,
       directory,
+      logRoot: options.logRoot === undefined ? undefined : resolve(options.logRoot),
+      logger: options.logger ?? silentLogger,
       hostAddress: options.address,
       isContainerd: info.name === "containerd",
       hasUnifiedMemory: readIfPresent("/sys/fs/cgroup/cgroup.controllers").split(/\s/).includes("memory"),
@@ -140,7 +145,7 @@ class Runtime implements CriRuntime {
   }
 
   async open(): Promise<void> {
-    const { client, watchdog, directory } = this.#context;
+    const { client, watchdog, directory, logger } = this.#context;
     const stages = join(directory, "mounts");
     for (const pod of await readdir(stages).catch(() => [])) await unstageMounts(join(stages, pod));
     const containers = (await client.call("ListContainers")).items;
@@ -149,6 +154,8 @@ class Runtime implements CriRuntime {
       await sandbox.recover(item, containers);
       this.#sandboxes.set(sandbox.pod.id, sandbox);
     }
+    for (const pod of await readdir(join(directory, "pods")).catch(() => []))
+      if (!this.#sandboxes.has(pod)) await unpublishLogs(join(directory, "pods", pod), logger);
     const imageDirectory = await this.#context.images.directory();
     const reclaim = async (): Promise<void> => void (await this.collectImages());
     if (imageDirectory !== undefined)
@@ -358,7 +365,7 @@ class Runtime implements CriRuntime {
 
   /** Repeats a task until the runtime is disposed of. Logs only the first of consecutive failures. */
   async #every(intervalMs: number, task: string, run: () => Promise<unknown>): Promise<void> {
-    const { logger = silentLogger } = this.#options;
+    const { logger } = this.#context;
     const { signal } = this.#closed;
     for (;;) {
       try {

@@ -1,4 +1,4 @@
-import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   type HeldPod,
@@ -10,18 +10,19 @@ import {
   type RunStatus,
 } from "@revoada/fabric";
 import { KeyedMutex } from "@revoada/fabric/util";
-import { Container, type ContainerContext, terminationMessagePath } from "./container.ts";
+import { Container, type ContainerContext } from "./container.ts";
 import { containerConfig } from "./core/container-config.ts";
 import { type ContainerItem, type Message, type SandboxItem, sandboxReady } from "./core/messages.ts";
 import { hostsFile, ownerLabel, type PodDns, sandboxConfig } from "./core/sandbox-config.ts";
 import { ignoreNotFound } from "./cri/client.ts";
 import { ImageVolumes, type PulledMount } from "./image-volumes.ts";
 import type { Images } from "./images.ts";
+import { PodLogs, type PodLogsContext, unpublishLogs } from "./pod-logs.ts";
 import { stageMounts, unstageMounts } from "./staged-mounts.ts";
 import { killContainer, readIfPresent } from "./watchdog/cgroup.ts";
 import { emptyWritableLayer } from "./writable-layer.ts";
 
-export interface SandboxContext extends ContainerContext {
+export interface SandboxContext extends ContainerContext, PodLogsContext {
   readonly images: Images;
   readonly owner: string;
   readonly directory: string;
@@ -62,6 +63,7 @@ export class Sandbox {
   readonly #directory: string;
   /** Outside the pod's directory, which is deleted recursively. */
   readonly #stage: string;
+  readonly #logs: PodLogs;
   readonly #imageVolumes: ImageVolumes;
   #attempt = -1;
   /** A start failed midway, so the runtime may have a container that is not tracked here. */
@@ -74,6 +76,7 @@ export class Sandbox {
     this.#context = context;
     this.#directory = join(context.directory, "pods", pod.id);
     this.#stage = join(context.directory, "mounts", pod.id);
+    this.#logs = new PodLogs(context, pod, this.#directory);
     const place = { key: `${context.owner}-${pod.id}`, directory: this.#directory, stage: this.#stage };
     this.#imageVolumes = new ImageVolumes(context.client, context.images, place);
   }
@@ -100,7 +103,7 @@ export class Sandbox {
       const attempt = this.#attempt + 1;
       const config = this.#config(attempt);
       await this.#removeSandboxes(existing);
-      await mkdir(join(this.#directory, "logs"), { recursive: true });
+      this.#logs.prepare();
       const { id } = await this.#context.client.call("RunPodSandbox", { config, handler: this.pod.handler });
       await this.#adopt(id, attempt);
     });
@@ -117,7 +120,7 @@ export class Sandbox {
     const pulled = await this.#pullVolumes(spec, options);
     const files = {
       hosts: join(this.#directory, "hosts"),
-      terminationMessage: terminationMessagePath(this.#logDirectory(spec.name), spec.run),
+      terminationMessage: this.#messagePath(spec.name),
       seccompProfiles: "/var/lib/kubelet/seccomp",
     };
     return this.#mutex.run(this.pod.id, async () => {
@@ -164,6 +167,7 @@ export class Sandbox {
       });
       await unstageMounts(this.#stage);
       await this.#imageVolumes.remove();
+      await unpublishLogs(this.#directory, this.#context.logger);
       await rm(this.#directory, { recursive: true, force: true });
     });
   }
@@ -205,12 +209,9 @@ export class Sandbox {
   }
 
   async #create({ name, run }: RunSpec, config: Message): Promise<string> {
-    const directory = this.#logDirectory(name);
-    await mkdir(directory, { recursive: true });
     // The files of the previous run stay for `logs --previous`.
-    for (const file of await readdir(directory))
-      if (Number.parseInt(file, 10) < run - 1) await rm(join(directory, file));
-    await writeShared(terminationMessagePath(directory, run), "", 0o666);
+    await this.#logs.prune(name, run - 1);
+    await writeShared(this.#messagePath(name), "", 0o666);
     const request = { sandboxId: this.id, config, sandboxConfig: this.#config(this.#attempt) };
     return (await this.#context.client.call("CreateContainer", request)).id;
   }
@@ -222,7 +223,9 @@ export class Sandbox {
     if (response.status.startedAt <= 0) return void (await client.call("RemoveContainer", { id }));
     const { name } = response.status.metadata;
     const previous = this.containers.get(name);
-    const container = new Container(this.#context, this.pod.id, this.#logDirectory(name), response);
+    const files = { logs: this.#logs, message: this.#messagePath(name) };
+    const container = new Container(this.#context, this.pod.id, files, response);
+    container.linkLog();
     this.containers.set(name, container);
     await container.observe(response);
     // If this fails, the dead container goes with its sandbox.
@@ -275,11 +278,11 @@ export class Sandbox {
 
   #config(attempt: number): Message {
     const { owner, cgroupParent, dns } = this.#context;
-    const logDirectory = join(this.#directory, "logs");
+    const logDirectory = this.#logs.directory;
     return sandboxConfig(this.pod, { owner, attempt, cgroupParent, logDirectory, dns: dns() });
   }
 
-  #logDirectory(container: string): string {
-    return join(this.#directory, "logs", container);
+  #messagePath(container: string): string {
+    return join(this.#directory, `${container}.message`);
   }
 }

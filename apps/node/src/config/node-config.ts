@@ -60,6 +60,7 @@ export interface NodeConfig {
   readonly containers?: string;
   readonly podNetwork?: (typeof podNetworkModes)[number];
   readonly podRange?: string;
+  readonly containerLogs?: string;
   readonly cniConfigDir?: string;
   readonly kubeletDir?: string;
   readonly resolvConf?: string;

@@ -95,6 +95,10 @@ export function parseContainers(value: unknown): string {
   return text("auto, off or the absolute path of a CRI socket", fits)(asWord(value));
 }
 
+export function parseContainerLogs(value: unknown): string {
+  return text("private or an absolute path", (word) => /^(private$|\/)/.test(word))(value);
+}
+
 /** An IPv4 network that has room for at least two node ranges of /24. */
 export function parsePodRange(value: unknown): string {
   return text("an IPv4 network from /8 to /23, such as 10.244.0.0/16", (range) => {

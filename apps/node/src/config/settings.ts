@@ -12,6 +12,7 @@ import {
   name,
   oneOf,
   parseAutopilotSetting,
+  parseContainerLogs,
   parseContainers,
   parsePodRange,
   parseFaceMemory,
@@ -238,6 +239,11 @@ export const settings: Settings = {
     "containers",
     { value: "MODE", parse: parseContainers, schema: { anyOf: [pathSchema, { const: false }] } },
     "container runtime: auto, off or the path of a CRI socket (default: auto, which looks for a socket when run as root on a non-loopback address)",
+  ),
+  containerLogs: setting(
+    "container-logs",
+    { value: "DIR", parse: parseContainerLogs, schema: pathSchema, completes: "directory" },
+    "directory that gets pods/ and containers/ for log collectors; private keeps logs in the data directory (default: /var/log)",
   ),
   podNetwork: setting(
     "pod-network",

@@ -87,7 +87,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
       // With processes off, a node that leaves still stops those of an earlier start.
       runtimes: [
         mode === "off" ? { ...onHost, open: async () => undefined } : onHost,
-        containers({ socket: config.containers }),
+        containers({ socket: config.containers, logs: config.containerLogs }),
       ],
       volumes: [csi({ kubeletDirectory: config.kubeletDir }), nfs()],
       network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },

@@ -99,7 +99,11 @@ async function findRuntime(
 }
 
 /** Opens the runtime at a socket, or the machine's own for `auto`. `off` removes the containers of earlier starts. */
-export async function openContainers(socket: string, context: RuntimeContext): ReturnType<RuntimePlugin["open"]> {
+export async function openContainers(
+  socket: string,
+  logRoot: string | undefined,
+  context: RuntimeContext,
+): ReturnType<RuntimePlugin["open"]> {
   const { node, directory, transport, address, witness, networkOptions, logger } = context;
   const { registry } = context.provided;
   const mirror = registry && (async (): Promise<string> => new URL(await registry.url()).host);
@@ -122,7 +126,7 @@ export async function openContainers(socket: string, context: RuntimeContext): R
     sandboxReady: async (pod, isNew) => network().protect?.(pod, isNew),
     onHostPorts: () => context.network()?.refresh(),
     ...(mirror === undefined ? {} : { mirror }),
-    ...{ address, witness, logger },
+    ...{ address, witness, logger, logRoot },
   });
   const { name, version, cniConfigDirectory } = runtime.info;
   if (name === "cri-o")

@@ -46,7 +46,7 @@ conf_dir = "${cniDirectory}"
 }
 
 /**
- * Network, mount and PID namespaces that stand in for a machine. It has no link to the host's network, and its own `/run` and `/var/lib`.
+ * Network, mount and PID namespaces that stand in for a machine. It has no link to the host's network, and its own `/run`, `/var/lib` and `/var/log`.
  *
  * Everything in it ends when the process that created it does.
  */
@@ -74,8 +74,16 @@ export class Machine implements AsyncDisposable {
   async powerOn(): Promise<void> {
     // The shell reaps orphans while `cat` waits for the end of its input.
     const init =
-      "mount -t tmpfs run /run && mount -t tmpfs lib /var/lib && mount --make-rshared / && ip link set lo up && echo && cat; exit";
-    const holder = spawn("unshare", [...namespaces, "--kill-child", "--mount-proc", "sh", "-c", init]);
+      'mount -t tmpfs run /run && mount -t tmpfs lib /var/lib && mkdir -p "$0" && mount --bind "$0" /var/log && mount --make-rshared / && ip link set lo up && echo && cat; exit';
+    const holder = spawn("unshare", [
+      ...namespaces,
+      "--kill-child",
+      "--mount-proc",
+      "sh",
+      "-c",
+      init,
+      join(this.directory, "var-log"),
+    ]);
     this.#holder = holder;
     await once(holder.stdout, "data", { signal: AbortSignal.timeout(timeoutMs) });
     this.pid = Number.parseInt(readFileSync(`/proc/${holder.pid}/task/${holder.pid}/children`, "utf8"), 10);

@@ -7,11 +7,13 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { readIfPresent } from "../../src/watchdog/cgroup.ts";
 import { askWitness } from "@revoada/fabric/runtime";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
 import { CriClient, testImage } from "@revoada/runtime-cri/unstable/testing";
@@ -298,6 +300,34 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     await fixture.time.until(() => existsSync(`${log}.1`) && existsSync(log));
     await fixture.runtime.signal(pod.id, "main", "SIGUSR1");
     assert.equal(await output, Array.from({ length: 100 }, (_, index) => `${index + 1}\n`).join(""));
+  },
+
+  async "a collector that mounts only /var/log reads logs by both of kubelet's names"(fixture) {
+    await fixture.output("echo hello");
+    const mounts = [{ source: "/var/log", path: "/var/log", readOnly: true, isOfHost: true }];
+    const script = "cd /var/log; cut -d' ' -f2- pods/shop_web_pod-1/main/* containers/web_shop_main-*.log";
+    assert.equal(await fixture.output(script, { name: "collector", mounts }), "stdout F hello\n".repeat(2));
+    await fixture.runtime.remove(pod.id);
+    assert.deepEqual([...readdirSync("/var/log/pods"), ...readdirSync("/var/log/containers")], []);
+  },
+
+  async "a running container logs again after /var/log was emptied"(fixture) {
+    const { containerId } = await fixture.start("while sleep 0.1; do echo tick; done");
+    for (const name of ["containers", "pods"]) rmSync(join("/var/log", name), { recursive: true });
+    await fixture.time.until(() =>
+      readIfPresent(`/var/log/containers/web_shop_main-${containerId}.log`).includes("tick"),
+    );
+  },
+
+  async "a running container's log is linked from a root on another mount, and unlinked without the setting"(fixture) {
+    await fixture.reopen({ logRoot: undefined });
+    const { containerId } = await fixture.start("echo hello; sleep 3600");
+    await fixture.reopen();
+    await fixture.time.until(() =>
+      readIfPresent(`/var/log/containers/web_shop_main-${containerId}.log`).includes("hello"),
+    );
+    await (await fixture.reopen({ logRoot: undefined })).remove(pod.id);
+    assert.deepEqual([...readdirSync("/var/log/pods"), ...readdirSync("/var/log/containers")], []);
   },
 
   async "a private image needs its pull secret, which the mirror never sees"(fixture) {

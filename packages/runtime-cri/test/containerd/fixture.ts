@@ -44,7 +44,7 @@ export class Fixture implements PodRuntimeFixture {
   async reopen(options: Partial<CriRuntimeOptions> = {}): Promise<CriRuntime> {
     await this.#runtime?.[Symbol.asyncDispose]();
     const { socket, runtimeDirectory: directory } = this.machine;
-    this.#runtime = await criRuntime({ socket, directory, address: "127.0.0.1", ...options });
+    this.#runtime = await criRuntime({ socket, directory, address: "127.0.0.1", logRoot: "/var/log", ...options });
     return this.#runtime;
   }
 

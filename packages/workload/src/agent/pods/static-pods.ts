@@ -87,7 +87,7 @@ export class StaticPods {
       uid: staticUidPrefix + hash,
       creationTimestamp: timestamp(clock.wallMs()),
       labels,
-      annotations: { ...annotations, [mirrorAnnotation]: hash },
+      annotations: { ...annotations, [mirrorAnnotation]: hash, "kubernetes.io/config.hash": hash },
     };
     return pendingPod({ ...pod, metadata, spec: { ...pod.spec, nodeName } });
   }
