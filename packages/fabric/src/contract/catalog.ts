@@ -17,6 +17,7 @@ import { transactionCases } from "./catalog/transactions.ts";
 import { watchCases } from "./catalog/watches.ts";
 
 export { type ContractCase, type ContractTime, ContractViolation, realTime, virtualTime } from "./case.ts";
+export { keySpaceContract, type KeySpaceFixture } from "./catalog/key-space.ts";
 export type { CatalogFixture } from "./catalog/kit.ts";
 
 /** Returns the contract's cases. Each runs with a fresh fixture. */

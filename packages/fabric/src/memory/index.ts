@@ -23,6 +23,7 @@ export {
   type MemoryNetworkStatistics,
   type MemoryTransportOptions,
 } from "./memory-network.ts";
+export { type MemorySpace, memorySpace } from "./memory-space.ts";
 export { memoryAddress } from "./network-fabric.ts";
 export { type FramePassport, type FrameShaper, type FrameVerdict } from "./pipe.ts";
 export { type CrashOutcome, sectorBytes } from "./sector-file.ts";

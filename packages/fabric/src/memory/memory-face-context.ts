@@ -8,6 +8,7 @@ import { silentLogger, silentMetrics } from "../seams/logger.ts";
 import type { ClusterAccess, ClusterNode, ClusterNodes, FaceNode, ServedFaceContext } from "../seams/served-face.ts";
 import { jsonObjectCodec } from "./json-codec.ts";
 import { memoryCatalog, type MemoryCatalog } from "./memory-catalog.ts";
+import { memorySpace } from "./memory-space.ts";
 
 /** The context that a face is tested with. A test overrides what it needs. */
 export type MemoryFaceContextOptions = Pick<ServedFaceContext, "clock" | "random" | "formats"> &
@@ -34,6 +35,7 @@ export function memoryFaceContext(options: MemoryFaceContextOptions): ServedFace
     node,
     objects: objectCatalog(catalog, jsonObjectCodec()),
     keys: privateCatalog(catalog, "test"),
+    space: memorySpace(options),
     nodes: fixedNodes(self.id, nodes),
     access: noAccess,
     agents: noAgents,

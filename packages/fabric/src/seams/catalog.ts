@@ -1,6 +1,6 @@
 import type { Revision } from "../ids.ts";
+import type { WaitOptions } from "./clock.ts";
 import type { ProposeOptions } from "./consensus.ts";
-import type { KeySpace } from "./key-space.ts";
 import type { Fence, LeaseId, Leases } from "./lease.ts";
 
 /** One key's value at a revision. */
@@ -145,8 +145,8 @@ export interface RestoreOptions {
  */
 export interface Catalog {
   readonly leases: Leases;
-  /** The key space of `owner`: 1 to 63 of `a-z`, `0-9`, `.` and `-`. */
-  space?(owner: string): KeySpace;
+  /** Answers an encoded request to the key space of `owner`. Use it through `keySpace` of `@revoada/fabric/key-space`; a wrapper passes it on. */
+  readonly askSpace?: ((owner: string, request: Uint8Array, options?: WaitOptions) => Promise<Uint8Array>) | undefined;
   revision(): Revision;
   compactedRevision(): Revision;
   get(key: Uint8Array, options?: ReadOptions): Promise<CatalogEntry | undefined>;

@@ -15,6 +15,8 @@ export const keySpaceLimits = {
   changes: 65_536,
   /** Keys that one transaction may compare, count, read or delete. */
   visits: 262_144,
+  /** Keys and values that one transaction may compare, read, replace or delete. */
+  readBytes: 134_217_728,
   /** Entries that one transaction may return, each counting 32 bytes beside its key and value. */
   resultBytes: 6_291_456,
   leases: 65_536,
@@ -138,7 +140,7 @@ export type SpaceBatch =
 export interface SpaceWatchRequest extends SpaceRange {
   /** The first revision to deliver: usually one more than that of a read. */
   readonly fromRevision: number;
-  /** Adds previous values, up to 4 MiB a batch. Read further ones at the revision before. */
+  /** Adds the previous values. */
   readonly previous?: boolean | undefined;
   readonly signal: AbortSignal;
 }
@@ -146,7 +148,7 @@ export interface SpaceWatchRequest extends SpaceRange {
 /** The changes of a range, in order and exactly once. It can be iterated once. A slow consumer is served from history. */
 export interface SpaceWatch extends AsyncIterable<SpaceBatch> {
   /**
-   * Asks for a `progress` that is at least as new as every answer of this node so far. It follows the events up to its revision. Requests may share
+   * Asks for a `progress` that is at least as new as every answer of the space so far, and as this node's replica. It follows the events up to its revision. Requests may share
    * one, and `progress` also comes unasked.
    */
   requestProgress(): void;
@@ -155,7 +157,7 @@ export interface SpaceWatch extends AsyncIterable<SpaceBatch> {
 /** The result of {@link KeySpace.status}. */
 export interface SpaceStatus {
   readonly revision: number;
-  /** The oldest revision that can be read. A watch can start at the next one. */
+  /** The oldest revision that can be read, or 0 if all can. A watch can start at the next one. */
   readonly compactedRevision: number;
   /** The size of the live keys and values. */
   readonly bytes: number;
@@ -179,7 +181,7 @@ export interface SpaceReadOptions {
  * A replicated key-value store with etcd's data model that belongs to one owner. Its keys and leases are apart from the cluster's and from those of
  * other spaces, are part of snapshots, and are not encrypted.
  *
- * Its revision is that of the last change of its keys, or 1. Revisions rise with gaps. The owner chooses the id of a lease: a signed 64-bit integer
+ * Its revision begins at 1 and rises by one with each transaction that changes a key. The owner chooses the id of a lease: a signed 64-bit integer
  * other than 0.
  *
  * Calls reject like those of `Catalog` and `Leases`, within {@link keySpaceLimits}. Writes reject with `CATALOG_SPACES_UNSUPPORTED` while a member of

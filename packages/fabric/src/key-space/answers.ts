@@ -1,0 +1,172 @@
+/* An answer is the CBOR list of its fields. A refusal is `[code, message]`: no answer begins with a text. */
+import { decodeCborInPlace, encodeCbor } from "../cbor/cbor.ts";
+import { FabricError } from "../errors.ts";
+import type { SpaceEntry, SpaceEvent, SpaceOutcome, SpacePage, SpaceResult, SpaceStatus } from "../seams/key-space.ts";
+import { bytesOf, counterOf, int64Of, listOf, nameOf, optional } from "./fields.ts";
+import { operationTypes } from "./requests.ts";
+
+/** A stretch of the history of a range. */
+export interface SpaceChanges {
+  readonly events: readonly (readonly [revision: number, event: SpaceEvent])[];
+  /** Where to continue. Unless `place` is 0, the revision `next` has been read in part. */
+  readonly next: number;
+  readonly place: number;
+  /** The newest revision of the space. */
+  readonly revision: number;
+  /** Present if the changes that were asked for are no longer kept. */
+  readonly compactedRevision?: number | undefined;
+}
+
+/** The answers of a key space, by kind. */
+export interface SpaceAnswers {
+  readonly outcome: SpaceOutcome;
+  readonly page: SpacePage;
+  readonly changes: SpaceChanges;
+  readonly status: SpaceStatus;
+  readonly revision: { readonly revision: number };
+  readonly ttl: { readonly ttlMs: number; readonly remainingMs: number };
+  readonly keys: readonly Uint8Array[];
+  readonly ids: readonly bigint[];
+}
+
+function entryFields(entry: SpaceEntry | undefined): unknown {
+  if (entry === undefined) return null;
+  return [entry.key, entry.value, entry.createRevision, entry.modRevision, entry.version, entry.lease ?? null];
+}
+
+function entryOf(fields: unknown): SpaceEntry {
+  const [key, value, createRevision, modRevision, version, lease] = listOf(fields, "entry");
+  const entry = {
+    key: bytesOf(key, "key"),
+    value: bytesOf(value, "value"),
+    createRevision: counterOf(createRevision, "createRevision"),
+    modRevision: counterOf(modRevision, "modRevision"),
+    version: counterOf(version, "version"),
+  };
+  return lease === null ? entry : { ...entry, lease: int64Of(lease, "lease") };
+}
+
+function resultFields(result: SpaceResult): unknown {
+  const type = operationTypes.indexOf(result.type);
+  switch (result.type) {
+    case "put":
+      return [type, entryFields(result.previous)];
+    case "delete":
+      return [type, result.deleted, result.previous.map(entryFields)];
+    case "get":
+      return [type, result.count, result.entries.map(entryFields)];
+    case "txn":
+      return [type, result.succeeded, result.results.map(resultFields)];
+  }
+}
+
+function resultOf(fields: unknown): SpaceResult {
+  const [index, first, list] = listOf(fields, "result");
+  const type = nameOf(operationTypes, index, "result.type");
+  switch (type) {
+    case "put":
+      return first === null ? { type } : { type, previous: entryOf(first) };
+    case "delete":
+      return { type, deleted: counterOf(first, "deleted"), previous: listOf(list, "previous").map(entryOf) };
+    case "get":
+      return { type, count: counterOf(first, "count"), entries: listOf(list, "entries").map(entryOf) };
+    case "txn":
+      return { type, succeeded: first === true, results: listOf(list, "results").map(resultOf) };
+  }
+}
+
+function eventFields([revision, event]: SpaceChanges["events"][number]): unknown {
+  return [revision, event.type === "put" ? entryFields(event.entry) : event.key, entryFields(event.previous)];
+}
+
+function eventOf(fields: unknown): SpaceChanges["events"][number] {
+  const [revision, subject, previous] = listOf(fields, "event");
+  const event: SpaceEvent =
+    subject instanceof Uint8Array ? { type: "delete", key: subject } : { type: "put", entry: entryOf(subject) };
+  return [counterOf(revision, "revision"), previous === null ? event : { ...event, previous: entryOf(previous) }];
+}
+
+function logOf(fields: unknown): NonNullable<SpaceStatus["log"]> {
+  const [clusterId, term, commitIndex, appliedIndex] = listOf(fields, "log");
+  return {
+    clusterId: String(clusterId),
+    term: counterOf(term, "term"),
+    commitIndex: counterOf(commitIndex, "commitIndex"),
+    appliedIndex: counterOf(appliedIndex, "appliedIndex"),
+  };
+}
+
+interface Codec<Answer> {
+  write(answer: Answer): readonly unknown[];
+  read(fields: readonly unknown[]): Answer;
+}
+
+const codecs: { readonly [Kind in keyof SpaceAnswers]: Codec<SpaceAnswers[Kind]> } = {
+  outcome: {
+    write: ({ succeeded, revision, results }) => [succeeded, revision, results.map(resultFields)],
+    read: ([succeeded, revision, results]) => ({
+      succeeded: succeeded === true,
+      revision: counterOf(revision, "revision"),
+      results: listOf(results, "results").map(resultOf),
+    }),
+  },
+  page: {
+    write: ({ revision, entries, more, count }) => [revision, entries.map(entryFields), more, count],
+    read: ([revision, entries, more, count]) => ({
+      revision: counterOf(revision, "revision"),
+      entries: listOf(entries, "entries").map(entryOf),
+      more: more === true,
+      count: counterOf(count, "count"),
+    }),
+  },
+  changes: {
+    write: (one) => [one.events.map(eventFields), one.next, one.place, one.revision, one.compactedRevision ?? null],
+    read: ([events, next, place, revision, compactedRevision]) => ({
+      events: listOf(events, "events").map(eventOf),
+      next: counterOf(next, "next"),
+      place: counterOf(place, "place"),
+      revision: counterOf(revision, "revision"),
+      compactedRevision: optional(counterOf, compactedRevision, "compactedRevision"),
+    }),
+  },
+  status: {
+    write: ({ revision, compactedRevision, bytes, leases, log }) => [
+      ...[revision, compactedRevision, bytes, leases],
+      log === undefined ? null : [log.clusterId, log.term, log.commitIndex, log.appliedIndex],
+    ],
+    read: ([revision, compactedRevision, bytes, leases, log]) => ({
+      revision: counterOf(revision, "revision"),
+      compactedRevision: counterOf(compactedRevision, "compactedRevision"),
+      bytes: counterOf(bytes, "bytes"),
+      leases: counterOf(leases, "leases"),
+      ...(log !== null && { log: logOf(log) }),
+    }),
+  },
+  revision: {
+    write: ({ revision }) => [revision],
+    read: ([revision]) => ({ revision: counterOf(revision, "revision") }),
+  },
+  ttl: {
+    write: ({ ttlMs, remainingMs }) => [ttlMs, remainingMs],
+    read: ([ttlMs, leftMs]) => ({ ttlMs: counterOf(ttlMs, "ttlMs"), remainingMs: counterOf(leftMs, "remainingMs") }),
+  },
+  keys: { write: (keys) => keys, read: (keys) => keys.map((key) => bytesOf(key, "key")) },
+  ids: { write: (ids) => ids, read: (ids) => ids.map((id) => int64Of(id, "lease")) },
+};
+
+/** Encodes the answer to a request. */
+export function encodeSpaceAnswer<Kind extends keyof SpaceAnswers>(kind: Kind, answer: SpaceAnswers[Kind]): Uint8Array {
+  return encodeCbor(codecs[kind].write(answer));
+}
+
+/** Encodes an answer that makes the call reject. A state machine has no other way to refuse. */
+export function encodeSpaceRefusal({ code, message }: FabricError): Uint8Array {
+  return encodeCbor([code, message]);
+}
+
+/** Throws the error of a refusal. */
+export function decodeAnswer<Kind extends keyof SpaceAnswers>(kind: Kind, bytes: Uint8Array): SpaceAnswers[Kind] {
+  const fields = listOf(decodeCborInPlace(bytes), "answer");
+  if (typeof fields[0] === "string") throw new FabricError(fields[0], String(fields[1]));
+  return codecs[kind].read(fields);
+}

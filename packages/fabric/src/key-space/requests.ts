@@ -1,0 +1,194 @@
+/*
+ * A request is a CBOR list that begins with the number of its type. The same bytes cross threads and the network, and those of a write enter the
+ * log, so the positions in the lists below never change.
+ */
+import { decodeCborInPlace, encodeCbor } from "../cbor/cbor.ts";
+import { InvalidValueError } from "../errors.ts";
+import type { SpaceCompare, SpaceOperation, SpaceQuery, SpaceRange, SpaceTransaction } from "../seams/key-space.ts";
+import { bytesOf, counterOf, int64Of, listOf, nameOf, optional } from "./fields.ts";
+
+/** A request to a key space. */
+export type SpaceRequest =
+  /** `read` is a transaction in which no branch writes. */
+  | { readonly type: "txn" | "read"; readonly transaction: SpaceTransaction; readonly quotaBytes?: number | undefined }
+  | { readonly type: "grant"; readonly id: bigint; readonly ttlMs: number }
+  /** From the leader of `term`. It spares a lease of that id that was granted after the catalog's revision `seen`. */
+  | { readonly type: "expire"; readonly id: bigint; readonly term: number; readonly seen: number }
+  | { readonly type: "revoke" | "keepAlive" | "timeToLive"; readonly id: bigint }
+  | { readonly type: "leaseKeys"; readonly id: bigint; readonly isStale: boolean }
+  | { readonly type: "leases" | "status"; readonly isStale: boolean }
+  | { readonly type: "range"; readonly query: SpaceQuery; readonly isStale: boolean }
+  /** Waits a few seconds for changes, or until the space has reached the revision `until`. */
+  | {
+      readonly type: "changes";
+      readonly range: SpaceRange;
+      readonly from: number;
+      /** Where the last answer ended within the revision `from`. */
+      readonly place: number;
+      readonly previous: boolean;
+      readonly until: number | undefined;
+    };
+
+const writes = ["txn", "grant", "revoke", "expire"] as const;
+const types = [
+  ...writes,
+  "read",
+  "range",
+  "changes",
+  "status",
+  "keepAlive",
+  "timeToLive",
+  "leaseKeys",
+  "leases",
+] as const;
+const targets = ["createRevision", "modRevision", "version", "value", "lease"] as const;
+const relations = ["=", "!=", "<", ">"] as const;
+export const operationTypes = ["put", "delete", "get", "txn"] as const;
+
+/** True if an encoded request has to go through the log. */
+export function isSpaceWrite(request: Uint8Array): boolean {
+  return (request[1] ?? writes.length) < writes.length;
+}
+
+function compareFields({ key, end, target, is, value }: SpaceCompare): unknown[] {
+  return [key, end ?? null, targets.indexOf(target), relations.indexOf(is), value];
+}
+
+function compareOf(fields: unknown): SpaceCompare {
+  const [start, last, targetIndex, relation, value] = listOf(fields, "compare");
+  const { key, end } = rangeOf(start, last);
+  const is = nameOf(relations, relation, "compare.is");
+  const target = nameOf(targets, targetIndex, "compare.target");
+  if (target === "value") return { key, end, is, target, value: bytesOf(value, "compare.value") };
+  if (target === "lease") return { key, end, is, target, value: int64Of(value, "compare.value") };
+  if (typeof value !== "number") throw new InvalidValueError("compare.value", value, "a number");
+  return { key, end, is, target, value };
+}
+
+function rangeOf(key: unknown, end: unknown): SpaceRange {
+  return { key: bytesOf(key, "key"), end: optional(bytesOf, end, "end") };
+}
+
+function operationFields(one: SpaceOperation): unknown[] {
+  const type = operationTypes.indexOf(one.type);
+  if (one.type === "txn") return [type, transactionFields(one)];
+  if (one.type === "put") return [type, one.key, one.value, one.lease ?? null, one.previous === true];
+  return [
+    type,
+    one.key,
+    one.end ?? null,
+    one.limit ?? null,
+    (one.type === "get" ? one.keysOnly : one.previous) === true,
+  ];
+}
+
+function operationOf(fields: unknown): SpaceOperation {
+  const [index, first, second, third, flag] = listOf(fields, "operation");
+  const type = nameOf(operationTypes, index, "operation.type");
+  if (type === "txn") return { type, ...transactionOf(first) };
+  if (type === "put") {
+    const value = second === "keep" ? second : bytesOf(second, "value");
+    const lease = third === "keep" ? third : optional(int64Of, third, "lease");
+    return { type, key: bytesOf(first, "key"), value, lease, previous: flag === true };
+  }
+  const { key, end } = rangeOf(first, second);
+  const limit = optional(counterOf, third, "limit");
+  return type === "get"
+    ? { type, key, end, limit, keysOnly: flag === true }
+    : { type, key, end, limit, previous: flag === true };
+}
+
+function transactionFields({ compare, then, else: otherwise }: SpaceTransaction): unknown[] {
+  return [compare.map(compareFields), then.map(operationFields), otherwise.map(operationFields)];
+}
+
+function transactionOf(fields: unknown): SpaceTransaction {
+  const [compare, then, otherwise] = listOf(fields, "transaction");
+  return {
+    compare: listOf(compare, "compare").map(compareOf),
+    then: listOf(then, "then").map(operationOf),
+    else: listOf(otherwise, "else").map(operationOf),
+  };
+}
+
+function queryFields({ key, end, revision, limit, maxBytes, keysOnly, count }: SpaceQuery): unknown[] {
+  return [key, end ?? null, revision ?? null, limit ?? null, maxBytes ?? null, keysOnly === true, count !== false];
+}
+
+function queryOf(fields: unknown): SpaceQuery {
+  const [key, end, revision, limit, maxBytes, keysOnly, count] = listOf(fields, "query");
+  return {
+    key: bytesOf(key, "key"),
+    end: optional(bytesOf, end, "end"),
+    revision: optional(counterOf, revision, "revision"),
+    limit: optional(counterOf, limit, "limit"),
+    maxBytes: optional(counterOf, maxBytes, "maxBytes"),
+    keysOnly: keysOnly === true,
+    count: count === true,
+  };
+}
+
+/** The inverse of {@link decodeSpaceRequest}. */
+export function encodeSpaceRequest(request: SpaceRequest): Uint8Array {
+  const type = types.indexOf(request.type);
+  switch (request.type) {
+    case "txn":
+    case "read":
+      return encodeCbor([type, transactionFields(request.transaction), request.quotaBytes ?? null]);
+    case "grant":
+      return encodeCbor([type, request.id, request.ttlMs]);
+    case "expire":
+      return encodeCbor([type, request.id, request.term, request.seen]);
+    case "revoke":
+    case "keepAlive":
+    case "timeToLive":
+      return encodeCbor([type, request.id]);
+    case "leaseKeys":
+      return encodeCbor([type, request.id, request.isStale]);
+    case "leases":
+    case "status":
+      return encodeCbor([type, request.isStale]);
+    case "range":
+      return encodeCbor([type, queryFields(request.query), request.isStale]);
+    case "changes": {
+      const { range, from, place, previous, until } = request;
+      return encodeCbor([type, range.key, range.end ?? null, from, place, previous, until ?? null]);
+    }
+  }
+}
+
+/** Reads an untrusted request. Keys and values are views into `bytes`. Throws `FABRIC_INVALID_VALUE`. */
+export function decodeSpaceRequest(bytes: Uint8Array): SpaceRequest {
+  const fields = listOf(decodeCborInPlace(bytes), "request");
+  const [index, first, second, third] = fields;
+  const type = nameOf(types, index, "request.type");
+  switch (type) {
+    case "txn":
+    case "read":
+      return { type, transaction: transactionOf(first), quotaBytes: optional(counterOf, second, "quotaBytes") };
+    case "grant":
+      return { type, id: int64Of(first, "lease"), ttlMs: counterOf(second, "ttlMs") };
+    case "expire":
+      return { type, id: int64Of(first, "lease"), term: counterOf(second, "term"), seen: counterOf(third, "seen") };
+    case "revoke":
+    case "keepAlive":
+    case "timeToLive":
+      return { type, id: int64Of(first, "lease") };
+    case "leaseKeys":
+      return { type, id: int64Of(first, "lease"), isStale: second === true };
+    case "leases":
+    case "status":
+      return { type, isStale: first === true };
+    case "range":
+      return { type, query: queryOf(first), isStale: second === true };
+    case "changes":
+      return {
+        type,
+        range: rangeOf(first, second),
+        from: counterOf(third, "fromRevision"),
+        place: counterOf(fields[4], "place"),
+        previous: fields[5] === true,
+        until: optional(counterOf, fields[6], "until"),
+      };
+  }
+}

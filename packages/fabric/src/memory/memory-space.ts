@@ -1,0 +1,207 @@
+import { FabricError, InvalidValueError } from "../errors.ts";
+import { encodeSpaceAnswer, type SpaceChanges } from "../key-space/answers.ts";
+import { isInSpaceRange } from "../key-space/check.ts";
+import { keySpace } from "../key-space/client.ts";
+import { checkSpaceGrant, missingLease, planTransaction, type SpaceChange, type SpaceView } from "../key-space/plan.ts";
+import { decodeSpaceRequest, type SpaceRequest } from "../key-space/requests.ts";
+import type { Clock } from "../seams/clock.ts";
+import type { KeySpace, SpaceEntry, SpaceEvent, SpacePage, SpaceQuery, SpaceRange } from "../seams/key-space.ts";
+import { onAbort } from "../util/abort.ts";
+import { compareBytes } from "../util/compare-bytes.ts";
+import { toHex } from "../util/hex.ts";
+import { Notifier } from "../util/notifier.ts";
+
+/** A key space for tests. */
+export interface MemorySpace extends KeySpace {
+  /** Drops the history before `revision`, as a cluster does after a while. */
+  compact(revision: number): void;
+}
+
+/** Creates a key space in memory. Its leases expire by `clock`, until `signal` aborts. */
+export function memorySpace({ clock, signal }: { readonly clock: Clock; readonly signal?: AbortSignal }): MemorySpace {
+  const state = new SpaceInMemory(clock);
+  if (signal !== undefined) onAbort(signal, () => state.stopTimers());
+  return {
+    ...keySpace({ askSpace: (_, bytes, call) => state.answer(decodeSpaceRequest(bytes), call?.signal) }, "test", clock),
+    compact: (revision) => void (state.floor = Math.max(state.floor, Math.min(revision, state.revision))),
+  };
+}
+
+interface TimedLease {
+  readonly ttlMs: number;
+  keys: number;
+  deadlineMs: number;
+  cancel?: () => void;
+}
+
+/** The system's timers overflow after 24 days. */
+const longestTimerMs = 86_400_000;
+
+function select(entries: ReadonlyMap<string, SpaceEntry>, range: SpaceRange): SpaceEntry[] {
+  if (range.end === undefined) return [entries.get(toHex(range.key)) ?? []].flat();
+  const found = [...entries.values()].filter(({ key }) => isInSpaceRange(key, range));
+  return found.toSorted((one, other) => compareBytes(one.key, other.key));
+}
+
+function set(entries: Map<string, SpaceEntry>, key: Uint8Array, entry: SpaceEntry | undefined): void {
+  if (entry === undefined) entries.delete(toHex(key));
+  else entries.set(toHex(key), entry);
+}
+
+class SpaceInMemory implements SpaceView {
+  bytes = 0;
+  floor = 0;
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, SpaceEntry>();
+  readonly #leases = new Map<bigint, TimedLease>();
+  /** By revision. */
+  readonly #history: (readonly SpaceChange[])[] = [[], []];
+  readonly #changed = new Notifier();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get revision(): number {
+    return this.#history.length - 1;
+  }
+
+  get leases(): number {
+    return this.#leases.size;
+  }
+
+  get(key: Uint8Array): SpaceEntry | undefined {
+    return this.#entries.get(toHex(key));
+  }
+
+  keys(range: SpaceRange): Uint8Array[] {
+    return select(this.#entries, range).map(({ key }) => key);
+  }
+
+  lease(id: bigint): TimedLease | undefined {
+    return this.#leases.get(id);
+  }
+
+  stopTimers(): void {
+    for (const lease of this.#leases.values()) lease.cancel?.();
+  }
+
+  async answer(request: SpaceRequest, signal: AbortSignal | undefined): Promise<Uint8Array> {
+    signal?.throwIfAborted();
+    switch (request.type) {
+      case "txn":
+      case "read": {
+        const plan = planTransaction(this, request);
+        this.#commit(plan.changes);
+        return encodeSpaceAnswer("outcome", plan);
+      }
+      case "range":
+        return encodeSpaceAnswer("page", this.#range(request.query));
+      case "changes":
+        await this.#changed.until(() => this.revision >= Math.min(request.from, request.until ?? Infinity), signal);
+        return encodeSpaceAnswer("changes", this.#changes(request));
+      case "status": {
+        const { revision, floor: compactedRevision, bytes, leases } = this;
+        return encodeSpaceAnswer("status", { revision, compactedRevision, bytes, leases });
+      }
+      case "grant": {
+        checkSpaceGrant(this, request);
+        const { id, ttlMs } = request;
+        this.#leases.set(id, { ttlMs, keys: 0, deadlineMs: this.#clock.monotonicMs() + ttlMs });
+        this.#expireWhenDue(id);
+        return encodeSpaceAnswer("revision", this);
+      }
+      case "revoke":
+        this.#revoke(request.id);
+        return encodeSpaceAnswer("revision", this);
+      case "keepAlive":
+      case "timeToLive": {
+        const [lease, nowMs] = [this.#existing(request.id), this.#clock.monotonicMs()];
+        if (request.type === "keepAlive") lease.deadlineMs = nowMs + lease.ttlMs;
+        return encodeSpaceAnswer("ttl", { ...lease, remainingMs: Math.max(0, Math.floor(lease.deadlineMs - nowMs)) });
+      }
+      case "leaseKeys":
+        return encodeSpaceAnswer("keys", this.#keysOf(request.id));
+      case "leases":
+        return encodeSpaceAnswer("ids", [...this.#leases.keys()]);
+      case "expire":
+        throw new InvalidValueError("request.type", request.type, "a request of a client");
+    }
+  }
+
+  #commit(changes: readonly SpaceChange[]): void {
+    if (changes.length === 0) return;
+    for (const { key, entry, previous } of changes) {
+      set(this.#entries, key, entry);
+      if (entry !== undefined) this.#count(entry, 1);
+      if (previous !== undefined) this.#count(previous, -1);
+    }
+    this.#history.push(changes);
+    this.#changed.notify();
+  }
+
+  #count({ key, value, lease }: SpaceEntry, sign: number): void {
+    this.bytes += sign * (key.length + value.length);
+    if (lease !== undefined) this.#existing(lease).keys += sign;
+  }
+
+  #range(query: SpaceQuery): SpacePage {
+    const { revision = this.revision } = query;
+    if (revision < this.floor) throw new FabricError("CATALOG_COMPACTED", `revision ${revision} was compacted`);
+    if (revision > this.revision)
+      throw new FabricError("CATALOG_FUTURE_REVISION", `revision ${revision} is in the future`, { retryable: true });
+    const undone = this.#history
+      .slice(revision + 1)
+      .flat()
+      .toReversed();
+    const state = undone.length === 0 ? this.#entries : new Map(this.#entries);
+    for (const { key, previous } of undone) set(state, key, previous);
+    const all = select(state, query);
+    let { maxBytes = Infinity } = query;
+    const entries = all
+      .slice(0, query.limit)
+      .map((entry) => (query.keysOnly === true ? { ...entry, value: new Uint8Array(0) } : entry))
+      .filter(({ key, value }, at) => (maxBytes -= key.length + value.length) >= 0 || at === 0);
+    return { revision: this.revision, entries, more: entries.length < all.length, count: all.length };
+  }
+
+  #changes({ range, from, previous: needsPrevious }: Extract<SpaceRequest, { type: "changes" }>): SpaceChanges {
+    const { revision, floor } = this;
+    const position = { revision, next: Math.max(from, revision + 1), place: 0 };
+    if (floor > 1 && from <= floor) return { ...position, events: [], compactedRevision: floor };
+    const eventOf = ({ key, entry, previous }: SpaceChange): SpaceEvent => ({
+      ...(entry === undefined ? { type: "delete", key } : { type: "put", entry }),
+      ...(needsPrevious && previous && { previous }),
+    });
+    const events = this.#history
+      .slice(from)
+      .flatMap((changes, at) =>
+        changes.filter(({ key }) => isInSpaceRange(key, range)).map((change) => [from + at, eventOf(change)] as const),
+      );
+    return { ...position, events };
+  }
+
+  #existing(id: bigint): TimedLease {
+    const lease = this.#leases.get(id);
+    if (lease === undefined) throw missingLease(id);
+    return lease;
+  }
+
+  #keysOf(id: bigint): Uint8Array[] {
+    this.#existing(id);
+    return [...this.#entries.values()].flatMap(({ key, lease }) => (lease === id ? [key] : [])).toSorted(compareBytes);
+  }
+
+  #expireWhenDue(id: bigint): void {
+    const lease = this.#existing(id);
+    const leftMs = lease.deadlineMs - this.#clock.monotonicMs();
+    if (leftMs <= 0) this.#revoke(id);
+    else lease.cancel = this.#clock.schedule(Math.min(leftMs, longestTimerMs), () => this.#expireWhenDue(id));
+  }
+
+  #revoke(id: bigint): void {
+    this.#commit(this.#keysOf(id).map((key) => ({ key, entry: undefined, previous: this.get(key) })));
+    this.#existing(id).cancel?.();
+    this.#leases.delete(id);
+  }
+}
