@@ -25,6 +25,7 @@ export {
   type InformerSource,
 } from "./faces/informer.ts";
 export { InvalidObjects, isDecodable, storedFault, usableObject } from "./faces/invalid-objects.ts";
+export { type MachineLoad, MachineLoads } from "./faces/machine-loads.ts";
 export { keepInMemory } from "./faces/memory-directory.ts";
 export { type Reconcile, WorkQueue } from "./faces/work-queue.ts";
 export type { FaceWorker, FaceWorkerContext, FaceWorkerModule, PodDirectory, ProgramSpec } from "./faces/worker.ts";

@@ -61,3 +61,6 @@ export { tokenLifetime } from "./helpers/token-lifetime.ts";
 export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
 export { policyView, policyViewRanges, servedPolicyView } from "./node-rights/policy-view.ts";
 export { kindsOpenToNodes } from "./node-rights/reads.ts";
+export { kubeletPort, metricsFact, metricsType, nodePages } from "./contract/node-pages.ts";
+export { MetricsText } from "./core/metrics/metrics-text.ts";
+export { AgentSampler, askAgent, type SamplePair } from "./faces/agent-sampler.ts";

@@ -11,7 +11,7 @@ export {
   portsAnnotation, processAnnotation, reachedPort, runtimeOfPod, singletonAnnotation, singletonGroupAnnotation,
   workerAnnotation,
 } from "./contract/pod-marks.ts";
-export type { PodUsage } from "./contract/pod-usage.ts";
+export type { MachineUsage, PodUsage } from "./contract/pod-usage.ts";
 export { compareQuantities, type ExactQuantity, readQuantity, writeQuantity } from "./core/admission/exact-quantity.ts";
 export { afterDeletion } from "./core/controllers/lifecycle.ts";
 export { pendingPod } from "./core/controllers/new-pod.ts";

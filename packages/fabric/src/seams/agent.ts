@@ -13,7 +13,7 @@ export interface PodName {
   readonly uid?: string;
 }
 
-/** Requests to a node's agent about its pods. */
+/** Requests to a node's agent about its pods and its machine. */
 export type AgentCall =
   | {
       readonly verb: "logs";
@@ -52,7 +52,11 @@ export type AgentCall =
   /** A request to the face worker that runs the pod. The face defines its content. */
   | { readonly verb: "worker"; readonly pod: PodName; readonly request: string }
   /** One frame on `stdout`: JSON of CPU time, memory and processes by pod and container. */
-  | { readonly verb: "statistics"; readonly pod?: PodName };
+  | { readonly verb: "statistics"; readonly pod?: PodName }
+  /** One frame on `stdout`: JSON of the whole machine's CPU time, memory and disk. Earlier releases reject it with `FABRIC_INVALID_VALUE`. */
+  | { readonly verb: "machine"; readonly pod?: undefined }
+  /** One frame on `stdout`: what a kubelet serves at a path such as `/metrics/cadvisor`. Earlier releases reject it likewise. */
+  | { readonly verb: "metrics"; readonly path: string; readonly pod?: undefined };
 
 /**
  * One frame of a call. `stdin`: an empty one ends the input. `resize`: JSON `{width, height}`. `exit`: JSON `{code}` or `{signal}` or `{error}`, and the last one.

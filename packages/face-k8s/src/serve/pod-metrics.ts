@@ -1,4 +1,5 @@
 import type { Clock, ClusterNodes, ServedFaceContext } from "@revoada/fabric";
+import { MachineLoads } from "@revoada/workload/controller";
 import { timestamp } from "@revoada/workload/objects";
 import type { Json, KubeObject } from "../api/object.ts";
 import { listOptions } from "../api/options.ts";
@@ -6,7 +7,7 @@ import { methodNotAllowed, notFound } from "../api/status.ts";
 import { negotiate } from "../api/accept.ts";
 import { apiVersionOf, resourceName } from "../kinds/kind.ts";
 import type { Store } from "../store/store.ts";
-import { type NodeUsage, type Usage, UsageSampler } from "../stream/usage-sampler.ts";
+import { type Usage, UsageSampler } from "../stream/usage-sampler.ts";
 import type { ResourceCall } from "./resources.ts";
 import { Selection } from "./selection.ts";
 
@@ -20,16 +21,18 @@ const sumOf = (usages: readonly Usage[]): Usage => ({
   memoryBytes: usages.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
 });
 
-/** Serves `metrics.k8s.io` from the agents' statistics. A node's usage is the sum of its pods'. */
+/** Serves `metrics.k8s.io` from the agents' statistics. A node's usage is that of its machine. */
 export class PodMetrics {
   readonly #store: Store;
   readonly #sampler: UsageSampler;
+  readonly #loads: MachineLoads;
   readonly #nodes: ClusterNodes;
   readonly #clock: Clock;
 
   constructor(store: Store, context: ServedFaceContext) {
     this.#store = store;
     this.#sampler = new UsageSampler(context);
+    this.#loads = new MachineLoads(context);
     this.#nodes = context.nodes;
     this.#clock = context.clock;
   }
@@ -40,8 +43,7 @@ export class PodMetrics {
     const format = negotiate(exchange.header("accept"));
     const path = { namespace: kind.isNamespaced ? info.namespace : "", name: info.isItem ? info.name : "" };
     const selection = new Selection(kind, path, listOptions(exchange.query, false));
-    const usages = await this.#sampler.measure(this.#nodes.list());
-    const all = usages.flatMap((usage) => this.#objects(call, usage));
+    const all = await (kind.kind === "NodeMetrics" ? this.#ofNodes() : this.#ofPods());
     const items = (await this.#labelled(call, all)).filter((object) => selection.matches(object));
     const apiVersion = apiVersionOf(kind);
     if (!info.isItem) return exchange.send(200, { kind: kind.listKind, apiVersion, metadata: {}, items }, format);
@@ -50,20 +52,39 @@ export class PodMetrics {
     exchange.send(200, { kind: kind.kind, apiVersion, ...found }, format);
   }
 
-  #objects({ kind }: ResourceCall, { node, windowMs, pods }: NodeUsage): readonly KubeObject[] {
+  async #ofNodes(): Promise<readonly KubeObject[]> {
+    const nodes = this.#nodes.list();
+    const loads = await this.#loads.measure(nodes);
+    // Nodes of earlier releases tell only what their pods use.
+    const older = await this.#sampler.measure(nodes.filter(({ id }) => !loads.has(id)));
+    return nodes.flatMap(({ id, name }) => {
+      const [load, ofPods] = [loads.get(id), older.find(({ node }) => node.id === id)];
+      const windowMs = (load ?? ofPods)?.windowMs;
+      const usage = load
+        ? { cpu: load.usedCores * 1e9, memoryBytes: load.usedMemoryBytes }
+        : sumOf(ofPods?.pods.flatMap(({ containers }) => containers) ?? []);
+      return windowMs === undefined ? [] : { ...this.#object({ name }, windowMs), usage: usageText(usage) };
+    });
+  }
+
+  async #ofPods(): Promise<readonly KubeObject[]> {
+    return (await this.#sampler.measure(this.#nodes.list())).flatMap(({ windowMs, pods }) =>
+      pods
+        .filter(({ containers }) => containers.length > 0)
+        .map(({ pod: { name, namespace }, containers }) => ({
+          ...this.#object({ name, namespace }, windowMs),
+          containers: containers.map((one) => ({ name: one.name, usage: usageText(one) })),
+        })),
+    );
+  }
+
+  #object(metadata: KubeObject["metadata"], windowMs: number): KubeObject {
     const time = timestamp(this.#clock.wallMs());
-    const common = { timestamp: time, window: `${(windowMs / 1000).toFixed(3)}s` };
-    if (kind.kind === "NodeMetrics") {
-      const usage = sumOf(pods.flatMap(({ containers }) => containers));
-      return [{ metadata: { name: node.name, creationTimestamp: time }, ...common, usage: usageText(usage) }];
-    }
-    return pods
-      .filter(({ containers }) => containers.length > 0)
-      .map(({ pod: { name, namespace }, containers }) => ({
-        metadata: { name, namespace, creationTimestamp: time },
-        ...common,
-        containers: containers.map((one) => ({ name: one.name, usage: usageText(one) })),
-      }));
+    return {
+      metadata: { ...metadata, creationTimestamp: time },
+      timestamp: time,
+      window: `${(windowMs / 1000).toFixed(3)}s`,
+    };
   }
 
   /** Copies the labels of the pod or node, for label selectors. */

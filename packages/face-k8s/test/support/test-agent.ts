@@ -22,6 +22,7 @@ async function* portOf(input: ByteQueue): AsyncGenerator<AgentFrame> {
 }
 
 let usedNanoseconds = 0;
+let machineNanoseconds = 0;
 
 /** One pod whose CPU time grows by half a second per sample. */
 async function* usageOf(): AsyncGenerator<AgentFrame> {
@@ -46,6 +47,18 @@ function framesOf(call: AgentCall, input: ByteQueue): AsyncIterable<AgentFrame> 
       return programOf([call.verb], input);
     case "statistics":
       return usageOf();
+    case "machine": {
+      const usage = {
+        cores: 4,
+        cpuNanoseconds: (machineNanoseconds += 2e9),
+        memoryBytes: 2 ** 31,
+        usedMemoryBytes: 2 ** 30,
+        uptimeMs: 1,
+      };
+      return programOf([JSON.stringify(usage)], input);
+    }
+    case "metrics":
+      return programOf([call.path], input);
   }
 }
 

@@ -2,7 +2,7 @@
 import { statfs } from "node:fs/promises";
 import { cpus, freemem, totalmem, uptime } from "node:os";
 import { json } from "node:stream/consumers";
-import { sleep } from "@revoada/workload/controller";
+import { MachineLoads, sleep } from "@revoada/workload/controller";
 import type { PodUsage } from "@revoada/workload/objects";
 import { flag, text } from "../decode.ts";
 import { fail, quote } from "../errors.ts";
@@ -119,8 +119,27 @@ async function localStats({ api: { context } }: Request): Promise<object> {
   };
 }
 
-/** Of another node, only the use of its pods is known. */
 async function remoteStats(request: Request, node: ClientNode): Promise<object> {
+  const { context } = request.api;
+  const member = context.nodes.list().filter(({ name }) => name === node.Name);
+  const [load] = (await new MachineLoads(context).measure(member)).values();
+  if (load === undefined) return podStats(request, node);
+  const { diskBytes: Size, usedDiskBytes: Used = 0 } = load;
+  const disks = Size
+    ? [{ Device: "", Mountpoint: "", Size, Used, Available: Size - Used, UsedPercent: (100 * Used) / Size }]
+    : [];
+  return {
+    Memory: memoryStats(load.memoryBytes, load.usedMemoryBytes),
+    CPU: [],
+    CPUTicksConsumed: load.usedCores * coreMHz,
+    DiskStats: disks,
+    AllocDirStats: disks[0],
+    Uptime: Math.floor(load.uptimeMs / 1000),
+  };
+}
+
+/** A node of an earlier release tells only what its pods use. */
+async function podStats(request: Request, node: ClientNode): Promise<object> {
   const loads = await loadsOf(request, node.ID);
   return {
     Memory: memoryStats(node.capacity.memoryMB * mebibyte, total(loads, "memoryBytes")),

@@ -7,6 +7,7 @@ import {
   type Clock,
   type Leases,
   type Logger,
+  type Metrics,
   type NodeId,
   type ObjectCatalog,
   type PodRuntime,
@@ -15,6 +16,7 @@ import {
   type SessionStrategy,
   sessionTimings,
   silentLogger,
+  silentMetrics,
   type VolumePlugin,
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
@@ -25,7 +27,7 @@ import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../cont
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
 import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
-import { keepWatching, type TaskContext } from "../helpers/retry.ts";
+import { keepWatching, retry, type TaskContext } from "../helpers/retry.ts";
 import type { Node } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
 import { BoundPods } from "./pods/bound-pods.ts";
@@ -34,8 +36,9 @@ import { DiskManager, type DiskOptions } from "./eviction/disk-manager.ts";
 import { EventWriter } from "./event-writer.ts";
 import { bootId, hostInfo } from "./host-info.ts";
 import { MemoryManager, type MemoryOptions } from "./eviction/memory-manager.ts";
+import type { NodeMetrics } from "./metrics/node-metrics.ts";
 import { NodeSession } from "./node-session.ts";
-import { callPod, podStatistics } from "./calls/pod-calls.ts";
+import { callPod, podStatistics, textStream } from "./calls/pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts";
 import { SourceReader } from "./pods/pod-sources.ts";
 import type { VolumeDependencies } from "./volumes/pod-volumes.ts";
@@ -98,6 +101,9 @@ export interface NodeAgentOptions {
   /** The time base of `extendSession`. Default: `process.hrtime.bigint()`. */
   readonly hrtime?: () => bigint;
   readonly logger?: Logger;
+  readonly metrics?: Metrics;
+  /** Resolves with the port for the Node's `daemonEndpoints`, or 0 for none. The registration does not wait for it. */
+  readonly port?: Promise<number>;
 }
 
 /** A node's agent. Disposing of it leaves the programs running. */
@@ -158,6 +164,8 @@ class RunningAgent implements NodeAgent {
   /** Resolves once all pods of this node are known. */
   readonly #listed = Promise.withResolvers<void>();
   readonly #tasks: Promise<unknown>;
+  #metrics: Promise<NodeMetrics> | undefined;
+  #port: number | undefined;
 
   constructor(options: NodeAgentOptions) {
     const { node, objects, directory, runtimes, disk, clock = systemClock(), logger = silentLogger } = options;
@@ -188,6 +196,10 @@ class RunningAgent implements NodeAgent {
     const unsubscribe = options.onTokenChange?.(() => this.#refreshVolumes());
     context.signal.addEventListener("abort", () => unsubscribe?.());
     void this.#staticPods.run(options.staticPods);
+    void options.port?.then((port) => {
+      this.#port = port;
+      return retry("failed to register the node's port", context, () => this.#register());
+    });
     this.#tasks = Promise.all([
       keepWatching("failed to register the node", context, () => this.#stayRegistered()),
       keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
@@ -204,6 +216,8 @@ class RunningAgent implements NodeAgent {
 
   async open(call: AgentCall): Promise<AgentStream> {
     const { runtimes } = this.#options;
+    if (call.verb === "machine") return textStream(JSON.stringify(await (await this.#loadMetrics()).machine()));
+    if (call.verb === "metrics") return textStream(await (await this.#loadMetrics()).page(call.path));
     if (call.pod === undefined) return podStatistics(this.#workers.all(), runtimes);
     const { name, namespace, uid } = call.pod;
     const worker = this.#workers
@@ -246,6 +260,12 @@ class RunningAgent implements NodeAgent {
     await this.#tasks;
   }
 
+  #loadMetrics(): Promise<NodeMetrics> {
+    const { node, directory, runtimes } = this.#options;
+    const context = { ...this.#context, nodeName: node.name, directory, runtimes, workers: this.#workers };
+    return (this.#metrics ??= import("./metrics/node-metrics.ts").then((module) => new module.NodeMetrics(context)));
+  }
+
   #createSession(): NodeSession | undefined {
     const { session, node, objects, runtimes, hrtime = () => process.hrtime.bigint() } = this.#options;
     if (session === undefined) return undefined;
@@ -266,6 +286,7 @@ class RunningAgent implements NodeAgent {
     return {
       ...this.#context,
       ...{ runtimes, runsAsNodeUser, objects, serviceEnvironment, loadWorker },
+      metrics: this.#options.metrics ?? silentMetrics,
       drainMs: this.#options.drainMs,
       nodeName: node.name,
       shutdown: this.#shutdown.signal,
@@ -322,6 +343,7 @@ class RunningAgent implements NodeAgent {
         { type: "InternalIP", address: node.address },
         { type: "Hostname", address: node.name },
       ],
+      port: this.#port,
       nodeInfo: { ...hostInfo(), ...nodeInfo },
     };
     return updateObject(

@@ -11,3 +11,17 @@ export interface PodUsage {
     readonly processes?: number;
   }[];
 }
+
+/** The resource usage of a whole machine, as returned by the agent call `machine`. */
+export interface MachineUsage {
+  readonly cores: number;
+  /** Of all cores together, since the boot. */
+  readonly cpuNanoseconds: number;
+  readonly memoryBytes: number;
+  /** Without the caches that the kernel can drop. */
+  readonly usedMemoryBytes: number;
+  /** Of the file system that holds the volumes of pods. */
+  readonly diskBytes?: number | undefined;
+  readonly usedDiskBytes?: number | undefined;
+  readonly uptimeMs: number;
+}

@@ -16,6 +16,8 @@ export interface NodeRegistration {
   /** Runtimes that are switched on here, such as `process` and `cri`. */
   readonly runtimes: readonly string[];
   readonly addresses: NonNullable<NodeStatus["addresses"]>;
+  /** The port of the node's metrics, or 0 for none. Default: as registered before. */
+  readonly port?: number | undefined;
   /** `kernelVersion`, `osImage`, `architecture`, `kubeletVersion`, … */
   readonly nodeInfo?: Readonly<Record<string, string>>;
 }
@@ -91,7 +93,7 @@ export function runtimeProblemOf(node: Node | undefined): string | undefined {
  * ```
  */
 export function registeredNode(current: Node | undefined, registration: NodeRegistration): Node {
-  const { id, capacity, allocatable = capacity, runtimes, addresses, nodeInfo = {} } = registration;
+  const { id, capacity, allocatable = capacity, runtimes, addresses, port, nodeInfo = {} } = registration;
   const conditions = runtimeProblemOf(current) === undefined ? undefined : current?.status?.conditions;
   const { volumesAttached, ...status } = current?.status ?? {};
   return {
@@ -109,6 +111,7 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
       capacity: { ...withExtendedResources({}, current?.status?.capacity), ...capacity },
       allocatable: { ...withExtendedResources({}, current?.status?.capacity), ...allocatable },
       addresses,
+      ...(port !== undefined && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
       nodeInfo,
       runtimeHandlers: runtimes.map((runtime) => ({ name: runtime })),
     },

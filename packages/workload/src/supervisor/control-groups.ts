@@ -297,7 +297,7 @@ function passControllersOn(directory: string): void {
   if (existsSync(join(directory, "cgroup.type")) && read(join(directory, "cgroup.procs")) !== "") return;
   const enabled = (read(file) ?? "").split(" ");
   const available = (read(join(directory, "cgroup.controllers")) ?? "").split(" ");
-  for (const controller of ["memory", "pids", "cpu"]) {
+  for (const controller of ["memory", "pids", "cpu", "io"]) {
     if (available.includes(controller) && !enabled.includes(controller)) tryWrite(file, `+${controller}`);
   }
 }

@@ -83,7 +83,7 @@ export function startTicksOf(pid: number): string | undefined {
 }
 
 /** Fields of `/proc/PID/stat` from the third on. They are counted from the last `)`, because a program's name may hold anything. */
-function statOf(pid: number): readonly string[] | undefined {
+export function statOf(pid: number): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
     return stat.slice(stat.lastIndexOf(")") + 2).split(" ");

@@ -6,7 +6,7 @@ import { AgentError } from "./call-errors.ts";
 import { FacePod } from "../pods/face-pod.ts";
 import type { PodWorker } from "../pods/pod-worker.ts";
 
-type PodCall = Exclude<AgentCall, { readonly verb: "statistics" }>;
+type PodCall = Exclude<AgentCall, { readonly verb: "statistics" | "machine" | "metrics" }>;
 
 function readOnlyStream(frames: AsyncGenerator<AgentFrame>, stop: () => void): AgentStream {
   return {
@@ -32,6 +32,11 @@ function oneFrame(frame: AgentFrame): AgentStream {
     yield frame;
   };
   return readOnlyStream(frames(), () => undefined);
+}
+
+/** The answer to a call that has one frame. */
+export function textStream(text: string): AgentStream {
+  return oneFrame({ channel: "stdout", bytes: new TextEncoder().encode(text) });
 }
 
 function logsOf(call: PodCall & { readonly verb: "logs" }, worker: PodWorker, runtime: PodRuntime): AgentStream {
@@ -106,5 +111,5 @@ export async function podStatistics(
       .map(({ pod: _pod, program, ...usage }) => ({ name: program, ...usage }));
     return { namespace, name, uid, containers };
   });
-  return oneFrame({ channel: "stdout", bytes: new TextEncoder().encode(JSON.stringify(pods)) });
+  return textStream(JSON.stringify(pods));
 }

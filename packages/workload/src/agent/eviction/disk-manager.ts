@@ -126,6 +126,8 @@ export class DiskManager {
       victim.growth > victim.ephemeral
         ? `the pod added ${formatAmount(victim.growth, unit)} to its persistent data`
         : `the pod used ${formatAmount(victim.ephemeral, unit)} of ephemeral-storage`;
+    const labels = { eviction_signal: unit === "bytes" ? "nodefs.available" : "nodefs.inodesFree" };
+    if (!victim.isFinished) victim.worker.dependencies.metrics.count("kubelet_evictions", 1, labels);
     await this.#evict(victim.worker, `${shortage.message}, and ${cause}`, true);
   }
 

@@ -91,6 +91,7 @@ export class MemoryManager {
     if (victim === undefined || this.#availableBytes() >= belowBytes) return;
     const [amount, request] = [victim.bytes, memoryRequestOf(victim.pod)].map((bytes) => formatAmount(bytes, "bytes"));
     const message = `${this.#message}, and the pod used ${amount} with a request of ${request}`;
+    victim.worker.dependencies.metrics.count("kubelet_evictions", 1, { eviction_signal: "memory.available" });
     await evictPod(victim.worker, { message, isDisruption: true }, this.#options);
   }
 

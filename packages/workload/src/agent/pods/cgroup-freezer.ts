@@ -4,7 +4,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, PodRuntimeError, type RunStatus } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
-import { parseHierarchies } from "../../core/agent/control-group-files.ts";
+import { groupsOfRun, parseHierarchies } from "../../core/agent/control-group-files.ts";
 
 const heartbeatMs = 2_000;
 const settleMs = 30_000;
@@ -19,15 +19,13 @@ for group; do echo 0 >"$group/cgroup.freeze"; done`;
 const read = (path: string): Promise<string | undefined> => readFile(path, "utf8").catch(() => undefined);
 
 /** Only a group that is named after the run will do: any other may hold the daemon. */
-async function groupsOf({ pod, program, pid, containerId }: RunStatus): Promise<readonly string[]> {
+async function groupsOf(run: RunStatus): Promise<readonly string[]> {
+  const { pid, program } = run;
   const membership = pid === undefined ? "" : await read(`/proc/${pid}/cgroup`);
   if (membership === undefined) return [];
-  const unified = parseHierarchies((await read("/proc/self/mountinfo")) ?? "").find(({ version }) => version === 2);
-  const parts = /^0::(.*)$/m.exec(membership)?.[1]?.split("/") ?? [];
-  const own = parts.findIndex((part, at) =>
-    containerId === undefined ? part === program && parts[at - 1] === pod : part.includes(containerId),
-  );
-  if (unified !== undefined && own >= 0) return [join(unified.mountPoint, ...parts.slice(0, own + 1))];
+  const hierarchies = parseHierarchies((await read("/proc/self/mountinfo")) ?? "");
+  const unified = groupsOfRun(run, membership, hierarchies).find(({ version }) => version === 2);
+  if (unified !== undefined) return [join(unified.mountPoint, unified.path)];
   throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `cannot freeze ${program}: it has no cgroup v2 of its own`);
 }
 

@@ -214,6 +214,7 @@ export class ContainerWorker {
             this.state.setHealth(health);
             this.#pod.changed();
           },
+          onResult: (kind, result) => this.#pod.meter.probed(this.#spec.name, kind, result),
           onFailure: (kind, result, isFatal) => this.#onProbeFailure(kind, result, isFatal),
         },
       },

@@ -1,4 +1,4 @@
-import type { Clock, Logger, ObjectCatalog, PodNetwork, PodRuntime } from "@revoada/fabric";
+import type { Clock, Logger, Metrics, ObjectCatalog, PodNetwork, PodRuntime } from "@revoada/fabric";
 import type { BackOffLimits } from "../../core/agent/back-off.ts";
 import type { EventRecord } from "../../events/event-record.ts";
 import type { FaceWorkerModule } from "../../faces/worker.ts";
@@ -67,6 +67,7 @@ export interface PodDependencies {
   readonly backOff: BackOffLimits;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly metrics: Metrics;
   /** Schedules a status write. */
   readonly report: (uid: string) => void;
   readonly recordEvent: (event: EventRecord) => void;

@@ -1,4 +1,5 @@
 import type { Clock, HeldPod, PodRuntime, RunSpec, RunStartOptions, RunStatus } from "@revoada/fabric";
+import type { PodMeter } from "../metrics/pod-meter.ts";
 
 /** A pod that a runtime already held when the agent started. */
 export interface RecoveredPod extends HeldPod {
@@ -9,6 +10,7 @@ export interface RecoveredPod extends HeldPod {
 export class PodRuns {
   readonly #uid: string;
   readonly #clock: Clock;
+  readonly #meter: PodMeter;
   readonly #onChange: (run: RunStatus) => void;
   readonly #latest = new Map<string, RunStatus>();
   readonly #runtimes = new Map<string, PodRuntime>();
@@ -16,9 +18,16 @@ export class PodRuns {
   readonly #earlyExits = new Map<string, RunStatus>();
   readonly #starting = new Set<Promise<unknown>>();
 
-  constructor(uid: string, recovered: readonly RecoveredPod[], clock: Clock, onChange: (run: RunStatus) => void) {
+  constructor(
+    uid: string,
+    recovered: readonly RecoveredPod[],
+    clock: Clock,
+    meter: PodMeter,
+    onChange: (run: RunStatus) => void,
+  ) {
     this.#uid = uid;
     this.#clock = clock;
+    this.#meter = meter;
     this.#onChange = onChange;
     for (const { runtime, runs } of recovered) for (const run of runs) this.#track(runtime, run);
   }
@@ -37,7 +46,7 @@ export class PodRuns {
 
   /** Resolves with a running status even if the program has already exited; the exit is reported in the next turn. */
   async start(runtime: PodRuntime, spec: RunSpec, options: RunStartOptions): Promise<RunStatus> {
-    const starting = runtime.start(this.#uid, spec, options);
+    const starting = this.#meter.operation("start_container", runtime.start(this.#uid, spec, options));
     this.#starting.add(starting);
     try {
       const started = await starting;

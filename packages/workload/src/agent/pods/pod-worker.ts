@@ -18,10 +18,11 @@ import { containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
 import { retry } from "../../helpers/retry.ts";
 import type { RuntimeClass } from "../../types/core.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
+import { PodMeter } from "../metrics/pod-meter.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
 import { PluginVolumes } from "../volumes/plugin-volumes.ts";
-import { PodVolumes, removeDirectory } from "../volumes/pod-volumes.ts";
+import { type MountedClaim, PodVolumes, removeDirectory } from "../volumes/pod-volumes.ts";
 
 /** The delay before a failed step is retried. */
 export const retryMs = 2_000;
@@ -53,6 +54,7 @@ const runtimeHints: Readonly<Record<string, string>> = {
 export abstract class PodWorker {
   readonly uid: string;
   readonly runs: PodRuns;
+  readonly meter: PodMeter;
   readonly dependencies: PodDependencies;
   /** Undefined if this node lacks the pod's runtime. */
   readonly runtime: PodRuntime | undefined;
@@ -85,7 +87,8 @@ export abstract class PodWorker {
       dependencies.runtimes.find(({ manifest }) => manifest.name === name);
     this.runtime = named(runtimeOfPod(pod)) ?? (isBuiltInRuntime(runtimeOfPod(pod)) ? undefined : named("cri"));
     this.#network = recovered.find(({ runtime }) => runtime === this.runtime)?.network;
-    this.runs = new PodRuns(this.uid, recovered, dependencies.clock, (run) => {
+    this.meter = new PodMeter(dependencies, recovered.length === 0);
+    this.runs = new PodRuns(this.uid, recovered, dependencies.clock, this.meter, (run) => {
       // A program that exits with 0 because of a shutdown has not finished its work.
       if (this.closed.aborted || dependencies.shutdown.aborted) return;
       this.onRun(run);
@@ -169,6 +172,10 @@ export abstract class PodWorker {
   latestRun(program: string): number | undefined {
     const stored = containerStatusOf(this.#pod, program);
     return this.runs.latest.get(program)?.run ?? (stored?.containerID === undefined ? undefined : stored.restartCount);
+  }
+
+  claims(): readonly MountedClaim[] {
+    return this.volumes.claimsOf(this.#pod);
   }
 
   update(pod: Pod): void {
@@ -286,7 +293,7 @@ export abstract class PodWorker {
         throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the node's session ended while the pod was prepared");
     };
     assertAdmitted();
-    this.#network = await runtime.prepare({
+    const prepared = runtime.prepare({
       id: this.uid,
       namespace: pod.metadata.namespace ?? "default",
       name: pod.metadata.name,
@@ -296,6 +303,7 @@ export abstract class PodWorker {
       ...(handler === undefined ? {} : { handler }),
       ...(runtime.manifest.images ? { sandbox: sandboxOf(pod) } : {}),
     });
+    this.#network = await (this.#network === undefined ? this.meter.operation("run_podsandbox", prepared) : prepared);
     return assertAdmitted;
   }
 
@@ -323,7 +331,8 @@ export abstract class PodWorker {
     await this.terminate(Math.min(this.graceMs, this.#maxGraceMs));
     this.#stage = "released";
     await this.runs.stopAll(0);
-    for (const runtime of this.#usedRuntimes()) await runtime.remove(this.uid);
+    for (const runtime of this.#usedRuntimes())
+      await this.meter.operation("remove_podsandbox", runtime.remove(this.uid));
     await this.#unmount();
     await removeDirectory(this.directory);
     await this.#releaseClaim();
@@ -368,7 +377,11 @@ export abstract class PodWorker {
       this.#cancelWake();
       try {
         if (this.deleted.aborted) await this.#remove();
-        else if (!this.dependencies.shutdown.aborted) this.#wakeIn(await this.sync());
+        else if (!this.dependencies.shutdown.aborted) {
+          const startedMs = this.dependencies.clock.monotonicMs();
+          this.#wakeIn(await this.sync());
+          this.meter.synced(startedMs, () => this.#pod.spec.containers.every(({ name }) => this.runs.latest.has(name)));
+        }
       } catch (error) {
         const { namespace, name } = this.#pod.metadata;
         this.dependencies.logger.warn("failed to sync pod", { namespace, pod: name, error });

@@ -18,6 +18,7 @@ export interface ContainerHealth {
 
 export interface ProbeListener {
   onHealth(health: ContainerHealth): void;
+  onResult?(kind: ProbeKind, result: "successful" | "failed" | "unknown"): void;
   /** `isFatal`: the container has to be restarted. */
   onFailure(kind: ProbeKind, result: ActionResult, isFatal: boolean): void;
 }
@@ -102,6 +103,7 @@ export class ContainerProbes implements Disposable {
       const isEager = !isSuccess && !state.isHealthy && kind !== "liveness";
       const counts = !isEager || startedMs - countedMs >= periodMs;
       const next = counts && !isError ? afterProbe(probe, state, isSuccess) : state;
+      if (counts) this.#listener.onResult?.(kind, isError ? "unknown" : isSuccess ? "successful" : "failed");
       if (counts && !isSuccess) this.#listener.onFailure(kind, result, demandsRestart(probe, kind, next));
       if (next.isHealthy !== state.isHealthy) this.#turn(kind, next.isHealthy);
       if (this.#stopped.has(kind) || (kind === "startup" && next.isHealthy)) return;

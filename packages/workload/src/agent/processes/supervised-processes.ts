@@ -41,6 +41,7 @@ import { defaultLogLimits } from "../../supervisor/log-file.ts";
 import { ProcessFamily } from "../../supervisor/process-table.ts";
 import { protocolVersion, type RunRecord, type StartRun, type SupervisorRequest } from "../../supervisor/protocol.ts";
 import { markOf } from "../../supervisor/run.ts";
+import type { ProcessUsage } from "../metrics/process-usage.ts";
 import { isReachable } from "./access-rights.ts";
 import { defaultPath, findCommand, hostPathOf } from "./find-command.ts";
 import { assignPorts, defaultPortRange, portKey } from "./host-ports.ts";
@@ -104,6 +105,7 @@ export class SupervisedProcesses implements ProcessRuntime {
     containment: false,
     sessions: true,
   };
+  #usage: Promise<ProcessUsage> | undefined;
 
   constructor(options: ProcessRuntimeOptions) {
     const { directory, clock = systemClock(), random = systemRandom() } = options;
@@ -392,14 +394,19 @@ export class SupervisedProcesses implements ProcessRuntime {
   }
 
   async statistics(): Promise<readonly RunUsage[]> {
-    const records = await this.#client.list();
-    return records
+    const runs = (await this.#client.list())
       .filter(({ state }) => state === "running")
-      .map(({ pod, program, groups }) => ({
-        pod,
-        program,
-        ...(groups.length === 0 ? {} : new ControlGroup(groups).usage()),
+      .map(({ pod, program, pid, groups }) => ({
+        pid,
+        usage: { pod, program, ...(groups.length === 0 ? {} : new ControlGroup(groups).usage()) },
       }));
+    const unmeasured = runs.filter(
+      ({ usage }) => usage.cpuNanoseconds === undefined || usage.memoryBytes === undefined,
+    );
+    if (unmeasured.length === 0) return runs.map(({ usage }) => usage);
+    this.#usage ??= import("../metrics/process-usage.ts").then((module) => new module.ProcessUsage());
+    const found = await (await this.#usage).measure(unmeasured.map(({ pid }) => pid));
+    return runs.map(({ pid, usage }) => ({ ...found.get(pid), ...usage }));
   }
 
   async extendSession(untilNs: bigint, options?: { readonly graceMs: number }): Promise<void> {

@@ -31,6 +31,14 @@ export interface VolumeDependencies {
   readonly issueToken: TokenIssuer | undefined;
 }
 
+/** Where a volume of a pod shows the PersistentVolumeClaim `name`. */
+export interface MountedClaim {
+  readonly volume: string;
+  readonly name: string;
+  readonly path: string;
+  readonly isExternal: boolean;
+}
+
 type Source = Omit<RunMount, "path">;
 
 const volumeName = /^[\w-]+$/;
@@ -162,6 +170,15 @@ export class PodVolumes {
       return found === undefined || found.readOnly || found.isOfHost || found.isExternal === true
         ? []
         : [{ volume, path: found.source, isPersistent: true }];
+    });
+  }
+
+  /** The claims that are set up, except for block devices. */
+  claimsOf(pod: Pod): readonly MountedClaim[] {
+    return (pod.spec.volumes ?? []).flatMap((volume) => {
+      const [name, found] = [claimNameOf(pod, volume), this.#sources.get(volume.name)];
+      if (name === undefined || found === undefined || found.isDevice === true) return [];
+      return { volume: volume.name, name, path: found.source, isExternal: found.isExternal === true };
     });
   }
 

@@ -97,7 +97,18 @@ function parseLogs(fields: FieldReader, pod: PodName, container: string): AgentC
 
 function parseCall(value: unknown): AgentCall {
   const fields = new FieldReader(value, "call");
-  const verb = fields.oneOf("verb", ["logs", "exec", "attach", "port-forward", "worker", "statistics"]);
+  const verb = fields.oneOf("verb", [
+    "logs",
+    "exec",
+    "attach",
+    "port-forward",
+    "worker",
+    "statistics",
+    "machine",
+    "metrics",
+  ]);
+  if (verb === "machine") return { verb };
+  if (verb === "metrics") return { verb, path: fields.string("path", { maxLength: maxNameLength }) };
   const podValue = fields.take("pod");
   if (verb === "statistics")
     return { verb, ...optional("pod", podValue === undefined ? undefined : parsePod(podValue, fields.at("pod"))) };

@@ -23,8 +23,8 @@ const usedControllers = ["memory", "pids", "cpu", "cpuacct"];
 /** The weight of a program without a CPU request: small, but enough not to starve. */
 const defaultRequestMillis = 100;
 
-/** The hierarchies in the text of `/proc/self/mountinfo` (proc_pid_mountinfo(5)), each once. */
-export function parseHierarchies(mountInfo: string): readonly Hierarchy[] {
+/** The hierarchies in the text of `/proc/self/mountinfo` (proc_pid_mountinfo(5)), each once. `also` names further controllers to look for. */
+export function parseHierarchies(mountInfo: string, also: readonly string[] = []): readonly Hierarchy[] {
   const found: Hierarchy[] = [];
   for (const line of mountInfo.split("\n")) {
     const [mount = "", filesystem = ""] = line.split(" - ");
@@ -32,11 +32,29 @@ export function parseHierarchies(mountInfo: string): readonly Hierarchy[] {
     const [type, , options = ""] = filesystem.split(" ");
     if (type === "cgroup2") found.push({ version: 2, mountPoint, controllers: [] });
     if (type !== "cgroup") continue;
-    const controllers = options.split(",").filter((option) => usedControllers.includes(option));
+    const controllers = options
+      .split(",")
+      .filter((option) => usedControllers.includes(option) || also.includes(option));
     if (controllers.length > 0) found.push({ version: 1, mountPoint, controllers });
   }
   const first = new Map(found.toReversed().map((one) => [`${one.version}:${one.controllers.join()}`, one]));
   return [...first.values()].toReversed();
+}
+
+/** A run's own cgroups, given `/proc/PID/cgroup`. In a hierarchy where it has none, it shares that of the daemon, which must not count. */
+export function groupsOfRun(
+  { pod, program, containerId }: { readonly pod: string; readonly program: string; readonly containerId?: string },
+  membership: string,
+  hierarchies: readonly Hierarchy[],
+): readonly (Hierarchy & { readonly path: string })[] {
+  return [...membership.matchAll(/^\d+:([^:]*):(.*)$/gm)].flatMap(([, names = "", path = ""]) => {
+    const hierarchy = hierarchies.find(({ controllers: [first = ""] }) => names.split(",").includes(first));
+    const parts = path.split("/");
+    const own = parts.findIndex((part, at) =>
+      containerId === undefined ? part === program && parts[at - 1] === pod : part.includes(containerId),
+    );
+    return hierarchy === undefined || own < 0 ? [] : { ...hierarchy, path: parts.slice(0, own + 1).join("/") };
+  });
 }
 
 /** The CPU weight: shares for version 1, converted for version 2 as container runtimes do. */
