@@ -35,6 +35,7 @@ catalog:
   croner: 11.1.0
   datastore-core: 12.0.1
   dns-packet: 5.6.1
+  etcd3: 1.1.2
   fast-check: 4.10.2
   fflate: 0.8.3
   interface-datastore: 10.0.1

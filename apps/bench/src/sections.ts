@@ -32,6 +32,11 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
   },
   faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
+  etcd: {
+    ...table("etcd-calls", async () => ({ measure: (await import("./etcd/suite.ts")).measureCalls })),
+    ...table("etcd-kills", async () => ({ measure: (await import("./etcd/suite.ts")).measureKills })),
+    ...table("etcd-audit", async () => ({ measure: (await import("./etcd/suite.ts")).measureAuditing })),
+  },
   idle: table("idle", () => import("./faces/idle.ts")),
   applies: table("applies", () => import("./faces/applies.ts")),
   kinds: table("kinds", () => import("./faces/kinds.ts")),

@@ -16,7 +16,7 @@ function keyOf(caller: number): Uint8Array {
 
 export async function connect(endpoints: readonly string[]): Promise<void> {
   for (const client of clients) client[Symbol.dispose]();
-  clients = endpoints.map((endpoint) => new EtcdClient(endpoint, connections));
+  clients = endpoints.map((endpoint) => new EtcdClient(endpoint, { connections }));
   for (const client of clients) await client.status();
 }
 

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { connect, constants, type ClientHttp2Session } from "node:http2";
 import { bytesOf, decodeMessage, encodeMessage, integerOf, type Fields } from "./protobuf.ts";
 
@@ -6,6 +7,21 @@ export interface EtcdStatus {
   readonly memberId: bigint;
   readonly leaderId: bigint;
   readonly version: string;
+}
+
+/** The paths of a client's PEM files. */
+export interface ClientFiles {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** How a client connects. */
+export interface ClientOptions {
+  /** Several connections keep one window or lock from blocking all callers. Default: 1. */
+  readonly connections?: number;
+  /** Default: plain HTTP. */
+  readonly tls?: ClientFiles | undefined;
 }
 
 const callTimeoutMs = 30_000;
@@ -35,11 +51,13 @@ function messageIn(frame: Buffer): Fields {
  */
 export class EtcdClient implements Disposable {
   readonly #address: string;
+  readonly #tls: Readonly<Record<keyof ClientFiles, Buffer>> | undefined;
   /** Each caller always uses the same connection. */
   readonly #sessions: (ClientHttp2Session | undefined)[];
 
-  /** `address` is a host and port. Several connections keep one window or lock from blocking all callers. */
-  constructor(address: string, connections = 1) {
+  /** `address` is a host and port. */
+  constructor(address: string, { connections = 1, tls }: ClientOptions = {}) {
+    this.#tls = tls && { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
     this.#address = address;
     this.#sessions = Array.from({ length: connections }, () => undefined);
   }
@@ -74,7 +92,8 @@ export class EtcdClient implements Disposable {
     const at = caller % this.#sessions.length;
     const standing = this.#sessions[at];
     if (standing !== undefined && !standing.closed && !standing.destroyed) return standing;
-    const session = connect(`http://${this.#address}`, {
+    const session = connect(`${this.#tls === undefined ? "http" : "https"}://${this.#address}`, {
+      ...this.#tls,
       settings: { enablePush: false, initialWindowSize: windowBytes },
     });
     session.once("connect", () => session.setLocalWindowSize(windowBytes));

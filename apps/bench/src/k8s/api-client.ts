@@ -49,7 +49,8 @@ export class ApiClient implements Disposable {
 
   /** The events of a watch, until the server ends it. */
   async *watch<Type>(path: string): AsyncGenerator<{ readonly type: string; readonly object: Type }> {
-    for await (const line of createInterface(await this.open("GET", path))) {
+    using lines = createInterface(await this.open("GET", path));
+    for await (const line of lines) {
       const event = JSON.parse(line) as { type: string; object: Type };
       if (event.type === "ERROR") throw new Error(`the watch of ${path} failed: ${line}`);
       yield event;

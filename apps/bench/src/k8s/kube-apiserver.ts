@@ -1,6 +1,7 @@
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ClientFiles } from "../etcd/client.ts";
 import { pause } from "../host.ts";
 import { PeerProcess, versionOf } from "../peer-process.ts";
 import { ApiClient } from "./api-client.ts";
@@ -19,7 +20,7 @@ export class KubeApiServer extends PeerProcess {
   readonly #directory: string;
   readonly #port: number;
 
-  constructor(directory: string, port: number, etcdEndpoint: string) {
+  constructor(directory: string, port: number, etcdUrls: readonly string[], tls?: ClientFiles) {
     super();
     this.#directory = directory;
     this.#port = port;
@@ -27,7 +28,10 @@ export class KubeApiServer extends PeerProcess {
     writeFileSync(join(directory, "accounts.key"), privateKey.export({ type: "sec1", format: "pem" }));
     writeFileSync(join(directory, "tokens.csv"), `${this.#token},admin,,system:masters\n`);
     const flags = [
-      `--etcd-servers=http://${etcdEndpoint}`,
+      `--etcd-servers=${etcdUrls.join(",")}`,
+      ...(tls === undefined
+        ? []
+        : [`--etcd-cafile=${tls.ca}`, `--etcd-certfile=${tls.cert}`, `--etcd-keyfile=${tls.key}`]),
       `--secure-port=${port}`,
       "--bind-address=127.0.0.1",
       "--advertise-address=127.0.0.1",

@@ -37,7 +37,9 @@ const operations: Readonly<Record<string, Operation>> = {
 async function startServers(stack: AsyncDisposableStack): Promise<readonly Server[]> {
   const directory = (): string => stack.use(new TemporaryDirectory("k8s-upstream")).path;
   const etcd = stack.use(await EtcdCluster.open());
-  const upstream = stack.use(new KubeApiServer(directory(), await stablePort(), (await etcd.whole()).leader.endpoint));
+  const upstream = stack.use(
+    new KubeApiServer(directory(), await stablePort(), [etcd.urlOf((await etcd.whole()).leader)]),
+  );
   const upstreamApi = stack.use(new ApiClient(await upstream.kubeconfig()));
   const daemons = stack.use(new Daemons(directory(), ["--face", "kubernetes?listen=127.0.0.1:0"]));
   await daemons.form();

@@ -62,23 +62,6 @@ async function transferOnce(group: RaftGroup, say: Scope["say"]): Promise<Transf
   return { tookMs: endedMs - begunMs, gapMs: longestGap(acknowledged, begunMs, endedMs + settleMs) };
 }
 
-async function killEtcdOnce(cluster: EtcdCluster): Promise<number> {
-  const { leader, followers } = await cluster.whole();
-  await cluster.caller.call(
-    "connect",
-    followers.map(({ endpoint }) => endpoint),
-  );
-  await cluster.caller.call("beginWrites");
-  await pause(1000 + Math.random() * 1000);
-  const killedMs = hostMs();
-  const gone = leader.kill();
-  const acknowledgedMs = await cluster.caller.call("nextWrite", killedMs);
-  await cluster.caller.call("endWrites");
-  await gone;
-  leader.start();
-  return acknowledgedMs - killedMs;
-}
-
 /** Completes the requested number of transfers and counts the aborted ones. */
 async function transferOften(
   group: RaftGroup,
@@ -123,6 +106,6 @@ export async function measureFailover({ quick, etcd, say }: Scope): Promise<Fail
   };
   if (etcd === undefined) return figures;
   const cluster = stack.use(await EtcdCluster.open());
-  const etcdKilledMs = await repeat(quick ? 1 : 5, "etcd, ms from kill to write", () => killEtcdOnce(cluster), say);
+  const etcdKilledMs = await repeat(quick ? 1 : 5, "etcd, ms from kill to write", () => cluster.failoverMs(), say);
   return { ...figures, etcdKilledMs };
 }

@@ -18,7 +18,7 @@ const flags = ["--kubeconfig=kubeconfig", "--secure-port=0", "--kube-api-qps=100
 export async function startKubernetes(count: number, stack: AsyncDisposableStack): Promise<Cluster> {
   const directory = stack.use(new TemporaryDirectory("scale")).path;
   const etcd = stack.use(await EtcdCluster.open());
-  const server = stack.use(new KubeApiServer(directory, await stablePort(), (await etcd.whole()).leader.endpoint));
+  const server = stack.use(new KubeApiServer(directory, await stablePort(), [etcd.urlOf((await etcd.whole()).leader)]));
   const kubeconfig = await server.kubeconfig();
   writeFileSync(join(directory, "kubeconfig"), kubeconfig);
   const start = (program: string): PeerProcess => {
