@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { badDay } from "./bad-day/scenario.ts";
+import { etcdHistories } from "./etcd/scenario.ts";
 import { formationScenarios } from "./formation-scenarios.ts";
 import { membershipScenarios } from "./membership-scenarios.ts";
 import type { Scenario } from "./scenario.ts";
@@ -25,7 +26,7 @@ export interface Choice {
   readonly nodes: number;
 }
 
-const scenarios: readonly Scenario[] = [...membershipScenarios, ...formationScenarios, badDay];
+const scenarios: readonly Scenario[] = [...membershipScenarios, ...formationScenarios, etcdHistories, badDay];
 const defaultMaxMinutes = 60;
 const defaultFaults = 100;
 const maxFaults = 10_000;
