@@ -457,6 +457,25 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  examples/federation:
+    dependencies:
+      '@revoada/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@revoada/face-k8s':
+        specifier: workspace:^
+        version: link:../../packages/face-k8s
+      '@revoada/federation':
+        specifier: workspace:^
+        version: link:../../packages/federation
+    devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   examples/fenced-store:
     devDependencies:
       '@types/node':
@@ -952,6 +971,22 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/federation:
+    dependencies:
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^

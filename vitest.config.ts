@@ -48,7 +48,7 @@ function project(
   };
 }
 
-/** Each package, app and example is a project that bears the name of its folder. */
+/** Each package, app and example is a project that bears the name of its folder, or its path if that name is taken. */
 function workspaceProjects(): TestProjectInlineConfiguration[] {
   const projects: TestProjectInlineConfiguration[] = [];
   for (const group of ["packages", "apps", "examples"]) {
@@ -56,7 +56,8 @@ function workspaceProjects(): TestProjectInlineConfiguration[] {
     for (const entry of readdirSync(join(root, group), { withFileTypes: true })) {
       const folder = join(group, entry.name);
       if (!entry.isDirectory() || !existsSync(join(root, folder, "package.json"))) continue;
-      projects.push(project(entry.name, folder, { exclude: [...excluded, "test/processes/**", "test/torture/**"] }));
+      const name = projects.some(({ test }) => test?.name === entry.name) ? folder : entry.name;
+      projects.push(project(name, folder, { exclude: [...excluded, "test/processes/**", "test/torture/**"] }));
     }
   }
   return projects;

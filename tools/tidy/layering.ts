@@ -30,7 +30,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/backup": "service",
   "packages/host": "host",
   "packages/cluster": "top",
-  "packages/federation": "composer",
+  "packages/federation": "service",
   "packages/simulation": "private",
   "apps/bench": "private",
   "apps/node": "app",
@@ -66,8 +66,10 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
   app: undefined,
 };
 
-/** Examples show what one package can do alone: what they say that they need is all they may use. */
+/** Folders that may use less than their tag allows. Examples show what one package can do alone. */
 const narrowed: Readonly<Record<string, readonly string[]>> = {
+  "packages/federation": ["fabric", "format"],
+  "examples/federation": ["cluster", "face-k8s", "federation"],
   "examples/raft-alone": ["fabric", "consensus-raft"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],
   "examples/durable-cluster": ["fabric", "cluster"],
