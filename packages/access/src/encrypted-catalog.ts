@@ -205,6 +205,7 @@ export function encryptedCatalog(
   return {
     ...encryptValues(catalog, cipher),
     leases: catalog.leases,
+    askSpace: catalog.askSpace?.bind(catalog),
     revisionIfDifferent: (key, value) => (isSensitive(key) ? undefined : catalog.revisionIfDifferent?.(key, value)),
     compactedRevision: () => catalog.compactedRevision(),
     compact: (revision, options) => catalog.compact(revision, options),

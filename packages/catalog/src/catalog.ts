@@ -7,7 +7,6 @@ import {
   type Fence,
   InvalidValueError,
   type Leadership,
-  type LeaseId,
   type LeaseOptions,
   type Leases,
   LeasesUnsupportedError,
@@ -24,7 +23,7 @@ import {
   type Revision,
   silentLogger,
   silentMetrics,
-  type Term,
+  type SpaceStatus,
   type TransactionResult,
   type WaitOptions,
   type WatchBatch,
@@ -44,7 +43,6 @@ import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResult
 import { inTurns } from "./in-turns.ts";
 import { spanOf } from "./key-span.ts";
 import { LastChanges } from "./last-changes.ts";
-import { Lessor } from "./lessor.ts";
 import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
 import { PutBatcher } from "./put-batcher.ts";
@@ -53,6 +51,7 @@ import { entryBytes } from "./recent-revisions.ts";
 import { errorOf, unexpected } from "./refusal.ts";
 import { restoreSnapshot } from "./restore.ts";
 import { writeSnapshot } from "./snapshot.ts";
+import { LocalSpaces } from "./spaces/local-spaces.ts";
 import { WatchHub, type WatchLimits } from "./watch-hub.ts";
 
 /** Options of {@link catalog}. */
@@ -72,6 +71,8 @@ export interface CatalogOptions {
       readonly isFingerprinted?: boolean;
       /** True for a batch with hints, which older releases cannot apply. It must be applied with `trustsHints`. */
       readonly isHinted?: boolean;
+      /** True for a command of a key space, which older releases cannot apply. */
+      readonly isForSpace?: boolean;
     },
   ) => Promise<Uint8Array>;
   /**
@@ -89,10 +90,14 @@ export interface CatalogOptions {
    * replica may run an older release. Default: no hints.
    */
   readonly mayHint?: () => boolean;
+  /** Allows the first write to a key space. Like `mayBatch`, this must return false while any replica may run an older release. Default: refused. */
+  readonly mayUseSpaces?: () => boolean;
+  /** The position of the log, which key spaces report. */
+  readonly logStatus?: () => SpaceStatus["log"];
   /** Resolves once the store has every write that was acknowledged before the call. */
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<unknown>;
   readonly clock: Clock;
-  /** Tells which node expires leases. Without it, leases and fences are unsupported. */
+  /** Tells which node expires leases. Without it, leases, fences and key spaces are unsupported. */
   readonly leadership?: Leadership;
   /** Milliseconds since this replica was last known to be current. Default: 0. */
   readonly ageMs?: () => number;
@@ -152,6 +157,7 @@ function checkCounter(name: string, value: number | undefined): void {
 class LocalFront implements CatalogFront {
   readonly leases: Leases;
   readonly #localLeases: LocalLeases | undefined;
+  readonly #spaces: LocalSpaces | undefined;
   readonly #options: CatalogOptions;
   readonly #store: MachineStore;
   readonly #hub: WatchHub;
@@ -179,23 +185,29 @@ class LocalFront implements CatalogFront {
     this.#lastChanges = new LastChanges(this.#hub.state.revision);
     this.#pacer = new CompactionPacer(options.clock);
     this.#unsubscribe = options.machine.subscribe({
-      committed: (revisions = []) => {
+      committed: (revisions = [], spaces = []) => {
         const before = this.#hub.state.revision;
         this.#pacer.committed(revisions);
         const span = spanOf(revisions);
         if (span !== undefined) this.#lastChanges.addAll(revisions, span);
         this.#hub.committed(revisions, span);
         // A restore or a recovery replaces history.
-        if (this.#hub.state.floor > before) this.#lastChanges.reset(this.#hub.state.revision);
+        if (this.#hub.state.floor > before) this.#replaced();
+        else this.#spaces?.committed(spaces);
       },
       restored: () => {
         this.#hub.restored();
-        this.#lastChanges.reset(this.#hub.state.revision);
+        this.#replaced();
       },
     });
     this.#batcher = this.#createBatcher();
-    this.#localLeases = this.#createLeases();
+    [this.#localLeases, this.#spaces] = this.#createLeasesAndSpaces();
     this.leases = this.#localLeases ?? noLeases;
+  }
+
+  #replaced(): void {
+    this.#lastChanges.reset(this.#hub.state.revision);
+    this.#spaces?.replaced();
   }
 
   #createBatcher(): PutBatcher | undefined {
@@ -216,26 +228,28 @@ class LocalFront implements CatalogFront {
     });
   }
 
-  #createLeases(): LocalLeases | undefined {
-    const { leadership, machine, store, clock, readBarrier } = this.#options;
-    if (leadership === undefined) return undefined;
-    const expire = async (term: Term, leases: readonly LeaseId[]): Promise<readonly LeaseId[]> => {
-      const outcome = await this.#propose({ type: "expire", term, leases }, {});
-      if (outcome.type !== "ended") throw unexpected(outcome);
-      return outcome.leases;
+  #createLeasesAndSpaces(): readonly [LocalLeases?, LocalSpaces?] {
+    const { leadership, machine, store, clock, readBarrier, mayUseSpaces, logStatus } = this.#options;
+    if (leadership === undefined) return [];
+    const shared = {
+      ...{ store, clock, leadership, logger: this.#logger, metrics: this.#metrics },
+      propose: (command: CatalogCommand, options: WaitOptions) => this.#propose(command, options),
+      readBarrier: ({ signal }: WaitOptions) => readBarrier(signalOf(signal)),
     };
-    const [logger, metrics] = [this.#logger, this.#metrics];
-    const lessor = new Lessor({ store, machine, clock, leadership, expire, logger, metrics });
-    return new LocalLeases({
-      store,
-      machine,
-      clock,
-      lessor,
-      leadership,
-      propose: (command, options) => this.#propose(command, options),
-      readBarrier: ({ signal }) => readBarrier(signalOf(signal)),
+    const leases = new LocalLeases({ ...shared, machine, countInSpace: (...input) => spaces.count(...input) });
+    const spaces: LocalSpaces = new LocalSpaces({
+      ...shared,
+      pacer: this.#readPacer,
+      state: () => this.#hub.state,
+      isSupported: () => mayUseSpaces?.() === true,
+      log: () => logStatus?.(),
+      countAtLeader: (...input) => leases.count(...input),
     });
+    return [leases, spaces];
   }
+
+  readonly askSpace: Catalog["askSpace"] = (owner, request, options) =>
+    this.#spaces?.ask(owner, request, options) ?? Promise.reject(new LeasesUnsupportedError());
 
   async answerLease(request: Uint8Array, options: LeaseOptions = {}): Promise<Uint8Array> {
     if (this.#localLeases === undefined) throw new LeasesUnsupportedError();
@@ -385,13 +399,16 @@ class LocalFront implements CatalogFront {
     const { store, clock, maxSnapshotBytes: maxBytes } = this.#options;
     const propose = (command: CatalogCommand): Promise<CommandOutcome> =>
       this.#propose(command, signalOf(options.signal));
-    const restored = await restoreSnapshot({ store, clock, maxBytes, propose }, chunks, options);
+    const enableSpaces = (): Promise<void> =>
+      this.#spaces?.enable(signalOf(options.signal)) ?? Promise.reject(new LeasesUnsupportedError());
+    const restored = await restoreSnapshot({ store, clock, maxBytes, propose, enableSpaces }, chunks, options);
     this.#logger.info("the catalog was restored", { ...restored });
     return restored.revision as Revision;
   }
 
   close(): void {
     this.#localLeases?.close();
+    this.#spaces?.close();
     this.#unsubscribe();
     this.#hub.close();
   }
@@ -422,6 +439,8 @@ class LocalFront implements CatalogFront {
   /** Encodes a command, and tells the log what a replica must support to apply it. */
   #submit(command: CatalogCommand, options: Parameters<CatalogOptions["propose"]>[1]): Promise<Uint8Array> {
     const log = this.#options;
+    if (command.type === "space")
+      return log.propose(encodeCommand(command), { ...options, brief: true, isForSpace: true });
     if (usesLeases(command)) return log.propose(encodeCommand(command), { ...options, needs: "leases" });
     if (log.mayFingerprint?.() !== true) return log.propose(encodeCommand(command), options);
     return log.propose(encodeCommand({ ...command, isFingerprinted: true }), { ...options, isFingerprinted: true });

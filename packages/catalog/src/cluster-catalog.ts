@@ -1,4 +1,5 @@
 import type { Catalog, Clock, Leases, Logger, Messenger, NodeId, Revision, WatchBatch } from "@revoada/fabric";
+import { SpacesUnsupportedError } from "./errors.ts";
 import { type RemoteCatalog, remoteCatalog } from "./peers/remote-catalog.ts";
 import { serveCatalog } from "./peers/serve-catalog.ts";
 
@@ -74,6 +75,9 @@ class SwitchingCatalog implements ClusterCatalog {
   txn(...input: Parameters<Catalog["txn"]>): ReturnType<Catalog["txn"]> {
     return this.#writer.txn(...input);
   }
+
+  readonly askSpace: Catalog["askSpace"] = (owner, request, options) =>
+    this.#writer.askSpace?.(owner, request, options) ?? Promise.reject(new SpacesUnsupportedError());
 
   async compact(...input: Parameters<Catalog["compact"]>): ReturnType<Catalog["compact"]> {
     return this.#writer.compact(...input);

@@ -75,7 +75,7 @@ export class CatalogFencedError extends FabricError {
 
 /** The lease has expired, but its expiry is not committed yet. Retryable. */
 export class LeaseUndecidedError extends FabricError {
-  constructor(id: number) {
+  constructor(id: number | string) {
     super("RAFT_NO_QUORUM", `the expiry of lease ${id} is being committed`, { retryable: true });
   }
 }
@@ -188,5 +188,14 @@ export class CatalogOutcomeUnknownError extends FabricError {
 export class CatalogInternalError extends FabricError {
   constructor() {
     super("CATALOG_INTERNAL", "the request failed; see the log of the node that served it", { retryable: true });
+  }
+}
+
+/** A member may run a release that would stop at a command for a key space. Retryable. */
+export class SpacesUnsupportedError extends FabricError {
+  constructor(options: { readonly cause?: unknown } = {}) {
+    const message =
+      "not every member is known to run a release with key spaces: upgrade all nodes, and start or remove those that are down";
+    super("CATALOG_SPACES_UNSUPPORTED", message, { ...options, retryable: true });
   }
 }

@@ -1,30 +1,25 @@
-import {
-  type Clock,
-  isFabricError,
-  type Leadership,
-  type Lease,
-  type LeaseId,
-  type Logger,
-  type Metrics,
-  type StoreReader,
-  type Term,
-  type WaitOptions,
-} from "@revoada/fabric";
+import { type Clock, isFabricError, type Leadership, type Logger, type Term, type WaitOptions } from "@revoada/fabric";
 import { sleep, waitAtMost } from "@revoada/fabric/util";
-import { readLease, readLeases } from "./core/lease-records.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { CatalogLeaseNotFoundError, LeaseNotLeaderError, LeaseUndecidedError } from "./errors.ts";
-import type { CatalogMachine } from "./machine.ts";
 
-export interface LessorOptions {
-  readonly store: StoreReader;
-  readonly machine: CatalogMachine;
+/** Whether a question about a lease renews it. */
+export type LeaseAct = "renew" | "look";
+
+export interface TimedLease<Id> {
+  readonly id: Id;
+  readonly ttlMs: number;
+}
+
+export interface LessorOptions<Id> {
   readonly clock: Clock;
   readonly leadership: Leadership;
-  /** Proposes an expiry that is valid only in this term, and returns the leases that ended. */
-  readonly expire: (term: Term, leases: readonly LeaseId[]) => Promise<readonly LeaseId[]>;
+  /** Reads all leases from the store. */
+  readonly leases: () => Iterable<TimedLease<Id>>;
+  /** Prepares an expiry that is valid only in this term. The returned function proposes it, and is called again if it fails. */
+  readonly expiry: (term: Term, leases: readonly Id[]) => () => Promise<void>;
+  readonly onCount: (leases: number) => void;
   readonly logger: Logger;
-  readonly metrics: Metrics;
 }
 
 /** Minimum interval between expiry checks. */
@@ -51,12 +46,12 @@ interface Countdown {
  * renewal. An expired lease cannot be renewed while its expiry is being committed, and the expiry is refused in any
  * other term.
  */
-export class Lessor {
-  readonly #options: LessorOptions;
-  readonly #countdowns = new Map<number, Countdown>();
+export class Lessor<Id extends number | string> {
+  readonly #options: LessorOptions<Id>;
+  readonly #countdowns = new Map<Id, Countdown>();
   /** Leases whose end is being committed. */
-  readonly #ending = new Map<number, Promise<void>>();
-  readonly #unsubscribe: readonly (() => void)[];
+  readonly #ending = new Map<Id, Promise<void>>();
+  readonly #unsubscribe: () => void;
   /** The term in which this node expires leases, or undefined if it does not lead. */
   #term: Term | undefined;
   #beginning: { readonly term: Term; readonly done: Promise<void> } | undefined;
@@ -64,23 +59,15 @@ export class Lessor {
   #plannedMs = 0;
   #closed = false;
 
-  constructor(options: LessorOptions) {
+  constructor(options: LessorOptions<Id>) {
     this.#options = options;
-    const { machine, leadership } = options;
-    this.#unsubscribe = [
-      leadership.onChange(() => this.#follow()),
-      machine.subscribe({
-        committed: () => undefined,
-        restored: () => this.#startAnew(),
-        leasesChanged: ({ granted, ended }) => this.#changed(granted, ended),
-      }),
-    ];
+    this.#unsubscribe = options.leadership.onChange(() => this.#follow());
     this.#follow();
   }
 
   close(): void {
     this.#closed = true;
-    for (const unsubscribe of this.#unsubscribe) unsubscribe();
+    this.#unsubscribe();
     this.#stop();
   }
 
@@ -88,7 +75,7 @@ export class Lessor {
    * Returns the remaining milliseconds of a lease, optionally renewing it first. Rejects with `RAFT_NOT_LEADER` on
    * other nodes.
    */
-  async count(id: LeaseId, act: "renew" | "look", options: WaitOptions): Promise<number> {
+  async count(id: Id, act: LeaseAct, options: WaitOptions): Promise<number> {
     const { leadership, clock } = this.#options;
     const term = await leadership.confirm(options);
     await this.#within(this.#term === term ? undefined : this.#beginning?.done, options);
@@ -147,26 +134,27 @@ export class Lessor {
     if (!wanted()) return;
     this.#term = term;
     this.#beginning = undefined;
-    this.#startAnew();
+    this.startAnew();
   }
 
-  #startAnew(): void {
+  /** Call after the stored leases were replaced. */
+  startAnew(): void {
     if (this.#term === undefined) return;
     this.#countdowns.clear();
-    for (const lease of readLeases(this.#options.store)) this.#start(lease);
+    for (const lease of this.#options.leases()) this.#start(lease);
     this.#measure();
     if (this.#countdowns.size > 0) this.#schedule(minTickMs);
   }
 
-  #start({ id, ttlMs }: Lease): void {
+  #start({ id, ttlMs }: TimedLease<Id>): void {
     this.#countdowns.set(id, { ttlMs, deadlineMs: this.#options.clock.monotonicMs() + ttlMs });
   }
 
-  #changed(granted: readonly Lease[], ended: readonly Lease[]): void {
+  /** Call after a commit. The leases in `granted` must still exist. */
+  changed(granted: readonly TimedLease<Id>[], ended: readonly Id[]): void {
     if (this.#term === undefined) return;
-    // A lease that was granted and revoked in one batch is not there any more.
-    for (const lease of granted) if (readLease(this.#options.store, lease.id) !== undefined) this.#start(lease);
-    for (const { id } of ended) this.#countdowns.delete(id);
+    for (const id of ended) this.#countdowns.delete(id);
+    for (const lease of granted) this.#start(lease);
     this.#measure();
     if (granted.length === 0) return;
     const soonestMs = granted.reduce((least, { ttlMs }) => Math.min(least, ttlMs), Number.POSITIVE_INFINITY);
@@ -175,7 +163,7 @@ export class Lessor {
   }
 
   #measure(): void {
-    this.#options.metrics.gauge("revoada_catalog_leases", this.#countdowns.size);
+    this.#options.onCount(this.#countdowns.size);
   }
 
   #schedule(delayMs: number): void {
@@ -199,10 +187,10 @@ export class Lessor {
       for (const countdown of this.#countdowns.values()) countdown.deadlineMs = nowMs + countdown.ttlMs;
     }
     let nextMs = Number.POSITIVE_INFINITY;
-    const over: LeaseId[] = [];
+    const over: Id[] = [];
     for (const [id, { deadlineMs }] of this.#countdowns) {
       if (this.#ending.has(id)) continue;
-      if (deadlineMs <= nowMs && over.length < catalogLimits.expiries) over.push(id as LeaseId);
+      if (deadlineMs <= nowMs && over.length < catalogLimits.expiries) over.push(id);
       else nextMs = Math.min(nextMs, deadlineMs);
     }
     if (over.length > 0) this.#end(term, over);
@@ -210,7 +198,7 @@ export class Lessor {
     if (this.#countdowns.size > 0) this.#schedule(nextMs - nowMs);
   }
 
-  #end(term: Term, leases: readonly LeaseId[]): void {
+  #end(term: Term, leases: readonly Id[]): void {
     const done = this.#commitEnd(term, leases);
     for (const id of leases) this.#ending.set(id, done);
     void done.then(() => {
@@ -223,14 +211,12 @@ export class Lessor {
    * Retries until the outcome is known. An expiry with an unknown outcome may still commit, so renewals stay blocked
    * until a later one settles both.
    */
-  async #commitEnd(term: Term, leases: readonly LeaseId[]): Promise<void> {
-    const { expire, clock, logger, metrics } = this.#options;
+  async #commitEnd(term: Term, leases: readonly Id[]): Promise<void> {
+    const { expiry, clock, logger } = this.#options;
+    const expire = expiry(term, leases);
     while (this.#term === term && !this.#closed) {
       try {
-        const ended = await expire(term, leases);
-        metrics.count("revoada_catalog_leases_expired_total", ended.length);
-        logger.info("leases have expired", { leases: ended.length, term });
-        return;
+        return await expire();
       } catch (error) {
         if (isFabricError(error, "CATALOG_EXPIRY_REFUSED")) return;
         logger.debug("failed to expire leases; retrying", { term, error: String(error) });

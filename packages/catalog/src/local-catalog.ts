@@ -53,6 +53,7 @@ export function localCatalog(options: LocalCatalogOptions = {}): CatalogFront {
     leadership: alone,
     readBarrier: async () => {},
     mayBatch: () => true,
+    mayUseSpaces: () => true,
     propose: async (command, { signal }) => {
       signal?.throwIfAborted();
       const context: ApplyContext = {

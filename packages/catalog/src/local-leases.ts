@@ -12,6 +12,8 @@ import {
   type Leases,
   type LeaseStatus,
   type Leadership,
+  type Logger,
+  type Metrics,
   type Revision,
   type StoreReader,
 } from "@revoada/fabric";
@@ -22,7 +24,7 @@ import { leaseNotFound, readDuties, readLease, readLeaseKeys, readLeases } from 
 import { checkGrant } from "./core/leasing.ts";
 import { decodeOutcome, encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
 import { CatalogInvalidResultError } from "./errors.ts";
-import type { Lessor } from "./lessor.ts";
+import { type LeaseAct, Lessor } from "./lessor.ts";
 import type { CatalogMachine } from "./machine.ts";
 import { errorOf, unexpected } from "./refusal.ts";
 
@@ -30,17 +32,18 @@ export interface LocalLeasesOptions {
   readonly store: StoreReader;
   readonly machine: CatalogMachine;
   readonly clock: Clock;
-  readonly lessor: Lessor;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  /** On the leader, times a lease of a key space. */
+  readonly countInSpace: Lessor<string>["count"];
   readonly leadership: Leadership;
   readonly propose: (command: CatalogCommand, options: LeaseOptions) => Promise<CommandOutcome>;
   readonly readBarrier: (options: LeaseOptions) => Promise<unknown>;
 }
 
-type Act = "renew" | "look";
-
-/** A request to the leader is [version, action, lease]. */
+/** A request to the leader is [version, action, lease]. The lease of a key space is a text. */
 const requestVersion = 1;
-const acts: readonly Act[] = ["renew", "look"];
+const acts: readonly LeaseAct[] = ["renew", "look"];
 
 const defaultTimeoutMs = 5_000;
 const askAgainMs = 50;
@@ -50,17 +53,39 @@ export class LocalLeases implements Leases {
   readonly supported = true;
   readonly #options: LocalLeasesOptions;
   readonly #listeners = new Set<() => void>();
+  readonly #lessor: Lessor<LeaseId>;
   readonly #unsubscribe: () => void;
 
   constructor(options: LocalLeasesOptions) {
     this.#options = options;
+    const { store, logger, metrics } = options;
+    this.#lessor = new Lessor({
+      ...options,
+      leases: () => readLeases(store),
+      onCount: (count) => metrics.gauge("revoada_catalog_leases", count),
+      expiry: (term, leases) => async () => {
+        const outcome = await options.propose({ type: "expire", term, leases }, {});
+        if (outcome.type !== "ended") throw unexpected(outcome);
+        metrics.count("revoada_catalog_leases_expired_total", outcome.leases.length);
+        logger.info("leases have expired", { leases: outcome.leases.length, term });
+      },
+    });
     const announce = (): void => {
       for (const listener of this.#listeners) listener();
     };
     this.#unsubscribe = options.machine.subscribe({
       committed: () => undefined,
-      restored: announce,
+      restored: () => {
+        this.#lessor.startAnew();
+        announce();
+      },
       leasesChanged: ({ granted, ended }) => {
+        // A lease that was granted and revoked in one batch is not there any more.
+        const live = granted.filter(({ id }) => readLease(store, id) !== undefined);
+        this.#lessor.changed(
+          live,
+          ended.map(({ id }) => id),
+        );
         if ([...granted, ...ended].some(({ duty }) => duty !== undefined)) announce();
       },
     });
@@ -68,7 +93,7 @@ export class LocalLeases implements Leases {
 
   close(): void {
     this.#unsubscribe();
-    this.#options.lessor.close();
+    this.#lessor.close();
   }
 
   async grant(request: LeaseRequest, options: LeaseOptions = {}): Promise<Lease> {
@@ -88,7 +113,7 @@ export class LocalLeases implements Leases {
   }
 
   async keepAlive(id: LeaseId, options: LeaseOptions = {}): Promise<{ readonly ttlMs: number }> {
-    return { ttlMs: await this.#count(id, "renew", options) };
+    return { ttlMs: await this.count(parseLeaseId(id), "renew", options) };
   }
 
   async revoke(id: LeaseId, options: LeaseOptions = {}): Promise<{ readonly revision: Revision }> {
@@ -98,7 +123,7 @@ export class LocalLeases implements Leases {
   }
 
   async timeToLive(id: LeaseId, options: LeaseOptions = {}): Promise<LeaseStatus> {
-    const remainingMs = await this.#count(id, "look", options);
+    const remainingMs = await this.count(parseLeaseId(id), "look", options);
     return { ...(await this.#read(id, options)), remainingMs };
   }
 
@@ -127,7 +152,7 @@ export class LocalLeases implements Leases {
     const wanted = version === requestVersion && isCounter(act) ? acts[act] : undefined;
     if (wanted === undefined) throw new InvalidValueError("request", request, "a request about a lease");
     try {
-      const remainingMs = await this.#options.lessor.count(parseLeaseId(id), wanted, options);
+      const remainingMs = await this.#countHere(typeof id === "string" ? id : parseLeaseId(id), wanted, options);
       return encodeOutcome({ type: "counted", remainingMs });
     } catch (error) {
       if (!isFabricError(error, "CATALOG_LEASE_NOT_FOUND", "RAFT_NOT_LEADER", "RAFT_NO_QUORUM")) throw error;
@@ -144,8 +169,11 @@ export class LocalLeases implements Leases {
   }
 
   /** Runs locally on the leader and forwards otherwise. Retries for a bounded time during elections. */
-  async #count(id: LeaseId, act: Act, { signal, timeoutMs = defaultTimeoutMs }: LeaseOptions): Promise<number> {
-    parseLeaseId(id);
+  async count(
+    id: LeaseId | string,
+    act: LeaseAct,
+    { signal, timeoutMs = defaultTimeoutMs }: LeaseOptions,
+  ): Promise<number> {
     const { clock } = this.#options;
     const endMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
@@ -161,9 +189,13 @@ export class LocalLeases implements Leases {
     }
   }
 
-  async #countOnce(id: LeaseId, act: Act, options: LeaseOptions): Promise<number> {
-    const { lessor, leadership } = this.#options;
-    if (leadership.term() !== undefined) return lessor.count(id, act, options);
+  #countHere(id: LeaseId | string, act: LeaseAct, options: LeaseOptions): Promise<number> {
+    return typeof id === "string" ? this.#options.countInSpace(id, act, options) : this.#lessor.count(id, act, options);
+  }
+
+  async #countOnce(id: LeaseId | string, act: LeaseAct, options: LeaseOptions): Promise<number> {
+    const { leadership } = this.#options;
+    if (leadership.term() !== undefined) return this.#countHere(id, act, options);
     const request = encodeCanonical([requestVersion, acts.indexOf(act), id]);
     const outcome = decodeOutcome(await leadership.ask(request, options));
     if (outcome?.type === "counted") return outcome.remainingMs;

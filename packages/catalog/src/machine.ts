@@ -13,7 +13,7 @@ import { ChangeFilter } from "./core/change-filter.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { decodeCommand, type CatalogCommand } from "./core/command.ts";
 import { sweep } from "./core/compaction.ts";
-import { evaluate, evaluatePut, type Change } from "./core/evaluate.ts";
+import { evaluate, evaluatePut, type Change, type PutChange } from "./core/evaluate.ts";
 import { detachAllKeys, fenceRefusal } from "./core/lease-records.ts";
 import { expireLeases, grantLease, revokeLease, type LeaseEnd } from "./core/leasing.ts";
 import { catalogLimits } from "./core/limits.ts";
@@ -22,6 +22,9 @@ import { entryOf, readState } from "./core/read.ts";
 import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
+import { applySpaceRequests, type SpaceEffects } from "./core/spaces/apply.ts";
+import { dropRuns } from "./core/spaces/counters.ts";
+import { skipSpaceRevisions } from "./core/spaces/restoring.ts";
 import { allTrees, metaTree, stateKey } from "./core/store-keys.ts";
 import { UnindexedRevisions } from "./core/unindexed-revisions.ts";
 import { writeChanges, writeLinkedPut } from "./core/write.ts";
@@ -31,7 +34,7 @@ import { nextDigest } from "./restore-digest.ts";
 /** Notified after changes to the catalog are committed. */
 export interface CatalogMachineListener {
   /** A batch of commands was committed. Events carry `previous` only if the command had to read it, and share their bytes with the commands. */
-  committed(revisions?: readonly RevisionEvents[]): void;
+  committed(revisions?: readonly RevisionEvents[], spaces?: readonly SpaceEffects[]): void;
   /** The store was replaced as a whole. */
   restored(): void;
   /** Leases were granted or have ended. Called before `committed`. */
@@ -75,6 +78,7 @@ class BatchEffects {
   readonly granted: Lease[] = [];
   readonly ended: Lease[] = [];
   readonly revisions: RevisionEvents[] = [];
+  readonly spaces: SpaceEffects[] = [];
   /** Shared with the earlier batches on the same store. */
   readonly changedKeys: ChangeFilter;
 
@@ -118,6 +122,26 @@ function applyTransaction(run: Run, command: CatalogTransaction, isFingerprinted
   return { type: "txn", result: { succeeded, revision: run.state.revision as Revision, results } };
 }
 
+function writePut(run: Run, change: PutChange, isFingerprinted: boolean): void {
+  run.state = writeLinkedPut(run.transaction, run.state, change, isFingerprinted);
+  run.effects.changedKeys.add(change.key, run.state.revision);
+  const events = [eventOf(run.state, change)];
+  run.effects.revisions.push({ revision: run.state.revision as Revision, events, replaced: [change.replaced] });
+}
+
+function applySpace(run: Run, command: Extract<CatalogCommand, { type: "space" }>, term: number): CommandOutcome {
+  const { transaction, state } = run;
+  const write = (changes: readonly Change[]): CatalogState => {
+    if (changes.length === 1 && changes[0]?.type === "put") writePut(run, changes[0], false);
+    else run.state = run.effects.write(transaction, run.state, changes);
+    return run.state;
+  };
+  const around = { transaction, state, term, write, needsAnswers: run.detail !== "none" };
+  const { answers, effects } = applySpaceRequests(around, command.owner, command.requests);
+  run.effects.spaces.push(effects);
+  return { type: "space", answers };
+}
+
 function applyPuts(
   run: Run,
   command: Extract<CatalogCommand, { type: "puts" }>,
@@ -131,10 +155,7 @@ function applyPuts(
     const isKnown = hints !== undefined && effects.changedKeys.isUnchanged(put.key, hints.revision, run.state.revision);
     const change = evaluatePut(transaction, run.state, put, isKnown ? hintedRecord(hints, index, put) : undefined);
     if (change === undefined) return false;
-    run.state = writeLinkedPut(transaction, run.state, change, isFingerprinted);
-    effects.changedKeys.add(put.key, run.state.revision);
-    const events = [eventOf(run.state, change)];
-    effects.revisions.push({ revision: run.state.revision as Revision, events, replaced: [change.replaced] });
+    writePut(run, change, isFingerprinted);
     return true;
   });
   return { type: "puts", revision, succeeded };
@@ -152,6 +173,7 @@ function applyCompaction(run: Run, command: Extract<CatalogCommand, { type: "com
   const raised = { ...state, floor: Math.max(state.floor, command.revision) };
   const swept = sweep(transaction, raised, Math.min(command.sweep, catalogLimits.sweep), run.unindexed);
   run.state = swept;
+  dropRuns(transaction, swept.swept, catalogLimits.sweep);
   return { type: "compacted", floor: swept.floor, done: swept.swept >= swept.floor };
 }
 
@@ -189,6 +211,8 @@ function applyCommand(run: Run, command: CatalogCommand, context: ApplyContext):
       return applyTransaction(run, command.transaction, command.isFingerprinted === true);
     case "puts":
       return applyPuts(run, command, context);
+    case "space":
+      return applySpace(run, command, context.term);
     case "compact":
       return applyCompaction(run, command);
     case "restore-begin":
@@ -235,6 +259,7 @@ export function catalogMachine(): CatalogMachine {
       const state = readState(transaction);
       const revision = state.revision + count;
       transaction.put(metaTree, stateKey, encodeState({ ...state, revision, floor: revision }));
+      skipSpaceRevisions(transaction, count);
       changed = true;
     },
     committed() {
@@ -245,7 +270,7 @@ export function catalogMachine(): CatalogMachine {
       if (batch.granted.length > 0 || batch.ended.length > 0) {
         for (const listener of listeners) listener.leasesChanged?.(batch);
       }
-      for (const listener of listeners) listener.committed(batch.revisions);
+      for (const listener of listeners) listener.committed(batch.revisions, batch.spaces);
     },
     restored(_store: StoreReader) {
       changed = false;

@@ -5,6 +5,7 @@ import { encodeChunk, stageIdBytes, type CatalogCommand, type StagedEntry } from
 import { catalogLimits } from "./core/limits.ts";
 import { firstDigest } from "./core/restoring.ts";
 import type { CommandOutcome } from "./core/result.ts";
+import { allSpaces } from "./core/spaces/layout.ts";
 import { nextDigest } from "./restore-digest.ts";
 import { SnapshotReader } from "./snapshot.ts";
 
@@ -19,6 +20,8 @@ export interface RestoreParts {
   readonly maxBytes: number | undefined;
   /** Commits a command. Rejects if it is refused. */
   readonly propose: (command: CatalogCommand) => Promise<CommandOutcome>;
+  /** Called before a snapshot with key spaces is staged. */
+  readonly enableSpaces: () => Promise<void>;
 }
 
 export interface Restored {
@@ -34,7 +37,7 @@ export interface Restored {
  * The first command announces the digest of all chunks, and a corrupt snapshot must not reach the log, so the chunks are spooled first.
  */
 export async function restoreSnapshot(
-  { store, clock, maxBytes, propose }: RestoreParts,
+  { store, clock, maxBytes, propose, enableSpaces }: RestoreParts,
   snapshot: AsyncIterable<Uint8Array>,
   { signal, rewrite, transform }: RestoreOptions,
 ): Promise<Restored> {
@@ -45,16 +48,19 @@ export async function restoreSnapshot(
   await using spool = (await store.spool?.()) ?? memorySpool();
   let digest = firstDigest();
   let entries = 0;
+  let hasSpaces = false;
   for await (const batch of inChunks(transform?.(batches) ?? batches)) {
     if (entries > 0) await new Promise<void>((resolve) => clock.nextTurn(resolve));
     signal?.throwIfAborted();
     const chunk = encodeChunk(batch);
     digest = nextDigest(digest, chunk);
     entries += batch.length;
+    hasSpaces ||= batch.some(({ key }) => allSpaces.has(key));
     await spool.append(chunk);
   }
   // Also throws if `transform` has not read to the end.
   const header = reader.finish();
+  if (hasSpaces) await enableSpaces();
   for await (const command of commandsOf(spool, digest, entries)) {
     signal?.throwIfAborted();
     const outcome = await propose(command);

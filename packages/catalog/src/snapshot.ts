@@ -3,8 +3,9 @@ import type { CatalogEntry, ClusterId, StoreReader } from "@revoada/fabric";
 import { compareBytes, concatBytes, copyBytes, equalBytes, readUint32, writeUint32 } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./core/cbor.ts";
 import type { StagedEntry } from "./core/command.ts";
-import { catalogLimits, keyFault } from "./core/limits.ts";
-import { readEntries, readState } from "./core/read.ts";
+import { keyFault } from "./core/limits.ts";
+import { currentKeys, readEntries, readState } from "./core/read.ts";
+import { allSpaces, maxStoredValueBytes, valueLimitOf } from "./core/spaces/layout.ts";
 import { CatalogNewerFormatError, CatalogSnapshotInvalidError, CatalogTooLargeError, noSnapshot } from "./errors.ts";
 
 /*
@@ -15,7 +16,8 @@ import { CatalogNewerFormatError, CatalogSnapshotInvalidError, CatalogTooLargeEr
  *   end      [number of entries, SHA-256 of everything before this frame]
  */
 const magic = new TextEncoder().encode("RVDCATLG");
-const formatVersion = 1;
+/** Format 2 has keys of key spaces, which older releases would restore without their counters. Other snapshots keep format 1. */
+const formatVersion = 2;
 const preambleBytes = magic.length + 2;
 const frameHeadBytes = 5;
 const kinds = { header: 1, entries: 2, end: 3 } as const;
@@ -23,7 +25,7 @@ const kinds = { header: 1, entries: 2, end: 3 } as const;
 const frameTargetBytes = 16_384;
 /** Earlier releases wrote frames of this size. */
 const largeFrameBytes = 262_144;
-const maxFrameBytes = largeFrameBytes + catalogLimits.valueBytes + 4_096;
+const maxFrameBytes = largeFrameBytes + maxStoredValueBytes + 4_096;
 
 export interface SnapshotHeader {
   readonly revision: number;
@@ -38,10 +40,10 @@ function frame(kind: number, payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-function preamble(): Uint8Array {
+function preamble(version: number): Uint8Array {
   const bytes = new Uint8Array(preambleBytes);
   bytes.set(magic);
-  bytes[magic.length + 1] = formatVersion;
+  bytes[magic.length + 1] = version;
   return bytes;
 }
 
@@ -61,7 +63,8 @@ export function* writeSnapshot(
     return bytes;
   };
   const header = { revision: state.revision, ...(clusterId === undefined ? {} : { clusterId }) };
-  yield hashed(concatBytes([preamble(), frame(kinds.header, encodeCanonical(header))]));
+  const [spaceKey] = currentKeys(view, state, allSpaces);
+  yield hashed(concatBytes([preamble(spaceKey === undefined ? 1 : 2), frame(kinds.header, encodeCanonical(header))]));
   let pending: CatalogEntry[] = [];
   let size = 0;
   let count = 0;
@@ -148,7 +151,7 @@ export class SnapshotReader {
     if (this.#buffer.length < preambleBytes) return false;
     const version = (this.#buffer[magic.length] as number) * 256 + (this.#buffer[magic.length + 1] as number);
     if (version > formatVersion) throw new CatalogNewerFormatError("the snapshot", version, formatVersion);
-    if (version !== formatVersion) throw new CatalogSnapshotInvalidError(`format ${version} does not exist`);
+    if (version === 0) throw new CatalogSnapshotInvalidError(`format ${version} does not exist`);
     this.#take(preambleBytes);
     this.#begun = true;
     return true;
@@ -214,6 +217,6 @@ function readEntryRow(row: unknown): StagedEntry | undefined {
   if (!Array.isArray(row) || row.length !== 5) return undefined;
   const [key, value, ...numbers] = row as unknown[];
   if (!isBytes(key) || !isBytes(value) || !numbers.every(isCounter)) return undefined;
-  if (keyFault(key) !== undefined || value.length > catalogLimits.valueBytes) return undefined;
+  if (keyFault(key) !== undefined || value.length > valueLimitOf(key)) return undefined;
   return { key, value };
 }

@@ -3,8 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { localCatalog, memoryStore } from "@revoada/catalog";
 import { fileStore } from "@revoada/catalog/file";
-import { catalogContract, virtualTime, type CatalogFixture } from "@revoada/fabric/contract/catalog";
+import {
+  catalogContract,
+  keySpaceContract,
+  realTime,
+  virtualTime,
+  type CatalogFixture,
+} from "@revoada/fabric/contract/catalog";
+import { keySpace } from "@revoada/fabric/key-space";
 import { virtualClock, type VirtualClock } from "@revoada/fabric/memory";
+import { systemClock } from "@revoada/fabric/node";
 import type { MachineStore } from "@revoada/fabric";
 import { afterAll, describe, test } from "vitest";
 
@@ -45,4 +53,18 @@ describe.each(stores)("the contract of a catalog, over $name", ({ name, open }) 
     };
   };
   for (const { name: sentence, run } of catalogContract(create)) test(sentence, run);
+  const createSpace = async () => {
+    const clock = name === "memory" ? virtualClock() : systemClock();
+    const store = await open();
+    const catalog = localCatalog({ store, clock });
+    return {
+      time: name === "memory" ? virtualTime(clock as VirtualClock) : realTime(clock),
+      space: keySpace(catalog, "a".repeat(63), clock),
+      async [Symbol.asyncDispose]() {
+        catalog.close();
+        await store.close();
+      },
+    };
+  };
+  for (const { name: sentence, run } of keySpaceContract(createSpace)) test(`in a key space, ${sentence}`, run);
 });

@@ -7,7 +7,8 @@ import {
   type Transport,
   type WatchBatch,
 } from "@revoada/fabric";
-import { catalogContract, virtualTime, type CatalogFixture } from "@revoada/fabric/contract/catalog";
+import { catalogContract, keySpaceContract, virtualTime, type CatalogFixture } from "@revoada/fabric/contract/catalog";
+import { keySpace } from "@revoada/fabric/key-space";
 import { memoryNetwork, virtualClock, type MemoryNetwork, type VirtualClock } from "@revoada/fabric/memory";
 import { describe, expect, test } from "vitest";
 import { all, everything, put, remove, show, text } from "./support.ts";
@@ -56,6 +57,27 @@ describe("the contract of a catalog, at a node without a replica", () => {
     return { time: virtualTime(clock), catalog: remote, [Symbol.asyncDispose]: () => rest[Symbol.asyncDispose]() };
   };
   for (const { name, run } of catalogContract(create)) test(name, run);
+});
+
+describe("a key space at a node without a replica", () => {
+  const create = async () => {
+    const { clock, remote, ...rest } = await peers();
+    return { ...rest, clock, remote, time: virtualTime(clock), space: keySpace(remote, "test", clock) };
+  };
+  for (const { name, run } of keySpaceContract(create)) test(name, run);
+
+  test("thousands of watches leave room for the node's own calls, and go on at another replica", async () => {
+    await using cluster = await create();
+    const { clock, space, remote, network } = cluster;
+    const request = { key: text("a"), fromRevision: 2, signal: new AbortController().signal };
+    const firsts = Array.from({ length: 5_000 }, () => space.watch(request)[Symbol.asyncIterator]().next());
+    await clock.advanceAsync(100);
+    await clock.run(write(remote, put("own", "1")));
+    network.down(one);
+    const then = [{ type: "put", key: text("a"), value: text("1") } as const];
+    await clock.run(keySpace(cluster.local, "test", clock).txn({ compare: [], then, else: [] }));
+    expect(new Set((await clock.run(Promise.all(firsts))).map(({ value }) => value.type))).toEqual(new Set(["events"]));
+  });
 });
 
 test("reads and writes go to the next replica where the first cannot be reached", async () => {

@@ -20,6 +20,7 @@ import type {
   NodePolicy,
   Random,
   StoreId,
+  SpaceStatus,
   SubMachine,
   Transport,
   WaitOptions,
@@ -68,6 +69,7 @@ export interface CatalogParts {
       readonly isBatch?: boolean;
       readonly isFingerprinted?: boolean;
       readonly isHinted?: boolean;
+      readonly isForSpace?: boolean;
     },
   ) => Promise<Uint8Array>;
   /** True while every node of the formation announces that it can apply batches of puts. */
@@ -76,6 +78,9 @@ export interface CatalogParts {
   readonly mayFingerprint?: () => boolean;
   /** The same for batches with hints. False on a node with a role limit. */
   readonly mayHint?: () => boolean;
+  /** The same for commands of key spaces. */
+  readonly mayUseSpaces?: () => boolean;
+  readonly logStatus?: () => SpaceStatus["log"];
   /** Determines which node expires leases. */
   readonly leadership: Leadership;
   readonly readBarrier: (options: { readonly signal?: AbortSignal }) => Promise<void>;

@@ -64,7 +64,14 @@ function requireOperators({ strategy }: ClusterDeclaration, { operators }: Genes
  * Commands that a node with a role limit and full rights may propose. Formation changes, seals and tokens could admit nodes without the limit, and
  * false hints could make replicas diverge.
  */
-const openCommands: ReadonlySet<CommandKind> = new Set(["catalog", "leases", "puts", "fingerprints", "cosignature"]);
+const openCommands: ReadonlySet<CommandKind> = new Set([
+  "catalog",
+  "leases",
+  "puts",
+  "fingerprints",
+  "spaces",
+  "cosignature",
+]);
 
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
 const dutyLeaseElections = 10;
@@ -547,11 +554,14 @@ export class RunningCluster {
         if (this.#isRestricted()) return Promise.reject(new NodeRestrictedError("change resources"));
         const { isHinted = false, isFingerprinted = false, isBatch = false, needs = "catalog" } = options;
         const kind = isHinted ? "hints" : isFingerprinted ? "fingerprints" : isBatch ? "puts" : needs;
-        return consensus.propose(sealEnvelope(kind, command), options).then(({ result }) => result);
+        const sealed = sealEnvelope(options.isForSpace === true ? "spaces" : kind, command);
+        return consensus.propose(sealed, options).then(({ result }) => result);
       },
       mayBatch: isSupported("puts"),
       mayFingerprint: isSupported("fingerprints"),
       mayHint: () => knowsHints() && !this.#isLimited(transport.localId),
+      mayUseSpaces: isSupported("spaces"),
+      logStatus: () => ({ ...consensus.status(), clusterId: this.formationView.clusterId }),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
       ageMs: () => this.#ageMs(),

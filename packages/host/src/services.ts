@@ -142,6 +142,7 @@ export class NodeServices implements AsyncDisposable {
         ...{ ...shared, catalog, agents },
         node: { ...self, zone: node.origin.zone, version, directory: join(directory, "faces") },
         leases: catalog.leases,
+        askSpace: catalog.askSpace?.bind(catalog),
         strategy: () => cluster.declaration.strategy,
         onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
       });

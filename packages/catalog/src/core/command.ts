@@ -4,6 +4,7 @@ import { decodeCanonical, decodeList, encodeCanonical, isBytes, isCounter } from
 import { type ConditionalPut, validPut } from "./conditional-put.ts";
 import { catalogLimits } from "./limits.ts";
 import { type PutHints, validHints } from "./put-hints.ts";
+import { isOwner } from "./spaces/layout.ts";
 
 /** A catalog command in the replicated log. */
 export type CatalogCommand = CommandBody & {
@@ -29,7 +30,9 @@ type CommandBody =
   /** Proposed by the leader of `term` for leases that expired by its clock. */
   | { readonly type: "expire"; readonly term: number; readonly leases: readonly LeaseId[] }
   /** Independent transactions of different callers. Each that succeeds gets its own revision. */
-  | { readonly type: "puts"; readonly puts: readonly ConditionalPut[]; readonly hints?: PutHints };
+  | { readonly type: "puts"; readonly puts: readonly ConditionalPut[]; readonly hints?: PutHints }
+  /** Independent writes to one key space. */
+  | { readonly type: "space"; readonly owner: string; readonly requests: readonly Uint8Array[] };
 
 /** The numbers are the wire format and never change their meaning. */
 const commandVersion = 1;
@@ -44,6 +47,7 @@ const kinds = {
   revoke: 7,
   expire: 8,
   puts: 9,
+  space: 10,
 } as const;
 const operationKinds = { put: 0, delete: 1, get: 2 } as const;
 const targets = ["createRevision", "modRevision", "version", "value"] as const;
@@ -106,6 +110,8 @@ function commandFields(command: CatalogCommand): readonly unknown[] {
       return [command.lease];
     case "expire":
       return [command.term, command.leases];
+    case "space":
+      return [command.owner, command.requests];
     case "puts":
       return command.hints === undefined
         ? [putFields(command.puts)]
@@ -129,6 +135,7 @@ export function usesLeases(command: CatalogCommand): boolean {
     case "restore-begin":
     case "restore-chunk":
     case "restore-commit":
+    case "space":
     case "puts":
       return false;
     case "grant":
@@ -252,6 +259,10 @@ function decodeBody(kind: unknown, fields: readonly unknown[]): CommandBody | un
       return decodeTransaction(fields);
     case kinds.puts:
       return decodePuts(fields, count);
+    case kinds.space:
+      return count === 2 && isOwner(first) && Array.isArray(second) && second.every(isBytes)
+        ? { type: "space", owner: first, requests: second }
+        : undefined;
     case kinds.compact:
       return decodeCompaction([first, second, third], count);
     case kinds["restore-begin"]:

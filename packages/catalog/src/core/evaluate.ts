@@ -60,7 +60,7 @@ function relates(left: number, is: Compare["is"], right: number): boolean {
   }
 }
 
-function putChange(
+export function putChange(
   state: CatalogState,
   { key, value, lease }: { readonly key: Uint8Array; readonly value: Uint8Array; readonly lease?: number },
   replaced: CurrentRecord | undefined,

@@ -244,14 +244,13 @@ export function* readHistory(
   reader: StoreReader,
   state: CatalogState,
   fromRevision: number,
-  range?: KeyRange,
+  fromPlace = 0,
 ): Generator<HistoryItem, void, undefined> {
   const { history } = slotTrees[state.slot];
-  for (const { key, value } of reader.range(history, { start: historyKey(Math.max(fromRevision, 1), 0) })) {
+  for (const { key, value } of reader.range(history, { start: historyKey(Math.max(fromRevision, 1), fromPlace) })) {
     const at = parseHistoryKey(key);
     if (at === undefined) throw new InvariantError("catalog: a stored history key cannot be read");
     const record = decodeHistory(value);
-    if (range !== undefined && !inRange(record.key, range)) continue;
     const modRevision = at.revision as Revision;
     const event: CatalogEvent =
       record.type === "delete"

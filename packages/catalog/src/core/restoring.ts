@@ -13,6 +13,9 @@ import {
   type StageRecord,
 } from "./records.ts";
 import type { CommandOutcome, Refusal } from "./result.ts";
+import { stagedCounters, usesSpaces } from "./spaces/counters.ts";
+import { valueLimitOf } from "./spaces/layout.ts";
+import { commitSpaces, stageSpaces } from "./spaces/restoring.ts";
 import { historyKey, metaTree, slotTrees, stageKey, versionKey, type Slot, type SlotTrees } from "./store-keys.ts";
 
 const noKey = new Uint8Array(0);
@@ -43,6 +46,7 @@ export function beginStage(
   command: { readonly id: Uint8Array; readonly digest: Uint8Array; readonly entries: number },
 ): CommandOutcome {
   clearSlot(transaction, slotTrees[spare(state)]);
+  stagedCounters.clear(transaction);
   const stage: StageRecord = {
     id: command.id,
     expectedDigest: command.digest,
@@ -62,11 +66,11 @@ function openStage(transaction: StoreTransaction, id: Uint8Array): StageRecord |
   return stage !== undefined && equalBytes(stage.id, id) ? stage : undefined;
 }
 
-function checkEntries(entries: readonly StagedEntry[], lastKey: Uint8Array): string | undefined {
+function checkEntries(entries: readonly StagedEntry[], lastKey: Uint8Array, hasSpaces: boolean): string | undefined {
   let before = lastKey;
   for (const { key, value } of entries) {
     if (keyFault(key) !== undefined) return "a staged key is empty or too long";
-    if (value.length > catalogLimits.valueBytes) return "a staged value is too large";
+    if (value.length > (hasSpaces ? valueLimitOf(key) : catalogLimits.valueBytes)) return "a staged value is too large";
     if (compareBytes(before, key) >= 0) return "staged keys are out of order";
     before = key;
   }
@@ -85,8 +89,11 @@ export function stageChunk(
   if (command.sequence !== stage.next) return refused("CATALOG_INVALID_COMMAND", "a staged chunk is out of order");
   const entries = decodeChunk(command.chunk);
   if (entries === undefined) return refused("CATALOG_INVALID_COMMAND", "a staged chunk cannot be read");
-  const fault = checkEntries(entries, stage.lastKey);
+  // Until spaces are in use, a replica may run an older release, and all must apply the chunk alike.
+  const hasSpaces = usesSpaces(transaction);
+  const fault = checkEntries(entries, stage.lastKey, hasSpaces);
   if (fault !== undefined) return refused("CATALOG_INVALID_COMMAND", fault);
+  if (hasSpaces) stageSpaces(transaction, entries);
   const trees = slotTrees[spare(state)];
   let place = stage.entries;
   for (const { key, value } of entries) {
@@ -134,6 +141,7 @@ export function commitStage(
   const revision = state.revision + 1;
   clearSlot(transaction, slotTrees[state.slot]);
   transaction.delete(metaTree, stageKey);
+  commitSpaces(transaction);
   return {
     outcome: { type: "restored", revision },
     state: { slot: spare(state), revision, floor: revision, base: revision, keys: stage.entries, swept: revision },

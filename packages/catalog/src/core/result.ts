@@ -37,6 +37,8 @@ export type CommandOutcome =
   /** `revision` is the one before the first put. Each put that succeeded has raised it by one. */
   | { readonly type: "puts"; readonly revision: number; readonly succeeded: readonly boolean[] }
   | { readonly type: "compacted"; readonly floor: number; readonly done: boolean }
+  /** The answers to the first requests of the command. The others were not applied. */
+  | { readonly type: "space"; readonly answers: readonly Uint8Array[] }
   | { readonly type: "staged" }
   | { readonly type: "restored"; readonly revision: number }
   | { readonly type: "granted"; readonly lease: Lease }
@@ -56,6 +58,7 @@ const kinds = {
   ended: 6,
   counted: 7,
   puts: 8,
+  space: 9,
 } as const;
 
 export function entryFields({
@@ -114,6 +117,8 @@ function outcomeFields(outcome: CommandOutcome): readonly unknown[] {
       return [outcome.revision, outcome.succeeded];
     case "compacted":
       return [outcome.floor, outcome.done];
+    case "space":
+      return outcome.answers;
     case "staged":
       return [];
     case "restored":
@@ -199,6 +204,8 @@ export function decodeOutcome(bytes: Uint8Array): CommandOutcome | undefined {
       return isCounter(fields[0]) && typeof fields[1] === "boolean"
         ? { type: "compacted", floor: fields[0], done: fields[1] }
         : undefined;
+    case kinds.space:
+      return fields.every(isBytes) ? { type: "space", answers: fields } : undefined;
     case kinds.staged:
       return { type: "staged" };
     case kinds.restored:

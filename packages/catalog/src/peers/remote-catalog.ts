@@ -38,6 +38,7 @@ import {
 } from "./messages.ts";
 import { resumingStream } from "./resuming-stream.ts";
 import { RemoteLeases } from "./remote-leases.ts";
+import { RemoteSpaces } from "./remote-spaces.ts";
 import { catalogPool, type CatalogPool } from "./replica-pool.ts";
 import { inPieces } from "./serve-catalog.ts";
 import { readTimeoutMs, transitMs, writeTimeoutMs } from "./timeouts.ts";
@@ -78,6 +79,7 @@ export function remoteCatalog(options: RemoteCatalogOptions): RemoteCatalog {
 
 class AskedCatalog implements RemoteCatalog {
   readonly leases: RemoteLeases;
+  readonly askSpace: Catalog["askSpace"];
   readonly #pool: CatalogPool;
   readonly #clock: Clock;
   readonly #life = new AbortController();
@@ -92,6 +94,8 @@ class AskedCatalog implements RemoteCatalog {
     this.#clock = clock;
     this.#pool = catalogPool(transport, replicas, (figures) => this.#learn(figures));
     this.leases = new RemoteLeases(this.#pool);
+    const spaces = new RemoteSpaces(this.#pool, this.#life.signal);
+    this.askSpace = (...input) => spaces.ask(...input);
     void this.#follow();
   }
 

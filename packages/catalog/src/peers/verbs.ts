@@ -63,6 +63,11 @@ export const verbs: Readonly<Record<string, Verb>> = {
     });
     return encodeOutcome({ type: "txn", result });
   },
+  space: async (catalog, [owner, request, timeoutMs], signal) => {
+    if (typeof owner !== "string" || catalog.askSpace === undefined)
+      throw new CatalogProtocolError("no such key space");
+    return catalog.askSpace(owner, bytesOf(request), { timeoutMs: counterOf(timeoutMs), signal });
+  },
   compact: async (catalog, [revision, fence], signal) => {
     const fenced = optional(fence, fenceOf);
     await catalog.compact(counterOf(revision) as Revision, {

@@ -164,8 +164,8 @@ export function encodeSpaceRefusal({ code, message }: FabricError): Uint8Array {
   return encodeCbor([code, message]);
 }
 
-/** Throws the error of a refusal. */
-export function decodeAnswer<Kind extends keyof SpaceAnswers>(kind: Kind, bytes: Uint8Array): SpaceAnswers[Kind] {
+/** Reads an untrusted answer. Throws the error of a refusal. */
+export function decodeSpaceAnswer<Kind extends keyof SpaceAnswers>(kind: Kind, bytes: Uint8Array): SpaceAnswers[Kind] {
   const fields = listOf(decodeCborInPlace(bytes), "answer");
   if (typeof fields[0] === "string") throw new FabricError(fields[0], String(fields[1]));
   return codecs[kind].read(fields);

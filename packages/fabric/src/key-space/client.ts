@@ -3,7 +3,7 @@ import type { Catalog } from "../seams/catalog.ts";
 import type { Clock, WaitOptions } from "../seams/clock.ts";
 import type { KeySpace, SpacePage, SpaceQuery, SpaceReadOptions } from "../seams/key-space.ts";
 import { keyAfter } from "../util/compare-bytes.ts";
-import { decodeAnswer, type SpaceAnswers } from "./answers.ts";
+import { decodeSpaceAnswer, type SpaceAnswers } from "./answers.ts";
 import { checkSpaceOwner, checkTransaction } from "./check.ts";
 import { encodeSpaceRequest, type SpaceRequest } from "./requests.ts";
 import { PolledWatch } from "./watch.ts";
@@ -27,7 +27,7 @@ export function keySpace(catalog: Pick<Catalog, "askSpace">, owner: string, cloc
   ): Promise<SpaceAnswers[Kind]> {
     if (catalog.askSpace === undefined)
       throw new FabricError("CATALOG_SPACES_UNSUPPORTED", "this catalog has no key spaces");
-    const answer = decodeAnswer(kind, await catalog.askSpace(owner, encodeSpaceRequest(request), options));
+    const answer = decodeSpaceAnswer(kind, await catalog.askSpace(owner, encodeSpaceRequest(request), options));
     newest = Math.max(newest, (answer as { readonly revision?: number }).revision ?? 0);
     return answer;
   }

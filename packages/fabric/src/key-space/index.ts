@@ -7,5 +7,11 @@ export { keySpace } from "./client.ts";
 export { checkSpaceGrant, missingLease, planTransaction } from "./plan.ts";
 export type { SpaceChange, SpacePlan, SpaceView, SpaceWork } from "./plan.ts";
 export { checkSpaceOwner, isInSpaceRange } from "./check.ts";
-export { encodeSpaceAnswer, encodeSpaceRefusal, type SpaceAnswers, type SpaceChanges } from "./answers.ts";
+export {
+  decodeSpaceAnswer,
+  encodeSpaceAnswer,
+  encodeSpaceRefusal,
+  type SpaceAnswers,
+  type SpaceChanges,
+} from "./answers.ts";
 export { decodeSpaceRequest, encodeSpaceRequest, isSpaceWrite, type SpaceRequest } from "./requests.ts";

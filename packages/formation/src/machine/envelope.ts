@@ -28,14 +28,17 @@ export const commandKinds = {
   skip: 15,
   /** Restricts nodes with a role limit. Versions that would not enforce that stop at it. */
   rights: 16,
+  /** A catalog command for a key space. Versions without key spaces stop at it. */
+  spaces: 17,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 
 /** The kinds that the catalog applies. They differ in which releases know them, and in who may propose them. */
-export type CatalogKind = "catalog" | "leases" | "puts" | "fingerprints" | "hints";
+const catalogKinds = ["catalog", "leases", "puts", "fingerprints", "hints", "spaces"] as const;
+export type CatalogKind = (typeof catalogKinds)[number];
 
 export function isCatalogKind(kind: CommandKind): kind is CatalogKind {
-  return kind === "catalog" || kind === "leases" || kind === "puts" || kind === "fingerprints" || kind === "hints";
+  return catalogKinds.includes(kind as CatalogKind);
 }
 
 const envelopeVersion = 1;

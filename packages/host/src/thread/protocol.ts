@@ -71,6 +71,7 @@ export interface NodeApi
   /** Delivers batches until the watch ends. */
   watch(watch: number, request: WatchRequest): Promise<void>;
   confirm(watch: number, bytes: number): void;
+  askSpace(owner: string, request: Uint8Array, timeoutMs: number | undefined): Promise<Uint8Array>;
   listLeases: Leases["list"];
   serverCertificate(names: readonly string[], server: number | undefined): Promise<ServerCertificate>;
   serverStopped(server: number): void;

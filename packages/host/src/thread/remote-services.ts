@@ -29,6 +29,8 @@ export function acceptTask(
   const catalog = new RemoteCatalog(channel, revision);
   const services: Omit<TaskServices, "signal"> = {
     catalog,
+    askSpace: (owner, request, options) =>
+      channel.call("askSpace", [owner, request, options?.timeoutMs], options?.signal),
     leases: { list: ({ signal, ...options } = {}) => channel.call("listLeases", [options], signal) },
     strategy: () => state.strategy,
     nodes: {

@@ -1,5 +1,5 @@
 import { MessageChannel } from "node:worker_threads";
-import type { AgentFrame, AgentStream, WatchBatch } from "@revoada/fabric";
+import { type AgentFrame, type AgentStream, FabricError, type WatchBatch } from "@revoada/fabric";
 import { onAbort } from "@revoada/fabric/util";
 import { Channel, type Handlers } from "./channel.ts";
 import { fromPortableFields } from "./portable.ts";
@@ -51,11 +51,15 @@ export function serveTask(services: TaskServices, onError: (error: unknown) => v
   return [channel, { port, revision }];
 }
 
-function plainCalls({ catalog, leases, nodes, access, logger, metrics, onFace }: TaskServices) {
+function plainCalls({ catalog, askSpace, leases, nodes, access, logger, metrics, onFace }: TaskServices) {
   return {
     get: ([key, options], signal) => catalog.get(key, { ...options, signal }),
     range: ([request, options], signal) => catalog.range(request, { ...options, signal }),
     txn: ([transaction, options], signal) => catalog.txn(transaction, { ...options, signal }),
+    askSpace([owner, request, timeoutMs], signal) {
+      if (askSpace === undefined) throw new FabricError("CATALOG_SPACES_UNSUPPORTED", "this catalog has no key spaces");
+      return askSpace(owner, request, timeoutMs === undefined ? { signal } : { signal, timeoutMs });
+    },
     listLeases: ([options], signal) => leases.list({ ...options, signal }),
     order: ([verb, node], signal) => nodes.order(verb, node, { signal }),
     checkOrder: async ([verb, node], signal) => nodes.checkOrder?.(verb, node, { signal }),

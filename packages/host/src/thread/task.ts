@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import type {
+  Catalog,
   FabricStrategy,
   FaceEndpoint,
   FaceNode,
@@ -11,6 +12,7 @@ import type {
   ServedFaceContext,
   ServedFaceManifest,
 } from "@revoada/fabric";
+import { keySpace } from "@revoada/fabric/key-space";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 
@@ -22,9 +24,10 @@ export type Task<Plugin = FacePlugin> =
   | { readonly kind: "workloads"; readonly plugin?: undefined };
 
 /** What a task uses of its node. */
-export interface TaskServices extends Omit<ServedFaceContext, "node" | "objects" | "keys" | "formats"> {
+export interface TaskServices extends Omit<ServedFaceContext, "node" | "objects" | "keys" | "space" | "formats"> {
   /** For controllers, its writes carry the fence of their duty. */
   readonly catalog: PrivateCatalog;
+  readonly askSpace?: Catalog["askSpace"];
   readonly leases: Pick<Leases, "list">;
   readonly strategy: () => FabricStrategy;
   /** Called when a face is loaded, and with its endpoints when it is served. */
@@ -45,7 +48,7 @@ export async function runTask(task: Task, services: TaskServices): Promise<void>
 }
 
 async function start(task: Task, services: TaskServices): Promise<AsyncDisposable | void> {
-  const { catalog, leases, strategy, onFace, ...context } = services;
+  const { catalog, askSpace, leases, strategy, onFace, ...context } = services;
   const { access, nodes, random, signal } = context;
   const formats = defaultFormats();
   const codec = storedObjectCodec(formats);
@@ -72,9 +75,10 @@ async function start(task: Task, services: TaskServices): Promise<AsyncDisposabl
   onFace?.(manifest);
   const node = { ...task.node, directory: join(task.node.directory, manifest.name) };
   const keys = privateCatalog(catalog, `face.${manifest.name}`);
+  const space = keySpace({ askSpace }, `face.${manifest.name}`, context.clock);
   await mkdir(node.directory, { recursive: true, mode: 0o700 });
   signal.throwIfAborted();
-  const started = await face.start({ ...context, node, objects, keys, formats });
+  const started = await face.start({ ...context, node, objects, keys, space, formats });
   if (!signal.aborted) onFace?.(manifest, started.endpoints);
   return started;
 }

@@ -53,6 +53,7 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
   const forbid = (action: string): void => {
     if (peer.isRestricted()) throw new NodeRestrictedError(action);
   };
+  const askSpace = catalog.askSpace?.bind(catalog);
   return {
     leases: restrictedLeases(catalog.leases, () => rights()?.leases, forbid),
     revision: () => catalog.revision(),
@@ -79,6 +80,12 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
         signal,
       );
     },
+    askSpace:
+      askSpace &&
+      (async (...call) => {
+        forbid("use a key space");
+        return askSpace(...call);
+      }),
     async compact(revision, call) {
       forbid("compact the catalog");
       return catalog.compact(revision, call);

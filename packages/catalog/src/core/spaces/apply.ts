@@ -1,0 +1,194 @@
+import { FabricError, InvalidValueError, isFabricError, type StoreTransaction } from "@revoada/fabric";
+import {
+  checkSpaceGrant,
+  decodeSpaceRequest,
+  encodeSpaceAnswer,
+  encodeSpaceRefusal,
+  planTransaction,
+  type SpaceChange,
+  type SpaceRequest,
+  type SpaceWork,
+} from "@revoada/fabric/key-space";
+import { type Change, putChange } from "../evaluate.ts";
+import { readCurrent } from "../read.ts";
+import type { CatalogState } from "../records.ts";
+import { beginRun, liveCounters, markSpacesUsed } from "./counters.ts";
+import { encodeEntry, encodeLease, type Section, sizeOf, SpaceLayout } from "./layout.ts";
+import { StoredSpace } from "./stored-space.ts";
+
+/** What one command did to a key space. */
+export interface SpaceEffects {
+  readonly owner: string;
+  /** The revision before the command. */
+  readonly before: number;
+  /** The changes of each revision after it. */
+  readonly revisions: (readonly SpaceChange[])[];
+  /** The leases that were granted or have ended. */
+  readonly leases: bigint[];
+}
+
+interface Surroundings {
+  readonly transaction: StoreTransaction;
+  readonly state: CatalogState;
+  readonly term: number;
+  readonly needsAnswers: boolean;
+  /** Writes changes as one revision of the catalog. */
+  readonly write: (changes: readonly Change[]) => CatalogState;
+}
+
+/** Once a command has cost this much, its other requests get no answer and are proposed again. A replica applies it without yielding. */
+const budget: SpaceWork = { visits: 4_096, readBytes: 16_777_216, resultBytes: 1_048_576 };
+
+/** Any other error is one of the store, and must stop the replica. */
+const refusals = [
+  ...["FABRIC_INVALID_VALUE", "CATALOG_INVALID_TRANSACTION", "CATALOG_TOO_LARGE", "CATALOG_QUOTA_EXCEEDED"],
+  ...["CATALOG_KEY_NOT_FOUND", "CATALOG_LEASE_NOT_FOUND", "CATALOG_LEASE_EXISTS", "CATALOG_LEASE_LIMIT"],
+  "CATALOG_EXPIRY_REFUSED",
+];
+
+const nothing = new Uint8Array(0);
+
+/** Applies independent requests in order. One that is refused changes nothing. */
+export function applySpaceRequests(
+  around: Surroundings,
+  owner: string,
+  requests: readonly Uint8Array[],
+): { readonly answers: readonly Uint8Array[]; readonly effects: SpaceEffects } {
+  markSpacesUsed(around.transaction);
+  const space = new StoredSpace(around.transaction, around.state, new SpaceLayout(owner));
+  const { counters } = space;
+  const writer = new SpaceWriter(around, space);
+  const answers: Uint8Array[] = [];
+  let { visits, readBytes, resultBytes } = budget;
+  for (const request of requests) {
+    const work = { visits: 0, readBytes: 0, resultBytes: 0 };
+    answers.push(writer.apply(request, work));
+    visits -= work.visits;
+    readBytes -= work.readBytes;
+    resultBytes -= work.resultBytes;
+    if (Math.min(visits, readBytes, resultBytes) < 0) break;
+  }
+  if (space.counters !== counters) liveCounters.write(around.transaction, owner, space.counters);
+  return { answers, effects: writer.effects };
+}
+
+/** A request that was accepted, and is not yet written. */
+interface Decision {
+  readonly answer: Uint8Array;
+  readonly changes: readonly SpaceChange[];
+  /** Without `ttlMs`, the lease ends. */
+  readonly lease?: { readonly id: bigint; readonly ttlMs?: number };
+}
+
+class SpaceWriter {
+  readonly effects: SpaceEffects;
+  readonly #around: Surroundings;
+  readonly #space: StoredSpace;
+  #stored: Change[] = [];
+
+  constructor(around: Surroundings, space: StoredSpace) {
+    this.#around = around;
+    this.#space = space;
+    this.effects = { owner: space.layout.owner, before: space.revision, revisions: [], leases: [] };
+  }
+
+  apply(request: Uint8Array, work: SpaceWork): Uint8Array {
+    let decision: Decision;
+    try {
+      decision = this.#decide(decodeSpaceRequest(request), work);
+    } catch (error) {
+      if (!isFabricError(error, ...refusals)) throw error;
+      return encodeSpaceRefusal(error);
+    }
+    if (decision.changes.length > 0 || decision.lease !== undefined) this.#write(decision);
+    return decision.answer;
+  }
+
+  #decide(request: SpaceRequest, work: SpaceWork): Decision {
+    const space = this.#space;
+    const { term, needsAnswers } = this.#around;
+    if (request.type === "txn") {
+      const plan = planTransaction(space, request, work);
+      return { changes: plan.changes, answer: needsAnswers ? encodeSpaceAnswer("outcome", plan) : nothing };
+    }
+    if (request.type === "grant") {
+      checkSpaceGrant(space, request);
+      return { changes: [], lease: request, answer: encodeSpaceAnswer("revision", space) };
+    }
+    if (request.type === "revoke") return this.#end(request.id, work);
+    if (request.type !== "expire") throw new InvalidValueError("request.type", request.type, "a write");
+    // A later leader may have renewed the lease, and a later lease may have its id.
+    if (request.term === term && (space.lease(request.id)?.grantedAt ?? 0) <= request.seen)
+      return this.#end(request.id, work);
+    throw new FabricError("CATALOG_EXPIRY_REFUSED", `the expiry of lease ${request.id} is out of date`);
+  }
+
+  #end(id: bigint, work: SpaceWork): Decision {
+    const space = this.#space;
+    const changes = space.leaseKeys(id).flatMap((key) => {
+      const previous = space.get(key);
+      work.visits++;
+      work.readBytes += sizeOf(previous);
+      return previous === undefined ? [] : [{ key, entry: undefined, previous }];
+    });
+    const revision = space.revision + Number(changes.length > 0);
+    return { changes, lease: { id }, answer: encodeSpaceAnswer("revision", { revision }) };
+  }
+
+  /** The space's own keys come first in the catalog's revision, which is how history is searched for them. */
+  #write({ changes, lease }: Decision): void {
+    const space = this.#space;
+    const { layout, counters } = space;
+    let { revision, changedAt, bytes, leases } = counters;
+    this.#stored = [];
+    for (const { key, entry, previous } of changes) {
+      this.#set(layout.keys.outer(key), entry && encodeEntry(entry));
+      bytes += sizeOf(entry) - sizeOf(previous);
+    }
+    if (changes.some(({ entry, previous }) => entry?.lease !== previous?.lease)) this.#attach(changes, lease?.id);
+    if (lease !== undefined) {
+      const { id, ttlMs } = lease;
+      this.#set(layout.leaseKey(id), ttlMs === undefined ? undefined : encodeLease({ ttlMs, keys: 0 }));
+      leases += ttlMs === undefined ? -1 : 1;
+      this.effects.leases.push(id);
+    }
+    space.state = this.#around.write(this.#stored);
+    if (changes.length > 0) {
+      const at = space.state.revision;
+      revision++;
+      if (changedAt === 0 || at !== changedAt + 1) beginRun(this.#around.transaction, layout.owner, revision, at);
+      changedAt = at;
+      this.effects.revisions.push(changes);
+    }
+    space.counters = { revision, base: counters.base, changedAt, bytes, leases };
+  }
+
+  /** Moves keys between leases, and counts them in all but the one that ends. */
+  #attach(changes: readonly SpaceChange[], ending: bigint | undefined): void {
+    const { layout } = this.#space;
+    const touched = new Map<bigint, { readonly attached: Section; gain: number }>();
+    const move = (key: Uint8Array, id: bigint | undefined, gain: 1 | -1): void => {
+      if (id === undefined) return;
+      const lease = touched.get(id) ?? { attached: layout.attachedTo(id), gain: 0 };
+      touched.set(id, lease);
+      lease.gain += gain;
+      this.#set(lease.attached.outer(key), gain > 0 ? nothing : undefined);
+    };
+    for (const { key, entry, previous } of changes) {
+      if (entry?.lease === previous?.lease) continue;
+      move(key, previous?.lease, -1);
+      move(key, entry?.lease, 1);
+    }
+    for (const [id, { gain }] of touched) {
+      const lease = id === ending ? undefined : this.#space.lease(id);
+      if (lease !== undefined) this.#set(layout.leaseKey(id), encodeLease({ ...lease, keys: lease.keys + gain }));
+    }
+  }
+
+  #set(key: Uint8Array, value: Uint8Array | undefined): void {
+    const { reader, state } = this.#space;
+    const replaced = readCurrent(reader, state, key);
+    if (value !== undefined) this.#stored.push(putChange(state, { key, value }, replaced, undefined));
+    else if (replaced !== undefined) this.#stored.push({ type: "delete", key, leaseBefore: replaced.lease, replaced });
+  }
+}

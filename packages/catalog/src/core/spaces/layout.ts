@@ -1,0 +1,161 @@
+/*
+ * A key space is stored as ordinary keys of the catalog, so history, compaction and snapshots need not know it:
+ *
+ *   mark owner 0 "k" key        createRevision, modRevision, version, lease (8 bytes each), value
+ *   mark owner 0 "l" id         ttlMs, number of keys (8 bytes each)
+ *   mark owner 0 "a" id key     nothing: the key is attached to the lease
+ *
+ * Ids are 16 hex digits. A plain transaction or a snapshot can put anything under these keys, so no reader here throws.
+ */
+import { keySpaceLimits, type SpaceEntry, type SpaceRange } from "@revoada/fabric";
+import {
+  allocateBytes,
+  decodeUtf8,
+  encodeUtf8,
+  readCounter,
+  readUint32,
+  viewBytes,
+  writeCounter,
+  writeUint32,
+} from "@revoada/fabric/util";
+import { commonLength, type KeyRange } from "../bytes.ts";
+import { catalogLimits } from "../limits.ts";
+
+/** Above resources and private keys. */
+const mark = Uint8Array.of(255, 255, ...encodeUtf8("ks/"));
+const headBytes = 32;
+const idDigits = 16;
+
+export const maxStoredValueBytes: number = headBytes + keySpaceLimits.valueBytes;
+
+function join(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const bytes = allocateBytes(first.length + second.length);
+  bytes.set(first);
+  bytes.set(second, first.length);
+  return bytes;
+}
+
+/** The keys that begin with one prefix, whose last byte is below 255. */
+export class Section {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array;
+
+  constructor(prefix: Uint8Array) {
+    this.start = prefix;
+    this.end = prefix.with(-1, (prefix.at(-1) as number) + 1);
+  }
+
+  has(stored: Uint8Array): boolean {
+    return commonLength(stored, this.start) === this.start.length;
+  }
+
+  /** Beyond the longest key, the bytes of a bound make no difference. */
+  outer(key: Uint8Array): Uint8Array {
+    return join(this.start, key.length > keySpaceLimits.keyBytes ? key.subarray(0, keySpaceLimits.keyBytes + 1) : key);
+  }
+
+  inner(stored: Uint8Array): Uint8Array {
+    return viewBytes(stored, this.start.length);
+  }
+
+  range({ key, end }: SpaceRange): KeyRange {
+    return { start: this.outer(key), end: end && (end.length === 0 ? this.end : this.outer(end)) };
+  }
+}
+
+export const allSpaces: Section = new Section(mark);
+
+/** The longest value that a snapshot may have under a key. */
+export function valueLimitOf(key: Uint8Array): number {
+  return allSpaces.has(key) ? maxStoredValueBytes : catalogLimits.valueBytes;
+}
+
+/** The owner of a stored key, if it belongs to a space. */
+export function ownerOf(stored: Uint8Array): string | undefined {
+  const owner = allSpaces.has(stored) ? decodeUtf8(stored, mark.length, Math.max(mark.length, stored.indexOf(0))) : "";
+  return isOwner(owner) ? owner : undefined;
+}
+
+export function isOwner(value: unknown): value is string {
+  return typeof value === "string" && /^[a-z0-9.-]{1,63}$/.test(value);
+}
+
+function hexOf(id: bigint): string {
+  return BigInt.asUintN(64, id).toString(16).padStart(idDigits, "0");
+}
+
+/** Where the parts of one space are stored. */
+export class SpaceLayout {
+  readonly owner: string;
+  readonly keys: Section;
+  readonly leases: Section;
+
+  constructor(owner: string) {
+    this.owner = owner;
+    this.keys = this.#section("k");
+    this.leases = this.#section("l");
+  }
+
+  leaseKey(id: bigint): Uint8Array {
+    return this.leases.outer(encodeUtf8(hexOf(id)));
+  }
+
+  leaseIdOf(stored: Uint8Array): bigint | undefined {
+    const hex = decodeUtf8(stored, this.leases.start.length, stored.length);
+    return /^[0-9a-f]{16}$/.test(hex) ? BigInt.asIntN(64, BigInt(`0x${hex}`)) : undefined;
+  }
+
+  attachedTo(id: bigint): Section {
+    return this.#section(`a${hexOf(id)}`);
+  }
+
+  #section(name: string): Section {
+    return new Section(join(mark, encodeUtf8(`${this.owner}\0${name}`)));
+  }
+}
+
+export function encodeEntry({ value, createRevision, modRevision, version, lease }: SpaceEntry): Uint8Array {
+  const bytes = allocateBytes(headBytes + value.length);
+  writeCounter(bytes, 0, createRevision);
+  writeCounter(bytes, 8, modRevision);
+  writeCounter(bytes, 16, version);
+  if (lease !== undefined) {
+    writeUint32(bytes, 24, Number(lease >> 32n));
+    writeUint32(bytes, 28, Number(BigInt.asUintN(32, lease)));
+  }
+  bytes.set(value, headBytes);
+  return bytes;
+}
+
+export function decodeEntry(key: Uint8Array, stored: Uint8Array): SpaceEntry {
+  const [high, low] = [readUint32(stored, 24), readUint32(stored, 28)];
+  return {
+    key,
+    value: viewBytes(stored, Math.min(headBytes, stored.length)),
+    createRevision: readCounter(stored, 0) ?? 0,
+    modRevision: readCounter(stored, 8) ?? 0,
+    version: readCounter(stored, 16) ?? 0,
+    lease: high === 0 && low === 0 ? undefined : (BigInt(high | 0) << 32n) | BigInt(low),
+  };
+}
+
+/** What an entry counts against a quota. */
+export function sizeOf(entry: SpaceEntry | undefined): number {
+  return entry === undefined ? 0 : entry.key.length + entry.value.length;
+}
+
+export interface LeaseRecord {
+  readonly ttlMs: number;
+  readonly keys: number;
+}
+
+export function encodeLease({ ttlMs, keys }: LeaseRecord): Uint8Array {
+  const bytes = new Uint8Array(16);
+  writeCounter(bytes, 0, ttlMs);
+  writeCounter(bytes, 8, keys);
+  return bytes;
+}
+
+export function decodeLease(stored: Uint8Array): LeaseRecord {
+  return { ttlMs: readCounter(stored, 0) ?? 0, keys: readCounter(stored, 8) ?? 0 };
+}

@@ -1,0 +1,42 @@
+import type { RestoredEntry, StoreTransaction } from "@revoada/fabric";
+import { liveCounters, stagedCounters } from "./counters.ts";
+import { decodeEntry, ownerOf, sizeOf, SpaceLayout } from "./layout.ts";
+
+/** Clients may remember revisions from after the snapshot. Their watches would miss changes if those were used again. */
+const skippedAtRestore = 1_000_000_000;
+
+/** Adds a chunk of a restore to the counters that its spaces will have. */
+export function stageSpaces(transaction: StoreTransaction, entries: readonly RestoredEntry[]): void {
+  for (const [owner, own] of Map.groupBy(entries, ({ key }) => ownerOf(key))) {
+    if (owner === undefined) continue;
+    const layout = new SpaceLayout(owner);
+    const counters = { ...stagedCounters.read(transaction, owner) };
+    for (const { key, value } of own) {
+      if (layout.leases.has(key)) counters.leases++;
+      if (!layout.keys.has(key)) continue;
+      const entry = decodeEntry(layout.keys.inner(key), value);
+      counters.bytes += sizeOf(entry);
+      counters.revision = Math.max(counters.revision, entry.modRevision);
+    }
+    stagedCounters.write(transaction, owner, counters);
+  }
+}
+
+/** Completes a restore. A space that the snapshot lacks is empty from now on. */
+export function commitSpaces(transaction: StoreTransaction): void {
+  for (const owner of new Set([...liveCounters.owners(transaction), ...stagedCounters.owners(transaction)])) {
+    const staged = stagedCounters.read(transaction, owner);
+    const revision = Math.max(staged.revision, liveCounters.read(transaction, owner).revision) + skippedAtRestore;
+    liveCounters.write(transaction, owner, { ...staged, revision, base: revision });
+  }
+  stagedCounters.clear(transaction);
+}
+
+/** Gives up the history of every space, and skips the revisions that lost entries may have had. */
+export function skipSpaceRevisions(transaction: StoreTransaction, count: number): void {
+  for (const owner of liveCounters.owners(transaction)) {
+    const counters = liveCounters.read(transaction, owner);
+    const revision = counters.revision + count;
+    liveCounters.write(transaction, owner, { ...counters, revision, base: revision, changedAt: 0 });
+  }
+}

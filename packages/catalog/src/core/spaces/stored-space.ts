@@ -1,0 +1,79 @@
+import type { SpaceEntry, SpaceRange, StoreReader } from "@revoada/fabric";
+import { missingLease, type SpaceView } from "@revoada/fabric/key-space";
+import { currentKeys, readEntry } from "../read.ts";
+import type { CatalogState } from "../records.ts";
+import { catalogRevisionOf, liveCounters, type SpaceCounters } from "./counters.ts";
+import { decodeEntry, decodeLease, type LeaseRecord, type SpaceLayout } from "./layout.ts";
+
+/** Reads one key space. Whoever changes the store must update `state` and `counters`. */
+export class StoredSpace implements SpaceView {
+  readonly reader: StoreReader;
+  readonly layout: SpaceLayout;
+  state: CatalogState;
+  counters: SpaceCounters;
+
+  constructor(reader: StoreReader, state: CatalogState, layout: SpaceLayout) {
+    this.reader = reader;
+    this.state = state;
+    this.layout = layout;
+    this.counters = liveCounters.read(reader, layout.owner);
+  }
+
+  get revision(): number {
+    return this.counters.revision;
+  }
+
+  get bytes(): number {
+    return this.counters.bytes;
+  }
+
+  get leases(): number {
+    return this.counters.leases;
+  }
+
+  get(key: Uint8Array): SpaceEntry | undefined {
+    const stored = readEntry(this.reader, this.state, this.layout.keys.outer(key));
+    return stored && decodeEntry(key, stored.value);
+  }
+
+  *keys(range: SpaceRange): Generator<Uint8Array, void, undefined> {
+    const { keys } = this.layout;
+    for (const { key } of currentKeys(this.reader, this.state, keys.range(range))) yield keys.inner(key);
+  }
+
+  /** `grantedAt` is a revision of the catalog. */
+  lease(id: bigint): (LeaseRecord & { readonly grantedAt: number }) | undefined {
+    const stored = readEntry(this.reader, this.state, this.layout.leaseKey(id));
+    return stored && { ...decodeLease(stored.value), grantedAt: stored.createRevision };
+  }
+
+  leaseIds(): bigint[] {
+    const { reader, state, layout } = this;
+    return [...currentKeys(reader, state, layout.leases)].flatMap(({ key }) => layout.leaseIdOf(key) ?? []);
+  }
+
+  leaseKeys(id: bigint): Uint8Array[] {
+    if (this.lease(id) === undefined) throw missingLease(id);
+    const attached = this.layout.attachedTo(id);
+    return Array.from(currentKeys(this.reader, this.state, attached), ({ key }) => attached.inner(key));
+  }
+
+  /** The newest revision of the catalog at which the space was at `revision`. Undefined if that was compacted. */
+  lastAt(revision: number): number | undefined {
+    if (revision >= this.revision) return this.state.revision;
+    if (revision < this.counters.base) return undefined;
+    const at = catalogRevisionOf(this.reader, this.layout.owner, revision + 1) - 1;
+    return at < this.state.floor ? undefined : at;
+  }
+
+  /** The oldest revision that can be read, or 0 if all can. */
+  compactedRevision(): number {
+    let [low, high] = [this.counters.base, this.revision];
+    // Begins at the start, which is the answer until the first compaction.
+    for (let middle = low; low < high; middle = low + Math.floor((high - low) / 2)) {
+      if (this.lastAt(middle) === undefined) low = middle + 1;
+      else high = middle;
+    }
+    return low === 1 ? 0 : low;
+  }
+}

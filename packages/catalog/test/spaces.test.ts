@@ -1,0 +1,249 @@
+import { catalog, catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
+import {
+  type ApplyContext,
+  type KeySpace,
+  keySpaceLimits,
+  type SpaceBatch,
+  type SpaceOperation,
+  type SpaceRange,
+  type Term,
+} from "@revoada/fabric";
+import { decodeSpaceAnswer, encodeSpaceRequest, keySpace } from "@revoada/fabric/key-space";
+import { memorySpace, seededRandom, virtualClock } from "@revoada/fabric/memory";
+import { toHex } from "@revoada/fabric/util";
+import { expect, onTestFinished, test } from "vitest";
+import { all as collect, put as plainPut, text } from "./support.ts";
+
+const all = { key: text(""), end: text("") };
+const put = (key: string, lease?: bigint, value = text("1")): SpaceOperation => ({
+  type: "put",
+  key: text(key),
+  value,
+  lease,
+});
+const write = (space: KeySpace, ...then: SpaceOperation[]) => space.txn({ compare: [], then, else: [] });
+
+/** A leader, and a follower that applies the same commands without results. */
+function replica() {
+  const [clock, store, machine] = [virtualClock(), memoryStore(), catalogMachine()];
+  const follower = { store: memoryStore(), machine: catalogMachine() };
+  const log: Uint8Array[] = [];
+  const gossip = { isUpgraded: true };
+  const term = 1 as Term;
+  const front = catalog({
+    ...{ clock, store, machine },
+    leadership: { term: () => term, confirm: async () => term, onChange: () => () => {}, ask: async (bytes) => bytes },
+    mayUseSpaces: () => gossip.isUpgraded,
+    readBarrier: async () => {},
+    async propose(command) {
+      const context = { index: log.push(command), term, writable: true } as ApplyContext;
+      follower.store.transact((transaction) =>
+        follower.machine.applyAll?.(transaction, [{ command, context }], "none"),
+      );
+      const result = store.transact((transaction) => machine.apply(transaction, command, context));
+      machine.committed();
+      return result;
+    },
+  });
+  onTestFinished(() => front.close());
+  const writeOwn = () => front.txn({ compare: [], then: [plainPut("own", "1")], else: [] });
+  const compact = () => clock.run(front.compact(front.revision()));
+  return {
+    clock,
+    store,
+    machine,
+    follower,
+    front,
+    log,
+    gossip,
+    writeOwn,
+    compact,
+    space: keySpace(front, "one", clock),
+  };
+}
+
+/** The batches up to the newest revision. */
+async function history(space: KeySpace, fromRevision: number, range: SpaceRange = all): Promise<SpaceBatch[]> {
+  const watch = space.watch({ ...range, fromRevision, previous: true, signal: new AbortController().signal });
+  watch.requestProgress();
+  const batches: SpaceBatch[] = [];
+  for await (const batch of watch) {
+    if (batch.type === "progress") break;
+    batches.push(batch);
+  }
+  return batches;
+}
+
+test.each([1, 2, 3, 4])(
+  "random requests between the cluster's writes and compactions match a space in memory, seed %i",
+  async (seed) => {
+    const { space, clock, front, writeOwn, store, follower } = replica();
+    const [model, random] = [memorySpace({ clock }), seededRandom(seed)];
+    const key = () => random.pick(["a", "a\0", "b", "c", "d"]);
+    const range = () => ({ key: text(key()), end: random.pick([undefined, text(""), text(key())]) });
+    const step = (): SpaceOperation =>
+      random.pick([
+        put(key()),
+        put(key(), random.pick([1n, -1n])),
+        { type: random.pick(["get", "delete"] as const), ...range(), previous: true },
+      ]);
+    const same = async (call: (one: KeySpace) => Promise<unknown>) => {
+      const [actual, expected] = await Promise.all(
+        [space, model].map((one) => call(one).catch((error) => error.code ?? error)),
+      );
+      expect(actual).toEqual(expected);
+    };
+    let marked = { own: front.revision(), revision: 0 };
+    for (let round = 0; round < 250; round++) {
+      const [id, steps, keys] = [random.pick([1n, -1n]), random.pick([[step()], [step(), step(), step()]]), range()];
+      await same((one) => write(one, ...steps));
+      await random.pick<() => Promise<unknown>>([
+        writeOwn,
+        () => same((one) => one.grant({ id, ttlMs: 9e9 })),
+        () => same((one) => one.revoke(id)),
+        () => same((one) => one.leaseKeys(id)),
+        () => same((one) => one.status()),
+      ])();
+      const { revision: newest, compactedRevision } = await model.status();
+      const revision = Math.max(1, newest - random.pick([0, 1, 2, 5, 11, 30]));
+      await same((one) => one.range({ ...keys, revision }));
+      const from = Math.max(revision, compactedRevision + 1);
+      await same((one) => history(one, from, keys));
+      // A second catalog on the store has no recent changes in memory.
+      using cold = localCatalog({ store, clock });
+      expect(await history(keySpace(cold, "one", clock), revision, keys)).toEqual(await history(model, revision, keys));
+      if (round % 30 < 29) continue;
+      await clock.run(front.compact(marked.own));
+      model.compact(marked.revision);
+      marked = { own: front.revision(), revision: newest };
+    }
+    for (const tree of store.trees()) expect([...follower.store.range(tree)]).toEqual([...store.range(tree)]);
+  },
+);
+
+test("a space that was quiet while the cluster compacted is read and watched from its last revision", async () => {
+  const { space, writeOwn, compact, store } = replica();
+  for (let round = 0; round < 20; round++) await write(space, put("a")).then(writeOwn);
+  await compact();
+  await write(space, put("a"));
+  expect(await history(space, 22)).toMatchObject([{ type: "events", events: [{ previous: { modRevision: 21 } }] }]);
+  expect((await space.range({ ...all, revision: 21 })).entries).toMatchObject([{ version: 20 }]);
+  expect(await history(space, 21)).toEqual([{ type: "compacted", revision: 21 }]);
+  expect([...store.range("catalog/meta")].length).toBeLessThan(6);
+});
+
+test("the keys and leases of a space are apart from the cluster's and from another space's", async () => {
+  const { space, front, clock } = replica();
+  const other = keySpace(front, "one.two", clock);
+  const own = await front.leases.grant({ ttlMs: 5_000 });
+  const id = BigInt(own.id);
+  await expect(space.keepAlive(id)).rejects.toMatchObject({ code: "CATALOG_LEASE_NOT_FOUND" });
+  for (const one of [space, other]) await one.grant({ id, ttlMs: 5_000 }).then(() => write(one, put("a", id)));
+  await write(space, { type: "delete", ...all });
+  await space.revoke(id);
+  expect(await front.leases.list()).toEqual([own]);
+  expect(await other.status()).toMatchObject({ revision: 2, leases: 1, bytes: 2 });
+});
+
+test("a renewed lease lasts, and an expiry from another term or for an earlier lease of its id is refused", async () => {
+  const { space, front, clock } = replica();
+  await space.grant({ id: 1n, ttlMs: 1_000 });
+  for (const stale of [
+    { term: 2, seen: 1 },
+    { term: 1, seen: 0 },
+  ]) {
+    const answer = await front.askSpace!("one", encodeSpaceRequest({ type: "expire", id: 1n, ...stale }));
+    expect(() => decodeSpaceAnswer("revision", answer)).toThrow("out of date");
+    await clock.advanceAsync(900);
+    await space.keepAlive(1n);
+  }
+  await clock.advanceAsync(1_200);
+  expect(await space.status()).toMatchObject({ leases: 0, revision: 1 });
+});
+
+test("concurrent writes share a command, and one that is refused or malformed does not harm the others", async () => {
+  const { space, front, log } = replica();
+  const malformed = front.askSpace!("one", Uint8Array.of(0x83, 0, 0xff));
+  const results = await Promise.allSettled([put("a"), put("b", 9n), put("c")].map((step) => write(space, step)));
+  expect(results).toMatchObject([{ value: { revision: 2 } }, { status: "rejected" }, { value: { revision: 3 } }]);
+  await expect(malformed.then((answer) => decodeSpaceAnswer("outcome", answer))).rejects.toThrow("CBOR");
+  expect(log).toHaveLength(1);
+});
+
+test("writes whose results would not fit into one message are each applied once, in several commands", async () => {
+  const { space, log } = replica();
+  await write(space, put("large", undefined, new Uint8Array(keySpaceLimits.valueBytes)));
+  const results = await Promise.all([1, 2, 3].map(() => write(space, put("a"), { type: "get", key: text("large") })));
+  expect([results.map(({ revision }) => revision), log.length]).toEqual([[3, 4, 5], 4]);
+});
+
+test("a restore keeps revisions, large values and leases, ends watches, and a restored lock expires", async () => {
+  const [source, { space, front, clock }] = [replica(), replica()];
+  await source.space.grant({ id: -7n, ttlMs: 5_000 });
+  await write(source.space, put("lock", -7n));
+  await write(source.space, put("large", undefined, new Uint8Array(keySpaceLimits.valueBytes)));
+  const lost = keySpace(front, "lost", clock);
+  await write(lost, put("a"));
+  const waiting = space
+    .watch({ ...all, fromRevision: 50, signal: new AbortController().signal })
+    [Symbol.asyncIterator]()
+    .next();
+  const chunks = await source.clock.run(collect(source.front.snapshot()));
+  await clock.run(front.restore(ReadableStream.from(chunks)));
+  const revision = 1_000_000_003;
+  expect((await waiting).value).toEqual({ type: "compacted", revision });
+  expect(await space.status()).toEqual({ ...(await source.space.status()), revision, compactedRevision: revision });
+  expect(await lost.status()).toMatchObject({ bytes: 0, revision: 1_000_000_002 });
+  await clock.advanceAsync(4_900);
+  expect(await space.leaseKeys(-7n)).toEqual([text("lock")]);
+  await clock.advanceAsync(300);
+  const previous = { createRevision: 2, lease: -7n };
+  expect(await history(space, revision + 1)).toMatchObject([{ events: [{ type: "delete", previous }] }]);
+});
+
+test("a recovery skips revisions of a space and ends its history", async () => {
+  const { space, store, machine } = replica();
+  await write(space, put("a"));
+  store.transact((transaction) => machine.skipRevisions?.(transaction, 100));
+  machine.committed();
+  await write(space, put("a"));
+  expect(await history(space, 3)).toEqual([{ type: "compacted", revision: 102 }]);
+  expect(await history(space, 103)).toMatchObject([{ type: "events", revision: 103 }]);
+});
+
+test("nothing is proposed until every member is known to be upgraded, and from then on gossip is not needed", async () => {
+  const [source, { space, front, clock, gossip, log }] = [replica(), replica()];
+  await write(source.space, put("a"));
+  const chunks = await source.clock.run(collect(source.front.snapshot()));
+  gossip.isUpgraded = false;
+  const refusal = { code: "CATALOG_SPACES_UNSUPPORTED", retryable: true };
+  await expect(clock.run(write(space, put("a")))).rejects.toMatchObject(refusal);
+  await expect(clock.run(front.restore(ReadableStream.from(chunks)))).rejects.toMatchObject(refusal);
+  expect(log).toEqual([]);
+  gossip.isUpgraded = true;
+  await write(space, put("a"));
+  gossip.isUpgraded = false;
+  expect((await write(space, put("a"))).revision).toBe(3);
+});
+
+test("commands and stored keys keep their format", async () => {
+  const { space, front, log } = replica();
+  await space.grant({ id: -2n, ttlMs: 1_000 });
+  const compare = [{ ...all, target: "lease", is: "<", value: 1n } as const];
+  await space.txn({ compare, then: [put("a", -2n)], else: [{ type: "delete", ...all }] });
+  const { entries } = await front.range({ start: Uint8Array.of(255), end: Uint8Array.of(255, 255, 255) });
+  expect(
+    [...log, ...entries.flatMap(({ key, value }) => [key, value])].map((bytes) => toHex(bytes)),
+  ).toMatchInlineSnapshot(`
+    [
+      "84010a636f6e6581468301211903e8",
+      "84010a636f6e6581581b830083818540400402018185004161413121f48185014040f6f4f6",
+      "ffff6b732f6f6e6500616666666666666666666666666666666561",
+      "",
+      "ffff6b732f6f6e65006b61",
+      "000000000000000200000000000000020000000000000001fffffffffffffffe31",
+      "ffff6b732f6f6e65006c66666666666666666666666666666665",
+      "00000000000003e80000000000000001",
+    ]
+  `);
+});
