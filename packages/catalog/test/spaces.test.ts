@@ -1,3 +1,4 @@
+import { buffer } from "node:stream/consumers";
 import { catalog, catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
 import {
   type ApplyContext,
@@ -12,7 +13,7 @@ import { decodeSpaceAnswer, encodeSpaceRequest, keySpace } from "@revoada/fabric
 import { memorySpace, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { toHex } from "@revoada/fabric/util";
 import { expect, onTestFinished, test } from "vitest";
-import { all as collect, put as plainPut, text } from "./support.ts";
+import { put as plainPut, text } from "./support.ts";
 
 const all = { key: text(""), end: text("") };
 const put = (key: string, lease?: bigint, value = text("1")): SpaceOperation => ({
@@ -188,8 +189,8 @@ test("a restore keeps revisions, large values and leases, ends watches, and a re
     .watch({ ...all, fromRevision: 50, signal: new AbortController().signal })
     [Symbol.asyncIterator]()
     .next();
-  const chunks = await source.clock.run(collect(source.front.snapshot()));
-  await clock.run(front.restore(ReadableStream.from(chunks)));
+  const snapshot = await source.clock.run(buffer(source.front.snapshot()));
+  await clock.run(front.restore(ReadableStream.from([snapshot])));
   const revision = 1_000_000_003;
   expect((await waiting).value).toEqual({ type: "compacted", revision });
   expect(await space.status()).toEqual({ ...(await source.space.status()), revision, compactedRevision: revision });
@@ -214,11 +215,11 @@ test("a recovery skips revisions of a space and ends its history", async () => {
 test("nothing is proposed until every member is known to be upgraded, and from then on gossip is not needed", async () => {
   const [source, { space, front, clock, gossip, log }] = [replica(), replica()];
   await write(source.space, put("a"));
-  const chunks = await source.clock.run(collect(source.front.snapshot()));
+  const snapshot = await source.clock.run(buffer(source.front.snapshot()));
   gossip.isUpgraded = false;
   const refusal = { code: "CATALOG_SPACES_UNSUPPORTED", retryable: true };
   await expect(clock.run(write(space, put("a")))).rejects.toMatchObject(refusal);
-  await expect(clock.run(front.restore(ReadableStream.from(chunks)))).rejects.toMatchObject(refusal);
+  await expect(clock.run(front.restore(ReadableStream.from([snapshot])))).rejects.toMatchObject(refusal);
   expect(log).toEqual([]);
   gossip.isUpgraded = true;
   await write(space, put("a"));
