@@ -147,6 +147,12 @@ catalogs:
     pino:
       specifier: 10.4.0
       version: 10.4.0
+    playwright-core:
+      specifier: 1.66.1
+      version: 1.66.1
+    preact:
+      specifier: 11.3.0
+      version: 11.3.0
     protobufjs:
       specifier: 7.6.6
       version: 7.6.6
@@ -342,6 +348,9 @@ importers:
       '@revoada/face-systemd':
         specifier: workspace:^
         version: link:../../packages/face-systemd
+      '@revoada/face-ui':
+        specifier: workspace:^
+        version: link:../../packages/face-ui
       '@revoada/format':
         specifier: workspace:^
         version: link:../../packages/format
@@ -403,6 +412,9 @@ importers:
       multiformats:
         specifier: 'catalog:'
         version: 14.0.5
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
       reflect-metadata:
         specifier: 'catalog:'
         version: 0.2.2
@@ -978,6 +990,34 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/face-ui:
+    dependencies:
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/attest-blake3':
+        specifier: workspace:^
+        version: link:../attest-blake3
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      preact:
+        specifier: 'catalog:'
+        version: 11.3.0
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -3458,9 +3498,22 @@ packages:
     resolution: {integrity: sha512-bk1ZMTwG/Vymx+zPoa28MhNzucFvXJWp3csrSuxuHPSMeUettaCoQ5Jvg07mtC4JGNpcfTwz41oVCnNgBK9+vA==}
     hasBin: true
 
+  playwright-core@1.66.1:
+    resolution: {integrity: sha512-lP5efAl+gYWinAxY57w9Nmrx84KG5xTxwNkMp+wygEFVXHLLjSIoVqRqW0DgJlLcTdr4qOKjyiyMb3tLHxJBAg==}
+    engines: {node: '>=20'}
+    hasBin: true
+
   postcss@8.5.33:
     resolution: {integrity: sha512-RVHEU9/Pp1Fnjr/MpAJsZoADukCKhfIi15OunEYiGktIkYLkPVvC1sioWolGDS7XByMTx9m/IGbro0Js13zhnQ==}
     engines: {node: ^10 || ^12 || >=14}
+
+  preact@11.3.0:
+    resolution: {integrity: sha512-wVrk8JgYg6prRFvdGssPI+ZDFNKc5sAlihtovQ/9ZiLYgqctQMGCzlXuPUeYuAO7WwjTPLhvsrD+xMrHZqdKfg==}
+    peerDependencies:
+      preact-render-to-string: '>=6.7.0'
+    peerDependenciesMeta:
+      preact-render-to-string:
+        optional: true
 
   process-warning@5.1.1:
     resolution: {integrity: sha512-oCkNVj4OKnKEcocVBcDfiIugN1/cE6rgfT3nCtzeqZPA8+rIxMaQ0xXzIkGP8Gj2qUaP1UR7uhJ1VD8lUCpzCg==}
@@ -6118,11 +6171,15 @@ snapshots:
       sonic-boom: 4.2.1
       thread-stream: 4.2.1
 
+  playwright-core@1.66.1: {}
+
   postcss@8.5.33:
     dependencies:
       nanoid: 3.3.20
       picocolors: 1.1.1
       source-map-js: 1.2.4
+
+  preact@11.3.0: {}
 
   process-warning@5.1.1: {}
 

@@ -49,6 +49,8 @@ catalog:
   oxlint-tsgolint: 7.0.2007
   oxlint: 1.94.0
   pino: 10.4.0
+  playwright-core: 1.66.1
+  preact: 11.3.0
   protobufjs: 7.6.6
   publint: 0.3.25
   re2js: 2.10.0

@@ -67,3 +67,16 @@ test(
     ]);
   },
 );
+
+test("the page is served without its sources and without a bundler", { timeout: 300_000 }, () => {
+  const directory = project(["@revoada/cluster", "@revoada/face-ui"]);
+  expect(readdirSync(join(directory, "node_modules"))).not.toContain("rolldown");
+  const script = `
+    import { memoryFaceContext } from "@revoada/fabric/memory";
+    import { systemClock, systemRandom } from "@revoada/fabric/node";
+    import { servedFace } from "@revoada/face-ui";
+    const context = memoryFaceContext({ directory: ".", clock: systemClock(), random: systemRandom() });
+    await using face = await servedFace({ listen: "127.0.0.1:0" }).start(context);
+    console.log(await (await fetch(face.endpoints[0].url + "/main.js")).text());`;
+  expect(run(directory, [process.execPath, "--input-type=module", "--eval", script])).toContain("What happened");
+});

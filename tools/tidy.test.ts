@@ -32,7 +32,7 @@ const allFiles = [
   ...folders.flatMap((folder) => sourceFiles(folder)),
   ...rootFiles.filter((path) => existsSync(join(root, path))),
 ];
-const sources = allFiles.filter((path) => path.endsWith(".ts")).map((path) => parseSource(path, readSource(path)));
+const sources = allFiles.filter((path) => /\.tsx?$/.test(path)).map((path) => parseSource(path, readSource(path)));
 const pages = allFiles.filter((path) => path.endsWith(".md"));
 const packages = workspacePackages();
 

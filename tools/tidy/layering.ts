@@ -70,6 +70,8 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
 const narrowed: Readonly<Record<string, readonly string[]>> = {
   "packages/federation": ["fabric", "format"],
   "examples/federation": ["cluster", "face-k8s", "federation"],
+  // Wider than its tag: the browser's bundle has the verifier of the chain.
+  "packages/face-ui": ["fabric", "format", "workload", "attest-blake3"],
   "examples/raft-alone": ["fabric", "consensus-raft"],
   "examples/content-share": ["fabric", "content-p2p", "transport-tls"],
   "examples/durable-cluster": ["fabric", "cluster"],

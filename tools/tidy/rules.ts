@@ -31,7 +31,7 @@ export const erasableOnly: Rule = (source) => {
 /** Relative imports name the file as it is, so that Node runs sources and the build rewrites them. */
 export const relativeImportsNameFiles: Rule = (source) =>
   source.specifiers
-    .filter((specifier) => specifier.startsWith(".") && !/\.(ts|mjs|json)$/.test(specifier))
+    .filter((specifier) => specifier.startsWith(".") && !/\.(tsx?|mjs|json)$/.test(specifier))
     .map((specifier) => `${source.path}: relative import without its extension: ${specifier}`);
 
 /** Forbids importing from `entry` the names that `deprecations`, the text of its `deprecated.ts`, marks. */

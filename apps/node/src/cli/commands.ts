@@ -41,6 +41,7 @@ import { formationCommand, healthCommand, statusCommand } from "./commands/statu
 import { strategyApplyCommand, strategyShowCommand } from "./commands/strategy.ts";
 import { systemctlCommand } from "./commands/systemctl.ts";
 import { tokenCommands } from "./commands/tokens.ts";
+import { uiCommand } from "./commands/ui.ts";
 import { upCommand } from "./commands/up.ts";
 import { volumeCommands } from "./commands/volume.ts";
 import { walCommands } from "./commands/wal.ts";
@@ -80,6 +81,7 @@ export const commands: readonly CommandSpec[] = [
   doctorCommand,
   upCommand,
   statusCommand,
+  uiCommand,
   healthCommand,
   formationCommand,
   formationExplainCommand,

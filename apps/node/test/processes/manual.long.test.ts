@@ -102,6 +102,7 @@ const settings: Record<string, Setting> = {
     after: "rm model.bin; revoada content get model.bin ./model.bin; cat model.bin",
     output: /weights$/,
   },
+  "ui.md": { output: /http:\/\/127.0.0.1:7480\/#login=/ },
   "credentials.md": { before: solo, output: /anna[^]*revoked/ },
   "errors.md": {
     before: solo,

@@ -1,0 +1,225 @@
+/** The page in Chromium, against real daemons. The tests of the cluster build on each other, and end with its loss. */
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
+import { join } from "node:path";
+import type { Browser, Locator, Page } from "playwright-core";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { chromiumPath, launchBrowser } from "../page/browser.ts";
+import { deployment, manifest, nomadJob, Shop } from "../page/shop.ts";
+import { Daemon, revoada, workspace } from "./revoada.ts";
+
+const markup = "<img id=injected src=/injected>";
+const rbac = { apiVersion: "rbac.authorization.k8s.io/v1", metadata: { namespace: "team", name: "reader" } };
+const team = manifest(
+  { apiVersion: "v1", kind: "Namespace", metadata: { name: "team" } },
+  deployment("team", "notes", 1, {}, `echo '${markup}'; exec sleep 600`),
+  { ...rbac, kind: "Role", rules: [{ verbs: ["get", "list"], apiGroups: ["*"], resources: ["*"] }] },
+  {
+    ...{
+      ...rbac,
+      kind: "RoleBinding",
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "reader" },
+    },
+    subjects: [{ apiGroup: "rbac.authorization.k8s.io", kind: "User", name: "anna" }],
+  },
+);
+
+let shop: Shop;
+let browser: Browser;
+
+/** A new browser profile. The test fails on an error in the console that is not `expected`, and on a request to another origin. */
+async function visit(link: string, expected?: RegExp): Promise<Page> {
+  const page = await browser.newPage();
+  const faults: string[] = [];
+  page.setDefaultTimeout(20_000);
+  page.on("pageerror", ({ message }) => faults.push(message));
+  page.on(
+    "console",
+    (line) => line.type() === "error" && expected?.test(line.text()) !== true && faults.push(line.text()),
+  );
+  page.on("request", (request) => new URL(request.url()).origin !== new URL(link).origin && faults.push(request.url()));
+  onTestFinished(async ({ task }) => {
+    if (task.result?.state === "fail") console.error(await page.locator("body").innerText());
+    await page.close();
+    expect(faults).toEqual([]);
+  });
+  await page.goto(link);
+  return page;
+}
+
+const follow = (page: Page, name: string): Promise<void> => page.getByRole("link", { name, exact: true }).click();
+const see = (place: Page | Locator, text: string | RegExp): Promise<void> => place.getByText(text).first().waitFor();
+const machine = (page: Page, name: string): Locator => page.getByRole("article", { name });
+const row = (page: Page, name: string): Locator =>
+  page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
+
+describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemons", () => {
+  beforeAll(async () => {
+    browser = await launchBrowser();
+    shop = new Shop();
+    await shop.start();
+    await shop.apply({ "team.yaml": team });
+  });
+  afterAll(() => Promise.all([browser.close(), shop[Symbol.asyncDispose]()]));
+
+  test("a link leaves the address bar, and the page works by keyboard and fits a phone", async () => {
+    const page = await visit(await shop.run("ui"));
+    await see(machine(page, "node-5"), /\d%/);
+    expect(page.url()).not.toContain("login");
+    await page.setViewportSize({ width: 360, height: 700 });
+    for (const title of ["Machines", "What happened", "Programs", "Volumes"]) {
+      await page.keyboard.press("Tab");
+      await page.keyboard.press("Enter");
+      await page.getByRole("heading", { name: title }).waitFor();
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+    }
+    await see(row(page, "orders"), "bound");
+  });
+
+  test("the programs of all faces have their own states, and logs that follow", async () => {
+    const page = await visit(await shop.run("ui"));
+    const states = { search: /^running$/, queue: /^RUNNING$/, "mail.service": "active (running)", web: /^Available$/ };
+    for (const [name, state] of Object.entries(states)) {
+      await follow(page, "Programs");
+      await see(row(page, name), state);
+      await follow(page, name);
+      await see(page.getByRole("log"), name === "web" ? "GET /orders/1 " : `${name} started`);
+    }
+    const lines = (await page.getByRole("log").innerText()).split("\n").length;
+    await see(page.getByRole("log"), `GET /orders/${lines} `);
+  });
+
+  test("markup in labels, events and logs stays text", async () => {
+    const metadata = { namespace: "team", name: "marked", labels: { note: markup } };
+    const objects = [
+      { ...deployment("team", "marked", 0), metadata },
+      {
+        apiVersion: "v1",
+        kind: "Event",
+        metadata,
+        involvedObject: { kind: "Deployment", name: "marked" },
+        message: markup,
+      },
+    ];
+    // The command line refuses such a label, and the catalog does not.
+    for (const object of objects)
+      await shop.fleet.founder.ask(({ face }) => face.apply({ format: "json", body: Buffer.from(manifest(object)) }));
+    const page = await visit(await shop.run("ui"));
+    for (const [name, role] of [
+      ["marked", "listitem"],
+      ["marked", "cell"],
+      ["notes", "log"],
+    ] as const) {
+      await follow(page, "Programs");
+      await follow(page, name);
+      await see(page.getByRole(role), markup);
+      expect(await page.locator("#injected").count()).toBe(0);
+    }
+  });
+
+  test("a namespace's user sees nothing else, and nothing once the token is revoked", async () => {
+    const page = await visit(new URL(await shop.run("ui")).origin);
+    await page.getByLabel("Token").fill(await shop.run("credential", "create", "--user", "anna"));
+    await page.keyboard.press("Enter");
+    await see(page, "notes");
+    expect(await page.getByRole("link").allInnerTexts()).toEqual([
+      "Programs",
+      "Volumes",
+      "Addresses",
+      "notes",
+      "marked",
+    ]);
+    await follow(page, "Volumes");
+    await see(page, "There are no volumes");
+    await shop.run("credential", "revoke", "--user", "anna");
+    await see(page, "has expired or was revoked");
+  });
+
+  test("a killed machine appears within 2 s, then its replacement and the verified blocks", async () => {
+    const page = await visit(await shop.run("ui"));
+    const [victim, survivor] = await shop.otherVoters();
+    await see(machine(page, victim!.name), "web");
+    const lost = machine(page, victim!.name).getByText("lost", { exact: true });
+    const killedMs = await victim!.cutPower();
+    await expect.poll(() => lost.count(), { interval: 20 }).toBe(1);
+    expect(performance.now() - killedMs).toBeLessThan(2000);
+    console.log("MEASURED", performance.now() - killedMs);
+    await shop.fleet.whole({ alive: 4 });
+    const heir = (await shop.otherVoters()).find((daemon) => daemon !== survivor);
+    await see(machine(page, heir!.name), "voter");
+    await follow(page, "What happened");
+    await see(page, new RegExp(`${victim!.name} lost at \\d\\d:\\d\\d:\\d\\d, noticed after`));
+    await see(page, /^web .* answering on node-\d/);
+    await see(page, /blocks verified in this browser/);
+  });
+
+  test("evidence with a changed byte does not verify", async () => {
+    const page = await visit(await shop.run("ui"));
+    await see(page, "verified in this browser");
+    await page.route("**/api/evidence*", async (route) => {
+      const body = await (await route.fetch()).body();
+      body[body.length - 20]! ^= 1;
+      await route.fulfill({ body });
+    });
+    await page.reload();
+    await see(page, "does not verify");
+  });
+
+  test("pending programs say why, and failing ones count their restarts", async () => {
+    await shop.apply({
+      "more.yaml": manifest(
+        deployment("shop", "render", 1, { nodeSelector: { gpu: "yes" } }),
+        deployment("shop", "export", 1, {}, "exit 3"),
+      ),
+      "index.nomad": nomadJob("index", 'constraint {\nattribute = "${attr.kernel.name}"\nvalue = "plan9"\n}'),
+      "flaky.conf": "[program:flaky]\ncommand=/bin/false\nstartretries=1\n",
+    });
+    const page = await visit(await shop.run("ui"));
+    await follow(page, "Programs");
+    await see(row(page, "render"), /nodes are available/);
+    await see(row(page, "index"), /constraint .*plan9/);
+    await see(row(page, "export"), "exited with code 3");
+    await see(row(page, "flaky"), "FATAL");
+    await see(row(page, "flaky"), /^1$/);
+  });
+
+  test("without a quorum a new link works, also after the page's own node was gone", async () => {
+    const { founder } = shop.fleet;
+    await Promise.all((await shop.otherVoters()).map((daemon) => daemon.cutPower()));
+    const page = await visit(await shop.run("ui"), /net::ERR_/);
+    for (const text of ["node-1 reaches no quorum", "Stale:", "revoada recover"]) await see(page, text);
+    await founder.kill();
+    await see(page, "node-1, which serves this page, does not answer");
+    await shop.fleet.restart(founder);
+    await see(page, "node-1 reaches no quorum");
+    const other = await visit(await shop.run("ui", "--user", "anna"));
+    for (const text of ["reaches no quorum", "notes"]) await see(other, text);
+  });
+});
+
+test("revoada ui says how to turn the page on, which then has a certificate of the cluster", async () => {
+  const directory = join(workspace(), "node");
+  const without = new Daemon(
+    directory,
+    "--bootstrap",
+    "--topology",
+    "solo",
+    "--strategy",
+    "solo",
+    "--listen",
+    "127.0.0.1:0",
+  );
+  await without.until(({ mode }) => mode === "read-write");
+  expect(await revoada("ui", "--data-dir", directory)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("--face ui"),
+  });
+  await without.stop();
+  await new Daemon(directory, "--face", "ui?listen=127.0.0.1:0&tls=on").until(() => true);
+  const { out: link } = await revoada("ui", "--data-dir", directory);
+  const { out: ca } = await revoada("credential", "authority", "--data-dir", directory);
+  const [response] = (await once(get(link.trim(), { ca }), "response")) as [IncomingMessage];
+  expect(response.resume().statusCode).toBe(200);
+});

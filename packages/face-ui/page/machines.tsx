@@ -1,0 +1,225 @@
+import { useState } from "preact/hooks";
+import type { ClusterTables, Instance, Load, Machine } from "../src/protocol.ts";
+import { compareText, counted, isTroubled, linkTo, matches, size, troubledFirst, when } from "./format.ts";
+import { IncidentList } from "./incidents.tsx";
+import { type ClusterProps, Empty, Facts, Filter, Heading, LabelList, State, Table, Why } from "./parts.tsx";
+import { Tiles } from "./tiles.tsx";
+
+/** With more machines, only voters and the troubled get a card. */
+const maxCards = 18;
+const maxChips = 8;
+
+interface Shown extends Machine {
+  readonly load: Load | undefined;
+  readonly instances: readonly Instance[];
+  readonly floating: readonly string[];
+}
+
+function joined({ machines, loads, instances, addresses }: ClusterTables): readonly Shown[] {
+  const [loadOf, instancesOf] = [Map.groupBy(loads, ({ id }) => id), Map.groupBy(instances, ({ node }) => node)];
+  return machines.map((machine) => ({
+    ...machine,
+    load: machine.isAlive ? loadOf.get(machine.id)?.[0] : undefined,
+    instances: instancesOf.get(machine.name) ?? [],
+    floating: addresses.filter(({ holder }) => holder === machine.name).map(({ address }) => address),
+  }));
+}
+
+function Bar({ percent = 0 }: { readonly percent: number | undefined }) {
+  return (
+    <span class={percent >= 90 ? "bar warning" : "bar"}>
+      <span style={{ width: `${percent}%` }} />
+    </span>
+  );
+}
+
+function Meters({ load }: { readonly load: Load | undefined }) {
+  return (
+    <div class="meters">
+      {Object.entries({ CPU: load?.cpu, Memory: load?.memory, Disk: load?.disk }).map(([name, percent]) => (
+        <div key={name}>
+          {name} <b>{percent === undefined ? "–" : `${percent}%`}</b>
+          <Bar percent={percent} />
+        </div>
+      ))}
+    </div>
+  );
+}
+
+function Roles({ of: { role, replica, isLeader } }: { readonly of: Machine }) {
+  return (
+    <span class="chips">
+      {isLeader && <span class="tag leader">leader</span>}
+      <span class={role === "master" ? "tag accent" : "tag"}>{role}</span>
+      {replica !== "none" && <span class={replica === "voter" ? "tag accent" : "tag"}>{replica}</span>}
+    </span>
+  );
+}
+
+function ProgramChips({ of: { instances, isAlive } }: { readonly of: Shown }) {
+  const active = instances.filter(({ tone }) => tone !== "idle").toSorted(troubledFirst);
+  const programs = [...Map.groupBy(active, ({ program }) => program.id)];
+  return (
+    <div class="chips programs">
+      {programs.slice(0, maxChips).map(([id, [worst, ...others]]) => (
+        <a key={id} class={`chip dot ${isAlive ? worst?.tone : "idle"}`} href={linkTo("programs", id)}>
+          {worst?.program.name}
+          {others.length > 0 && ` ×${others.length + 1}`}
+        </a>
+      ))}
+      {programs.length > maxChips && <span class="chip">+{programs.length - maxChips}</span>}
+    </div>
+  );
+}
+
+function Card({ machine }: { readonly machine: Shown }) {
+  return (
+    <article class={`machine panel ${machine.tone}`} aria-label={machine.name}>
+      <div class="spread">
+        <h3>
+          <a href={linkTo("machines", machine.name)}>{machine.name}</a>
+        </h3>
+        <State of={machine} />
+      </div>
+      <div class="spread">
+        <Roles of={machine} />
+        <code class="muted">
+          {[...machine.addresses, ...machine.floating.map((one) => `${one} (floating)`)].join(", ")}
+        </code>
+      </div>
+      <Why text={machine.why} />
+      {machine.isAlive && <Meters load={machine.load} />}
+      <ProgramChips of={machine} />
+    </article>
+  );
+}
+
+function Cell({ machine: { name, role, state, tone, load, instances } }: { readonly machine: Shown }) {
+  const usage = load ? `, CPU ${load.cpu}%, memory ${load.memory}%` : "";
+  return (
+    <a
+      class={`cell ${tone}`}
+      href={linkTo("machines", name)}
+      title={`${name}: ${state} ${role}, ${counted(instances.length, "pod")}${usage}`}
+    >
+      <span class="dot">{name}</span>
+      <Bar percent={load?.cpu} />
+      <Bar percent={load?.memory} />
+    </a>
+  );
+}
+
+function Zones({ machines }: { readonly machines: readonly Shown[] }) {
+  const sorted = machines.toSorted(
+    (one, other) => compareText(one.zone, other.zone) || compareText(one.name, other.name),
+  );
+  const isFew = machines.length <= maxCards;
+  const isTroubleRare = machines.filter(isTroubled).length <= maxCards;
+  const hasCard = (one: Shown): boolean => isFew || one.replica === "voter" || (isTroubleRare && isTroubled(one));
+  if (machines.length === 0) return <Empty>No machine matches.</Empty>;
+  return (
+    <>
+      <div class="zones">
+        {[...Map.groupBy(sorted, ({ zone }) => zone)].map(([zone, members]) => (
+          <section key={zone}>
+            <h2 class="spread">
+              {zone}{" "}
+              <small>
+                {members.filter(({ isAlive }) => isAlive).length} of {members.length} up
+              </small>
+            </h2>
+            <div class="cards">
+              {members.filter(hasCard).map((one) => (
+                <Card key={one.id} machine={one} />
+              ))}
+            </div>
+            <div class="cells">
+              {members
+                .filter((one) => !hasCard(one))
+                .map((one) => (
+                  <Cell key={one.id} machine={one} />
+                ))}
+            </div>
+          </section>
+        ))}
+      </div>
+      {!isFew && <p class="muted">The two bars are CPU and memory. Choose a machine, or filter, to see more.</p>}
+    </>
+  );
+}
+
+function wordsOf({
+  name,
+  zone,
+  role,
+  replica,
+  state,
+  isLeader,
+  addresses,
+  floating,
+  instances,
+}: Shown): readonly string[] {
+  const programs = instances.map(({ program }) => program.name);
+  return [name, zone, role, replica, state, isLeader ? "leader" : "", ...addresses, ...floating, ...programs];
+}
+
+export function Machines({ cluster, summary }: ClusterProps) {
+  const [query, setQuery] = useState("");
+  return (
+    <>
+      <Tiles cluster={cluster} summary={summary} />
+      <IncidentList incidents={cluster.incidents} summary={summary} isBrief />
+      <Heading title="Machines">
+        <Filter label="Filter by name, role or program" onChange={setQuery} />
+      </Heading>
+      <Zones machines={joined(cluster).filter((machine) => matches(query, wordsOf(machine)))} />
+    </>
+  );
+}
+
+export function MachineDetails({ cluster, summary, id }: ClusterProps & { readonly id: string }) {
+  const machine = joined(cluster).find(({ name }) => name === id);
+  if (machine === undefined) return <Empty>The cluster has no such machine.</Empty>;
+  const { load } = machine;
+  const incidents = cluster.incidents.filter(({ nodes }) => nodes.some(({ name }) => name === id));
+  return (
+    <>
+      <Heading title={machine.name}>
+        <State of={machine} />
+        <Roles of={machine} />
+      </Heading>
+      <Why text={machine.why} />
+      <Facts
+        of={{
+          Zone: machine.zone,
+          Addresses: machine.addresses.join(", "),
+          "Floating addresses": machine.floating.join(", "),
+          Size: load && `${counted(load.cores, "core")}, ${size(load.memoryBytes)}`,
+          Version: machine.version,
+          Id: <code title={machine.id}>{machine.id.slice(0, 12)}</code>,
+          Load: load && <Meters load={load} />,
+        }}
+      />
+      <LabelList labels={machine.labels} />
+      <h2>Programs</h2>
+      <Table
+        rows={machine.instances.toSorted(troubledFirst)}
+        empty="No programs on this machine."
+        columns={{
+          Program: ({ program }) => <a href={linkTo("programs", program.id)}>{program.name}</a>,
+          State: (one) => (
+            <>
+              <State of={one} />
+              <Why text={one.why} />
+            </>
+          ),
+          Instance: ({ name }) => name,
+          Restarts: ({ restarts }) => restarts,
+          Created: ({ createdMs }) => when(createdMs),
+        }}
+      />
+      {incidents.length > 0 && <h2>What happened</h2>}
+      <IncidentList incidents={incidents} summary={summary} />
+    </>
+  );
+}

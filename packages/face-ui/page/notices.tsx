@@ -1,0 +1,68 @@
+import type { ClusterTables } from "../src/protocol.ts";
+import { sentence, when } from "./format.ts";
+import type { Outage } from "./hooks.ts";
+import { type ClusterProps, Notice } from "./parts.tsx";
+
+const maxListed = 3;
+
+export function OutageNotice({
+  outage,
+  cluster,
+}: {
+  readonly outage: Outage;
+  readonly cluster: ClusterTables | undefined;
+}) {
+  const node = cluster?.summary[0]?.node ?? "The node";
+  const others = (cluster?.machines ?? []).filter(
+    ({ name, isAlive, servesPage }) => servesPage && isAlive && name !== node,
+  );
+  return (
+    <Notice tone="bad" title={outage.refusal ?? `${node}, which serves this page, does not answer.`}>
+      <p>{cluster && `All that you see is from ${when(outage.sinceMs)}. `}The page reconnects by itself.</p>
+      {others.length > 0 && (
+        <p>
+          Or run <code>revoada ui</code> on{" "}
+          {others
+            .slice(0, maxListed)
+            .map(({ name }) => name)
+            .join(" or ")}
+          .
+        </p>
+      )}
+    </Notice>
+  );
+}
+
+export function ClusterNotices({ summary: { node, stale, health, unread } }: ClusterProps) {
+  const problems = health?.problems ?? [];
+  return (
+    <>
+      {stale && (
+        <Notice tone="bad" title={`${node} reaches no quorum${stale.sinceMs ? ` since ${when(stale.sinceMs)}` : ""}.`}>
+          <p>
+            <b>Stale:</b> roles, votes, programs, volumes, addresses, backups and access rights. <b>Live:</b> which
+            machines answer, their load, and logs.
+          </p>
+          <p>
+            <b>What to do:</b> {sentence(stale.remedy)}
+          </p>
+        </Notice>
+      )}
+      {!stale && problems.length > 0 && (
+        <Notice tone="warning" title={sentence(problems.slice(0, maxListed).join("; "))}>
+          {problems.length > maxListed && (
+            <details>
+              <summary>{problems.length - maxListed} more</summary>
+              {problems.slice(maxListed).map((problem) => (
+                <p key={problem}>{sentence(problem)}</p>
+              ))}
+            </details>
+          )}
+        </Notice>
+      )}
+      {unread.length > 0 && (
+        <Notice tone="warning" title={`Missing or old, until ${node} has read them: ${unread.join(", ")}.`} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,108 @@
+import type { FaceUser, ServedFaceContext } from "@revoada/fabric";
+import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import { apiAudience, authenticatedGroup, Authorizer, openRbac, type Rbac } from "@revoada/workload/rbac";
+import { GrantFiles } from "./grant-files.ts";
+import { Refusal } from "./http/refusal.ts";
+
+const pageAudience = "revoada-ui";
+const sessionTtlMs = 12 * 3_600_000;
+/** A session that the cluster has not recorded cannot be revoked, so it is short. */
+const unrecordedTtlMs = 3_600_000;
+const [recordWaitMs, recordRetryMs, reviewWaitMs] = [1000, 1000, 5000];
+
+export interface Session {
+  readonly secret: string;
+  readonly user: FaceUser;
+}
+
+/** Who is logged in, and with which rights. A browser gets a random secret; the token behind it stays on the node. */
+export class Sessions {
+  readonly #context: ServedFaceContext;
+  readonly #links: GrantFiles;
+  readonly #sessions: GrantFiles;
+  readonly #rbac: Promise<Rbac>;
+  readonly #recording = new Set<string>();
+  /** Until a replica has answered there are no roles, and only `system:masters` has rights. */
+  #authorizer = new Authorizer({ role: () => undefined, clusterBindings: () => [], bindings: () => [] });
+
+  constructor(context: ServedFaceContext) {
+    this.#context = context;
+    this.#links = new GrantFiles(context.node.directory, "link");
+    this.#sessions = new GrantFiles(context.node.directory, "session");
+    this.#rbac = openRbac(context);
+    this.#rbac.then(({ authorizer }) => (this.#authorizer = authorizer)).catch(() => undefined);
+    // From its first use on, the node follows the keys and can check tokens without a quorum.
+    context.access.tokenKeys().catch(() => undefined);
+  }
+
+  get authorizer(): Authorizer {
+    return this.#authorizer;
+  }
+
+  async openWithLink(code: string): Promise<Session> {
+    const nowMs = this.#context.clock.wallMs();
+    const user = this.#links.get(code, nowMs)?.user;
+    if (user === undefined) throw new Refusal(401, "This link has expired or was already used.");
+    this.#links.delete(code);
+    const secret = this.#sessions.add({ user, expiresMs: nowMs + unrecordedTtlMs }, nowMs);
+    await waitAtMost(recordWaitMs, this.#record({ secret, user }), this.#context);
+    return { secret, user };
+  }
+
+  async openWithToken(token: string): Promise<Session> {
+    const user = await this.#review(token);
+    if (user === undefined) throw new Refusal(401, "The cluster does not accept this token.");
+    const nowMs = this.#context.clock.wallMs();
+    return { secret: this.#sessions.add({ user, token, expiresMs: nowMs + sessionTtlMs }, nowMs), user };
+  }
+
+  /** Rejects with a 401 once the session or its token has ended. */
+  async userOf(secret: string): Promise<FaceUser> {
+    const grant = this.#sessions.get(secret, this.#context.clock.wallMs());
+    if (grant === undefined) throw new Refusal(401, "The session has ended.");
+    if (grant.token === undefined) {
+      void this.#record({ secret, user: grant.user });
+      return { name: grant.user.name, groups: [...grant.user.groups, authenticatedGroup] };
+    }
+    const user = await this.#review(grant.token);
+    if (user === undefined) throw new Refusal(401, "The credential has expired or was revoked.");
+    return user;
+  }
+
+  /** Returns whose session it was. */
+  close(secret: string): FaceUser | undefined {
+    const grant = this.#sessions.get(secret, this.#context.clock.wallMs());
+    this.#sessions.delete(secret);
+    return grant?.user;
+  }
+
+  async #review(token: string): Promise<FaceUser | undefined> {
+    const review = this.#rbac.then(async ({ authenticator }) => ({
+      user: (await authenticator.review(token, [pageAudience, apiAudience]))?.user,
+    }));
+    const verdict = await waitAtMost(reviewWaitMs, review, this.#context).catch(() => undefined);
+    if (verdict !== undefined) return verdict.user;
+    const { name } = this.#context.node;
+    throw new Refusal(503, `${name} cannot check this credential without a quorum. A new link from revoada ui works.`);
+  }
+
+  /** Binds the session of a link to a token as soon as there is a quorum, so that it is listed and revoked like any credential. */
+  async #record({ secret, user }: Session): Promise<void> {
+    const { access, clock, logger, signal } = this.#context;
+    if (this.#recording.has(secret)) return;
+    this.#recording.add(secret);
+    const isOpen = (): boolean => !signal.aborted && this.#sessions.get(secret, clock.wallMs()) !== undefined;
+    while (isOpen()) {
+      try {
+        const claims = { sub: user.name, groups: user.groups, aud: [pageAudience] };
+        const issued = await access.issueToken(claims, { ttlMs: sessionTtlMs });
+        if (isOpen()) this.#sessions.put(secret, { user, ...issued });
+        break;
+      } catch (error) {
+        logger.debug("failed to record a session", { error: messageOf(error) });
+        await sleep(recordRetryMs, this.#context);
+      }
+    }
+    this.#recording.delete(secret);
+  }
+}

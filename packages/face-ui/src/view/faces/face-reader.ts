@@ -1,0 +1,24 @@
+import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import type { Informer } from "@revoada/workload/controller";
+import type { Instance, Program, ProgramName } from "../../protocol.ts";
+
+export type Cache = Pick<Informer, "get" | "list">;
+
+export interface StoredProgram {
+  readonly row: Program;
+  /** The object that a user must be allowed to list, and that events refer to. */
+  readonly ref: ResourceRef;
+  readonly resource: string;
+}
+
+/** Describes the programs of one face from the objects that it stores. */
+export interface FaceReader {
+  readonly selectors: readonly ResourceSelector[];
+  programs(cache: Cache): readonly StoredProgram[];
+  /** What the face knows better than the pod: at least its program. */
+  instance(pod: CatalogObject, cache: Cache): Partial<Instance> | undefined;
+}
+
+export function programName(face: string, kind: string, namespace: string, name: string): ProgramName {
+  return { id: [face, kind, namespace, name].join("/"), face, kind, namespace, name };
+}

@@ -1,0 +1,64 @@
+import type { Condition, Program } from "../../protocol.ts";
+import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, textAt } from "../fields.ts";
+import { type FaceReader, programName } from "./face-reader.ts";
+
+const selectors = [
+  ...["Deployment", "StatefulSet", "DaemonSet"].map((kind) => ({ group: "apps", kind })),
+  ...["Job", "CronJob"].map((kind) => ({ group: "batch", kind })),
+];
+
+function replicated(object: unknown, isDaemonSet: boolean): Condition & Pick<Program, "wanted" | "ready"> {
+  const count = (name: string): number => numberAt(object, "status", name) ?? 0;
+  const [wanted, ready, updated] = isDaemonSet
+    ? [count("desiredNumberScheduled"), count("numberReady"), count("updatedNumberScheduled")]
+    : [numberAt(object, "spec", "replicas") ?? 1, count("readyReplicas"), count("updatedReplicas")];
+  const failure = conditionIn(object, "ReplicaFailure", "True") ?? conditionIn(object, "Progressing", "False");
+  const counts = { wanted, ready, why: textAt(failure, "message") };
+  if (wanted === 0) return { ...counts, state: "Scaled to 0", tone: "idle" };
+  if (ready === 0) return { ...counts, state: "Unavailable", tone: "bad" };
+  if (ready < wanted) return { ...counts, state: "Degraded", tone: "warning" };
+  if (updated < wanted) return { ...counts, state: "Progressing", tone: "warning" };
+  return { ...counts, state: "Available", tone: "good" };
+}
+
+function batch(object: unknown, isCron: boolean): Condition {
+  const failure = conditionIn(object, "Failed", "True");
+  if (failure !== undefined) return { state: "Failed", tone: "bad", why: textAt(failure, "message") };
+  if (conditionIn(object, "Complete", "True") !== undefined) return { state: "Complete", tone: "idle" };
+  if (at(object, "spec", "suspend") === true) return { state: "Suspended", tone: "idle" };
+  if (isCron) return { state: listAt(object, "status", "active").length > 0 ? "Active" : "Scheduled", tone: "good" };
+  return numberAt(object, "status", "ready")
+    ? { state: "Running", tone: "good" }
+    : { state: "Pending", tone: "warning" };
+}
+
+export const kubernetes: FaceReader = {
+  selectors,
+
+  programs: (cache) =>
+    selectors
+      .flatMap((selector) => cache.list(selector))
+      .filter(({ value }) => ownerOf(value).kind !== "CronJob")
+      .map(({ ref, value }) => ({
+        ref,
+        resource: `${ref.kind.toLowerCase()}s`,
+        row: {
+          ...programName("kubernetes", ref.kind, ref.namespace ?? "", ref.name),
+          ...(ref.group === "apps"
+            ? replicated(value, ref.kind === "DaemonSet")
+            : batch(value, ref.kind === "CronJob")),
+          labels: labelsOf(value),
+        },
+      })),
+
+  instance({ ref: { namespace = "" }, value }, cache) {
+    const { kind, name } = ownerOf(value);
+    const suffix = `-${textAt(value, "metadata", "labels", "pod-template-hash")}`;
+    if (kind === "ReplicaSet" && name.endsWith(suffix))
+      return { program: programName("kubernetes", "Deployment", namespace, name.slice(0, -suffix.length)) };
+    const above = ownerOf(cache.get({ group: "batch", kind, namespace, name })?.value);
+    return above.kind === "CronJob"
+      ? { program: programName("kubernetes", above.kind, namespace, above.name) }
+      : undefined;
+  },
+};

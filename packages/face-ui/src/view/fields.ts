@@ -1,0 +1,48 @@
+/** Reads stored objects, in which any field may be missing or of another type. */
+import { isRecord } from "@revoada/fabric/util";
+import type { Labels } from "../protocol.ts";
+
+const maxTextLength = 2000;
+
+export function at(value: unknown, ...path: readonly string[]): unknown {
+  return path.reduce((parent, name) => (isRecord(parent) ? parent[name] : undefined), value);
+}
+
+export function textAt(value: unknown, ...path: readonly string[]): string {
+  const found = at(value, ...path);
+  return typeof found === "string" ? found.slice(0, maxTextLength) : "";
+}
+
+export function numberAt(value: unknown, ...path: readonly string[]): number | undefined {
+  const found = at(value, ...path);
+  return typeof found === "number" ? found : undefined;
+}
+
+export function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
+  const found = at(value, ...path);
+  return Array.isArray(found) ? found : [];
+}
+
+export function entriesAt(value: unknown, ...path: readonly string[]): readonly (readonly [string, unknown])[] {
+  const found = at(value, ...path);
+  return isRecord(found) ? Object.entries(found) : [];
+}
+
+export function sumOf(values: readonly unknown[], field: string): number {
+  return values.reduce<number>((sum, value) => sum + (numberAt(value, field) ?? 0), 0);
+}
+
+export function labelsOf(object: unknown): Labels {
+  return Object.fromEntries(entriesAt(object, "metadata", "labels").map(([key, value]) => [key, textAt(value)]));
+}
+
+/** The condition of a type, if it has this status. */
+export function conditionIn(object: unknown, type: string, status: "True" | "False"): unknown {
+  return listAt(object, "status", "conditions").find((one) => at(one, "type") === type && at(one, "status") === status);
+}
+
+/** The object's controller; empty names if it has none. */
+export function ownerOf(object: unknown): { readonly kind: string; readonly name: string } {
+  const owner = listAt(object, "metadata", "ownerReferences").find((one) => at(one, "controller") === true);
+  return { kind: textAt(owner, "kind"), name: textAt(owner, "name") };
+}

@@ -1,0 +1,87 @@
+import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { usableObject } from "@revoada/workload/controller";
+import { faceOfPod } from "@revoada/workload/internal";
+import type { Condition, Instance } from "../protocol.ts";
+import { type Cache, programName, type StoredProgram } from "./faces/face-reader.ts";
+import { kubernetes } from "./faces/kubernetes.ts";
+import { nomad } from "./faces/nomad.ts";
+import { supervisor } from "./faces/supervisor.ts";
+import { systemd } from "./faces/systemd.ts";
+import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, sumOf, textAt } from "./fields.ts";
+
+const readers = new Map(Object.entries({ kubernetes, nomad, systemd, supervisor }));
+const pods = { group: "", kind: "Pod" };
+
+export const programSelectors: readonly ResourceSelector[] = [
+  pods,
+  ...readers.values().flatMap((one) => one.selectors),
+];
+
+export interface StoredInstance {
+  readonly row: Instance;
+  readonly ref: ResourceRef;
+  readonly uid: string;
+  /** The namespace in which a user needs rights. Empty for the pods of other faces, as in the Kubernetes API. */
+  readonly scope: string;
+}
+
+export interface Programs {
+  readonly programs: readonly StoredProgram[];
+  readonly instances: readonly StoredInstance[];
+}
+
+function exitOf(container: unknown): string {
+  const ended = at(container, "state", "terminated") ?? at(container, "lastState", "terminated");
+  const code = numberAt(ended, "exitCode") ?? 0;
+  return code === 0 ? "" : `${textAt(container, "name")} exited with code ${code} (${textAt(ended, "reason")})`;
+}
+
+function conditionOfPod(pod: unknown, containers: readonly unknown[]): Condition {
+  const [phase, message] = [textAt(pod, "status", "phase") || "Pending", textAt(pod, "status", "message")];
+  const exit = containers.map(exitOf).find((text) => text !== "");
+  if (phase === "Succeeded") return { state: "Completed", tone: "idle" };
+  if (phase === "Failed") return { state: textAt(pod, "status", "reason") || phase, tone: "bad", why: message || exit };
+  if (textAt(pod, "metadata", "deletionTimestamp") !== "") return { state: "Terminating", tone: "idle" };
+  if (conditionIn(pod, "Ready", "True") !== undefined) return { state: phase, tone: "good" };
+  const unmet = conditionIn(pod, "PodScheduled", "False") ?? conditionIn(pod, "Ready", "False");
+  const waiting = containers.map((one) => at(one, "state", "waiting")).find((one) => one !== undefined);
+  const state = textAt(waiting, "reason") || (phase === "Running" ? "NotReady" : phase);
+  const causes = [exit, textAt(waiting, "message") || textAt(unmet, "message") || message];
+  return { state, tone: /BackOff|Err|Invalid/.test(state) ? "bad" : "warning", why: causes.filter(Boolean).join("; ") };
+}
+
+function describePod(pod: CatalogObject): StoredInstance {
+  const { ref, value } = pod;
+  const { namespace = "" } = ref;
+  const [face, owner] = [faceOfPod(usableObject(pod)), ownerOf(value)];
+  const { kind, name } = owner.kind === "" || owner.kind === "Node" ? ref : owner;
+  const statuses = ["initContainerStatuses", "containerStatuses"].flatMap((field) => listAt(value, "status", field));
+  const containers = ["containers", "initContainers"].flatMap((field) => listAt(value, "spec", field));
+  const row: Instance = {
+    ...conditionOfPod(value, statuses),
+    id: `${namespace}/${ref.name}`,
+    program: programName(face ?? "kubernetes", kind, namespace, name),
+    name: ref.name,
+    node: textAt(value, "spec", "nodeName"),
+    address: textAt(value, "status", "podIP"),
+    restarts: sumOf(statuses, "restartCount"),
+    createdMs: Date.parse(textAt(value, "metadata", "creationTimestamp")) || 0,
+    labels: face === undefined ? labelsOf(value) : {},
+    containers: containers.map((one) => textAt(one, "name")),
+  };
+  return { row, ref, uid: textAt(value, "metadata", "uid"), scope: face === undefined ? namespace : "" };
+}
+
+const described = new WeakMap<CatalogObject, StoredInstance>();
+
+/** The programs of all faces. A pod of an unknown face belongs to its owner. */
+export function readPrograms(cache: Cache): Programs {
+  return {
+    programs: [...readers.values().flatMap((reader) => reader.programs(cache))],
+    instances: cache.list(pods).map((pod) => {
+      const plain = described.get(pod) ?? describePod(pod);
+      described.set(pod, plain);
+      return { ...plain, row: { ...plain.row, ...readers.get(plain.row.program.face)?.instance(pod, cache) } };
+    }),
+  };
+}

@@ -1,0 +1,150 @@
+import type { FaceUser, Incident } from "@revoada/fabric";
+import type { Authorizer } from "@revoada/workload/rbac";
+import type { ClusterTables, EventTables, Instance, Program, Summary, Tone } from "../protocol.ts";
+import type { StoredProgram } from "./faces/face-reader.ts";
+import { textAt } from "./fields.ts";
+import type { Observer } from "./observer.ts";
+import type { StoredInstance } from "./programs.ts";
+
+const maxEvents = 50;
+const severity: readonly Tone[] = ["bad", "warning", "good", "idle"];
+
+/** Stands for an owner that does not exist, is of an unknown kind, or that the user may not list. */
+function programsOfPods(instances: readonly Instance[], known: readonly Program[]): readonly Program[] {
+  const ids = new Set(known.map(({ id }) => id));
+  const worstLast = instances
+    .filter(({ program }) => !ids.has(program.id))
+    .toSorted((one, other) => severity.indexOf(other.tone) - severity.indexOf(one.tone));
+  const rows = worstLast.map(
+    ({ program, state, tone }) => [program.id, { ...program, state, tone, labels: {} }] as const,
+  );
+  return [...new Map(rows).values()];
+}
+
+/** What RBAC lets one user see of the cluster. It caches verdicts, so it serves one moment only. */
+export class UserView {
+  readonly user: FaceUser;
+  readonly #observer: Observer;
+  readonly #authorizer: Authorizer;
+  readonly #verdicts = new Map<string, boolean>();
+
+  constructor(observer: Observer, authorizer: Authorizer, user: FaceUser) {
+    this.#observer = observer;
+    this.#authorizer = authorizer;
+    this.user = user;
+  }
+
+  /** Machines come with their health and incidents. */
+  get maySeeMachines(): boolean {
+    return this.#mayList("nodes");
+  }
+
+  cluster(node: string): ClusterTables {
+    const { loads = [], incidents = [], volumes = [], addresses = [] } = this.#observer.polled;
+    const programs = this.#programs().map(({ row }) => row);
+    const instances = this.#instances().map((one) =>
+      this.#mayReadLogs(one) ? one.row : { ...one.row, containers: [] },
+    );
+    const pods = new Set(instances.map(({ id }) => id));
+    const { maySeeMachines } = this;
+    const maySeeUser = (user: string): boolean =>
+      user.includes("/") ? this.#mayList("services", user.split("/")[0]) : maySeeMachines;
+    return {
+      summary: [this.#summary(node)],
+      machines: maySeeMachines ? this.#observer.machines() : [],
+      loads: maySeeMachines ? loads : [],
+      incidents: maySeeMachines ? incidents.map((incident) => this.#narrowed(incident, pods)) : [],
+      programs: [...programs, ...programsOfPods(instances, programs)],
+      instances,
+      volumes: volumes
+        .filter(({ namespace }) => this.#mayList("persistentvolumeclaims", namespace))
+        .map((volume) => ({
+          ...volume,
+          id: `${volume.namespace}/${volume.name}`,
+          users: volume.users.filter((pod) => pods.has(`${volume.namespace}/${pod}`)),
+        })),
+      addresses: addresses
+        .map(({ address, users, holder, problem }) => ({
+          ...{ id: address, address, users: users.filter(maySeeUser) },
+          ...(maySeeMachines && { holder, problem: users.every(maySeeUser) ? problem : undefined }),
+        }))
+        .filter(({ users }) => users.length > 0),
+    };
+  }
+
+  /** The latest events of a program and its pods. */
+  events(program: string): EventTables {
+    const subjects = [
+      ...this.#programs().filter(({ row }) => row.id === program),
+      ...this.#instances().filter(({ row }) => row.program.id === program),
+    ];
+    const keys = new Set(subjects.map(({ ref }) => `${ref.kind}/${ref.namespace ?? "default"}/${ref.name}`));
+    const events = this.#observer.cache.list({ group: "", kind: "Event" }).flatMap(({ ref, value }) => {
+      const about = textAt(value, "involvedObject", "name");
+      const key = `${textAt(value, "involvedObject", "kind")}/${ref.namespace}/${about}`;
+      if (!keys.has(key) || !this.#mayList("events", ref.namespace)) return [];
+      const time =
+        textAt(value, "lastTimestamp") || textAt(value, "eventTime") || textAt(value, "metadata", "creationTimestamp");
+      return {
+        ...{ id: ref.name, about, reason: textAt(value, "reason"), message: textAt(value, "message") },
+        ...{ isWarning: value["type"] === "Warning", timeMs: Date.parse(time) || 0 },
+      };
+    });
+    return { events: events.toSorted((one, other) => other.timeMs - one.timeMs).slice(0, maxEvents) };
+  }
+
+  /** The pod with this id, if the user may read its logs. */
+  podWithLogs(id: string): StoredInstance | undefined {
+    return this.#observer.programs().instances.find((one) => one.row.id === id && this.#mayReadLogs(one));
+  }
+
+  #summary(node: string): Summary {
+    const { health, backup } = this.#observer.polled;
+    const { maySeeMachines } = this;
+    const maySeeBackup = this.#mayList("persistentvolumes");
+    const stale = health?.stale && { sinceMs: health.stale.sinceMs, remedy: "tell the cluster's administrator" };
+    // The texts of problems may name the objects of any namespace.
+    const problems = maySeeBackup && this.#mayList("pods") ? (health?.problems ?? []) : [];
+    return {
+      ...{ id: "summary", user: this.user.name, node, maySeeMachines, maySeeBackup, stale },
+      unread: this.#observer.unread(),
+      ...(maySeeMachines && health && { health: { ...health, problems }, stale: health.stale }),
+      ...(maySeeBackup && { backup }),
+    };
+  }
+
+  #narrowed(incident: Incident, pods: ReadonlySet<string>): Incident {
+    if (this.#mayList("pods")) return incident;
+    const programs = incident.programs.filter(({ namespace, pod, replacement = pod }) =>
+      pods.has(`${namespace}/${replacement}`),
+    );
+    return { ...incident, programs, omittedPrograms: undefined };
+  }
+
+  #programs(): readonly StoredProgram[] {
+    const { programs } = this.#observer.programs();
+    return programs.filter(({ row, ref, resource }) =>
+      this.#mayList(resource, row.face === "kubernetes" ? ref.namespace : "", ref.group),
+    );
+  }
+
+  #instances(): readonly StoredInstance[] {
+    return this.#observer.programs().instances.filter(({ scope }) => this.#mayList("pods", scope));
+  }
+
+  #mayReadLogs({ scope, ref }: StoredInstance): boolean {
+    return ["", ref.name].some((name) => this.#may("get", "", "pods", "log", scope, name));
+  }
+
+  #mayList(resource: string, namespace = "", group = ""): boolean {
+    return this.#may("list", group, resource, "", namespace, "");
+  }
+
+  #may(verb: string, group: string, resource: string, subresource: string, namespace: string, name: string): boolean {
+    const key = `${verb}/${group}/${resource}/${subresource}/${namespace}/${name}`;
+    const wanted = { type: "resource", verb, group, resource, subresource, namespace, name } as const;
+    const verdict = this.#verdicts.get(key) ?? this.#authorizer.isAllowed(this.user, wanted);
+    this.#verdicts.set(key, verdict);
+    return verdict;
+  }
+}
