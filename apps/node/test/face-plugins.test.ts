@@ -71,6 +71,7 @@ describe("facePlugins", () => {
       ["kubernetes", undefined, false, true],
       ["systemd", undefined, false, true],
       ["supervisor", undefined, false, true],
+      ["ui", undefined, false, false],
     ]);
   });
 
