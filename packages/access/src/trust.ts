@@ -1,5 +1,14 @@
 import { X509Certificate } from "node:crypto";
-import type { CatalogEntry, Clock, Logger, PrivateCatalog, Revision, WatchBatch } from "@revoada/fabric";
+import {
+  type CatalogEntry,
+  type Clock,
+  type Consistency,
+  isFabricError,
+  type Logger,
+  type PrivateCatalog,
+  type Revision,
+  type WatchBatch,
+} from "@revoada/fabric";
 import { sleep } from "@revoada/fabric/util";
 import { decodeJson } from "./json-entry.ts";
 import {
@@ -69,7 +78,18 @@ export class Trust {
 
   /** The keys as this node knows them. Has them created if the cluster has none yet. */
   async keys(): Promise<TrustedKeys> {
-    return this.#keys ?? (this.#loading ??= this.sync().finally(() => (this.#loading = undefined)));
+    return this.#keys ?? (this.#loading ??= this.#firstKeys().finally(() => (this.#loading = undefined)));
+  }
+
+  /** Without a quorum, a node goes by its replica, as it would if it had followed the keys before. */
+  async #firstKeys(): Promise<TrustedKeys> {
+    try {
+      return await this.sync();
+    } catch (error) {
+      if (isFabricError(error, "RAFT_NO_QUORUM")) await this.#load("stale");
+      if (this.#keys === undefined) throw error;
+      return this.#keys;
+    }
   }
 
   /** Catches up with all changes that were committed before the call. */
@@ -140,8 +160,8 @@ export class Trust {
     return !this.#revocations.has(revokedPrefix + id);
   }
 
-  async #load(): Promise<void> {
-    const { revision, entries } = await this.#options.catalog.range(watched);
+  async #load(consistency: Consistency = "linearizable"): Promise<void> {
+    const { revision, entries } = await this.#options.catalog.range(watched, { consistency });
     this.#replace(revision, entries);
     if (this.#isFollowing) return;
     this.#isFollowing = true;

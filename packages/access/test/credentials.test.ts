@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { connect, createServer } from "node:tls";
 import { localCatalog } from "@revoada/catalog";
-import { silentLogger } from "@revoada/fabric";
+import { FabricError, silentLogger } from "@revoada/fabric";
 import { keepCertificate, type ServerCredentials } from "@revoada/fabric/node";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
@@ -354,4 +354,16 @@ test("a certificate that is not renewed is a problem 30 days before it expires, 
   expect(problemsAt(336)).toEqual([expect.stringContaining("expires at 2028-01-01")]);
   stop.abort();
   expect(problemsAt(336)).toEqual([]);
+});
+
+test("a node that first verifies a token without a quorum goes by its replica, revocations included", async () => {
+  const { access, catalog } = await cluster(2, 2);
+  const [good, revoked] = [await tokenOf(access[0]!, "anna"), await tokenOf(access[0]!, "ben")];
+  await access[0]!.credentials.revoke({ user: "ben" });
+  const range = catalog.range.bind(catalog);
+  catalog.range = (request, options) =>
+    options?.consistency === "stale"
+      ? range(request, options)
+      : Promise.reject(new FabricError("RAFT_NO_QUORUM", "no leader"));
+  expect([await accepts(access[1]!, good), await accepts(access[1]!, revoked)]).toEqual([true, false]);
 });
