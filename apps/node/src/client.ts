@@ -7,6 +7,7 @@ import {
   type Attestor,
   type FabricStrategy,
   type Face,
+  type Incident,
   type OperatorSignature,
   type PlainValue,
 } from "@revoada/fabric";
@@ -60,6 +61,10 @@ export interface NodeClient extends AsyncDisposable {
   status(): Promise<NodeStatus>;
   health(): Promise<HealthReport>;
   formation(): Promise<FormationReport>;
+  /** The newest first. */
+  incidents(): Promise<readonly Incident[]>;
+  /** For `verifyIncident` of `@revoada/attest-blake3`. Null if there is no such incident. */
+  incidentEvidence(id: string): Promise<Uint8Array | null>;
   identity(): Promise<NodeIdentity>;
   /** The hash of the replicated state and the index that it is of. */
   stateHash(): Promise<{ readonly appliedIndex: number; readonly hash: string }>;
@@ -206,6 +211,8 @@ function wrap(client: ControlClient, signal: AbortSignal | undefined): NodeClien
     status: () => ask("status"),
     health: () => ask("health"),
     formation: () => ask("formation"),
+    incidents: () => ask("incident.list"),
+    incidentEvidence: (id) => ask("incident.evidence", id),
     identity: () => ask("identity"),
     stateHash: () => ask("stateHash"),
     chainShow: () => ask("chain.show"),

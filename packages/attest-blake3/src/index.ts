@@ -11,9 +11,10 @@ export type { CanonicalLimits } from "./core/canonical.ts";
 export type { CanonicalValue } from "./core/canonical-value.ts";
 export { decodeCanonical, encodeCanonical } from "./core/canonical.ts";
 export type { ChainRecord, ChainRecordKind } from "./core/chain-file.ts";
-export { readChainFile } from "./core/chain-file.ts";
+export { encodeChainFile, readChainFile } from "./core/chain-file.ts";
 export type { ExportOptions } from "./core/cut-chain.ts";
 export { exportChainOf } from "./core/cut-chain.ts";
+export { type ExcerptBlock, readExcerpt } from "./core/excerpt.ts";
 export { exportFromJson, exportToJson } from "./core/export-json.ts";
 export { exportForm } from "./core/open-chain.ts";
 export type { ChainVerifierOptions, VerifiedBlock } from "./core/chain-verifier.ts";
@@ -27,6 +28,7 @@ export { checkpointOf, checkpointVerdict, claimedCluster, evidenceKind } from ".
 export type { ChainSpan, SequenceVerdict } from "./core/sequence.ts";
 export { joinChain, spanOf, verifySequenceWith } from "./core/sequence.ts";
 export { verifyChainWith } from "./core/verify-chain.ts";
+export { type IncidentVerdict, verifyIncident } from "./core/verify-incident.ts";
 export type { VerifyOptions } from "./core/verify-options.ts";
 export { verifyProofWith } from "./core/verify-proof.ts";
 export {

@@ -12,7 +12,7 @@ export interface CreateNodeOptions extends NodeOptions {
   readonly restarts?: boolean | undefined;
 }
 
-/** A member of a cluster. Disposing of it is `stop()`. Read `cluster` when you use it: a restart replaces it. */
+/** A member of a cluster. Disposing of it is `stop()`. Read `cluster` and `overview` when you use them: a restart replaces them. */
 export interface Node extends HostedNode, AsyncDisposable {
   /**
    * Waits until the cluster has its first shape and a quorum, and this node serves its faces. Rejects with `NODE_NOT_READY` and the reason after
@@ -61,6 +61,9 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     name: current.name,
     get cluster() {
       return current.cluster;
+    },
+    get overview() {
+      return current.overview;
     },
     ended: (restarts ? runAgain(run, stopped.signal) : run()).catch((error: unknown) => ({ reason: "failed", error })),
     status: () => current.status(),

@@ -174,7 +174,7 @@ export abstract class ClusterOperations {
   }
 
   /** The sealed chain as far as this node has verified it. */
-  sealedChain(): Pick<FormationView, "parts" | "prove"> {
+  sealedChain(): Pick<FormationView, "parts" | "prove" | "hops"> {
     return this.running().formationView;
   }
 

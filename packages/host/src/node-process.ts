@@ -4,7 +4,14 @@ import type { Backups } from "@revoada/backup";
 import type { ReleaseStack } from "@revoada/fabric/util";
 import { controlRegistry, controlServer } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
-import { InvalidValueError, isFabricError, shortId, type FabricError, type NodeId } from "@revoada/fabric";
+import {
+  InvalidValueError,
+  isFabricError,
+  shortId,
+  type ClusterOverview,
+  type FabricError,
+  type NodeId,
+} from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
 import type { AddressOrder, AddressReport } from "./addresses/report.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
@@ -42,6 +49,8 @@ export interface HostedNode {
   readonly name: string;
   /** The cluster as this node sees it: resources, health, and the orders of operators. */
   readonly cluster: ClusterOperations;
+  /** Incidents, health, backups, addresses and volumes. Needs no quorum. */
+  readonly overview: ClusterOverview;
   status(): NodeStatus;
   /** Transfers leadership and stops. The node stays a member, and its programs keep running. Idempotent. */
   stop(): Promise<void>;
@@ -216,6 +225,10 @@ export class NodeProcess implements HostedNode {
 
   kubeconfig(order?: unknown): Promise<string> {
     return issueKubeconfig(this.#parts.services, this.#file.cluster, order);
+  }
+
+  get overview(): ClusterOverview {
+    return this.#parts.services.overview;
   }
 
   addresses(): Promise<AddressReport> {

@@ -4,6 +4,7 @@ import { Encryption, followsKeysFact, nodePolicy, type ClusterKeys, type PolicyS
 import {
   type Catalog,
   type ClusterNodes,
+  type ClusterOverview,
   type Control,
   type Duty,
   FabricError,
@@ -23,9 +24,12 @@ import { defaultPodRange } from "./defaults.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";
 import { workloads } from "./factories.ts";
+import type { Observer } from "./incidents/observer.ts";
+import { recordIncidents } from "./incidents/service.ts";
 import type { NodeEnvironment } from "./layers.ts";
 import { formationObjects } from "./monitoring/formation-objects.ts";
 import type { NodeOptions } from "./options.ts";
+import { forwardedOverview } from "./overview/forward.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
 import type {
   NetworkPolicyReport,
@@ -55,11 +59,18 @@ interface StartedServices {
   readonly nodes: ClusterNodes;
   readonly faces: FaceHost | undefined;
   readonly context: ServiceContext;
+  readonly observer: Observer;
 }
 
 /** What a node runs on top of its cluster: certificates and tokens, the services that it was given, and faces. */
 export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
+  readonly overview: ClusterOverview = forwardedOverview(async (method, argument = "") => {
+    const { openOverview } = await import("./overview/overview.ts");
+    const { context, observer } = this.#require();
+    return (this.#overview ??= openOverview(context, observer, () => this.certificateProblems()))[method](argument);
+  });
+  #overview: ClusterOverview | undefined;
   readonly #instances: readonly ServiceInstance[];
   readonly #plugins: readonly FacePlugin[];
   readonly #provided: Provided = {};
@@ -141,6 +152,7 @@ export class NodeServices implements AsyncDisposable {
       FaceHost.start(this.#plugins, {
         ...{ ...shared, catalog, agents },
         node: { ...self, zone: node.origin.zone, version, directory: join(directory, "faces") },
+        overview: this.overview,
         leases: catalog.leases,
         askSpace: catalog.askSpace?.bind(catalog),
         strategy: () => cluster.declaration.strategy,
@@ -149,7 +161,7 @@ export class NodeServices implements AsyncDisposable {
     if (faces !== undefined) this.#release.use(faces);
     // While the faces load in their thread.
     if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
-    this.#parts = { cluster, access, nodes, faces, context };
+    this.#parts = { cluster, access, nodes, faces, context, observer: recordIncidents(context) };
     this.#started.resolve(this.#parts);
   }
 

@@ -369,6 +369,10 @@ class GossipMembership implements Membership {
     return this.#core.phi(id, this.#options.clock.monotonicMs());
   }
 
+  silence(id: NodeId): ReturnType<GossipCore["silence"]> {
+    return this.#core.silence(id, this.#options.clock.monotonicMs());
+  }
+
   health(): LocalHealth {
     return this.#core.health(this.#options.clock.monotonicMs());
   }

@@ -19,6 +19,7 @@ import { leaseCommands } from "./commands/leases.ts";
 import { contentCommands } from "./commands/content.ts";
 import { credentialCommands } from "./commands/credentials.ts";
 import { imageCommands } from "./commands/image.ts";
+import { incidentsCommand } from "./commands/incidents.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
 import { networkPolicyCommands } from "./commands/network-policy.ts";
 import { leaveCommand, nodeRemoveCommand, nodeRestrictCommand } from "./commands/node.ts";
@@ -83,6 +84,7 @@ export const commands: readonly CommandSpec[] = [
   statusCommand,
   uiCommand,
   healthCommand,
+  incidentsCommand,
   formationCommand,
   formationExplainCommand,
   formationProposeCommand,

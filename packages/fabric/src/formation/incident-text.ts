@@ -30,7 +30,6 @@ function blockText({ verb, name, role, replica }: IncidentBlock): string {
   if (verb === "evict") return `${name} evicted`;
   if (verb === "admit") return `${name} back`;
   if (verb === "remove" || verb === "forget") return `${name} removed`;
-  if (verb === "recover") return `${name} continued alone`;
   const gained = [role, replica === "voter" ? replica : undefined].filter((one) => one !== undefined);
   return gained.length === 0 ? `${name} no longer votes` : `${name} became ${gained.join(" and ")}`;
 }

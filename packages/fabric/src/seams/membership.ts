@@ -58,6 +58,8 @@ export interface Membership extends AsyncDisposable {
   set(key: string, value: string): void;
   /** The suspicion of a member, in phi; 0 where it was heard just now or is unknown. */
   phi(id: NodeId): number;
+  /** How long ago this node got a member's last heartbeat, if it gets them at all, and the nodes that have missed them. */
+  silence?(id: NodeId): { readonly silentMs: number | undefined; readonly observers: readonly NodeId[] };
   health(): LocalHealth;
   /** Raises this node's incarnation, which invalidates older gossip about it. */
   raiseIncarnation(): void;

@@ -17,6 +17,7 @@ import {
 } from "@revoada/fabric";
 import { FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
+import { refusedForNow } from "../errors.ts";
 import { sealedRecords, type KnownUpTo } from "../machine/kept-chain.ts";
 import type { ClusterMachine } from "../machine/machine.ts";
 import { protocols } from "../protocols.ts";
@@ -58,6 +59,9 @@ export class FormationView {
   readonly #follower: ChainFollower;
   readonly #withdrawals: (() => void)[] = [];
   readonly #condensedChain: CondensedChain;
+  /** Condensed up to the head. Nodes that join get more blocks. */
+  readonly #hopChain: CondensedChain;
+  #hops: { readonly height: number; readonly hops: readonly Uint8Array[] } | undefined;
   /** Records from other nodes, above the head of the local store. */
   #records: ShownRecord[] = [];
   #recordsAfter = 0;
@@ -76,6 +80,7 @@ export class FormationView {
         told.has(hash) || options.machine.formation.state?.recoveries.some((known) => known.hash === hash) === true,
     });
     this.#condensedChain = new CondensedChain({ ...options, pause: () => this.#pause() });
+    this.#hopChain = new CondensedChain({ ...options, pause: () => this.#pause() });
     if (chain !== undefined) this.#adopt(decodeAnswer(chain));
     const { transport } = options;
     this.#withdrawals.push(
@@ -262,6 +267,20 @@ export class FormationView {
     return checkpoint === undefined
       ? parts
       : { ...parts, base: { checkpoint, hops: this.#hopsOf(records.slice(0, end)) } };
+  }
+
+  /** A hop for each change of voters from genesis to a sealed height, and maybe beyond. Rejects with `CHAIN_BEHIND` if it is not known here yet. */
+  async hops(height: number): Promise<readonly Uint8Array[]> {
+    const ownHeight = (): number => this.#options.machine.formation.state?.sealed.height ?? 0;
+    if (ownHeight() >= height)
+      return (await this.#hopChain.upTo(ownHeight, 0)).flatMap(({ kind, bytes }) => (kind === "hop" ? [bytes] : []));
+    if (this.#hops !== undefined && this.#hops.height >= height) return this.#hops.hops;
+    if (this.#follower.head().height < height) await this.refresh().catch(() => undefined);
+    const followed = this.#follower.head().height;
+    if (followed < height)
+      throw refusedForNow("CHAIN_BEHIND", `this node has ${followed} of ${height} blocks; try again`);
+    this.#hops = { height: followed, hops: this.#hopsOf(this.#recordsAbove({ height: 0 }, Number.POSITIVE_INFINITY)) };
+    return this.#hops.hops;
   }
 
   /** The hops on the way to a checkpoint. Blocks on that way are condensed to hops. */

@@ -6,16 +6,16 @@ import { retry } from "@revoada/workload/controller";
 import type { ServiceContext, ServiceInstance } from "../service.ts";
 
 const protocol: Protocol = { name: "/revoada/backup/1", channel: "bulk" };
-const stateKey = privateKey("backup", Buffer.from("state"));
+export const backupStateKey: Uint8Array = privateKey("backup", Buffer.from("state"));
 
 /** Resolves once this node votes in a cluster that uses backups. */
 async function untilNeeded({ node, nodes, catalog }: ServiceContext, signal: AbortSignal): Promise<void> {
   const changes = new Notifier();
   const unsubscribe = nodes.onChange(() => changes.notify());
   await changes.until(() => nodes.formation().nodes.get(node.id)?.replica === "voter", signal).finally(unsubscribe);
-  const { entries, revision } = await catalog.range({ start: stateKey }, { signal, consistency: "stale" });
+  const { entries, revision } = await catalog.range({ start: backupStateKey }, { signal, consistency: "stale" });
   if (entries.length > 0) return;
-  for await (const batch of catalog.watch({ start: stateKey, fromRevision: (revision + 1) as Revision, signal }))
+  for await (const batch of catalog.watch({ start: backupStateKey, fromRevision: (revision + 1) as Revision, signal }))
     if (batch.type === "events" || (batch.type === "reset" && batch.entries.length > 0)) return;
   throw new Error("the watch ended");
 }

@@ -59,6 +59,11 @@ export function registerControl(control: Control, host: ControlHost): void {
     return { ...describeHealth(cluster, host.services.certificateProblems()), ...(backup && { ok: false, backup }) };
   });
   answer("formation", () => describeFormation(cluster.formation()));
+  answer("incident.list", () => host.services.overview.incidents());
+  answer("incident.evidence", (id) => {
+    if (typeof id !== "string") throw new InvalidValueError("incident", id, "the id of an incident");
+    return host.services.overview.evidence(id);
+  });
   answer("identity", () => identityOf(host));
   answer("stateHash", () => cluster.stateHash());
   answer("chain.show", () => describe(host, cluster.sealedChain().parts()));

@@ -17,6 +17,7 @@ import type {
   ServerCertificate,
   WatchBatch,
 } from "@revoada/fabric";
+import type { OverviewCall } from "../overview/forward.ts";
 import type { PortableFields } from "./portable.ts";
 import type { Task, TaskServices } from "./task.ts";
 
@@ -73,6 +74,7 @@ export interface NodeApi
   confirm(watch: number, bytes: number): void;
   askSpace(owner: string, request: Uint8Array, timeoutMs: number | undefined): Promise<Uint8Array>;
   listLeases: Leases["list"];
+  overview: OverviewCall;
   serverCertificate(names: readonly string[], server: number | undefined): Promise<ServerCertificate>;
   serverStopped(server: number): void;
   openStream(stream: number, node: NodeId, call: AgentCall, user: FaceUser): Promise<void>;

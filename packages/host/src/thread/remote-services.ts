@@ -1,6 +1,7 @@
 import type { AgentAccess, ClusterAccess, LogFields, Logger, Metrics } from "@revoada/fabric";
 import { onAbort } from "@revoada/fabric/util";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { forwardedOverview } from "../overview/forward.ts";
 import { Channel } from "./channel.ts";
 import { toPortableFields } from "./portable.ts";
 import type { NodeApi, NodeState, PluginSource, TaskApi, TaskPort } from "./protocol.ts";
@@ -44,6 +45,7 @@ export function acceptTask(
     },
     access: { ...remoteAccess(channel), onChange: subscribeTo(accessListeners) },
     agents: remoteAgents(channel),
+    overview: forwardedOverview((...input) => channel.call("overview", input)),
     // All threads of a process count `performance.now()` from the same origin.
     clock: systemClock(),
     random: systemRandom(),

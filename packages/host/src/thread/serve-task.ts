@@ -36,6 +36,7 @@ export function serveTask(services: TaskServices, onError: (error: unknown) => v
     ...watches(services, (...input) => channel.notify("deliver", input)),
     ...certificates(services, life.signal),
     ...agentStreams(services, life.signal),
+    overview: async ([method, argument = ""]) => services.overview?.[method](argument),
   };
   const channel: TaskChannel = new Channel(port1, handlers, { beforeFlush, onError });
   const leaveAccess = access.onChange?.(() => channel.notify("accessChanged", []));

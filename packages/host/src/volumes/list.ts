@@ -24,7 +24,8 @@ function stateOf(context: VolumeNode, claim: PersistentVolumeClaim, hasVolume: b
   return context.nodes.list().some(({ name }) => name === node) ? "node down" : "node gone";
 }
 
-async function storedLines(context: VolumeNode): Promise<readonly VolumeLine[]> {
+/** All claims, from the catalog alone. */
+export async function storedLines(context: VolumeNode): Promise<readonly VolumeLine[]> {
   const volumes = new Map<string, PersistentVolume>();
   for await (const stored of eachStored(context, { group: "", kind: "PersistentVolume" }))
     volumes.set(stored.ref.name, usableObject(stored));

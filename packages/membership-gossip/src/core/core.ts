@@ -376,6 +376,10 @@ export class GossipCore {
     return this.#judge.phi(id, nowMs);
   }
 
+  silence(id: NodeId, nowMs: number): ReturnType<Judge["silence"]> {
+    return this.#judge.silence(id, nowMs);
+  }
+
   health(nowMs: number): LocalHealth {
     return this.#health.report(nowMs);
   }

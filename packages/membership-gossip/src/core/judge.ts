@@ -81,6 +81,15 @@ export class Judge {
     return this.#trackers.get(id)?.phi(this.circumstances(nowMs)) ?? 0;
   }
 
+  silence(id: NodeId, nowMs: number): { readonly silentMs: number | undefined; readonly observers: readonly NodeId[] } {
+    const lastBeatMs = this.#trackers.get(id)?.lastBeatMs;
+    const verdicts = this.#options.store.subjects.get(id)?.verdicts ?? [];
+    return {
+      silentMs: lastBeatMs === undefined ? undefined : nowMs - lastBeatMs,
+      observers: verdicts.flatMap(({ verdict }) => (accuses(verdict.opinion) ? verdict.observer : [])),
+    };
+  }
+
   /** The subjects that this node observes. */
   watched(): IterableIterator<NodeId> {
     return this.#trackers.keys();

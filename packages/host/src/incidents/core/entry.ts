@@ -1,0 +1,49 @@
+import type { Incident, IncidentProgram } from "@revoada/fabric";
+
+const maxIncidents = 100;
+
+/** A pod of a lost node, with what identifies its replacement. */
+export interface TrackedPod {
+  readonly program: IncidentProgram;
+  readonly uid: string;
+  readonly family: string;
+  readonly replacementUid?: string | undefined;
+  /** Since when neither it nor a replacement exists. */
+  readonly missingSinceMs?: number | undefined;
+}
+
+/** An incident as it is stored: any node can continue it. */
+export interface Entry extends Omit<Incident, "state" | "programs"> {
+  /** Orders the entries. */
+  readonly sequence: number;
+  readonly pods: readonly TrackedPod[];
+  /** The catalog's revision when the node was lost. */
+  readonly revision?: number | undefined;
+  /** True while the next node that gets the lost one's role is its successor. */
+  readonly isRoleVacant?: boolean | undefined;
+}
+
+export function isWaiting({ program }: TrackedPod): boolean {
+  return program.state === "waiting";
+}
+
+function isRepairing({ awaits, pods }: Entry): boolean {
+  return awaits !== undefined || pods.some(isWaiting);
+}
+
+export function incidentOf(entry: Entry): Incident {
+  const { id, sequence: _sequence, revision: _revision, isRoleVacant: _isVacant, pods, ...facts } = entry;
+  const state = isRepairing(entry) ? "repairing" : "over";
+  return { id, state, ...facts, programs: pods.map(({ program }) => program) };
+}
+
+export function appended(entries: readonly Entry[], entry: Omit<Entry, "sequence">): readonly Entry[] {
+  return [...entries, { ...entry, sequence: (entries.at(-1)?.sequence ?? 0) + 1 }];
+}
+
+/** Drops the oldest entries beyond the limit, those that are over first. */
+export function bounded(entries: readonly Entry[]): readonly Entry[] {
+  const older = entries.slice(0, -1).toSorted((one, other) => Number(isRepairing(one)) - Number(isRepairing(other)));
+  const dropped = new Set(older.slice(0, Math.max(0, entries.length - maxIncidents)));
+  return entries.filter((entry) => !dropped.has(entry));
+}

@@ -1,0 +1,131 @@
+/** What became of the pods of a lost node. */
+import type { ClusterNode, IncidentProgram } from "@revoada/fabric";
+import {
+  conditionOf,
+  controllerOf,
+  isPodActive,
+  isPodReady,
+  mirrorAnnotation,
+  type Pod,
+  timeOf,
+} from "@revoada/workload/objects";
+import { type Entry, isWaiting, type TrackedPod } from "./entry.ts";
+
+/** With these, all incidents fit into one transaction. */
+const [maxListedBytes, maxReasonLength] = [12_000, 240];
+const replacementWaitMinutes = 5;
+const startMs = 60_000;
+
+/** A pod as it is now. */
+export interface SeenPod {
+  readonly pod: Pod;
+  readonly createRevision: number;
+  /** Of a ready pod: a revision since which it has been ready, and the time if it became ready just then. */
+  readonly ready?: { readonly revision: number; readonly atMs?: number | undefined } | undefined;
+}
+
+/** The program of a pod. The pods of one family stand in for each other. `name` occurs in each of them. */
+export function programOf(pod: Pod): { readonly name: string; readonly family: string } {
+  const { namespace = "default", name: own, labels = {} } = pod.metadata;
+  const { kind = "Pod", name: owner = own } = controllerOf(pod) ?? {};
+  // These owners come and go with their pods: Nomad's allocations, and the ReplicaSets of a Deployment.
+  const [job, suffix] = [labels["nomad.revoada.dev/job"], `-${labels["pod-template-hash"]}`];
+  const name = job ?? (owner.endsWith(suffix) ? owner.slice(0, -suffix.length) : owner);
+  const part = kind === "StatefulSet" ? own : labels["nomad.revoada.dev/group"];
+  return { name, family: [namespace, kind, name, part].join("/") };
+}
+
+/**
+ * Lists the pods of the lost node, except those that were broken before, or that an earlier incident waits for.
+ * Those of DaemonSets and static ones belong to their machine, and are left out.
+ */
+export function withLostPods(entry: Entry, all: readonly Pod[], earlier: readonly Entry[]): Entry {
+  const awaited = earlier.flatMap(({ pods }) => pods.filter(isWaiting).map(({ program }) => program));
+  const isAwaited = ({ metadata: { namespace = "default", name } }: Pod): boolean =>
+    awaited.some((one) => one.namespace === namespace && (one.replacement ?? one.pod) === name);
+  const isStarting = ({ metadata }: Pod): boolean =>
+    (timeOf(metadata.creationTimestamp) ?? 0) + startMs > (entry.blocks[0]?.timeMs ?? 0);
+  const lost = all
+    .filter((pod) => pod.spec.nodeName === entry.nodes[0]?.name && isPodActive(pod) && !isAwaited(pod))
+    .filter((pod) => isPodReady(pod) || isStarting(pod))
+    .filter((pod) => controllerOf(pod)?.kind !== "DaemonSet" && !pod.metadata.annotations?.[mirrorAnnotation])
+    .map((pod): TrackedPod => {
+      const [{ namespace = "default", uid = "" }, { name, family }] = [pod.metadata, programOf(pod)];
+      return { uid, family, program: { namespace, name, pod: pod.metadata.name, state: "waiting" } };
+    });
+  let bytes = 0;
+  const pods = lost.filter((pod) => (bytes += JSON.stringify(pod).length) <= maxListedBytes);
+  return { ...entry, pods, omittedPrograms: lost.length - pods.length || undefined };
+}
+
+function whyNotReady({ spec, status }: Pod): string {
+  const { conditions, initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+  const waiting = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting)?.state?.waiting;
+  const why = spec.nodeName
+    ? waiting?.message || waiting?.reason || conditionOf(conditions, "Ready")?.message || `starting on ${spec.nodeName}`
+    : conditionOf(conditions, "PodScheduled")?.message || "not scheduled yet";
+  return why.slice(0, maxReasonLength).toWellFormed();
+}
+
+type Outcome = Omit<IncidentProgram, "namespace" | "name" | "pod">;
+
+function outcomeOf({ pod, ready }: SeenPod): Outcome {
+  const node = pod.spec.nodeName;
+  if (pod.status?.phase === "Succeeded") return { state: "ended", node };
+  if (ready === undefined) return { state: "waiting", node, reason: whyNotReady(pod) };
+  return { state: "answering", node, answeringMs: ready.atMs };
+}
+
+/** For a pod that is still on the lost node. Its status is old until that is back. */
+function outcomeInPlace(seen: SeenPod, lostRevision: number, nodes: readonly ClusterNode[]): Outcome {
+  const node = seen.pod.spec.nodeName;
+  const member = nodes.find(({ name }) => name === node);
+  if (seen.ready === undefined) return outcomeOf(seen);
+  if (!isPodActive(seen.pod)) return { state: "waiting", node, reason: "it is being deleted" };
+  if (member?.isAlive === true) return seen.ready.revision > lostRevision ? outcomeOf(seen) : { state: "kept", node };
+  const why = member?.silence === "restarting" ? "runs its programs without a daemon" : "does not answer";
+  return { state: "waiting", node, reason: `${node} ${why}` };
+}
+
+/** Brings the waiting pods of all incidents up to date. A new pod replaces one lost pod only. */
+export function withPods(
+  entries: readonly Entry[],
+  now: { readonly pods: readonly SeenPod[]; readonly nodes: readonly ClusterNode[]; readonly wallMs: number },
+): readonly Entry[] {
+  const taken = new Set(entries.flatMap(({ pods }) => pods.flatMap((one) => one.replacementUid ?? [])));
+  const readyOrder = ({ ready }: SeenPod): number => ready?.revision ?? Number.MAX_SAFE_INTEGER;
+  const families = Map.groupBy(
+    now.pods
+      .filter(({ pod }) => pod.status?.phase !== "Failed")
+      .toSorted((one, other) => readyOrder(one) - readyOrder(other)),
+    ({ pod }) => programOf(pod).family,
+  );
+  const follow = ({ uid, family, program, missingSinceMs = now.wallMs }: TrackedPod, revision: number): TrackedPod => {
+    const { namespace, name, pod: podName } = program;
+    const next = (outcome: Outcome): TrackedPod => ({
+      ...{ uid, family },
+      program: { namespace, name, pod: podName, ...outcome },
+    });
+    const members = families.get(family) ?? [];
+    const own = members.find(({ pod }) => pod.metadata.uid === uid);
+    const replacement = members.find(({ pod: { metadata }, createRevision }) => {
+      const isNew = metadata.uid !== uid && (createRevision > revision || metadata.name === podName);
+      return isNew && metadata.deletionTimestamp === undefined && !taken.has(metadata.uid ?? "");
+    });
+    if (own !== undefined && (replacement === undefined || own.pod.metadata.deletionTimestamp === undefined))
+      return next(outcomeInPlace(own, revision, now.nodes));
+    if (replacement !== undefined) {
+      const { metadata } = replacement.pod;
+      const replaced = next({ ...outcomeOf(replacement), replacement: metadata.name });
+      taken.add(metadata.uid ?? "");
+      return isWaiting(replaced) ? replaced : { ...replaced, replacementUid: metadata.uid };
+    }
+    return now.wallMs - missingSinceMs < replacementWaitMinutes * 60_000
+      ? { ...next({ state: "waiting", reason: "its controller has created no other pod" }), missingSinceMs }
+      : next({ state: "ended", reason: `no pod replaced it within ${replacementWaitMinutes} min` });
+  };
+  return entries.map((entry) => ({
+    ...entry,
+    pods: entry.pods.map((pod) => (isWaiting(pod) ? follow(pod, entry.revision ?? 0) : pod)),
+  }));
+}

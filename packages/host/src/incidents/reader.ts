@@ -1,0 +1,44 @@
+import { encodeChainFile, readChainFile } from "@revoada/attest-blake3";
+import type { ChainRecord, Incident, ReadOptions } from "@revoada/fabric";
+import { incidentOf } from "./core/entry.ts";
+import type { IncidentContext, Observer } from "./observer.ts";
+import { IncidentStore, sealHeightsOf } from "./store.ts";
+
+/** Reads incidents and their evidence, on a node with or without a replica. */
+export class IncidentReader {
+  readonly #context: IncidentContext;
+  readonly #observer: Observer;
+  readonly #store: IncidentStore;
+
+  constructor(context: IncidentContext, observer: Observer) {
+    this.#context = context;
+    this.#observer = observer;
+    this.#store = new IncidentStore(context.cluster.catalog(), context.cluster.origin().genesis.clusterId);
+  }
+
+  async list(options: ReadOptions): Promise<readonly Incident[]> {
+    const stored = (await this.#store.read(options)).entries.map(incidentOf).toReversed();
+    const outage = this.#observer.outage ?? this.#observer.outages.at(-1);
+    if (outage === undefined || this.#context.clock.wallMs() < outage.graceUntilMs) return stored;
+    const { id, nodes, lostMs } = outage;
+    if (stored.some((one) => one.id === id)) return stored;
+    const awaits = "this node reaches no majority of the voters";
+    const facts = { nodes, lostMs, awaits, blocks: [], programs: [] };
+    return [{ id, kind: "quorum", state: "repairing", isLocal: true, ...facts }, ...stored];
+  }
+
+  /** A chain file of genesis, a hop for each change of voters, and the runs of the incident's blocks. */
+  async evidence(id: string, options: ReadOptions): Promise<Uint8Array | undefined> {
+    const { cluster } = this.#context;
+    const entries = (await this.#store.read(options)).entries.filter((entry) => entry.id === id);
+    if (entries.length === 0 && id !== this.#observer.outage?.id) return undefined;
+    const heights = [...sealHeightsOf(entries)];
+    const runs = await Promise.all(heights.map((height) => this.#store.run(height, options)));
+    const hops = heights.length === 0 ? [] : await cluster.sealedChain().hops(Math.max(...heights));
+    return encodeChainFile([
+      { kind: "genesis", bytes: cluster.origin().genesis.bytes },
+      ...hops.map((bytes): ChainRecord => ({ kind: "hop", bytes })),
+      ...runs.flatMap((run) => (run === undefined ? [] : readChainFile(run))),
+    ]);
+  }
+}

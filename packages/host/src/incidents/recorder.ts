@@ -1,0 +1,174 @@
+import { setImmediate } from "node:timers/promises";
+import { encodeChainFile, readExcerpt } from "@revoada/attest-blake3";
+import { isFabricError, type NodeId } from "@revoada/fabric";
+import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
+import { withBlocks, withSeal, withVote } from "./core/blocks.ts";
+import { appended, bounded, type Entry } from "./core/entry.ts";
+import { withLostPods, withPods } from "./core/programs.ts";
+import { incidentProtocol, type Testimony } from "./names.ts";
+import type { IncidentContext, Observer } from "./observer.ts";
+import { podsAt, podsOfWaiting, untilPodChange, waitingNames } from "./pod-history.ts";
+import { IncidentStore, type Journal, sealHeightsOf } from "./store.ts";
+
+const [askTimeoutMs, maxAsked] = [500, 4];
+/** How often waiting programs are looked at when none of their pods changes. */
+const recheckMs = 30_000;
+/** After reading pods, the recorder rests for this many times as long, up to a limit. */
+const [restFactor, maxRestMs] = [4, 2_000];
+
+/** Writes incidents from the chain, the history of pods, and what this node has observed. */
+export class Recorder {
+  readonly #context: IncidentContext;
+  readonly #observer: Observer;
+  readonly #wake: () => void;
+  readonly #store: IncidentStore;
+  #watch = new AbortController();
+
+  /** `wake` asks for another call of `record`. */
+  constructor(context: IncidentContext, observer: Observer, wake: () => void) {
+    this.#context = context;
+    this.#observer = observer;
+    this.#wake = wake;
+    this.#store = new IncidentStore(context.cluster.catalog(), context.cluster.origin().genesis.clusterId);
+    onAbort(context.signal, () => this.#watch.abort());
+  }
+
+  /** Any node stores its outages, since the leader may have been down. */
+  async record(isRecorder: () => boolean): Promise<void> {
+    const { logger, signal } = this.#context;
+    this.#watch.abort();
+    try {
+      while (this.#observer.outages[0] !== undefined) await this.#recordOutage(this.#observer.outages[0]);
+      if (isRecorder()) await this.#recordLosses();
+    } catch (error) {
+      const isPassing = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
+      if (!isPassing && !signal.aborted) logger.warn("failed to record incidents; retrying", { error });
+      throw error;
+    }
+  }
+
+  async #recordOutage(outage: Observer["outages"][number]): Promise<void> {
+    const { id, nodes, lostMs, restoredMs } = outage;
+    const before = await this.#store.read({ signal: this.#context.signal });
+    const isKnown = before.entries.some(
+      (one) => one.id === id || ((one.restoredMs ?? 0) > lostMs && (one.lostMs ?? 0) < restoredMs),
+    );
+    if (await this.#wasCutOff(outage)) this.#observer.times.forget();
+    else if (!isKnown) {
+      const entries = appended(before.entries, { id, kind: "quorum", nodes, lostMs, restoredMs, blocks: [], pods: [] });
+      if (!(await this.#write(before, { ...before, entries: bounded(entries) }, new Map()))) return;
+    }
+    this.#observer.outages.shift();
+  }
+
+  /** True if the others had a quorum while this node had none. */
+  async #wasCutOff({ term, generation, lostMs, restoredMs }: Observer["outages"][number]): Promise<boolean> {
+    const { cluster, nodes, transport } = this.#context;
+    const { leader = nodes.leader(), term: nowTerm } = cluster.replica().consensus.status();
+    // After a real outage, a leader may have its quorum a little earlier than this node.
+    const middleMs = (lostMs + restoredMs) / 2;
+    const shifts = cluster.shiftsAbove(generation);
+    if (nowTerm === term || shifts.some(({ timeMs }) => timeMs > lostMs && timeMs < middleMs)) return true;
+    if (leader === undefined || leader === transport.localId) return false;
+    return ((await this.#ask(leader, "", "quorumMs")) ?? restoredMs) < middleMs;
+  }
+
+  /** The time of a peer's observation on this node's clock. Undefined if it has none, is down, or runs an earlier release. */
+  async #ask(peer: NodeId, about: string, age: keyof Testimony): Promise<number | undefined> {
+    const { transport, clock, signal } = this.#context;
+    try {
+      const options = { timeoutMs: askTimeoutMs, signal };
+      const answer = await transport.request(peer, incidentProtocol, Buffer.from(about), options);
+      const agoMs = (JSON.parse(Buffer.from(answer).toString()) as Testimony)[age];
+      const nowMs = clock.wallMs();
+      return typeof agoMs === "number" && agoMs >= 0 && agoMs < nowMs ? Math.round(nowMs - agoMs) : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  async #recordLosses(): Promise<void> {
+    const { cluster, nodes, clock, signal } = this.#context;
+    const catalog = cluster.catalog();
+    const before = await this.#store.read({ signal });
+    const formation = cluster.formation();
+    const { after, runs } = await this.#readChain(before);
+    const isNew = ({ blocks }: Entry): boolean => (blocks[0]?.height ?? 0) > before.height;
+    const timed = await Promise.all(
+      after.entries.map(async (one) => (isNew(one) ? this.#withLastHeartbeat(one) : one)),
+    );
+    const [startedMs, revision] = [clock.monotonicMs(), catalog.revision()];
+    const listed: Entry[] = [];
+    for (const entry of timed)
+      listed.push(withVote(isNew(entry) ? await this.#withLostPods(entry, listed) : entry, formation));
+    const pods = await podsOfWaiting(catalog, this.#observer.times, listed);
+    const members = nodes
+      .list()
+      .map((one) => ({ ...one, isAlive: one.isAlive && formation.nodes.get(one.id)?.state !== "failed" }));
+    const entries = withPods(listed, { pods, nodes: members, wallMs: clock.wallMs() });
+    const restMs = Math.min(maxRestMs, restFactor * (clock.monotonicMs() - startedMs));
+    if (!(await this.#write(before, { ...after, entries }, runs))) return this.#wake();
+    const names = waitingNames(entries);
+    if (names.length > 0 && !signal.aborted) void this.#wakeAtPodChange(names, revision, restMs);
+  }
+
+  async #wakeAtPodChange(names: readonly string[], revision: number, restMs: number): Promise<void> {
+    const { cluster, clock } = this.#context;
+    const watch = (this.#watch = new AbortController());
+    const { signal } = watch;
+    const changed = untilPodChange(cluster.catalog(), names, { revision, signal }).catch(() => undefined);
+    await Promise.all([sleep(restMs, { clock, signal }), waitAtMost(recheckMs, changed, { clock, signal })]);
+    if (!signal.aborted) this.#wake();
+    watch.abort();
+  }
+
+  /** Adds the blocks above the cursor, one run in each turn of the event loop. */
+  async #readChain(before: Journal): Promise<{ readonly after: Journal; readonly runs: Map<number, Uint8Array> }> {
+    const records = this.#context.cluster.chainRecords(before.sealHeight);
+    const runs = new Map<number, Uint8Array>();
+    let { height, sealHeight, entries } = before;
+    let start = 0;
+    for (const [index, { kind }] of records.entries()) {
+      if (kind !== "seal" && index < records.length - 1) continue;
+      const run = records.slice(start, index + 1);
+      const blocks = readExcerpt(run);
+      const unread = blocks.filter((block) => block.height > before.height);
+      entries = bounded(withBlocks(entries, unread, this.#observer)).map((entry) => withSeal(entry, blocks));
+      [start, height] = [index + 1, blocks.at(-1)?.height ?? height];
+      if (kind === "seal") sealHeight = height;
+      if (kind === "seal" && sealHeightsOf(entries).has(height)) runs.set(height, encodeChainFile(run));
+      await setImmediate();
+    }
+    return { after: { ...before, height, sealHeight, entries }, runs };
+  }
+
+  /** In a large cluster only some nodes get each node's heartbeats. */
+  async #withLastHeartbeat(entry: Entry): Promise<Entry> {
+    const { cluster, transport } = this.#context;
+    const { lostMs, noticedMs, nodes } = entry;
+    const node = nodes[0]?.id;
+    if (lostMs !== undefined || noticedMs === undefined || node === undefined) return entry;
+    const peers = (cluster.gossip().silence?.(node).observers ?? []).filter((id) => id !== transport.localId);
+    const answers = await Promise.all(peers.slice(0, maxAsked).map((peer) => this.#ask(peer, node, "silentMs")));
+    const heard = answers.flatMap((atMs) => (atMs !== undefined && atMs <= noticedMs ? atMs : []));
+    return heard.length === 0 ? entry : { ...entry, lostMs: Math.max(...heard) };
+  }
+
+  /** Without a sighting it is not known which pods the node had. */
+  async #withLostPods(entry: Entry, earlier: readonly Entry[]): Promise<Entry> {
+    if (!entry.revision) return entry;
+    const names = entry.nodes.map(({ name }) => name);
+    return withLostPods(entry, await podsAt(this.#context.cluster.catalog(), names, entry.revision), earlier);
+  }
+
+  async #write(before: Journal, after: Journal, runs: ReadonlyMap<number, Uint8Array>): Promise<boolean> {
+    const { logger, metrics, signal } = this.#context;
+    if (!(await this.#store.write(before, after, runs, signal))) return false;
+    for (const { id, kind, nodes, sequence } of after.entries) {
+      if (sequence <= (before.entries.at(-1)?.sequence ?? 0)) continue;
+      logger.info("recorded an incident", { incident: id, kind, nodes: nodes.map(({ name }) => name).join(",") });
+      metrics.count("revoada_incidents_total", 1, { kind });
+    }
+    return true;
+  }
+}

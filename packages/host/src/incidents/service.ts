@@ -1,0 +1,89 @@
+import { silentLogger } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
+import { privateKey } from "@revoada/fabric/objects";
+import { Notifier, onAbort, retry, sleep } from "@revoada/fabric/util";
+import { cursorKey, incidentOwner, incidentProtocol } from "./names.ts";
+import { type IncidentContext, Observer } from "./observer.ts";
+import type { Recorder } from "./recorder.ts";
+
+/** The recorder starts this long after a change, so that the repair goes first and one write covers several steps. */
+const delayMs = 250;
+const quorumPollMs = 250;
+
+/** The leader records, or, if it runs an earlier release, the first voter that can. Two at once do no harm. */
+function isRecorder({ cluster, nodes, transport }: IncidentContext): boolean {
+  const { leader } = cluster.replica().consensus.status();
+  if (leader === undefined) return false;
+  const { members } = nodes.membership();
+  const first = [leader, ...replicasOf(nodes.formation(), "voter")].find((id) => {
+    const member = members.get(id);
+    return member?.status !== "dead" && member?.keys.has(incidentOwner) === true;
+  });
+  return first === transport.localId;
+}
+
+/** Observes until the signal aborts, and calls `onChange` when there may be something to record. */
+function observe(context: IncidentContext, observer: Observer, onChange: () => void): void {
+  const { cluster, nodes, transport, clock, signal } = context;
+  const [{ machine, consensus }, catalog] = [cluster.replica(), cluster.catalog()];
+  let cancelPoll: (() => void) | undefined;
+  let sealedHeight: number | undefined;
+  const look = (): void => {
+    cancelPoll?.();
+    if (!cluster.isRunning()) return;
+    if (observer.look()) cancelPoll = clock.schedule(quorumPollMs, look);
+    onChange();
+  };
+  const onApplied = (): void => {
+    if (!cluster.isRunning()) return;
+    observer.times.note(catalog.revision(), Math.round(clock.wallMs()));
+    const height = cluster.chainHeads()?.sealed.height;
+    if (height !== sealedHeight) onChange();
+    sealedHeight = height;
+  };
+  const stops = [
+    ...[machine.onApplied(onApplied), nodes.onChange(look), consensus.onChange(look), () => cancelPoll?.()],
+    transport.handle(incidentProtocol, {
+      onRequest: async (node) =>
+        Buffer.from(JSON.stringify(observer.testify(Buffer.from(node.subarray(0, 64)).toString()))),
+    }),
+  ];
+  onAbort(signal, () => stops.forEach((stop) => stop()));
+  cluster.gossip().set(incidentOwner, "1");
+  onApplied();
+  look();
+}
+
+/** Records incidents until the signal aborts. The recorder is loaded once the cluster has had one. */
+export function recordIncidents(context: IncidentContext): Observer {
+  const { cluster, transport, clock, signal } = context;
+  const observer = new Observer(context);
+  const changes = new Notifier();
+  let isDue = false;
+  let recorder: Recorder | undefined;
+  const wake = (): void => {
+    isDue = true;
+    changes.notify();
+  };
+  const hasWork = async (): Promise<boolean> => {
+    if (cluster.formation().nodes.get(transport.localId)?.limitedTo !== undefined) return false;
+    if (observer.outages.length > 0) return true;
+    if (!isRecorder(context)) return false;
+    const key = privateKey(incidentOwner, cursorKey);
+    return observer.hasSeenLoss || (await cluster.catalog().get(key, { consistency: "stale" })) !== undefined;
+  };
+  observe(context, observer, wake);
+  // The recorder logs its failures, except for the lack of a quorum.
+  void retry("failed to record incidents", { clock, signal, logger: silentLogger }, async () => {
+    for (; ; await changes.until(() => isDue, signal)) {
+      isDue = false;
+      if (!(await hasWork())) continue;
+      await sleep(delayMs, context);
+      signal.throwIfAborted();
+      recorder ??= new (await import("./recorder.ts")).Recorder(context, observer, wake);
+      isDue = false;
+      await recorder.record(() => isRecorder(context));
+    }
+  });
+  return observer;
+}

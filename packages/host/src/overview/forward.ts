@@ -1,0 +1,18 @@
+import type { ClusterOverview } from "@revoada/fabric";
+
+/** One call of an overview, as data. */
+export type OverviewCall = (method: keyof ClusterOverview, argument?: string) => Promise<unknown>;
+
+/** An overview that is loaded later, or lives in another thread. */
+export function forwardedOverview(call: OverviewCall): ClusterOverview {
+  const forward = <Method extends keyof ClusterOverview>(method: Method, argument?: string) =>
+    call(method, argument) as ReturnType<ClusterOverview[Method]>;
+  return {
+    health: () => forward("health"),
+    incidents: () => forward("incidents"),
+    evidence: (incident) => forward("evidence", incident),
+    backup: () => forward("backup"),
+    addresses: () => forward("addresses"),
+    volumes: () => forward("volumes"),
+  };
+}

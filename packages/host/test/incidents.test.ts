@@ -1,0 +1,142 @@
+import type { ExcerptBlock } from "@revoada/attest-blake3";
+import type { ClusterId, ClusterNode, Formation } from "@revoada/fabric";
+import { describeIncident } from "@revoada/fabric/formation";
+import { memoryCatalog } from "@revoada/fabric/memory";
+import type { Pod } from "@revoada/workload/objects";
+import { expect, test } from "vitest";
+import { type Sighting, withBlocks, withVote } from "../src/incidents/core/blocks.ts";
+import { bounded, type Entry, incidentOf } from "../src/incidents/core/entry.ts";
+import { type SeenPod, withLostPods, withPods } from "../src/incidents/core/programs.ts";
+import { RevisionTimes } from "../src/incidents/core/revision-times.ts";
+import { IncidentStore } from "../src/incidents/store.ts";
+
+const { signal } = new AbortController();
+const master = { role: "master", replica: "voter" } as const;
+const summaryOf = (entry: Entry) => describeIncident(incidentOf(entry), String).summary;
+const evict = (node: string, reason = `${node} is dead (silent evidence)`) => [{ verb: "evict", node, reason }];
+const swap = (from: string, to: string) => [
+  { verb: "promote", node: to, ...master },
+  { verb: "seat", node: from, replica: "none" },
+];
+
+/** Commands a second apart, from 2,000 ms on. */
+function fold(commands: readonly (readonly object[])[], seen: Partial<Sighting> | "unseen" = {}) {
+  const blocks = commands
+    .flatMap((command, index) => command.map((one) => ({ commandHash: index, timeMs: 2000 + 1000 * index, ...one })))
+    .map((one, index) => ({ height: index + 1, sealHeight: index + 1, ...one }) as unknown as ExcerptBlock);
+  const usual = { ...master, lostMs: 1000, noticedMs: 1300, revision: 10, isPlanned: false };
+  return withBlocks([], blocks, {
+    nameOf: (node) => node,
+    sightingOf: ({ node }) => (seen === "unseen" ? undefined : { ...usual, name: node, ...seen }),
+  });
+}
+
+function pod(name: string, nodeName: string, kind = "ReplicaSet", labels: object = { "pod-template-hash": "x" }): Pod {
+  const ownerReferences = [{ kind, name: kind === "Allocation" ? name : "web-x", controller: true }];
+  const metadata = { name, uid: name, namespace: "shop", labels, ownerReferences };
+  return {
+    metadata,
+    spec: { nodeName },
+    status: { conditions: [{ type: "Ready", status: "True" }] },
+  } as unknown as Pod;
+}
+
+const losing = (...pods: Pod[]) =>
+  fold(pods.map(({ spec }) => evict(spec.nodeName!))).map((entry) => withLostPods(entry, pods, []));
+const ready = (one: Pod, revision: number): SeenPod => ({
+  pod: one,
+  createRevision: revision,
+  ready: { revision, atMs: 2100 },
+});
+const statesOf = (entries: readonly Entry[]) => entries.flatMap(({ pods }) => pods.map(({ program }) => program.state));
+
+test("two voters that are lost at once each get the node that took their seat", () => {
+  expect(fold([evict("a"), evict("b"), swap("b", "y"), swap("a", "x")]).map(summaryOf)).toEqual([
+    "a lost at 1000, noticed after 0.3 s, x became master and voter after 4.0 s",
+    "b lost at 1000, noticed after 0.3 s, y became master and voter after 3.0 s",
+  ]);
+});
+
+test("a standby succeeds a lost worker, and a node that joins does not", () => {
+  const promote = [{ verb: "promote", node: "x", role: "worker" }];
+  const blocksAfter = (...commands: object[][]) =>
+    fold([evict("a"), ...commands], { role: "worker" })[0]?.blocks.length;
+  expect([blocksAfter(promote), blocksAfter([{ verb: "admit", node: "x" }], promote)]).toEqual([2, 1]);
+});
+
+test.for([
+  ["unseen", "a lost, evicted at 2000"],
+  [{ noticedMs: 9000 }, "a lost, evicted at 2000"],
+  [{ lostMs: undefined }, "a lost, noticed at 1300"],
+  [{ isPlanned: true }, "a stopped at 1000, not back in time"],
+] as const)("only what was observed is told: %j", ([seen, summary]) => {
+  expect(fold([evict("a")], seen).map(summaryOf)).toEqual([summary]);
+});
+
+test("a voter that an operator forces out is no incident", () => {
+  expect(fold([evict("a", "a is relieved of its role; no node can take its vote")])).toEqual([]);
+});
+
+test("only the present absence of a voter that nobody replaced is under repair", () => {
+  const formation = { nodes: new Map([["a", { state: "failed", replica: "voter" }]]) } as unknown as Formation;
+  const entries = fold([evict("a"), [{ verb: "admit", node: "a" }], evict("a")]);
+  expect(entries.map((entry) => incidentOf(withVote(entry, formation)).state)).toEqual(["over", "repairing"]);
+});
+
+test("a new pod replaces one lost pod, and an older sibling none", () => {
+  const now = { pods: [ready(pod("old", "c"), 5), ready(pod("new", "d"), 11)], nodes: [], wallMs: 0 };
+  const entries = withPods(withPods(losing(pod("one", "a"), pod("two", "b")), now), now);
+  expect(entries.map(summaryOf)).toEqual([
+    "a lost at 1000, noticed after 0.3 s, web answering on d after 1.1 s",
+    "b lost at 1000, noticed after 0.3 s, web waiting",
+  ]);
+  expect(statesOf(withPods(entries, { ...now, wallMs: 300_000 }))).toEqual(["answering", "ended"]);
+});
+
+test("an allocation is replaced by another of its job and group", () => {
+  const of = (name: string, node: string, group: string) =>
+    pod(name, node, "Allocation", { "nomad.revoada.dev/job": "shop", "nomad.revoada.dev/group": group });
+  const pods = [ready(of("other", "b", "db"), 11), ready(of("next", "c", "web"), 12)];
+  const [entry] = withPods(losing(of("first", "a", "web")), { pods, nodes: [], wallMs: 0 });
+  expect(entry?.pods[0]?.program).toMatchObject({ name: "shop", replacement: "next", node: "c" });
+});
+
+test("a pod that stays ready waits while its node is down, and was kept once that is back", () => {
+  const own = pod("one", "a");
+  const stateIf = (isAlive: boolean) =>
+    statesOf(
+      withPods(losing(own), { pods: [ready(own, 5)], nodes: [{ name: "a", isAlive } as ClusterNode], wallMs: 0 }),
+    );
+  expect([...stateIf(false), ...stateIf(true)]).toEqual(["waiting", "kept"]);
+});
+
+test("a revision from before the first note, or that was applied late, has no time", () => {
+  const times = new RevisionTimes();
+  times.note(5, 100);
+  times.note(8, 200);
+  expect([4, 5, 6, 8, 9].map((one) => times.timeOf(one))).toEqual([undefined, undefined, 200, 200, undefined]);
+  expect(times.revisionAt(199)).toBe(5);
+  times.forget();
+  expect(times.timeOf(8)).toBeUndefined();
+});
+
+test("beyond 100 incidents the oldest that is over goes, with its blocks", async () => {
+  const store = new IncidentStore(memoryCatalog(), "own" as ClusterId);
+  const [first, ...rest] = fold(Array.from({ length: 101 }, (_, index) => evict(`n${index}`)));
+  const all = [{ ...first!, awaits: "a vote" }, ...rest];
+  for (const entries of [all.slice(0, 100), bounded(all)]) {
+    const before = await store.read({});
+    await store.write(before, { ...before, entries }, new Map([1, 2].map((one) => [one, Uint8Array.of(one)])), signal);
+  }
+  expect((await store.read({})).entries.map(({ id }) => id)).toEqual(all.toSpliced(1, 1).map(({ id }) => id));
+  expect([await store.run(1, {}), await store.run(2, {})]).toEqual([Uint8Array.of(1), undefined]);
+});
+
+test("a recorder that is behind writes nothing, and incidents from another cluster's snapshot are not shown", async () => {
+  const catalog = memoryCatalog();
+  const store = new IncidentStore(catalog, "own" as ClusterId);
+  const before = await store.read({});
+  const write = () => store.write(before, { ...before, entries: fold([evict("a")]) }, new Map(), signal);
+  expect([await write(), await write()]).toEqual([true, false]);
+  expect((await new IncidentStore(catalog, "other" as ClusterId).read({})).entries).toEqual([]);
+});
