@@ -25,7 +25,9 @@ async function start(count: number) {
   onTestFinished(() => cluster.shutdown());
   const { nodes } = cluster;
   const isSettled = (node: Node) =>
-    node.status().members.filter(({ state, status }) => state === "active" && status === "alive").length === count;
+    node.status().members.filter(({ state, status }) => state === "active" && status === "alive").length === count &&
+    node.status().members.filter(({ replica }) => replica !== "none").length === Math.min(count, 5) &&
+    node.status().condition === "healthy";
   const settled = () => expect.poll(() => nodes.every(isSettled), patiently).toBe(true);
   await settled();
   const cut = (...lost: Node[]) =>

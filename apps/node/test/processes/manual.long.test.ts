@@ -120,6 +120,7 @@ const settings: Record<string, Setting> = {
     after: "revoada get nomadjobs web -o json",
     output: /"Count": 3[^]*echo production|echo production[^]*"Count": 3/,
   },
+  "incidents.md": { before: solo, output: /no incidents[^]*"incidents": \[\]/ },
   "ingress.md": {
     before: `${solo} --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
     output: /traefik +LoadBalancer/,
