@@ -15,11 +15,19 @@ export async function readStdin({ io }: Invocation, maxBytes: number): Promise<U
   return Buffer.concat(await collectChunks(io.stdin, maxBytes, tooLarge));
 }
 
-/** Replaces a file atomically; everyone may read it. Rejects with `CLI_FILE_UNAVAILABLE`. */
-export async function writeOutput({ io }: Invocation, file: string, bytes: Uint8Array): Promise<void> {
+/** Creates a directory for its owner only, unless it exists. Rejects with `CLI_FILE_UNAVAILABLE`. */
+export async function makeOutputDirectory({ io }: Invocation, directory: string): Promise<void> {
+  const { makeDirectories } = await import("@revoada/fabric/node");
+  await makeDirectories(resolve(io.workingDirectory, directory)).catch((error: unknown) => {
+    throw new CliFileError("write", directory, error);
+  });
+}
+
+/** Replaces a file atomically; by default everyone may read it. Rejects with `CLI_FILE_UNAVAILABLE`. */
+export async function writeOutput({ io }: Invocation, file: string, bytes: Uint8Array, mode = 0o644): Promise<void> {
   // Commands that only read files start faster without it.
   const { writeDurably } = await import("@revoada/fabric/node");
-  await writeDurably(resolve(io.workingDirectory, file), [bytes], { mode: 0o644 }).catch((error: unknown) => {
+  await writeDurably(resolve(io.workingDirectory, file), [bytes], { mode }).catch((error: unknown) => {
     throw new CliFileError("write", file, error);
   });
 }

@@ -5,6 +5,7 @@ import type { NodeServices } from "../services.ts";
 import type { Answer } from "./plain.ts";
 
 const maxNameLength = 1024;
+const maxRequestLength = 16_384;
 const maxTtlMs = 10 * 365 * dayMs;
 const maxOverlapMs = 365 * dayMs;
 
@@ -29,6 +30,13 @@ export function readUserOrder(fields: FieldReader, defaults: Partial<UserOrder>)
   if (typeof ttlMs !== "number" || !(ttlMs >= 60_000 && ttlMs <= maxTtlMs))
     throw new InvalidValueError(fields.at("ttlMs"), ttlMs, "a minute to ten years, in milliseconds");
   return { user, groups: names(fields, "groups", defaults.groups), ttlMs };
+}
+
+function readCredentialOrder(fields: FieldReader, ttlMs: number): UserOrder {
+  const order = readUserOrder(fields, { ttlMs });
+  if (order.user.startsWith("system:serviceaccount:"))
+    throw new InvalidValueError(fields.at("user"), order.user, "no service account; use kubectl create token");
+  return order;
 }
 
 function readRevocation(fields: FieldReader): RevocationOrder {
@@ -62,14 +70,20 @@ export function registerCredentialControl(answer: Answer, services: NodeServices
   });
   answer("credential.create", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "credential");
-    const { user, groups, ttlMs } = readUserOrder(fields, { ttlMs: 30 * dayMs });
+    const { user, groups, ttlMs } = readCredentialOrder(fields, 30 * dayMs);
     const audiences = names(fields, "audiences");
     fields.finish();
-    if (user.startsWith("system:serviceaccount:"))
-      throw new InvalidValueError(fields.at("user"), user, "no service account; use kubectl create token");
     const claims = { sub: user, groups, ...(audiences.length === 0 ? {} : { aud: audiences }) };
     const issued = await services.access.issueToken(claims, { ttlMs });
     return { ...issued, id: (await services.access.verifyToken(issued.token))?.["jti"] };
+  });
+  answer("credential.sign", async (parameters) => {
+    const fields = new FieldReader(parameters ?? {}, "credential");
+    const { user: name, groups, ttlMs } = readCredentialOrder(fields, 365 * dayMs);
+    const request = fields.string("request", { maxLength: maxRequestLength });
+    fields.finish();
+    const certificate = await services.access.signClient(request, { name, groups }, { ttlMs });
+    return { certificate, authority: await services.access.certificateAuthority() };
   });
   answer("credential.revoke", (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "credential");

@@ -1,9 +1,10 @@
+import { join } from "node:path";
 import { dayMs, keyKinds, type CredentialLine, type KeyReport, type RevocationReport } from "@revoada/access";
 import { toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
-import { readInput, readStdin } from "../files.ts";
+import { makeOutputDirectory, readInput, readStdin, writeOutput } from "../files.ts";
 import { type Cell, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
 import { clientFlags, durationFlag, show, withNode } from "./common.ts";
 
@@ -71,6 +72,31 @@ async function readText(invocation: Invocation, file: string): Promise<string> {
   return Buffer.from(bytes).toString();
 }
 
+/** Makes a key, has the cluster sign its certificate, and writes both with the authority's. */
+function createCertificate(invocation: Invocation, directory: string, order: object): Promise<void> {
+  return withNode(invocation, async (node) => {
+    const { signal } = invocation.io;
+    await makeOutputDirectory(invocation, directory);
+    const { createRequest } = await import("@revoada/access/certificates");
+    const { privateKey, request } = await createRequest();
+    const signed = await node.control.call("credential.sign", toPlain({ ...order, request }), {
+      signal,
+      timeoutMs: 30_000,
+    });
+    const { authority, certificate } = signed as Readonly<Record<"authority" | "certificate", string>>;
+    const write = async (name: string, pem: string, mode?: number): Promise<string> => {
+      await writeOutput(invocation, join(directory, name), Buffer.from(`${pem.trimEnd()}\n`), mode);
+      return join(directory, name);
+    };
+    const files = {
+      authority: await write("ca.crt", authority),
+      certificate: await write("client.crt", certificate),
+      key: await write("client.key", privateKey, 0o600),
+    };
+    show(invocation, files, (paint) => renderFacts(Object.entries(files), paint));
+  });
+}
+
 async function revoke(invocation: Invocation): Promise<void> {
   const [ids, users, files] = [invocation.arguments, invocation.values("user"), invocation.values("file")];
   if (Math.min(ids.length, 1) + users.length + files.length !== 1)
@@ -117,24 +143,43 @@ function rotate(invocation: Invocation): Promise<void> {
 export const credentialCommands: readonly CommandSpec[] = [
   {
     path: ["credential", "create"],
-    summary: "print a new token for a user",
+    summary: "print a new token for a user, or write a client certificate",
     details: ["Needs no face. Join tokens for nodes come from revoada token create."],
     flags: [
-      { name: "user", value: "NAME", summary: "the user name in the token (required)" },
+      { name: "user", value: "NAME", summary: "the user name in the credential (required)" },
       { name: "group", value: "NAME", summary: "a group of the user; repeatable", repeatable: true },
       { name: "audience", value: "NAME", summary: "the API that the token is for; repeatable", repeatable: true },
-      { name: "ttl", value: "DURATION", summary: "how long the token is valid (default: 30d)" },
+      { name: "ttl", value: "DURATION", summary: "how long it is valid (default: 30d; a certificate: 365d)" },
+      {
+        name: "certificate",
+        value: "DIR",
+        summary: "instead of a token, write ca.crt, client.crt and client.key there",
+        completes: "directory",
+      },
       ...clientFlags,
     ],
     examples: [
       { command: "revoada credential create --user anna --audience config-http", meaning: "for one face only" },
+      {
+        command: "revoada credential create --user app --group etcd:readwrite --certificate app",
+        meaning: "for etcdctl",
+      },
     ],
     run(invocation) {
       const user = invocation.value("user");
       if (user === undefined) throw new CliUsageError("CLI_MISSING_FLAG", "credential create needs --user");
       const [groups, audiences] = [invocation.values("group"), invocation.values("audience")];
-      const order = { user, groups, audiences, ttlMs: durationFlag(invocation, "ttl") };
-      return call<{ readonly token: string }>(invocation, "create", order, ({ token }) => `${token}\n`);
+      const order = { user, groups, ttlMs: durationFlag(invocation, "ttl") };
+      const directory = invocation.value("certificate");
+      if (directory !== undefined && audiences.length > 0)
+        throw new CliValueError("a certificate has no audience; leave out --audience");
+      if (directory !== undefined) return createCertificate(invocation, directory, order);
+      return call<{ readonly token: string }>(
+        invocation,
+        "create",
+        { ...order, audiences },
+        ({ token }) => `${token}\n`,
+      );
     },
   },
   {
