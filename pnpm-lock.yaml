@@ -336,6 +336,9 @@ importers:
       '@revoada/face-bare-metal':
         specifier: workspace:^
         version: link:../../packages/face-bare-metal
+      '@revoada/face-etcd':
+        specifier: workspace:^
+        version: link:../../packages/face-etcd
       '@revoada/face-k8s':
         specifier: workspace:^
         version: link:../../packages/face-k8s
@@ -877,6 +880,22 @@ importers:
       '@rgrove/parse-xml':
         specifier: 'catalog:'
         version: 5.0.0
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/face-etcd:
+    dependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
     devDependencies:
       '@revoada/fabric':
         specifier: workspace:^

@@ -114,6 +114,7 @@ const settings: Record<string, Setting> = {
     after: "node example.ts; revoada get configmap written",
     output: /written/,
   },
+  "etcd.md": { output: /^OK$/m },
   "files.md": {
     files: { "web.nomad.hcl": job, "production.hcl": 'word = "production"' },
     before: solo,

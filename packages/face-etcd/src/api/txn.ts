@@ -1,0 +1,89 @@
+import { isFabricError, type SpaceOperation, type SpaceOutcome } from "@revoada/fabric";
+import { checkTxn, operationsOf } from "../core/checks.ts";
+import { numberOf } from "../core/int64.ts";
+import { noBytes, oneKey } from "../core/key-range.ts";
+import { maxResultBytes } from "../core/limits.ts";
+import {
+  type KeyRange,
+  type RangeRequest,
+  type Reply,
+  type RequestOp,
+  sizeOf,
+  type TxnRequest,
+} from "../core/messages.ts";
+import { resultTooLarge, type Selected } from "../core/selection.ts";
+import { errors, StatusError, statusOf } from "../core/status.ts";
+import { always, noOperation, type PastReads, responsesOf, transactionOf } from "../core/transaction.ts";
+import type { Store } from "../store/store.ts";
+import type { Call } from "./method.ts";
+import type { Ranges } from "./ranges.ts";
+
+const anyPut = { type: "put", key: Uint8Array.of(0), value: noBytes } as const;
+/** Fails the whole transaction if it runs, because it puts a key twice. */
+const abort: SpaceOperation = { type: "txn", ...always(anyPut, anyPut) };
+
+/** The first key that a transaction may write, or else the first that it reads. */
+function resourceOf(request: TxnRequest, operations: readonly RequestOp[]): KeyRange | undefined {
+  const write = operations.find((one) => one.requestPut ?? one.requestDeleteRange);
+  if (write?.requestPut) return oneKey(write.requestPut.key);
+  return write?.requestDeleteRange ?? operations.find((one) => one.requestRange)?.requestRange ?? request.compare[0];
+}
+
+async function readPast(ranges: Ranges, operations: readonly RequestOp[], call: Call): Promise<PastReads> {
+  const past = new Map<RangeRequest, Selected | StatusError>();
+  let bytes = 0;
+  for (const { requestRange } of operations) {
+    if (!requestRange || numberOf(requestRange.revision) <= 0) continue;
+    try {
+      call.signal.throwIfAborted();
+      const selected = await ranges.whole(requestRange, call);
+      past.set(requestRange, selected);
+      for (const kv of selected.kvs) bytes += sizeOf(kv);
+    } catch (error) {
+      const status = statusOf(error);
+      if (status.status !== "OutOfRange") throw error;
+      past.set(requestRange, status);
+    }
+    if (bytes > maxResultBytes) throw resultTooLarge;
+  }
+  return past;
+}
+
+/** A revision that cannot be read fails a transaction only if its branch runs, and then nothing may be written. */
+async function runGuarded(
+  store: Store,
+  request: TxnRequest,
+  past: PastReads,
+  failure: StatusError,
+): Promise<SpaceOutcome> {
+  const guard = transactionOf(request, ({ requestRange }) =>
+    requestRange && past.get(requestRange) instanceof StatusError ? abort : noOperation,
+  );
+  try {
+    const outcome = await store.txn(always({ type: "txn", ...transactionOf(request) }, { type: "txn", ...guard }));
+    return { ...outcome, ...outcome.results[0] };
+  } catch (error) {
+    if (!isFabricError(error, "CATALOG_INVALID_TRANSACTION")) throw error;
+    // The conditions alone tell which read it was, unless the keys have changed since.
+    responsesOf(request, await store.txn(transactionOf(request, () => noOperation)), past);
+    throw failure;
+  }
+}
+
+export async function txn(store: Store, ranges: Ranges, request: TxnRequest, call: Call): Promise<Reply> {
+  const operations = operationsOf(request);
+  call.resource = resourceOf(request, operations);
+  checkTxn(request, call.caller);
+  const past = await readPast(ranges, operations, call);
+  const failure = [...past.values()].find((read) => read instanceof StatusError);
+  try {
+    const outcome = await (failure ? runGuarded(store, request, past, failure) : store.txn(transactionOf(request)));
+    return {
+      header: store.header(outcome.revision),
+      succeeded: outcome.succeeded,
+      responses: responsesOf(request, outcome, past),
+    };
+  } catch (error) {
+    throw isFabricError(error, "CATALOG_INVALID_TRANSACTION") ? errors.duplicateKey : error;
+  }
+}

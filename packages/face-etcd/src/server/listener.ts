@@ -1,0 +1,98 @@
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo, Socket } from "node:net";
+import type { ServedFaceContext } from "@revoada/fabric";
+import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { splitAddress, whenAborted } from "@revoada/fabric/util";
+import { maxConnections } from "../core/limits.ts";
+import { hostOf, type Settings } from "../settings.ts";
+import type { Exchange } from "../wire/exchange.ts";
+import { serveHttp2 } from "./http2.ts";
+
+const greetingMs = 10_000;
+const http2Greeting = "PRI";
+const serverOptions = {
+  noDelay: true,
+  // Ends the watches and lock waits of a client whose machine is gone.
+  keepAlive: true,
+  keepAliveInitialDelay: 30_000,
+  keepAliveTimeout: 0,
+  headersTimeout: 30_000,
+  // The body of a watch request may stay open.
+  requestTimeout: 0,
+};
+
+/** The hosts at which other nodes reach this one. */
+export function ownHosts({ node, nodes }: ServedFaceContext): readonly string[] {
+  return (
+    nodes
+      .list()
+      .find(({ id }) => id === node.id)
+      ?.addresses.map((address) => splitAddress(address).host) ?? []
+  );
+}
+
+async function tlsServer(context: ServedFaceContext, { host, names, advertise }: Settings): Promise<Server> {
+  const server = createTlsServer({
+    ...serverOptions,
+    ALPNProtocols: ["h2", "http/1.1"],
+    handshakeTimeout: greetingMs,
+    requestCert: true,
+    rejectUnauthorized: false,
+  });
+  acceptRequestBeforeDrain(server);
+  const all = new Set(["localhost", "127.0.0.1", "::1", context.node.name, host, ...ownHosts(context), ...names]);
+  if (advertise !== undefined) all.add(hostOf(advertise));
+  await keepCertificate({ ...context, names: [...all] }, (credentials) => server.setSecureContext(credentials));
+  return server;
+}
+
+function http1Exchange(input: IncomingMessage, output: ServerResponse): Exchange {
+  const { socket, method = "", url: path = "", headers } = input;
+  const respond: Exchange["respond"] = (status, fields) =>
+    void (output.headersSent || output.writeHead(status, fields));
+  return { socket, method, path, headers, input, output, respond };
+}
+
+/** Tells the versions of HTTP apart by their first bytes, since plaintext has no ALPN. */
+function detectVersion(socket: Socket, serve: (isHttp2: boolean) => void): void {
+  const close = (): void => void socket.destroy();
+  const look = (): void => {
+    const first = socket.read(http2Greeting.length) as Buffer | null;
+    if (first === null) return;
+    socket.setTimeout(0).off("timeout", close).off("end", close).off("readable", look).unshift(first);
+    serve(first.toString("latin1") === http2Greeting);
+  };
+  socket.setTimeout(greetingMs).on("timeout", close).on("end", close).on("error", close).on("readable", look);
+}
+
+/** Serves HTTP/1.1 and HTTP/2 on one port, until the context's signal aborts. */
+export async function listen(
+  context: ServedFaceContext,
+  settings: Settings,
+  handle: (exchange: Exchange) => void,
+): Promise<{ readonly port: number; readonly closed: Promise<void> }> {
+  const server = settings.tls ? await tlsServer(context, settings) : createServer(serverOptions);
+  server.maxConnections = maxConnections;
+  const event = settings.tls ? "secureConnection" : "connection";
+  const http1Listeners = server.listeners(event);
+  server.removeAllListeners(event).on(event, (socket: Socket) =>
+    detectVersion(socket, (isHttp2) => {
+      if (isHttp2) serveHttp2(socket, handle);
+      else for (const listener of http1Listeners) Reflect.apply(listener, server, [socket]);
+    }),
+  );
+  server.on("request", (request, response) => handle(http1Exchange(request, response)));
+  const sockets = new Set<Socket>();
+  server.on("connection", (socket: Socket) => sockets.add(socket.on("close", () => sockets.delete(socket))));
+  await once(server.listen(settings.port, settings.host), "listening");
+  server.on("error", (error) => context.logger.warn("failed to accept a connection", { error }));
+  const { port } = server.address() as AddressInfo;
+  const closed = new Promise<void>((resolve) => server.once("close", resolve));
+  whenAborted(context.signal, () => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return { port, closed };
+}

@@ -1,0 +1,110 @@
+import type {
+  KeySpace,
+  NodeId,
+  ServedFaceContext,
+  SpaceEntry,
+  SpaceOutcome,
+  SpacePage,
+  SpaceQuery,
+  SpaceReadOptions,
+  SpaceStatus,
+  SpaceTransaction,
+} from "@revoada/fabric";
+import { keyAfter, whenAborted } from "@revoada/fabric/util";
+import { type Int64, int64 } from "../core/int64.ts";
+import { pageBytes, pageEntries } from "../core/limits.ts";
+import type { Header } from "../core/messages.ts";
+import { Compaction } from "./compaction.ts";
+import { Semaphore } from "./semaphore.ts";
+
+export const stale: SpaceReadOptions = { consistency: "stale" };
+const termAgeMs = 1_000;
+/** Bounds the pages that are on their way from the node. */
+const maxReads = 128;
+
+/** The id of a node or cluster as etcd's 64 bits. In hexadecimal, it begins as Revoada's does. */
+export function shortId(id: string): Int64 {
+  return int64(BigInt(`0x${id.slice(0, 16)}`));
+}
+
+/** The key space with what etcd adds to it: headers, a quota and compaction. */
+export class Store {
+  readonly context: ServedFaceContext;
+  readonly space: KeySpace;
+  readonly compaction: Compaction;
+  readonly quotaBytes: number;
+  readonly memberId: Int64;
+  readonly #clusterId: Int64;
+  readonly #reads = new Semaphore(maxReads);
+  #term: number;
+  #termRead: { readonly atMs: number; readonly leader: NodeId | undefined } | undefined;
+  /** The highest revision that a client was told. This replica may be behind it. */
+  #revision = 1;
+
+  constructor(context: ServedFaceContext, space: KeySpace, { log }: SpaceStatus, quotaBytes: number) {
+    const { clusterId = "1", term = 1 } = log ?? {};
+    this.context = context;
+    this.space = space;
+    this.compaction = new Compaction(context.keys);
+    this.quotaBytes = quotaBytes;
+    this.memberId = shortId(context.node.id);
+    this.#clusterId = shortId(clusterId);
+    this.#term = term;
+    whenAborted(
+      context.signal,
+      context.nodes.onChange(() => this.#followTerm()),
+    );
+  }
+
+  header(revision: number): Header {
+    this.#followTerm();
+    this.#revision = Math.max(this.#revision, revision);
+    return { clusterId: this.#clusterId, memberId: this.memberId, revision, raftTerm: this.#term };
+  }
+
+  /** By default it needs no quorum. */
+  async status(options: SpaceReadOptions = stale): Promise<SpaceStatus> {
+    const status = await this.space.status(options);
+    this.#term = Math.max(this.#term, status.log?.term ?? 0);
+    return { ...status, revision: Math.max(status.revision, this.#revision) };
+  }
+
+  async currentHeader(): Promise<Header> {
+    return this.header((await this.status()).revision);
+  }
+
+  txn(transaction: SpaceTransaction): Promise<SpaceOutcome> {
+    return this.space.txn(transaction, { quotaBytes: this.quotaBytes });
+  }
+
+  /** The first page of a range. `limit` may be infinite. */
+  page(query: SpaceQuery, options?: SpaceReadOptions): Promise<SpacePage> {
+    const bounded = { ...query, limit: Math.min(query.limit ?? Infinity, pageEntries), maxBytes: pageBytes };
+    return this.#reads.run(() => this.space.range(bounded, options));
+  }
+
+  /** The pages after `first`, at the same revision. */
+  async *pagesAfter(
+    first: SpacePage,
+    query: SpaceQuery,
+    options: SpaceReadOptions,
+  ): AsyncGenerator<readonly SpaceEntry[]> {
+    const { revision = first.revision } = query;
+    let [page, limit] = [first, query.limit ?? Infinity];
+    for (;;) {
+      const last = page.entries.at(-1);
+      limit -= page.entries.length;
+      if (last === undefined || !page.more || limit <= 0) return;
+      options.signal?.throwIfAborted();
+      page = await this.page({ ...query, key: keyAfter(last.key), revision, limit, count: false }, options);
+      yield page.entries;
+    }
+  }
+
+  #followTerm(): void {
+    const [atMs, leader, last] = [this.context.clock.monotonicMs(), this.context.nodes.leader(), this.#termRead];
+    if (last !== undefined && last.leader === leader && atMs - last.atMs < termAgeMs) return;
+    this.#termRead = { atMs, leader };
+    this.status().catch((error: unknown) => this.context.logger.debug("failed to read the term", { error }));
+  }
+}

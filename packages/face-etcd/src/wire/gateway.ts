@@ -1,0 +1,72 @@
+import { STATUS_CODES } from "node:http";
+import type { Reply } from "../core/messages.ts";
+import { statusCodes, type StatusError } from "../core/status.ts";
+import type { Exchange, Protocol } from "./exchange.ts";
+import { parseJson, toJson } from "./json.ts";
+import { isOpen, type Outbox, reset } from "./outbox.ts";
+import type { MessageType } from "./schema.ts";
+import { JsonSplitter, type Splitter } from "./splitters.ts";
+
+const headers = { "content-type": "application/json" };
+
+/** A call in the JSON of etcd's gateway. */
+export class GatewayProtocol implements Protocol {
+  readonly splitter: Splitter = new JsonSplitter();
+  readonly #exchange: Exchange;
+  readonly #outbox: Outbox;
+  #state: "new" | "between messages" | "within a message" = "new";
+
+  constructor(exchange: Exchange, outbox: Outbox) {
+    this.#exchange = exchange;
+    this.#outbox = outbox;
+  }
+
+  decode(type: MessageType, bytes: Buffer | undefined): object {
+    return parseJson(type, bytes?.toString() ?? "");
+  }
+
+  async reply(type: MessageType, message: Reply): Promise<void> {
+    if (message.rest === undefined) return this.answer(200, toJson(type, message));
+    const { kvs: first, ...others } = toJson(type, message);
+    this.#exchange.respond(200, headers);
+    this.#state = "within a message";
+    await this.#write(JSON.stringify({ ...others, kvs: first }).slice(0, -"]}".length));
+    for await (const kvs of message.rest())
+      if (kvs.length > 0) await this.#write(`,${JSON.stringify(toJson(type, { kvs })["kvs"]).slice(1, -1)}`);
+    this.#outbox.end(this.#exchange.output, Buffer.from("]}"));
+  }
+
+  /** Some clients take each HTTP chunk for one message, so a message is one write. */
+  send(type: MessageType, message: Reply): Promise<void> | undefined {
+    if (this.#state === "new") this.#exchange.respond(200, headers);
+    this.#state = "between messages";
+    return this.#write(`${JSON.stringify({ result: toJson(type, message) })}\n`);
+  }
+
+  /** Builds of etcd 3.5 differ in their version of grpc-gateway. Errors have the fields of both. */
+  end(error?: StatusError): void {
+    const { output } = this.#exchange;
+    if (!isOpen(output)) return;
+    if (this.#state === "within a message") return reset(output);
+    if (error === undefined) return void output.end();
+    const [{ message }, { grpc: code, http }] = [error, statusCodes[error.status]];
+    if (this.#state === "new") return this.answer(http, { error: message, code, message });
+    const details = { code, grpc_code: code, http_code: http, message, http_status: STATUS_CODES[http] };
+    output.end(`${JSON.stringify({ error: details })}\n`);
+  }
+
+  /** Sends a whole response: JSON, or plain text for a string. */
+  answer(status: number, body: object | string): void {
+    const isText = typeof body === "string";
+    const bytes = Buffer.from(isText ? body : JSON.stringify(body));
+    this.#exchange.respond(status, {
+      ...(isText ? { "content-type": "text/plain" } : headers),
+      "content-length": bytes.length,
+    });
+    this.#outbox.end(this.#exchange.output, bytes);
+  }
+
+  #write(text: string): Promise<void> | undefined {
+    return this.#outbox.write(this.#exchange.output, Buffer.from(text));
+  }
+}
