@@ -2,8 +2,6 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { Message, Row } from "../src/protocol.ts";
 import { follow, RefusedError } from "./client.ts";
 
-const retryMs = 1500;
-
 /** A value of the browser, read again after each of these events. */
 export function useBrowserValue<Value>(read: () => Value, ...events: readonly string[]): Value {
   const [value, setValue] = useState(read);
@@ -16,7 +14,7 @@ export function useBrowserValue<Value>(read: () => Value, ...events: readonly st
 }
 
 /** Runs `attempt` until it returns true, and anew when `key` changes. A hidden tab rests, since browsers allow a host only six connections. */
-export function useAttempts(key: string, attempt: (signal: AbortSignal) => Promise<boolean>): void {
+export function useAttempts(key: string, attempt: (signal: AbortSignal) => Promise<boolean>, retryMs = 1500): void {
   const isHidden = useBrowserValue(() => document.hidden, "visibilitychange");
   useEffect(() => {
     const stop = new AbortController();

@@ -4,7 +4,7 @@ import { follow, reasonOf } from "./client.ts";
 import { useAttempts } from "./hooks.ts";
 
 const maxCharacters = 200_000;
-const paintMs = 100;
+const [paintMs, retryMs] = [100, 5000];
 // oxlint-disable-next-line no-control-regex -- the colour codes of terminals
 const colourCodes = /\u001B\[[\d;]*[A-Za-z]/g;
 
@@ -14,7 +14,7 @@ function Output({ path, run }: { readonly path: string; readonly run: string }) 
   const [status, setStatus] = useState("Connecting…");
   const box = useRef<HTMLPreElement>(null);
   const isAtEnd = useRef(true);
-  useAttempts(run, async (signal) => {
+  const read = async (signal: AbortSignal): Promise<boolean> => {
     let received = "";
     const paint = (): void => {
       if (received !== "" && !signal.aborted) setText(received.replaceAll(colourCodes, ""));
@@ -28,7 +28,8 @@ function Output({ path, run }: { readonly path: string; readonly run: string }) 
     paint();
     if (!signal.aborted) setStatus(failure ?? "This run has ended.");
     return failure === undefined;
-  });
+  };
+  useAttempts(run, read, retryMs);
   useLayoutEffect(() => {
     if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
   }, [text]);

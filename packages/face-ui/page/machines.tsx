@@ -119,7 +119,8 @@ function Zones({ machines }: { readonly machines: readonly Shown[] }) {
   if (machines.length === 0) return <Empty>No machine matches.</Empty>;
   return (
     <>
-      <div class="zones">
+      {!isFew && <p class="muted">Small tiles show CPU and memory. Open one, or filter, to see more.</p>}
+      <div class="zones" style={{ "--name-length": Math.max(...machines.map(({ name }) => name.length)) }}>
         {[...Map.groupBy(sorted, ({ zone }) => zone)].map(([zone, members]) => (
           <section key={zone}>
             <h2 class="spread">
@@ -143,7 +144,6 @@ function Zones({ machines }: { readonly machines: readonly Shown[] }) {
           </section>
         ))}
       </div>
-      {!isFew && <p class="muted">The two bars are CPU and memory. Choose a machine, or filter, to see more.</p>}
     </>
   );
 }

@@ -16,9 +16,7 @@ function Login({ reason, onToken }: { readonly reason: string; readonly onToken:
   };
   return (
     <main class="login panel">
-      <h1 class="brand">
-        <img src="icon.svg" alt="" /> Revoada
-      </h1>
+      <h1 class="brand">Revoada</h1>
       {reason && <Notice tone="bad" title={reason} />}
       <p>
         Run <code>revoada ui</code> on this node and open the link that it prints, or use a token of your own.

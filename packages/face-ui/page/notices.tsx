@@ -40,8 +40,10 @@ export function ClusterNotices({ summary: { node, stale, health, unread } }: Clu
       {stale && (
         <Notice tone="bad" title={`${node} reaches no quorum${stale.sinceMs ? ` since ${when(stale.sinceMs)}` : ""}.`}>
           <p>
-            <b>Stale:</b> roles, votes, programs, volumes, addresses, backups and access rights. <b>Live:</b> which
-            machines answer, their load, and logs.
+            <b>Stale:</b> roles, votes, programs, volumes, addresses, backups and access rights.
+          </p>
+          <p>
+            <b>Live:</b> which machines answer, their load, and logs.
           </p>
           <p>
             <b>What to do:</b> {sentence(stale.remedy)}

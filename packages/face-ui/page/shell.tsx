@@ -45,9 +45,7 @@ export function Shell() {
   return (
     <>
       <header class="top">
-        <span class="brand">
-          <img src="icon.svg" alt="" /> Revoada
-        </span>
+        <span class="brand">Revoada</span>
         <nav aria-label="Sections">
           {offered.map((one) => (
             <a key={one.name} href={linkTo(one.name)} aria-current={one === section && "page"}>

@@ -63,6 +63,7 @@ export class GrantFiles {
     const sealed = Buffer.concat([nonce, cipher.getAuthTag(), body]).toString("base64");
     const file: GrantFile = { version: 1, user: grant.user.name, expiresMs: grant.expiresMs, sealed };
     const path = this.#path(secret);
+    rmSync(`${path}.new`, { force: true });
     // Root may write a link for a daemon that runs as another user, who owns this private directory. So no symbolic link is followed, and the mode
     // does not depend on the umask.
     const descriptor = openSync(`${path}.new`, "wx");
@@ -72,7 +73,6 @@ export class GrantFiles {
       renameSync(`${path}.new`, path);
     } finally {
       closeSync(descriptor);
-      rmSync(`${path}.new`, { force: true });
     }
   }
 

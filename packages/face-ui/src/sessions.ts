@@ -92,10 +92,11 @@ export class Sessions {
     if (this.#recording.has(secret)) return;
     this.#recording.add(secret);
     const isOpen = (): boolean => !signal.aborted && this.#sessions.get(secret, clock.wallMs()) !== undefined;
+    let issued: { readonly token: string; readonly expiresMs: number } | undefined;
     while (isOpen()) {
       try {
         const claims = { sub: user.name, groups: user.groups, aud: [pageAudience] };
-        const issued = await access.issueToken(claims, { ttlMs: sessionTtlMs });
+        issued ??= await access.issueToken(claims, { ttlMs: sessionTtlMs });
         if (isOpen()) this.#sessions.put(secret, { user, ...issued });
         break;
       } catch (error) {

@@ -2,7 +2,15 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AgentAccess, ClusterNodes, NodeRecord, ObjectCatalog, ObjectValue } from "@revoada/fabric";
+import type {
+  AgentAccess,
+  ClusterId,
+  ClusterNodes,
+  ClusterOverview,
+  NodeRecord,
+  ObjectCatalog,
+  ObjectValue,
+} from "@revoada/fabric";
 import { memoryFaceContext } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { loginLink, servedFace } from "@revoada/face-ui";
@@ -51,6 +59,18 @@ const agents: AgentAccess = {
   }),
 };
 
+const overview: ClusterOverview = {
+  health: async () => ({ clusterId: "" as ClusterId, condition: "degraded", problems: ["the disk of node-2 is slow"] }),
+  incidents: async () => [],
+  evidence: async () => undefined,
+  backup: async () => undefined,
+  volumes: async () => [],
+  addresses: async () => [
+    { address: "192.0.2.250", users: ["api"], holder: "node-1" },
+    { address: "192.0.2.251", users: ["shop/web"], problem: "no ready endpoint" },
+  ],
+};
+
 async function addPods(objects: ObjectCatalog): Promise<void> {
   for (const nodeName of names) {
     const writes = Array.from({ length: 10 }, (_, index) => {
@@ -85,7 +105,11 @@ export async function serveCrowd(): Promise<AsyncDisposable & { readonly link: s
     formats: defaultFormats(),
   });
   await addPods(context.objects);
-  const face = await servedFace({ listen: "127.0.0.1:0" }).start({ ...context, nodes: crowded(context.nodes) });
+  const face = await servedFace({ listen: "127.0.0.1:0" }).start({
+    ...context,
+    overview,
+    nodes: crowded(context.nodes),
+  });
   return {
     link: (await loginLink(root)).url,
     async [Symbol.asyncDispose]() {

@@ -48,6 +48,8 @@ if (all !== undefined) {
   await tab.goto(crowd.link);
   await tab.getByText(/\d%/).first().waitFor();
   await saveAll(tab, all, "200-machines");
+  await tab.getByRole("link", { name: "Addresses" }).click();
+  await saveAll(tab, all, "200-addresses");
 }
 
 await using cluster = new Shop();

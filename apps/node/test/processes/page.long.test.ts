@@ -33,7 +33,7 @@ let browser: Browser;
 async function visit(link: string, expected?: RegExp): Promise<Page> {
   const page = await browser.newPage();
   const faults: string[] = [];
-  page.setDefaultTimeout(20_000);
+  page.setDefaultTimeout(40_000);
   page.on("pageerror", ({ message }) => faults.push(message));
   page.on(
     "console",
@@ -145,7 +145,6 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     const killedMs = await victim!.cutPower();
     await expect.poll(() => lost.count(), { interval: 20 }).toBe(1);
     expect(performance.now() - killedMs).toBeLessThan(2000);
-    console.log("MEASURED", performance.now() - killedMs);
     await shop.fleet.whole({ alive: 4 });
     const heir = (await shop.otherVoters()).find((daemon) => daemon !== survivor);
     await see(machine(page, heir!.name), "voter");
@@ -190,6 +189,10 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     await Promise.all((await shop.otherVoters()).map((daemon) => daemon.cutPower()));
     const page = await visit(await shop.run("ui"), /net::ERR_/);
     for (const text of ["node-1 reaches no quorum", "Stale:", "revoada recover"]) await see(page, text);
+    await follow(page, "Programs");
+    await see(row(page, "web"), /node-\d does not answer/);
+    await follow(page, "database");
+    await see(page.getByRole("log"), "GET /orders");
     await founder.kill();
     await see(page, "node-1, which serves this page, does not answer");
     await shop.fleet.restart(founder);

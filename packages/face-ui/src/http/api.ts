@@ -29,7 +29,9 @@ const outcomes: Readonly<Record<number, AuditOutcome>> = { 200: "ok", 401: "unau
 
 async function sendEvidence(viewer: Viewer, query: URLSearchParams): Promise<void> {
   if (!(await viewer.view()).maySeeMachines) throw new Refusal(403, "Your roles do not allow listing nodes.");
-  const evidence = await viewer.context.overview?.evidence(query.get("incident") ?? "");
+  const evidence = await viewer.context.overview?.evidence(query.get("incident") ?? "").catch((error: unknown) => {
+    throw new Refusal(503, `No evidence: ${messageOf(error)}.`);
+  });
   if (evidence === undefined) throw new Refusal(404, "There is no such incident.");
   viewer.accept("application/octet-stream");
   viewer.response.write(evidence);

@@ -9,7 +9,7 @@ import { Refusal } from "./refusal.ts";
 
 /** How often a quiet stream checks its user's credential and rights, and sends a sign of life. */
 const beatMs = 1000;
-const minPauseMs = 100;
+const [minPauseMs, maxPauseMs] = [100, 1000];
 const drainMs = 30_000;
 const tailLines = 500;
 
@@ -61,8 +61,8 @@ export async function streamTables(viewer: Viewer, read: (view: UserView) => obj
     const view = await viewer.view();
     const [version, startedMs] = [observer.version, context.clock.monotonicMs()];
     const message = changesOf(read(view));
-    // The scheduler runs in this thread too, so a stream takes at most a tenth of it.
-    const pauseMs = Math.max(minPauseMs, 9 * (context.clock.monotonicMs() - startedMs));
+    // The scheduler runs in this thread too, so costly updates are sent less often.
+    const pauseMs = Math.min(maxPauseMs, minPauseMs + 9 * (context.clock.monotonicMs() - startedMs));
     await send(viewer, message);
     await sleep(pauseMs, context);
     for (let waitedMs = pauseMs; waitedMs < beatMs && observer.version === version; waitedMs += minPauseMs)

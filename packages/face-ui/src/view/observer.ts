@@ -55,10 +55,11 @@ export class Observer {
       if (changes.some((change) => !["Node", "Event"].includes(changedRef(change).kind))) this.#programs = undefined;
       this.version += 1;
     });
-    signal.addEventListener(
-      "abort",
-      nodes.onChange(() => (this.version += 1)),
-    );
+    const unsubscribe = nodes.onChange(() => {
+      this.#programs = undefined;
+      this.version += 1;
+    });
+    signal.addEventListener("abort", unsubscribe);
     const loads = new MachineLoads(context);
     void this.#poll("loads", 5000, () => this.#measure(loads));
     const first = [
@@ -77,7 +78,9 @@ export class Observer {
   }
 
   programs(): Programs {
-    return (this.#programs ??= readPrograms(this.cache));
+    if (this.#programs !== undefined) return this.#programs;
+    const lost = this.#context.nodes.list().filter(({ isAlive, silence }) => !isAlive && silence !== "restarting");
+    return (this.#programs = readPrograms(this.cache, new Set(lost.map(({ name }) => name))));
   }
 
   /** The parts whose last read has failed, or whose first one is still under way. */

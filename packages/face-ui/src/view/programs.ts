@@ -46,7 +46,8 @@ function conditionOfPod(pod: unknown, containers: readonly unknown[]): Condition
   const unmet = conditionIn(pod, "PodScheduled", "False") ?? conditionIn(pod, "Ready", "False");
   const waiting = containers.map((one) => at(one, "state", "waiting")).find((one) => one !== undefined);
   const state = textAt(waiting, "reason") || (phase === "Running" ? "NotReady" : phase);
-  const causes = [exit, textAt(waiting, "message") || textAt(unmet, "message") || message];
+  const wait = textAt(waiting, "message").replace(/ restarting failed container=.*/, "");
+  const causes = [exit, wait || textAt(unmet, "message") || message];
   return { state, tone: /BackOff|Err|Invalid/.test(state) ? "bad" : "warning", why: causes.filter(Boolean).join("; ") };
 }
 
@@ -74,14 +75,25 @@ function describePod(pod: CatalogObject): StoredInstance {
 
 const described = new WeakMap<CatalogObject, StoredInstance>();
 
-/** The programs of all faces. A pod of an unknown face belongs to its owner. */
-export function readPrograms(cache: Cache): Programs {
-  return {
-    programs: [...readers.values().flatMap((reader) => reader.programs(cache))],
-    instances: cache.list(pods).map((pod) => {
-      const plain = described.get(pod) ?? describePod(pod);
-      described.set(pod, plain);
-      return { ...plain, row: { ...plain.row, ...readers.get(plain.row.program.face)?.instance(pod, cache) } };
-    }),
-  };
+/**
+ * The programs of all faces. A pod of an unknown face belongs to its owner.
+ *
+ * `lost` names the machines that do not answer. Without a quorum nobody updates their pods, which would look well.
+ */
+export function readPrograms(cache: Cache, lost: ReadonlySet<string>): Programs {
+  const doubted = new Set<string>();
+  const instances = cache.list(pods).map((pod): StoredInstance => {
+    const plain = described.get(pod) ?? describePod(pod);
+    described.set(pod, plain);
+    const row = { ...plain.row, ...readers.get(plain.row.program.face)?.instance(pod, cache) };
+    if (row.tone !== "good" || !lost.has(row.node)) return { ...plain, row };
+    doubted.add(row.program.id);
+    return { ...plain, row: { ...row, state: "Unknown", tone: "warning", why: `${row.node} does not answer` } };
+  });
+  const programs = [...readers.values()]
+    .flatMap((reader) => reader.programs(cache))
+    .map((one): StoredProgram =>
+      one.row.tone === "good" && doubted.has(one.row.id) ? { ...one, row: { ...one.row, tone: "warning" } } : one,
+    );
+  return { programs, instances };
 }
