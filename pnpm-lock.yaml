@@ -306,6 +306,9 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../../packages/attest-blake3
+      '@revoada/audit':
+        specifier: workspace:^
+        version: link:../../packages/audit
       '@revoada/backup':
         specifier: workspace:^
         version: link:../../packages/backup
@@ -617,6 +620,18 @@ importers:
       rolldown:
         specifier: 'catalog:'
         version: 1.2.19
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/audit:
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
@@ -1115,6 +1130,9 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../attest-blake3
+      '@revoada/audit':
+        specifier: workspace:^
+        version: link:../audit
       '@revoada/backup':
         specifier: workspace:^
         version: link:../backup
