@@ -21,7 +21,7 @@ import { parseSettings, type Settings } from "./settings.ts";
 export function servedFace(settings: ServedFaceSettings): ServedFace {
   const parsed = parseSettings(settings);
   return {
-    manifest: { name: "supervisor", api: `supervisord ${supervisorVersion}`, group: apiGroup },
+    manifest: { name: "supervisor", api: `supervisord ${supervisorVersion}`, group: apiGroup, auditsRequests: true },
     start: (context) => start(parsed, context),
   };
 }
@@ -41,7 +41,11 @@ async function start({ config, socket, tcp }: Settings, outer: ServedFaceContext
     const configuration = new Configuration(config, table, context.logger);
     const listener = apiListener({ context, table, configuration, mainLog: mainLog(context, table.informer) });
     if (tcp !== undefined)
-      await listeners.onTcp(tcp.host, tcp.port, withPassword(listener, tcp.username, readPassword(tcp.passwordFile)));
+      await listeners.onTcp(
+        tcp.host,
+        tcp.port,
+        withPassword(listener, tcp.username, readPassword(tcp.passwordFile), context.audit),
+      );
     if (tcp === undefined || socket !== undefined)
       await listeners.onSocket(socket ?? join(context.node.directory, "rpc.sock"), listener);
     await configuration.addMissing();

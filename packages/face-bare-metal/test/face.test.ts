@@ -43,7 +43,8 @@ async function serve() {
   const config = join(directory, "supervisord.conf");
   writeFileSync(config, "");
   await startController(context);
-  const face = await create(undefined, { config }).start(context);
+  const audited: object[] = [];
+  const face = await create(undefined, { config }).start({ ...context, audit: { record: (one) => audited.push(one) } });
   onTestFinished(async () => face[Symbol.asyncDispose]());
   const post = (body: string, headers = {}) =>
     fetch(urlOf(face.endpoints[0]), {
@@ -65,7 +66,7 @@ async function serve() {
   const list = async (kind: string) => (await context.objects.list({ kind })).items.map(({ value }) => value as any);
   const put = (object: any) =>
     context.objects.write({ writes: [{ type: "put", ref: refOf(object), value: valueOf(object) }] });
-  return { post, call, reread, list, put, catalog, objects: context.objects };
+  return { audited, post, call, reread, list, put, catalog, objects: context.objects };
 }
 
 for (const { name, run } of servedFaceContract(async () => ({
@@ -87,6 +88,24 @@ test("by default it listens only on a socket for its own user", async () => {
   await expect(servedFace({}).start(context)).rejects.toThrow("EADDRINUSE");
   expect([face.endpoints, statSync(path).mode & 0o777]).toEqual([[{ type: "unix", path }], 0o600]);
   expect(() => servedFace({ listen: "127.0.0.1:0" })).toThrow("passwordFile");
+});
+
+test("each call is audited, without passwords and input", async () => {
+  const { post, call, audited } = await serve();
+  await post("", { authorization: `Basic ${btoa("hidden:hidden")}` });
+  await post("<hidden>");
+  await call("sendProcessStdin", "web", "hidden");
+  const part =
+    "<value><struct><member><name>methodName</name><value>supervisor.getPID</value></member></struct></value>";
+  const calls = `<param><value><array><data>${part}</data></array></value></param>`;
+  await post(`<methodCall><methodName>system.multicall</methodName><params>${calls}</params></methodCall>`);
+  expect(audited).toMatchObject([
+    { caller: undefined, from: "127.0.0.1", outcome: "unauthenticated" },
+    { caller: "admin", outcome: "failed", code: "400" },
+    { verb: "supervisor.sendProcessStdin", resource: "web", code: "BAD_NAME" },
+    { verb: "supervisor.getPID", outcome: "ok" },
+  ]);
+  expect(JSON.stringify(audited)).not.toContain("hidden");
 });
 
 test("bad requests are refused", async () => {

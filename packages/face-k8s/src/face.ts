@@ -42,7 +42,7 @@ import { Writer } from "./write/writer.ts";
 export function servedFace(settings: ServedFaceSettings): ServedFace {
   const parsed = parseSettings(settings);
   return {
-    manifest: { name: "kubernetes", api: `Kubernetes ${apiVersion.major}.${apiVersion.minor}` },
+    manifest: { name: "kubernetes", api: `Kubernetes ${apiVersion.major}.${apiVersion.minor}`, auditsRequests: true },
     start: (context) => startFace(parsed, context),
   };
 }
@@ -156,6 +156,7 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
     authenticator,
     authorizer,
     audit: options.audit,
+    auditor: context.audit,
     serveRemote: (exchange) => aggregator.proxy(exchange),
     limits: options.limits,
     serveResource: resourceRoutes({

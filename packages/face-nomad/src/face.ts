@@ -7,7 +7,7 @@ import { parseSettings } from "./settings.ts";
 export function servedFace(settings: ServedFaceSettings = {}): ServedFace {
   const checked = parseSettings(settings);
   return {
-    manifest: { name: "nomad", api: `Nomad ${nomadVersion}` },
+    manifest: { name: "nomad", api: `Nomad ${nomadVersion}`, auditsRequests: true },
     start: (context) => startServer(context, checked),
   };
 }

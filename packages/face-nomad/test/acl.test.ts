@@ -149,3 +149,26 @@ test("a namespace's token does not read the logs of a Kubernetes pod", async () 
   expect(await nomad.get(`allocation/${uid}`)).toMatchObject({ JobID: "web" });
   await expect(nomad.get(`client/fs/logs/${uid}?task=c&type=stdout`)).rejects.toThrow("403");
 });
+
+test("each request is audited under its token's accessor id, without secrets", async () => {
+  const nomad = await bootstrapped();
+  const [root, { AccessorID: caller }] = [nomad.token, await nomad.get("acl/token/self")];
+  const reader = await tokenFor(nomad, 'namespace "default" { policy = "read" }', { Name: "hidden" });
+  const before = nomad.audited.length;
+  const { JobModifyIndex } = await nomad.run(job());
+  await (await nomad.fetch("event/stream")).body?.cancel();
+  await expect(nomad.get(`acl/token/${reader}`)).rejects.toThrow("404");
+  await nomad.call("DELETE", `acl/token/${caller}`);
+  await expect(nomad.get("jobs?prefix=hidden")).rejects.toThrow("403");
+  nomad.token = reader;
+  await expect(nomad.put("var/a", { Items: { a: "hidden" } })).rejects.toThrow("403");
+  expect(nomad.audited.slice(before)).toMatchObject([
+    { caller, verb: "PUT", resource: "/v1/jobs default/web", outcome: "ok", revision: JobModifyIndex },
+    { resource: "/v1/event/stream", outcome: "ok" },
+    { resource: "/v1/acl/token/*", outcome: "failed", code: "404" },
+    { caller, verb: "DELETE", resource: `/v1/acl/token/${caller}` },
+    { caller: undefined, outcome: "unauthenticated" },
+    { resource: "/v1/var/a", outcome: "denied" },
+  ]);
+  expect(JSON.stringify(nomad.audited)).not.toMatch(new RegExp(`hidden|${root}|${reader}`));
+});

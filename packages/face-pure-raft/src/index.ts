@@ -40,6 +40,7 @@ export {
 } from "./control/errors.ts";
 export { controlRegistry, type ControlRegistry } from "./control/registry.ts";
 export { controlServer, type ControlServer, type ControlServerOptions } from "./control/server.ts";
+export type { CallObserver } from "./control/session.ts";
 export { maxSocketPathBytes } from "./control/socket-path.ts";
 export { faceProtocol } from "./peers/messages.ts";
 export { remoteFace, type RemoteFaceOptions } from "./peers/remote-face.ts";

@@ -14,7 +14,7 @@ export function servedFace(settings: ServedFaceSettings): ServedFace {
   if (directory !== undefined && (typeof directory !== "string" || !isAbsolute(directory)))
     throw new InvalidValueError(fields.at("directory"), directory, "an absolute path");
   return {
-    manifest: { name: "systemd", api: "systemd 252" },
+    manifest: { name: "systemd", api: "systemd 252", auditsRequests: true },
     start: (context) => serveBus(context, resolve(directory ?? context.node.directory)),
   };
 }

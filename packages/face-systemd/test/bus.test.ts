@@ -53,6 +53,26 @@ test("only the daemon's user may open the socket", async () => {
   expect(statSync(join(context.node.directory, "bus")).mode & 0o777).toBe(0o600);
 });
 
+test("each call is audited with its unit, and without an environment", async () => {
+  const [context, audited] = [newContext(), [] as object[]];
+  await using _face = await servedFace({}).start({ ...context, audit: { record: (event) => audited.push(event) } });
+  await start(context);
+  const bus = join(context.node.directory, "bus");
+  await exchange(bus, "\0AUTH ANONYMOUS\r\n");
+  const socket = connect(bus).on("error", () => undefined);
+  const call = { type: 1, serial: 1, path: "/org/freedesktop/systemd1" };
+  socket.resume().write("\0AUTH EXTERNAL 30\r\nBEGIN\r\n");
+  socket.write(encodeMessage({ ...call, member: "SetEnvironment", signature: "as", body: [["A=hidden"]] }));
+  socket.write(encodeMessage({ ...call, member: "StartUnit", signature: "ss", body: ["a.service", "replace"] }));
+  await expect
+    .poll(() => audited, { timeout: 10_000 })
+    .toMatchObject([
+      { outcome: "unauthenticated" },
+      { caller: "local", verb: "SetEnvironment", resource: undefined, outcome: "ok" },
+      { verb: "StartUnit", resource: "a.service", outcome: "failed", code: "NoSuchUnit" },
+    ]);
+});
+
 test("a directory that a real user manager uses is refused", async () => {
   const context = newContext();
   mkdirSync(join(context.node.directory, "systemd"));

@@ -1,3 +1,4 @@
+import type { AuditEvent } from "@revoada/fabric";
 import { Fault, faultOf } from "./fault.ts";
 import type { MethodCall } from "./xml-rpc.ts";
 
@@ -14,10 +15,13 @@ type ParameterType = keyof ParameterTypes;
 export interface Method {
   readonly result: ParameterType | "struct";
   readonly parameters: Readonly<Record<string, ParameterType>>;
-  readonly call: (params: readonly unknown[]) => Promise<unknown>;
+  readonly call: (params: readonly unknown[], report: Report) => Promise<unknown>;
 }
 
 export type Methods = Readonly<Record<string, Method>>;
+
+/** Gets the outcome of a call, or of each part of a multicall. */
+export type Report = (event: AuditEvent) => void;
 
 const maxMulticalls = 1000;
 
@@ -25,12 +29,12 @@ const maxMulticalls = 1000;
 export function method<const Named extends Method["parameters"]>(
   result: Method["result"],
   parameters: Named,
-  run: (args: { readonly [Name in keyof Named]: ParameterTypes[Named[Name]] }) => unknown,
+  run: (args: { readonly [Name in keyof Named]: ParameterTypes[Named[Name]] }, report: Report) => unknown,
 ): Method {
-  const call = async (params: readonly unknown[]): Promise<unknown> => {
+  const call = async (params: readonly unknown[], report: Report): Promise<unknown> => {
     const args = Object.entries(parameters).map(([name, type], index) => [name, convert(type, params[index])]);
     if (params.length > args.length) throw new Fault("INCORRECT_PARAMETERS");
-    return (await run(Object.fromEntries(args))) ?? true;
+    return (await run(Object.fromEntries(args), report)) ?? true;
   };
   return { result, parameters, call };
 }
@@ -46,20 +50,34 @@ function convert(type: ParameterType, value: unknown): unknown {
 }
 
 /** Serves the given methods under `supervisor.`, and introspection and multicall under `system.`. */
-export function dispatcher(supervisor: Methods): (call: MethodCall) => Promise<unknown> {
+export function dispatcher(supervisor: Methods): (call: MethodCall, report: Report) => Promise<unknown> {
   const methods = new Map(Object.entries(supervisor).map(([name, found]) => [`supervisor.${name}`, found]));
   const find = (name: string, fault: "UNKNOWN_METHOD" | "SIGNATURE_UNSUPPORTED" = "SIGNATURE_UNSUPPORTED"): Method => {
     const found = methods.get(name);
     if (found === undefined) throw new Fault(fault);
     return found;
   };
-  const dispatch = async ({ methodName, params }: MethodCall): Promise<unknown> =>
-    find(methodName, "UNKNOWN_METHOD").call(params);
-  const nested = async ({ methodName, params = [] }: Partial<MethodCall>): Promise<unknown> => {
+  const dispatch = async ({ methodName, params }: MethodCall, report: Report): Promise<unknown> => {
+    // Other parameters, such as the input of a process, are not recorded.
+    const name: unknown = methods.get(methodName)?.parameters["name"] && params?.[0];
+    const event = {
+      verb: methodName,
+      resource: typeof name === "string" || typeof name === "number" ? String(name) : undefined,
+    };
+    try {
+      const result = await find(methodName, "UNKNOWN_METHOD").call(params, report);
+      if (methodName !== "system.multicall") report({ ...event, outcome: "ok" });
+      return result;
+    } catch (error) {
+      report({ ...event, outcome: "failed", code: error instanceof Fault ? error.code : "FAILED" });
+      throw error;
+    }
+  };
+  const nested = async ({ methodName, params = [] }: Partial<MethodCall>, report: Report): Promise<unknown> => {
     if (methodName === undefined) throw new Fault("INCORRECT_PARAMETERS", "No methodName");
     if (methodName === "system.multicall")
       throw new Fault("INCORRECT_PARAMETERS", "Recursive system.multicall forbidden");
-    return dispatch({ methodName, params });
+    return dispatch({ methodName, params }, report);
   };
   const system: Methods = {
     listMethods: method("array", {}, () => [...methods.keys()].sort()),
@@ -73,10 +91,10 @@ export function dispatcher(supervisor: Methods): (call: MethodCall) => Promise<u
       ({ name }) => `${find(name).result} ${name}(${Object.keys(find(name).parameters).join(", ")})`,
     ),
     // Unlike other servers, supervisord does not wrap each result in an array.
-    multicall: method("array", { calls: "array" }, async ({ calls }) => {
+    multicall: method("array", { calls: "array" }, async ({ calls }, report) => {
       if (calls.length > maxMulticalls) throw new Fault("INCORRECT_PARAMETERS", `more than ${maxMulticalls} calls`);
       const results: unknown[] = [];
-      for (const call of calls) results.push(await nested(call ?? {}).catch(faultOf));
+      for (const call of calls) results.push(await nested(call ?? {}, report).catch(faultOf));
       return results;
     }),
   };

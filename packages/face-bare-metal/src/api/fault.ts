@@ -21,9 +21,11 @@ export const faultCodes = {
 /** An error of supervisord's API. */
 export class Fault extends Error {
   readonly faultCode: number;
+  readonly code: keyof typeof faultCodes;
 
   constructor(name: keyof typeof faultCodes, detail?: string) {
     super(detail === undefined ? name : `${name}: ${detail}`);
+    this.code = name;
     this.faultCode = faultCodes[name];
   }
 }

@@ -38,6 +38,17 @@ export class Exchange {
   readonly signal: AbortSignal;
   /** Pays for parsing, patching, admission and validation. */
   readonly budget: Budget = new Budget();
+  /** The object or list that was read or written, for the audit log. */
+  subject:
+    | {
+        readonly name?: string | undefined;
+        readonly resourceVersion?: string | undefined;
+        readonly revision?: number | undefined;
+      }
+    | undefined;
+  isDryRun = false;
+  /** Called when a streamed response begins. */
+  onOpen: ((status: number) => void) | undefined;
   readonly #warnings = new Set<string>();
   readonly #upgrade: UpgradeRequest | undefined;
   /** The response, or the compressor in front of it. */
@@ -85,6 +96,7 @@ export class Exchange {
     if (this.#upgrade === undefined) throw new TypeError("not an upgrade request");
     this.response.detachSocket(this.#upgrade.socket as Socket);
     this.#isTaken = true;
+    this.onOpen?.(101);
     return this.#upgrade;
   }
 
@@ -115,6 +127,11 @@ export class Exchange {
 
   impersonating(user: User): void {
     this.#actsAs = user;
+  }
+
+  /** The authenticated and the impersonated user, as far as they are known. */
+  get userNames(): readonly [string | undefined, string | undefined] {
+    return [this.#user?.name, this.#actsAs?.name];
   }
 
   /** The user fields of an audit event. */
@@ -189,6 +206,7 @@ export class Exchange {
   begin(status: number, type: string): void {
     this.#writeHead(status, type);
     this.response.flushHeaders();
+    this.onOpen?.(status);
   }
 
   /** Starts a large, finite response, which may be compressed. Compression would hold back the events of a stream. */

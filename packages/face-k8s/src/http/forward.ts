@@ -85,6 +85,7 @@ async function respond(exchange: Exchange, upstream: IncomingMessage, location?:
     else if (isPage && exchange.method !== "HEAD") return sendPage(exchange, upstream, headers, location);
   }
   exchange.response.writeHead(upstream.statusCode ?? 502, headers).flushHeaders();
+  exchange.onOpen?.(exchange.response.statusCode);
   await pipeline(upstream, exchange.response);
 }
 

@@ -3,12 +3,13 @@ import type { Authenticator, Authorizer } from "@revoada/workload/rbac";
 import { nodeHttp } from "../http/node-http.ts";
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import type { Clock, Logger, Metrics, Random } from "@revoada/fabric";
+import type { Auditor, Clock, Logger, Metrics, Random } from "@revoada/fabric";
 import { requirePermission } from "../access/permission.ts";
 import { impersonated } from "../access/impersonation.ts";
 import type { RequestInfo } from "../api/request-info.ts";
 import { noSuchResource, StatusError, statusOf, unauthorized } from "../api/status.ts";
 import type { AuditLog } from "../http/audit.ts";
+import { auditRecorder } from "../http/audit-record.ts";
 import { Exchange, type UpgradeRequest } from "../http/exchange.ts";
 import { ConcurrencyLimit, LargeWriteLimit, type ServerLimits } from "../http/limits.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
@@ -25,6 +26,7 @@ export interface ApiDependencies {
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly audit: AuditLog | undefined;
+  readonly auditor: Auditor | undefined;
   /** Proxies a request to an extension server; undefined for local APIs. */
   readonly serveRemote: (exchange: Exchange) => Promise<void> | undefined;
   /** Handles resource requests. */
@@ -95,7 +97,7 @@ export class Api {
   }
 
   async handle(request: IncomingMessage, response: ServerResponse, upgrade?: UpgradeRequest): Promise<void> {
-    const { clock, random, limits, audit, metrics } = this.#dependencies;
+    const { clock, random, limits, audit, auditor, metrics } = this.#dependencies;
     const startedMs = clock.wallMs();
     const ended = new AbortController();
     const connection = upgrade?.socket ?? response;
@@ -107,9 +109,12 @@ export class Api {
     exchange.setHeader("audit-id", id);
     const cancel = isLong(exchange) ? undefined : clock.schedule(limits.requestMs, () => ended.abort(timedOut));
     if (cancel === undefined) this.#streams.set(exchange, () => this.#streams.has(exchange) && connection.destroy());
+    const record = auditor && auditRecorder(auditor, exchange);
+    if (cancel === undefined) exchange.onOpen = record;
     try {
       await this.#serve(exchange);
     } catch (error) {
+      record?.(statusOf(signal.aborted ? signal.reason : error).httpStatus);
       this.#refuse(exchange, signal.aborted ? signal.reason : error);
     } finally {
       this.#inFlight.delete(ended);
@@ -117,6 +122,7 @@ export class Api {
       // Streams and watches may have started work that ends only with the signal.
       if (cancel === undefined) ended.abort(clientClosed);
       else cancel();
+      record?.(response.statusCode);
       audit?.note(exchange, { startedMs, endedMs: clock.wallMs(), id });
       const labels = { verb: exchange.info.verb, code: String(response.statusCode) };
       metrics.count("revoada_kubernetes_requests_total", 1, labels);

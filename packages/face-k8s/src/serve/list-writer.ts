@@ -99,6 +99,7 @@ export class ListWriter {
       ...(token === undefined ? {} : { continue: token }),
       ...(remaining === undefined ? {} : { remainingItemCount: remaining }),
     };
+    this.#exchange.subject = metadata;
     if (this.#layout === undefined) {
       const { head, items } = this.#presentation.list();
       return this.#exchange.send(200, { ...head, metadata, [items]: this.#items }, this.#presentation.format);

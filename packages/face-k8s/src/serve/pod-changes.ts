@@ -80,6 +80,7 @@ export async function evictPod(call: ResourceCall, parts: ResourceDependencies):
   const given = isMap(eviction["deleteOptions"]) ? eviction["deleteOptions"] : {};
   const dryRun = [...exchange.query.getAll("dryRun"), ...listAt(given, "dryRun").map(String)];
   const options = deleteOptions(new URLSearchParams(), { ...given, dryRun });
+  exchange.isDryRun = options.isDryRun;
   const object = { apiVersion: "policy/v1", kind: "Eviction", deleteOptions: given };
   await parts.admission.reviewCreation(targetOf(call), object, options.isDryRun);
   const phase = textAt(found, "status", "phase");

@@ -83,7 +83,9 @@ export function targetOf({ exchange, info, kind }: ResourceCall): WriteTarget {
 }
 
 export function writeOptionsOf({ exchange }: ResourceCall, kind: WriteOptionsKind, isApply = false): WriteOptions {
-  return writeOptions(exchange.query, kind, { userAgent: exchange.header("user-agent") ?? "", isApply });
+  const options = writeOptions(exchange.query, kind, { userAgent: exchange.header("user-agent") ?? "", isApply });
+  exchange.isDryRun = options.isDryRun;
+  return options;
 }
 
 /** Refuses a patch with another uid. */
@@ -128,6 +130,7 @@ export class Resources {
   }
 
   #respond(call: ResourceCall, presentation: Presentation, { object, isNew }: Written): void {
+    call.exchange.subject = object.metadata;
     call.exchange.send(isNew ? 201 : 200, presentation.single(object), presentation.format);
   }
 
@@ -142,6 +145,7 @@ export class Resources {
       signal: exchange.signal,
     });
     if (found === undefined) throw notFound(resourceName(kind), info.name);
+    exchange.subject = found.object.metadata;
     exchange.send(200, presentation.single(found.object), presentation.format);
   }
 
@@ -161,6 +165,7 @@ export class Resources {
     const presentation = this.#presentation(call);
     const options = writeOptionsOf(call, "CreateOptions");
     const object = await this.#dependencies.reader.object(call.exchange, call.kind, options.fieldValidation);
+    call.exchange.subject = { name: object.metadata.name };
     this.#respond(call, presentation, await this.#dependencies.writer.create(targetOf(call), object, options));
   }
 
@@ -236,11 +241,13 @@ export class Resources {
     const { exchange, kind } = call;
     const format = negotiate(exchange.header("accept"));
     const options = deleteOptions(exchange.query, await this.#dependencies.reader.deleteOptions(exchange));
-    const { object, isGone } = await this.#dependencies.writer.delete(targetOf(call), options);
+    exchange.isDryRun = options.isDryRun;
+    const { object, isGone, revision } = await this.#dependencies.writer.delete(targetOf(call), options);
     const { name, uid } = object.metadata;
     const details = { name, ...(kind.group === "" ? {} : { group: kind.group }), kind: kind.plural, uid };
     const status = { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details };
     const isStatus = isGone && behaviourOf(kind).returnsDeleted !== true;
+    exchange.subject = { revision };
     exchange.send(200, isStatus ? status : object, { encoding: format.encoding });
   }
 
@@ -251,6 +258,7 @@ export class Resources {
     const path = { namespace: info.namespace, name: "" };
     const selection = new Selection(kind, path, listOptions(exchange.query, false), call.hides);
     const options = deleteOptions(exchange.query, await reader.deleteOptions(exchange));
+    exchange.isDryRun = options.isDryRun;
     const rows = new ListWriter(exchange, presentation);
     const selected: ResourceRef[] = [];
     let revision = 0 as Revision;

@@ -34,6 +34,7 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
       const options = writeOptionsOf(call, "UpdateOptions");
       const scale = await reader.plain(exchange, scaleKind);
       const { object } = await writer.update(targetOf(call), (current) => scaled(kind, current, scale), options);
+      exchange.subject = object.metadata;
       exchange.send(200, scaleOf(kind, object), format);
       return;
     }
@@ -56,6 +57,7 @@ export async function serveScale(call: ResourceCall, parts: ResourceDependencies
       const { object } = await (type === "apply" && at(patch, "spec", "replicas") !== undefined
         ? writer.apply(targetOf(call), apply, options)
         : writer.update(targetOf(call), change, options));
+      exchange.subject = object.metadata;
       exchange.send(200, scaleOf(kind, object), format);
       return;
     }

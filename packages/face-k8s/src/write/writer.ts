@@ -169,7 +169,7 @@ export class Writer {
     target: WriteTarget,
     options: DeleteOptions,
     amend: (terminating: KubeObject) => KubeObject = (terminating) => terminating,
-  ): Promise<{ readonly object: KubeObject; readonly isGone: boolean }> {
+  ): Promise<{ readonly object: KubeObject; readonly isGone: boolean; readonly revision?: number }> {
     const { kind, name } = target;
     let admittedNode: KubeObject | undefined;
     return this.#retries.run(target, async (found, isCurrent) => {
@@ -196,7 +196,7 @@ export class Writer {
       const revision = await this.#commit(target, write, found.object);
       return revision === undefined
         ? undefined
-        : { object: isGone ? object : this.#withVersion(object, found.ref, revision), isGone };
+        : { object: isGone ? object : this.#withVersion(object, found.ref, revision), isGone, revision };
     });
   }
 

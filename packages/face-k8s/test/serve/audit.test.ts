@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { AuditEvent } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { adminClient, created } from "../support/client.ts";
+import { adminClient, clientWith, created, watch } from "../support/client.ts";
 import { startTestFace } from "../support/test-face.ts";
 
 test("the audit log has a policy's annotations and audited failures", async () => {
@@ -31,4 +32,32 @@ test("the audit log has a policy's annotations and audited failures", async () =
     "rule/name": "key",
     "validation.policy.admission.k8s.io/validation_failure": JSON.stringify([failure]),
   });
+});
+
+test("the node's audit log gets one record per request, without bodies, tokens and commands", async () => {
+  const events: AuditEvent[] = [];
+  await using face = await startTestFace({ audit: { record: (event) => events.push(event) } });
+  const [ask, secrets] = [await adminClient(face), "/api/v1/namespaces/default/secrets"];
+  await created(ask, secrets, { metadata: { name: "key" }, stringData: { a: "hidden" } });
+  const { revision } = (await face.context.objects.get({ kind: "Secret", namespace: "default", name: "key" }))!;
+  for await (const _event of watch(face, `${secrets}?watch=1`)) {
+    expect(events).toHaveLength(2);
+    break;
+  }
+  await ask(secrets, { headers: { "impersonate-user": "anna" } });
+  await clientWith(face, { token: "hidden" })(secrets);
+  await clientWith(face)("/livez");
+  await ask("/api/v1/namespaces/default/pods/web/exec?command=hidden", { method: "POST" });
+  await ask(`${secrets}/key?dryRun=All`, { method: "DELETE" });
+  await ask(`${secrets}/key`, { method: "DELETE" });
+  expect(events).toMatchObject([
+    { caller: "admin", from: "127.0.0.1", verb: "create", resource: "secrets default/key", revision, bytes: 55 },
+    { verb: "watch", resource: "secrets default/*", outcome: "ok" },
+    { caller: "admin", as: "anna", verb: "list", outcome: "denied", code: "403" },
+    { caller: undefined, outcome: "unauthenticated", code: "401" },
+    { resource: "pods/exec default/web", outcome: "failed" },
+    { verb: "delete", resource: "secrets default/key (dry run)" },
+    { verb: "delete", resource: "secrets default/key", revision: expect.toSatisfy((later) => later > revision) },
+  ]);
+  expect(JSON.stringify(events)).not.toContain("hidden");
 });

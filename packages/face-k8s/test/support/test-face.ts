@@ -15,6 +15,7 @@ export interface TestFaceOptions {
   readonly nodes?: readonly string[];
   readonly logger?: Logger;
   readonly clock?: Clock;
+  readonly audit?: ServedFaceContext["audit"];
   /** The catalog of another face, to serve one cluster twice. */
   readonly catalog?: MemoryCatalog;
   /** Runs the cluster's controllers too. */

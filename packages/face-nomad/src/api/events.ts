@@ -221,6 +221,7 @@ export const eventRoutes: Routes = {
       Math.max(1, request.api.store.revision - replayedRevisions);
     const subscription = new Subscription(request);
     request.response.writeHead(200, { "Content-Type": "application/json", "Cache-Control": "no-cache" });
+    request.audit();
     void sendHeartbeats(request);
     await subscription.stream(index);
   },

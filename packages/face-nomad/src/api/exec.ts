@@ -87,6 +87,7 @@ async function session(request: Request, socket: WebSocket, target: Target): Pro
       request.secret = struct({ auth_token: text })(JSON.parse(String(first)), "").auth_token || request.secret;
     }
     const stream = await start(request, target);
+    request.audit(101);
     forwardInput(messages, stream).catch((error: unknown) => {
       // A command may exit before it has read its input. Only a malformed message ends the session.
       if (error instanceof SyntaxError || error instanceof ApiError)
@@ -97,6 +98,7 @@ async function session(request: Request, socket: WebSocket, target: Target): Pro
         await new Promise((resolve) => socket.send(JSON.stringify(message), resolve));
     socket.close(closeCodes.normal);
   } catch (error) {
+    request.audit(error instanceof ApiError ? error.status : 500);
     socket.close(
       error instanceof ApiError && error.status < 500 ? closeCodes.refused : closeCodes.failed,
       Buffer.from(messageOf(error)).toString("utf8", 0, maxReasonBytes),
@@ -125,6 +127,8 @@ async function upgrade(request: Request, target: Target): Promise<void> {
     },
   );
   if (!signal.aborted) await once(signal, "abort");
+  // The client left before the command was known to run.
+  request.audit(499);
 }
 
 function actionTarget(request: Request): Target {

@@ -133,7 +133,10 @@ async function sendAll(request: Request, chunks: AsyncIterable<Uint8Array | stri
   request.response
     .setHeader("Content-Type", isJson ? "application/json" : "text/plain; charset=utf-8")
     .setHeader("X-Content-Type-Options", "nosniff");
-  if (isLive) request.response.flushHeaders();
+  if (isLive) {
+    request.response.flushHeaders();
+    request.audit();
+  }
   for await (const chunk of chunks) await request.send(chunk);
 }
 

@@ -90,8 +90,10 @@ function submittedJob(request: Request, capability: string): JobSpec {
   const job = body.Job ?? fail(400, "Job must be specified");
   const namespace =
     request.param("namespace") || body.Namespace || struct({ Namespace: textOr("default") })(job, "Job").Namespace;
+  request.subject = namespace;
   request.rights.requireIn(namespace, capability);
   const spec = request.budget.run(() => canonicalize(job, namespace));
+  request.subject = `${namespace}/${spec.ID}`;
   return spec.Region === region ? spec : fail(500, "No path to region");
 }
 

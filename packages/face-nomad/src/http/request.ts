@@ -9,6 +9,7 @@ import { fail, quote } from "../errors.ts";
 import type { NomadSettings } from "../settings.ts";
 import type { Committed, Store } from "../state/store.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { callerOf, outcomeOf, safePath } from "./audit.ts";
 
 /** What all requests share. */
 export interface Api {
@@ -24,6 +25,7 @@ export type Handler = (request: Request) => unknown;
 export type Routes = Readonly<Record<`${"GET" | "PUT" | "DELETE"} /${string}`, Handler>>;
 
 const maxBodyBytes = 4 * 1024 * 1024;
+const probePaths = /^\/(v1\/(agent\/health|status\/|regions)|ui|$)/;
 
 export class Request {
   readonly api: Api;
@@ -37,6 +39,17 @@ export class Request {
   readonly budget: Budget = new Budget();
   id = "";
   secret: string;
+  /** What the request is about, if only its body says so. */
+  subject: string | undefined;
+  /** Noted on arrival, because a request may delete its own token. Undefined once it is recorded. */
+  #arrival:
+    | {
+        readonly secret: string;
+        readonly caller: string | undefined;
+        readonly from: string | undefined;
+        readonly path: string;
+      }
+    | undefined;
   #body = "";
   #parsed: unknown;
 
@@ -53,6 +66,33 @@ export class Request {
     this.secret = String(
       headers["x-nomad-token"] ?? /^bearer (.*)/i.exec(headers.authorization ?? "")?.[1] ?? "",
     ).trim();
+    if (api.context.audit === undefined) return;
+    const path = safePath(api.store.state, this.path);
+    this.#arrival = { secret: this.secret, caller: this.#caller(), from: message.socket.remoteAddress, path };
+  }
+
+  /** Passes the request to the node's audit log, at the first call. */
+  audit(status: number = this.response.statusCode, responseBytes?: number): void {
+    if (this.#arrival === undefined) return;
+    const { secret, from, path } = this.#arrival;
+    const caller = (secret === this.secret ? this.#arrival.caller : undefined) ?? this.#caller();
+    this.#arrival = undefined;
+    if (caller === undefined && status < 400 && probePaths.test(path)) return;
+    const subject = this.subject ?? this.param("namespace");
+    this.api.context.audit?.record({
+      caller,
+      from,
+      verb: this.message.method ?? "",
+      resource: subject === "" ? path : `${path} ${subject}`,
+      outcome: outcomeOf(status, this.api.settings.acl && caller === undefined),
+      code: String(status),
+      revision: Number(this.response.getHeader("X-Nomad-Index")) || undefined,
+      bytes: this.hasBody ? Buffer.byteLength(this.#body) : responseBytes,
+    });
+  }
+
+  #caller(): string | undefined {
+    return callerOf(this.api.store.state, this.secret, this.api.context.clock.wallMs());
   }
 
   /** Resolved at each use, so that a revoked token also ends the queries and streams that it opened. */
@@ -134,6 +174,7 @@ export class Request {
 
   /** Sends part of a streamed body, and waits while the client is behind. */
   async send(chunk: string | Uint8Array): Promise<void> {
+    this.audit();
     if (!this.response.write(chunk)) await once(this.response, "drain", { signal: this.signal });
   }
 }

@@ -112,7 +112,9 @@ async function dispatch(request: Request): Promise<unknown> {
   return handler(request);
 }
 
-async function respond({ message, response }: Request, contentType: string, body: string): Promise<void> {
+async function respond(request: Request, contentType: string, body: string): Promise<void> {
+  const { message, response } = request;
+  request.audit(response.statusCode, Buffer.byteLength(body));
   const isCompressed = body !== "" && /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(message.headers["accept-encoding"] ?? "");
   if (body !== "") response.setHeader("Content-Type", contentType);
   if (isCompressed) response.setHeader("Content-Encoding", "gzip");
@@ -138,7 +140,9 @@ export async function serve(request: Request): Promise<void> {
         "application/json",
         isPretty ? `${JSON.stringify(value, null, 4)}\n` : JSON.stringify(value),
       );
+    request.audit();
   } catch (error) {
+    request.audit(statusOf(error));
     if (!isFabricError(error) && !request.signal.aborted) api.context.logger.error("request failed", { path, error });
     if (response.headersSent) return void response.destroy();
     response.statusCode = statusOf(error);

@@ -21,6 +21,7 @@ export class Cluster {
   readonly context;
   /** Errors in the log. The test fails if any is left at its end. */
   readonly problems: unknown[] = [];
+  readonly audited: object[] = [];
   url = "";
   token = "";
   #agent: NodeAgent | undefined;
@@ -41,6 +42,7 @@ export class Cluster {
         error: (...line) => problems.push(line),
         warn: (...line) => line[0].startsWith("reconcile") && problems.push(line),
       },
+      audit: { record: (event) => this.audited.push(event) },
       agents: { open: (_node, call) => this.#agent!.open(call) },
     });
     onTestFinished(() => {

@@ -5,7 +5,7 @@ import { waitAtMost } from "@revoada/fabric/util";
 import { ControlBusyError } from "./errors.ts";
 import { FramedSocket, type FramedSocketEvents } from "./framed-socket.ts";
 import type { ControlRegistry } from "./registry.ts";
-import { type Call, Session } from "./session.ts";
+import { type Call, type CallObserver, Session } from "./session.ts";
 import { listenAt } from "./socket-path.ts";
 import { WorkSlices } from "./work-slices.ts";
 import { WriteGate } from "./write-gate.ts";
@@ -17,6 +17,8 @@ export interface ControlServerOptions {
   readonly face: () => Face;
   readonly control: ControlRegistry;
   readonly logger: Logger;
+  /** Called as each call arrives, before its parameters are checked. */
+  readonly onCall?: ((method: string, parameters: unknown) => CallObserver | undefined) | undefined;
   /** Default: the system clock. */
   readonly clock?: Clock;
 }

@@ -23,11 +23,20 @@ import type { WriteGate, Writer } from "./write-gate.ts";
 const maxCalls = 256;
 const maxMethodLength = 64;
 
+/** Follows one call to its outcome. Its methods must not throw. */
+export interface CallObserver {
+  /** An item of a stream, or a chunk of an upload. */
+  item(value: unknown): void;
+  succeed(answer: unknown): void;
+  fail(error: unknown): void;
+}
+
 /** Dependencies of a session. */
 export interface SessionHost {
   readonly face: () => Face;
   readonly control: ControlRegistry;
   readonly logger: Logger;
+  readonly onCall?: ((method: string, parameters: unknown) => CallObserver | undefined) | undefined;
 }
 
 /** A call in progress. */
@@ -37,6 +46,7 @@ export interface Call {
   readonly verb: UnaryVerb | (typeof streamVerbs)[number] | undefined;
   readonly streams: boolean;
   readonly controller: AbortController;
+  readonly observer: CallObserver | undefined;
   /** True if a later call may reuse the controller. */
   readonly isPooled: boolean;
   /** Set for streams. */
@@ -96,8 +106,10 @@ export class Session {
       case "chunk": {
         const [chunk] = rest;
         if (!(chunk instanceof Uint8Array)) throw new ControlProtocolError("a chunk that is not bytes");
-        if (this.#calls.get(id)?.upload?.push(chunk) === false)
-          throw new ControlProtocolError("more chunks than it had credit for");
+        const call = this.#calls.get(id);
+        if (call?.upload === undefined) return;
+        call.observer?.item(chunk);
+        if (!call.upload.push(chunk)) throw new ControlProtocolError("more chunks than it had credit for");
         return;
       }
       case "end":
@@ -134,10 +146,12 @@ export class Session {
     if (typeof method !== "string" || method.length > maxMethodLength)
       throw new ControlProtocolError("a call without method");
     if (this.#calls.get(id) !== undefined) throw new ControlProtocolError("duplicate call id");
+    const observer = this.#host.onCall?.(method, parameters);
     if (this.#calls.size >= maxCalls || this.#closing) {
       const error = this.#closing
         ? new ControlClosedError("the node is shutting down", { retryable: true })
         : new ControlBusyError("calls", maxCalls);
+      observer?.fail(error);
       this.#socket.send(["error", id, ...(failureOf(error) ?? [])]);
       return;
     }
@@ -148,6 +162,7 @@ export class Session {
       method,
       verb,
       isPooled,
+      observer,
       streams,
       controller: isPooled ? (this.#spareControllers.pop() ?? reusableAbortController()) : new AbortController(),
       window: streams ? new SendWindow(rest[2]) : undefined,
@@ -163,6 +178,7 @@ export class Session {
   }
 
   #refuse(call: Call, error: ControlBusyError): void {
+    call.observer?.fail(error);
     this.#end(call);
     this.#socket.send(["error", call.id, ...(failureOf(error) ?? [])]);
   }
@@ -208,10 +224,12 @@ export class Session {
     } catch (error) {
       return this.#fail(call, error);
     }
+    call.observer?.succeed(answer);
     this.#end(call);
   }
 
   #fail(call: Call, error: unknown): void {
+    call.observer?.fail(error);
     this.#socket.send(["error", call.id, ...this.#failure(call, error)]);
     this.#end(call);
   }
@@ -284,6 +302,7 @@ export class Session {
           iterator.next().then(resolve, reject);
         });
         if (step.done === true) return;
+        call.observer?.item(step.value);
         window.sent(this.#socket.send(["item", call.id, step.value]));
         if (this.#socket.isBlocked) await this.#socket.drained();
       }

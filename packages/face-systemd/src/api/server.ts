@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { FabricError, type ServedFaceContext, type StartedFace } from "@revoada/fabric";
 
 import { BusConnection } from "../bus/connection.ts";
+import { auditEventOf } from "./audit.ts";
 import { type Client, ClusterView, type Update } from "./cluster-view.ts";
 import { FileMirror } from "./file-mirror.ts";
 import { resolveObject } from "./object-tree.ts";
@@ -71,7 +72,7 @@ class Clients {
 
   async serve(socket: Socket): Promise<void> {
     const view = this.#view;
-    const { node, clock, logger } = view.context;
+    const { node, clock, logger, audit } = view.context;
     this.#count += 1;
     const name = `${node.name}/${this.#busId.slice(0, 8)}.${this.#count}`;
     const client: Client = {
@@ -88,6 +89,8 @@ class Clients {
       busId: this.#busId,
       logger,
       resolve: (call) => resolveObject(client, call),
+      onAnswer: (...answer) => audit?.record(auditEventOf(...answer)),
+      onRefused: () => audit?.record({ verb: "AUTH", outcome: "unauthenticated" }),
     });
     this.#connections.set(client, connection);
     await connection.serve();

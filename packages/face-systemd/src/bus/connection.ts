@@ -23,6 +23,10 @@ export interface ConnectionOptions {
   readonly logger: Logger;
   /** Finds the object of the service that a call addresses. Throws `CallError`. */
   readonly resolve: (call: Message) => Promise<BusObject>;
+  /** Called with the outcome of each call, except those of the bus itself. */
+  readonly onAnswer: (call: Message, bytes: number, errorName: string | undefined) => void;
+  /** Called for a client that spoke and left without being accepted. */
+  readonly onRefused: () => void;
 }
 
 function matchesRule(rule: string, signal: Signal, senders: readonly string[]): boolean {
@@ -47,6 +51,7 @@ export class BusConnection {
   readonly #rules: string[] = [];
   #phase: "anonymous" | "challenged" | "accepted" | "direct" | "bus" = "anonymous";
   #serial = 0;
+  #isRefused = false;
   /** Signals that wait for the reply to the call in progress: a client must learn a job's path before the job ends. */
   #held: Signal[] | undefined;
 
@@ -70,6 +75,7 @@ export class BusConnection {
     } catch (error) {
       this.#options.logger.debug("closed a D-Bus connection", { error });
     }
+    if (this.#isRefused) this.#options.onRefused();
     this.close();
   }
 
@@ -102,12 +108,13 @@ export class BusConnection {
     }
     if (input.length < 16 || input.length < messageLength(input)) return 0;
     const message = decodeMessage(input.subarray(0, messageLength(input)));
-    if (message.type === messageTypes.call) await this.#answer(message);
+    if (message.type === messageTypes.call) await this.#answer(message, messageLength(input));
     return messageLength(input);
   }
 
   #authenticate(line: string): void {
     const reply = (text: string): void => this.#write(Buffer.from(`${text}\r\n`));
+    this.#isRefused = this.#phase !== "accepted";
     if (line === "BEGIN") {
       if (this.#phase !== "accepted") throw new RangeError("the client did not authenticate");
       this.#phase = "direct";
@@ -117,11 +124,12 @@ export class BusConnection {
       reply("DATA");
     } else if (line.startsWith(this.#phase === "challenged" ? "DATA" : "AUTH EXTERNAL ")) {
       this.#phase = "accepted";
+      this.#isRefused = false;
       reply(`OK ${this.#options.busId}`);
     } else reply(/^(AUTH|CANCEL|ERROR)/.test(line) ? "REJECTED EXTERNAL" : "ERROR");
   }
 
-  async #answer(call: Message): Promise<void> {
+  async #answer(call: Message, bytes: number): Promise<void> {
     const { uniqueName, busId } = this.#options;
     const held: Signal[] = (this.#held = []);
     const sender = call.destination === busName ? busName : serviceUniqueName;
@@ -132,6 +140,7 @@ export class BusConnection {
       const errorName = error instanceof CallError ? error.busName : `${busName}.Error.Failed`;
       reply = { type: messageTypes.error, errorName, signature: "s", body: [messageOf(error)] };
     }
+    if (sender !== busName) this.#options.onAnswer(call, bytes, reply.errorName);
     const route = { sender, destination: uniqueName };
     if (((call.flags ?? 0) & noReplyExpected) === 0) this.#send({ ...reply, ...route, replySerial: call.serial });
     if (sender === busName && call.member === "Hello")
