@@ -36,6 +36,21 @@ export class Cluster extends ClusterOperations implements AsyncDisposable {
     if (layers !== undefined && Object.keys(local).length > 0)
       throw new InvalidValueError("cluster", Object.keys(local), "either layers or options for nodes in this process");
     this.#runner = layers === undefined ? new LocalNodes(declaration, local) : new ClusterMember(declaration, layers);
+    if (layers === undefined) this.#useFirstNode();
+  }
+
+  /** Passes the operations to the handle of the first node, which audits them. A subclass keeps its overrides. */
+  #useFirstNode(): void {
+    const shared = ClusterOperations.prototype;
+    for (const name of Object.getOwnPropertyNames(shared)) {
+      const method = Reflect.get(shared, name) as (...input: unknown[]) => unknown;
+      if (Reflect.get(this, name) !== method) continue;
+      const value: typeof method = (...input) => {
+        const handle = this.nodes[0]?.cluster;
+        return handle ? (Reflect.get(handle, name) as typeof method).apply(handle, input) : method.apply(this, input);
+      };
+      Object.defineProperty(this, name, { value, writable: true, configurable: true });
+    }
   }
 
   static builder(): ClusterBuilder {

@@ -72,6 +72,7 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     addresses: () => current.addresses(),
     setAddresses: (order) => current.setAddresses(order),
     backups: () => current.backups(),
+    searchAudit: (search) => current.searchAudit(search),
     joinToken: (order) => current.joinToken(order),
     rediscover: (sources) => current.rediscover(sources).then(() => void (options.discovery = sources)),
     rotateKey: (order) => current.rotateKey(order),

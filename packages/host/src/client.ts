@@ -5,6 +5,7 @@
  */
 export { checkAddressPool, type PoolSurroundings } from "./addresses/core/pool.ts";
 export type { AddressOrder, AddressReport } from "./addresses/report.ts";
+export type { AuditReport, AuditSearch } from "./audit/report.ts";
 export { nodeNamePattern, refuseUnknown } from "./checks.ts";
 export type { BlobLine, ProviderLine, Removal } from "./content/blob-verbs.ts";
 export type { OperatorReport, PendingReport } from "./control/approval-control.ts";

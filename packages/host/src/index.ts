@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export { startFormingControl } from "./control/forming-control.ts";
-export { DataDirectory, readNodeFile, refuseForeignDirectory } from "./data-directory/data-directory.ts";
+export { DataDirectory, readFormerIds, readNodeFile, refuseForeignDirectory } from "./data-directory/data-directory.ts";
 export { loadPeers } from "./data-directory/peers-file.ts";
 export type {
   LogParts,

@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
 import { loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
+import type { AuditLog } from "@revoada/audit";
 import type { Backups } from "@revoada/backup";
 import type { ReleaseStack } from "@revoada/fabric/util";
-import { controlRegistry, controlServer } from "@revoada/face-pure-raft";
+import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import {
   InvalidValueError,
@@ -14,6 +15,8 @@ import {
 } from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
 import type { AddressOrder, AddressReport } from "./addresses/report.ts";
+import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
+import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
 import { registerControl } from "./control/control.ts";
 import type { UserOrder } from "./control/credential-control.ts";
@@ -73,6 +76,8 @@ export interface HostedNode {
   joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
   /** Creates, verifies and restores backups. Needs the service `backups()`. */
   backups(): Promise<Backups>;
+  /** Merges the newest matching records of the members' audit logs, and names the members that gave none. Needs no quorum. */
+  searchAudit(search?: AuditSearch): Promise<AuditReport>;
   /** Replaces the discovery sources. If one cannot start, keeps the previous ones and rejects. */
   rediscover(sources: readonly DiscoverySource[]): Promise<void>;
   /** Resolves with the reason once the node has stopped. */
@@ -104,6 +109,7 @@ export interface NodeParts extends NodeEnvironment {
   readonly admin: AdminEndpoint;
   readonly services: NodeServices;
   readonly tasks: TaskRunner;
+  readonly audit?: { readonly log: AuditLog; readonly onCall: ControlServerOptions["onCall"] } | undefined;
 }
 
 /** The life cycle of a started node: key rotation, leave and stop. */
@@ -159,6 +165,7 @@ export class NodeProcess implements HostedNode {
     await this.#awaitOwnPlace();
     const control = controlRegistry();
     this.#taken.use(services).start({ ...this.#parts, options: config, control, guard: (one) => keeper.guard(one) });
+    serveAudit(this.#auditNode(), control);
     void this.#endProgramsOnRemoval();
     this.#taken.use(await this.#openControl(control));
     this.#started.resolve();
@@ -245,6 +252,14 @@ export class NodeProcess implements HostedNode {
     return backups.open();
   }
 
+  async searchAudit(search: AuditSearch = {}): Promise<AuditReport> {
+    return (await import("./audit/search.ts")).searchCluster(this.#auditNode(), search);
+  }
+
+  #auditNode(): AuditNode {
+    return { ...this.#parts.services.context, log: this.#parts.audit?.log };
+  }
+
   async joinToken(options?: Parameters<HostedNode["joinToken"]>[0]): Promise<string> {
     const { cluster, node } = this.#parts;
     if (options?.limitedTo !== undefined && options.fullRights !== true)
@@ -263,6 +278,7 @@ export class NodeProcess implements HostedNode {
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
       backup: services.backups?.status(),
+      audit: this.#parts.audit?.log.status(),
       restarts: this.#parts.tasks.restarts(),
       runtimes: services.runtimes(),
       networkPolicies: services.networkPolicies(),
@@ -404,6 +420,12 @@ export class NodeProcess implements HostedNode {
       archiveTo: (directory) => archiveOf(config, directory),
     });
     // Resolved per call: the face changes when the node gains or loses its replica.
-    return controlServer({ path: await data.chooseSocket(), face: () => cluster.face(), control, logger });
+    return controlServer({
+      path: await data.chooseSocket(),
+      face: () => cluster.face(),
+      control,
+      logger,
+      onCall: this.#parts.audit?.onCall,
+    });
   }
 }

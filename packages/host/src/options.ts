@@ -11,6 +11,7 @@ import {
 import { nodeDisk } from "@revoada/fabric/node";
 import { fileArchive, type ChainLimits, type ClusterDeclaration, type HistoryLimits } from "@revoada/formation";
 import { topologyByName, type Policy } from "@revoada/topology";
+import { type AuditOptions, checkAuditOptions } from "./audit/options.ts";
 import { nodeNamePattern, refuseUnknown } from "./checks.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
 import type { NodeService } from "./service.ts";
@@ -69,6 +70,8 @@ export interface NodeOptions {
   readonly stateCheckMs?: number | undefined;
   /** The snapshots that a voter keeps in its data directory. Default: five, 15 minutes apart. `keep: 0` saves none. */
   readonly snapshots?: { readonly keep?: number | undefined; readonly intervalMs?: number | undefined } | undefined;
+  /** Where the calls of faces, operators and this handle are recorded. Default: in files of the data directory. */
+  readonly audit?: AuditOptions | undefined;
   /** Default: silent. */
   readonly logger?: Logger | undefined;
   /** Abandons a start that is under way. */
@@ -84,6 +87,7 @@ const optionNames: readonly (keyof NodeOptions)[] = [
   ...(["topologies", "accept", "history", "chainArchive", "leaseReads", "stateCheckMs", "logger", "signal"] as const),
   "faceMemoryBytes",
   "snapshots",
+  "audit",
 ];
 
 /** Checks what no layer checks before the data directory is written. Throws `FABRIC_INVALID_VALUE`. */
@@ -102,6 +106,7 @@ export function checkOptions(options: NodeOptions): void {
   const { keep = 0, intervalMs = 1000 } = options.snapshots ?? {};
   if (!Number.isInteger(keep) || keep < 0) throw new InvalidValueError("snapshots.keep", keep, "a whole number");
   if (!(intervalMs >= 1000)) throw new InvalidValueError("snapshots.intervalMs", intervalMs, "at least 1000");
+  checkAuditOptions(options.audit ?? {});
   const repeated = services.find((one, index) => services.findIndex((other) => other.name === one.name) < index);
   if (repeated !== undefined) throw new InvalidValueError("services", repeated.name, "each service once");
 }

@@ -1,6 +1,7 @@
 import { hkdfSync } from "node:crypto";
 import { join } from "node:path";
 import { Encryption, followsKeysFact, nodePolicy, type ClusterKeys, type PolicySources } from "@revoada/access";
+import type { AuditLog } from "@revoada/audit";
 import {
   type Catalog,
   type ClusterNodes,
@@ -49,6 +50,7 @@ export interface ServiceOptions extends NodeEnvironment {
   readonly options: NodeOptions;
   readonly control: Control;
   readonly tasks: TaskRunner;
+  readonly audit?: { readonly log: AuditLog } | undefined;
   /** Wraps the catalogs of services, so that no pod runs under a name that is not this node's. */
   readonly guard: (catalog: Catalog) => Catalog;
 }
@@ -155,6 +157,7 @@ export class NodeServices implements AsyncDisposable {
         overview: this.overview,
         leases: catalog.leases,
         askSpace: catalog.askSpace?.bind(catalog),
+        auditLog: parts.audit?.log,
         strategy: () => cluster.declaration.strategy,
         onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
       });

@@ -23,6 +23,7 @@ const ownNames = new Set([
   "store",
   "control.sock",
   "control-socket",
+  "audit",
   "faces",
   "forks",
   "snapshots",
@@ -107,9 +108,8 @@ export class DataDirectory implements AsyncDisposable {
   }
 
   /** The ids that this node had before its last key rotations, oldest first. */
-  async readFormerIds(): Promise<readonly NodeId[]> {
-    const text = (await readIfPresent(this.paths.formerIds))?.toString() ?? "";
-    return text.split("\n").flatMap((line) => (line === "" ? [] : [parseNodeId(line, this.paths.formerIds)]));
+  readFormerIds(): Promise<readonly NodeId[]> {
+    return readFormerIds(this.paths);
   }
 
   async addFormerId(id: NodeId): Promise<void> {
@@ -170,6 +170,12 @@ export async function refuseForeignDirectory(directory: string): Promise<void> {
 export async function readNodeFile(paths: DataPaths): Promise<NodeFile | undefined> {
   const bytes = await readIfPresent(paths.node);
   return bytes && decodeNodeFile(bytes, paths.node);
+}
+
+/** Reads the ids from before a node's last key rotations, without holding the directory. */
+export async function readFormerIds(paths: DataPaths): Promise<readonly NodeId[]> {
+  const text = (await readIfPresent(paths.formerIds))?.toString() ?? "";
+  return text.split("\n").flatMap((line) => (line === "" ? [] : [parseNodeId(line, paths.formerIds)]));
 }
 
 async function readIfPresent(path: string): Promise<Buffer | undefined> {

@@ -19,6 +19,7 @@ export interface DataPaths {
   /** The log's folder, relative to the directory. */
   readonly walName: string;
   readonly store: string;
+  readonly audit: string;
   readonly socket: string;
   /** Records the socket's location if the default path is too long. */
   readonly socketRecord: string;
@@ -37,6 +38,7 @@ export function dataPaths(directory: string): DataPaths {
     peers: join(directory, "peers"),
     walName: "wal",
     store: join(directory, "store"),
+    audit: join(directory, "audit"),
     socket: join(directory, "control.sock"),
     socketRecord: join(directory, "control-socket"),
   };

@@ -84,6 +84,7 @@ class HostedFace {
     const { node, tasks, onServing: _onServing, ...shared } = this.#options;
     const { clock, logger } = shared;
     const signal = AbortSignal.any([shared.signal, this.#abort.signal]);
+    const isAudited = shared.auditLog !== undefined;
     let retryMs = firstRetryMs;
     while (!signal.aborted && this.plugin.serve !== undefined) {
       const startedMs = clock.monotonicMs();
@@ -95,7 +96,7 @@ class HostedFace {
         onFace: (manifest, endpoints) => this.#onFace(manifest, endpoints),
       };
       try {
-        await tasks.run({ kind: "face", plugin: onPort(this.plugin, this.#lastPort), node }, services);
+        await tasks.run({ kind: "face", plugin: onPort(this.plugin, this.#lastPort), node, isAudited }, services);
       } catch (error) {
         if (!signal.aborted) this.#onFailure(error);
       }
@@ -120,6 +121,8 @@ class HostedFace {
 
   #onFailure(error: unknown): void {
     const message = messageOf(error);
+    if (this.#endpoints !== undefined && isFabricError(error, "FACE_THREAD_FAILED"))
+      this.#options.auditLog?.gap?.("face-thread-failed");
     // Logs each cause once, so that a face waiting for a quorum does not flood the log.
     if (message !== this.#error && !isFabricError(error, "FACE_THREAD_FAILED"))
       this.#options.logger.warn("failed to start face; retrying", {

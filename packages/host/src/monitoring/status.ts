@@ -1,3 +1,4 @@
+import type { AuditStatus } from "@revoada/audit";
 import type { BackupStatus } from "@revoada/backup";
 import {
   withheldReasons,
@@ -99,6 +100,8 @@ export interface NodeStatus extends Pick<
   readonly refusal?: string;
   /** On the masters of a cluster that uses backups. */
   readonly backup?: BackupStatus | undefined;
+  /** Absent if the node keeps no audit log. */
+  readonly audit?: AuditStatus | undefined;
   readonly uptimeMs: number;
 }
 
@@ -112,6 +115,7 @@ export type NodeFacts = Pick<
   | "advertise"
   | "uptimeMs"
   | "backup"
+  | "audit"
   | "faces"
   | "restarts"
   | "runtimes"
@@ -139,6 +143,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     declaration: health.id,
     version: facts.version,
     pid: process.pid,
+    ...(facts.audit && { audit: facts.audit }),
     ...(facts.backup && { backup: facts.backup }),
     dataDir: facts.dataDir,
     workingDirectory: process.cwd(),

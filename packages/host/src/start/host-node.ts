@@ -74,6 +74,9 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
 async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: ReleaseStack): Promise<HostedNode> {
   const { config, layers, data, node, disk, clock, random, logger, metrics } = parts;
   const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
+  const { sink = "file" } = config.audit ?? {};
+  const audit = sink === "none" ? undefined : (await import("../audit/node-audit.ts")).openNodeAudit(sink, parts);
+  if (audit !== undefined) taken.use(audit.log);
   const forks = new Forks(data.paths);
   let hasDiverged = false;
   // These run after the member has closed log and store.
@@ -89,8 +92,8 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
     stateCheck: { intervalMs: config.stateCheckMs ?? 1000 * defaultStateCheckSeconds, onDiverged },
     onDeclared: (declaration) => running.declared(declaration),
   });
-  const running: NodeProcess = new NodeProcess({ ...parts, cluster }, taken);
+  const running: NodeProcess = new NodeProcess({ ...parts, cluster, audit }, taken);
   await running.start();
   void damaged.then((error) => running.fail(error));
-  return running;
+  return audit?.handle(running) ?? running;
 }

@@ -81,5 +81,7 @@ export interface NodeApi
   sendFrame(stream: number, frame: AgentFrame): Promise<void>;
   receiveFrame(stream: number): Promise<AgentFrame | undefined>;
   closeStream(stream: number): Promise<void>;
+  /** Entries for the audit log, one per line. */
+  audit(lines: string): void;
   log(level: "debug" | "info" | "warn" | "error", message: string, fields: PortableFields): void;
 }

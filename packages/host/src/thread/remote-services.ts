@@ -5,6 +5,7 @@ import { forwardedOverview } from "../overview/forward.ts";
 import { Channel } from "./channel.ts";
 import { toPortableFields } from "./portable.ts";
 import type { NodeApi, NodeState, PluginSource, TaskApi, TaskPort } from "./protocol.ts";
+import { RemoteAudit } from "./remote-audit.ts";
 import { type NodeChannel, RemoteCatalog } from "./remote-catalog.ts";
 import type { Task, TaskServices } from "./task.ts";
 
@@ -19,7 +20,7 @@ export function acceptTask(
   const [nodeListeners, accessListeners] = [new Set<() => void>(), new Set<() => void>()];
   let state: NodeState;
   const channel: NodeChannel = new Channel<NodeApi, TaskApi>(port, {
-    run: ([task], signal) => run(task, { ...services, signal }),
+    run: ([task], signal) => run(task, { ...services, signal }).finally(() => auditLog.flush()),
     deliver: (input) => catalog.deliver(...input),
     accessChanged: () => accessListeners.forEach((listener) => listener()),
     stateChanged([next]) {
@@ -28,6 +29,7 @@ export function acceptTask(
     },
   });
   const catalog = new RemoteCatalog(channel, revision);
+  const auditLog = new RemoteAudit((lines) => channel.notify("audit", [lines]));
   const services: Omit<TaskServices, "signal"> = {
     catalog,
     askSpace: (owner, request, options) =>
@@ -51,6 +53,7 @@ export function acceptTask(
     random: systemRandom(),
     logger: remoteLogger(channel, {}),
     metrics: remoteMetrics(channel),
+    auditLog,
     onFace(...input) {
       channel.notify("onFace", input);
       channel.flush();

@@ -33,6 +33,7 @@ export function serveTask(services: TaskServices, onError: (error: unknown) => v
   const life = new AbortController();
   const handlers: Handlers<NodeApi> = {
     ...plainCalls(services),
+    audit: ([lines]) => lines.split("\n").forEach((entry) => services.auditLog?.append(entry)),
     ...watches(services, (...input) => channel.notify("deliver", input)),
     ...certificates(services, life.signal),
     ...agentStreams(services, life.signal),

@@ -19,7 +19,7 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 /** Work whose cost users control: a served face, the controller of a face, or the built-in controllers with the scheduler. */
 export type Task<Plugin = FacePlugin> =
   /** The face gets a directory below `node.directory`. */
-  | { readonly kind: "face"; readonly plugin: Plugin; readonly node: FaceNode }
+  | { readonly kind: "face"; readonly plugin: Plugin; readonly node: FaceNode; readonly isAudited?: boolean }
   | { readonly kind: "controller"; readonly plugin: Plugin }
   | { readonly kind: "workloads"; readonly plugin?: undefined };
 
@@ -30,6 +30,8 @@ export interface TaskServices extends Omit<ServedFaceContext, "node" | "objects"
   readonly askSpace?: Catalog["askSpace"];
   readonly leases: Pick<Leases, "list">;
   readonly strategy: () => FabricStrategy;
+  /** Only the node's own thread records gaps. */
+  readonly auditLog?: { append(entry: string): void; gap?(cause: string): void } | undefined;
   /** Called when a face is loaded, and with its endpoints when it is served. */
   readonly onFace?: (manifest: ServedFaceManifest, endpoints?: readonly FaceEndpoint[]) => void;
 }
@@ -48,7 +50,7 @@ export async function runTask(task: Task, services: TaskServices): Promise<void>
 }
 
 async function start(task: Task, services: TaskServices): Promise<AsyncDisposable | void> {
-  const { catalog, askSpace, leases, strategy, onFace, ...context } = services;
+  const { catalog, askSpace, leases, strategy, onFace, auditLog, ...context } = services;
   const { access, nodes, random, signal } = context;
   const formats = defaultFormats();
   const codec = storedObjectCodec(formats);
@@ -76,9 +78,11 @@ async function start(task: Task, services: TaskServices): Promise<AsyncDisposabl
   const node = { ...task.node, directory: join(task.node.directory, manifest.name) };
   const keys = privateCatalog(catalog, `face.${manifest.name}`);
   const space = keySpace({ askSpace }, `face.${manifest.name}`, context.clock);
+  const auditing = task.isAudited === true ? await import("../audit/audited-face.ts") : undefined;
   await mkdir(node.directory, { recursive: true, mode: 0o700 });
   signal.throwIfAborted();
-  const started = await face.start({ ...context, node, objects, keys, space, formats });
+  const own = { ...context, node, objects, keys, space, formats };
+  const started = await (auditing?.startAudited(face, own, (entry) => auditLog?.append(entry)) ?? face.start(own));
   if (!signal.aborted) onFace?.(manifest, started.endpoints);
   return started;
 }

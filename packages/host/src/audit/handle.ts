@@ -1,0 +1,72 @@
+import type { Backups } from "@revoada/backup";
+import type { Catalog, Face } from "@revoada/fabric";
+import type { ClusterOperations } from "@revoada/formation";
+import type { HostedNode } from "../node-process.ts";
+import type { Recorder, Rule } from "./call.ts";
+import type { Recorders } from "./control-calls.ts";
+import { at, faceRules, keyRules, leaseRules, named, ofName, words } from "./facts.ts";
+import { audited, auditedMethods, overlay } from "./intercept.ts";
+
+const createToken: Rule = { verb: "token.create", input: named("limitedTo") };
+
+/** The verbs are those of the control socket. */
+const orderRules: Partial<Record<keyof ClusterOperations, Rule>> = {
+  createToken,
+  tokens: { verb: "token.list" },
+  revokeToken: { verb: "token.revoke", input: ofName },
+  remove: { verb: "node.remove", input: ofName },
+  nameSuccessor: { verb: "key.rotate", input: ofName },
+  leave: {},
+  handOver: {},
+  shift: { input: (order) => ({ ...named("node", "role")(order), verb: `formation.${words([at(order, "verb")])}` }) },
+  switchTo: {
+    verb: "formation.switch",
+    input: (wanted, options) =>
+      named("name")({ name: at(at(wanted, "topology"), "name"), dryRun: at(options, "dryRun") }),
+  },
+  approve: { verb: "chain.approve", input: (_, approval) => named("operator")(approval) },
+  orderKey: { input: (verb, key) => ({ ...ofName(key), verb: `operator.${words([verb])}` }) },
+  cosign: { verb: "chain.cosign" },
+  archive: { verb: "chain.archive", input: named() },
+};
+
+const nodeRules: Partial<Record<keyof HostedNode, Rule>> = {
+  leave: {},
+  rotateKey: { verb: "key.rotate", result: ofName },
+  kubeconfig: { input: named("user", "groups") },
+  setAddresses: { verb: "address.set" },
+  joinToken: createToken,
+  searchAudit: { verb: "audit.show" },
+};
+
+const backupVerbs = ["configure", "unconfigure", "create", "list", "verify", "restore"] satisfies (keyof Backups)[];
+const backupRules = Object.fromEntries(
+  backupVerbs.map((verb): [string, Rule] => [
+    verb,
+    { verb: `backup.${verb}`, input: named("id"), result: named("id") },
+  ]),
+);
+
+/** The node as a library user gets it. The node's own parts use the original, so that their calls are not taken for the user's. */
+export function auditedHandle(node: HostedNode, { face, control }: Recorders): HostedNode {
+  const { cluster } = node;
+  const [ofFace, ofControl] = [(): Recorder => face, (): Recorder => control];
+  const views = new WeakMap<object, object>();
+  const viewOf = <Store extends Face | Catalog>(store: Store, rules: object): Store => {
+    if (!views.has(store)) {
+      const leases = audited<object>(store.leases, leaseRules, ofFace);
+      views.set(store, overlay(store, { ...auditedMethods(store, rules, ofFace), leases }));
+    }
+    return views.get(store) as Store;
+  };
+  return overlay(node, {
+    ...auditedMethods(node, nodeRules, ofControl),
+    backups: async () => audited<Backups>(await node.backups(), backupRules, ofControl),
+    cluster: overlay(cluster, {
+      ...auditedMethods(cluster, faceRules, ofFace),
+      ...auditedMethods(cluster, orderRules, ofControl),
+      face: () => viewOf(cluster.face(), faceRules),
+      catalog: () => viewOf(cluster.catalog(), { ...keyRules, snapshot: {}, restore: faceRules.restore, compact: {} }),
+    }),
+  });
+}

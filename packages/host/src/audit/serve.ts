@@ -1,0 +1,18 @@
+import type { Control } from "@revoada/fabric";
+import { whenAborted } from "@revoada/fabric/util";
+import { toPlain } from "../control/plain.ts";
+import { type AuditNode, auditProtocol } from "./report.ts";
+
+/** Answers searches of other nodes and of the control socket, until the node stops. Loads the code on first use. */
+export function serveAudit(node: AuditNode, control: Control): void {
+  const withdraw = node.transport.handle(auditProtocol, {
+    onStream: async (stream) => (await import("./search.ts")).answerPeer(node, stream),
+  });
+  whenAborted(node.signal, withdraw);
+  control.register("audit.show", async function* (parameters, { signal }) {
+    const { searchCluster, pagesOf } = await import("./search.ts");
+    const report = await searchCluster({ ...node, signal }, parameters ?? {});
+    for (const records of pagesOf(report.records)) yield toPlain({ records, nodes: [] });
+    yield toPlain({ records: [], nodes: report.nodes });
+  });
+}
