@@ -2,6 +2,7 @@ import { renderCompletion, shells, type Shell } from "./completion.ts";
 import type { CommandSpec } from "./command.ts";
 import { addressCommands } from "./commands/addresses.ts";
 import { applyCommand } from "./commands/apply.ts";
+import { auditCommands } from "./commands/audit.ts";
 import { backupCommands } from "./commands/backup.ts";
 import { chainArchiveCommand } from "./commands/chain-archive.ts";
 import { chainConvertCommand, chainExportCommand } from "./commands/chain-export.ts";
@@ -110,6 +111,7 @@ export const commands: readonly CommandSpec[] = [
   ...backupCommands,
   ...encryptionCommands,
   ...networkPolicyCommands,
+  ...auditCommands,
   chainShowCommand,
   chainExportCommand,
   chainConvertCommand,

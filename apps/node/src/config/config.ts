@@ -133,6 +133,9 @@ function assemble(find: (name: SettingName) => Found | undefined, workingDirecto
     logLevel: read("logLevel") ?? "info",
   };
   checkEntrances(config, find);
+  const auditSize = find("auditSize");
+  if (auditSize !== undefined && read("audit") === "none")
+    throw new ConfigInvalidError(auditSize.source, "there is no log to limit with --audit none");
   // Drop undefined values: the optional properties are exact.
   return Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined)) as unknown as NodeConfig;
 }

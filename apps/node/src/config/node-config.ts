@@ -79,6 +79,8 @@ export interface NodeConfig {
   readonly stateCheckSeconds?: number;
   readonly snapshotKeep?: number;
   readonly snapshotSeconds?: number;
+  readonly audit?: "none" | "ring" | "file";
+  readonly auditSize?: number;
   readonly leaseReads?: boolean;
   readonly chainArchiveDir?: string;
   readonly chainKeepBlocks?: number;

@@ -333,6 +333,16 @@ export const settings: Settings = {
     count(1, 604_800),
     `the time between automatic snapshots (default: ${snapshotDefaults.intervalMs / 1000})`,
   ),
+  audit: setting(
+    "audit",
+    choice("SINK", ["none", "ring", "file"]),
+    "where calls are recorded: file, in the data directory; ring, in memory (default: file)",
+  ),
+  auditSize: setting(
+    "audit-size",
+    size,
+    "how much of the audit log is kept (default: 64Mi of files, or a ring of 1Mi)",
+  ),
   leaseReads: setting(
     "lease-reads",
     toggle,

@@ -67,6 +67,7 @@ export function plainOptionsOf(config: NodeConfig): NodeOptions {
     history: historyOf(config),
     chainArchive: { directory: config.chainArchiveDir, keepBlocks: config.chainKeepBlocks },
     snapshots: { keep: config.snapshotKeep, intervalMs: config.snapshotSeconds && 1000 * config.snapshotSeconds },
+    audit: { sink: config.audit, maxBytes: config.auditSize },
     faceMemoryBytes: config.faceMemory,
     stateCheckMs: stateCheckSeconds === undefined ? undefined : 1000 * stateCheckSeconds,
   };

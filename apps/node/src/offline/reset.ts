@@ -92,8 +92,8 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
       ? new ResetRefusedError(directory, "its daemon runs; stop it first")
       : error;
   });
-  const savedKeys = `${keyFile}.before-reset-${Date.now()}`;
-  const plan = await planReset(data, options, savedKeys);
+  const suffix = `.before-reset-${Date.now()}`;
+  const plan = await planReset(data, options, suffix);
   if (options.dryRun) return { ...plan, done: false, problems: [] };
   const problems = await stopPrograms(directory, options);
   await removePluginMounts(join(directory, "pods/volumes"), [csi(), nfs()]).catch((error: Error) => {
@@ -103,8 +103,9 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
   try {
     await writeDurably(join(directory, resetMark), [], { mode: 0o600 });
     if (!options.deleteVolumes) await keepVolumes(join(directory, claims));
-    // The next cluster would overwrite the keys, and this may be the last copy.
-    if (existsSync(join(directory, keyFile))) await rename(join(directory, keyFile), join(directory, savedKeys));
+    // The next cluster would overwrite the keys, and this may be the last copy. The next node's key cannot continue the audit log.
+    for (const path of [join(directory, keyFile), data.paths.audit])
+      if (existsSync(path)) await rename(path, path + suffix);
     for (const { path } of plan.removed) await removeEntry(join(directory, path));
   } catch (error) {
     throw new DataUnavailableError(directory, "reset", error);
@@ -115,7 +116,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
 async function planReset(
   data: DataDirectory,
   { deleteVolumes, keepContent = false }: ResetOptions,
-  savedKeys: string,
+  suffix: string,
 ): Promise<Omit<ResetReport, "done" | "problems">> {
   const { directory } = data.paths;
   const exists = ({ path }: ResetEntry): boolean => existsSync(join(directory, path));
@@ -134,7 +135,11 @@ async function planReset(
     ...(deleteVolumes ? [] : volumes),
     ...[...(deleteVolumes ? [] : [snapshots]), ...(keepContent ? [content] : [])].filter(exists),
     ...[...(keepsName ? [nameFile] : []), ...lasting].filter(exists),
-    ...keys.map((one) => ({ path: one === keyFile ? savedKeys : one, holds: "the keys to the Secrets in snapshots" })),
+    ...keys.map((one) => ({
+      path: one === keyFile ? one + suffix : one,
+      holds: "the keys to the Secrets in snapshots",
+    })),
+    ...[{ path: "audit", holds: "the audit log" }].filter(exists).map((one) => ({ ...one, path: one.path + suffix })),
   ];
   const removed = [
     ...(deleteVolumes ? [...volumes, snapshots] : []),

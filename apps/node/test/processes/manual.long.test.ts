@@ -80,6 +80,7 @@ const settings: Record<string, Setting> = {
     after: "kubectl --as anna -n team run root --image none --privileged 2>&1 || true",
     output: /violates PodSecurity/,
   },
+  "audit.md": { before: solo, output: /token\.create +ok[^]*result +verified/ },
   "backups.md": {
     before: `mount -t tmpfs mnt /mnt; ${solo}`,
     output: /created backup[^]* whole[^]*verified backup/,

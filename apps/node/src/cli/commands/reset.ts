@@ -47,7 +47,7 @@ export const resetCommand: CommandSpec = {
   summary: "make a stopped node ready to join or found a cluster anew; keeps its volumes",
   details: [
     "Stops the programs that still run, and removes the node's key, log and copy of the resources. Volumes, the node's name,",
-    "static manifests, snapshots and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
+    "static manifests, snapshots, the audit log and encryption keys stay. The cluster is not told: let the node leave first, or remove it afterwards.",
     "On the only node of a cluster, save a snapshot first: the resources exist nowhere else.",
   ],
   flags: [

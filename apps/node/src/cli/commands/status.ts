@@ -73,6 +73,12 @@ function fullRightsFacts({ members }: NodeStatus): readonly (readonly [string, C
   });
 }
 
+function auditFacts({ audit }: NodeStatus): readonly (readonly [string, Cell])[] {
+  const { error, lost = 0 } = audit ?? {};
+  const problems = [...(error === undefined ? [] : [error]), ...(lost === 0 ? [] : [`calls not recorded: ${lost}`])];
+  return problems.length === 0 ? [] : [["audit", { text: problems.join("; "), style: "red" }]];
+}
+
 function backupFacts({ backup }: NodeStatus): readonly (readonly [string, Cell])[] {
   if (backup === undefined) return [];
   const { success, problem, running } = backup;
@@ -178,6 +184,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ...(status.restarts ?? []).map((restart) => ["restarted", restartText(restart)] as const),
       ["runtimes", runtimesText(status.runtimes)],
       ...backupFacts(status),
+      ...auditFacts(status),
       ...(status.networkPolicies === undefined ? [] : [["policies", policiesText(status.networkPolicies)] as const]),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
