@@ -53,6 +53,7 @@ if (all !== undefined) {
 }
 
 await using cluster = new Shop();
+tab.setDefaultTimeout(60_000);
 await cluster.start();
 await cluster.backUp();
 await tab.goto(await cluster.run("ui"));

@@ -37,6 +37,7 @@ const registry = (url: string) => ({
   pull: `${http} \${REGISTRY_TOKEN:+-u me:$REGISTRY_TOKEN} ${url}/v2/_catalog`,
   push: `${http} \${REGISTRY_TOKEN:+-u me:$REGISTRY_TOKEN} -X POST ${url}/v2/app/blobs/uploads/`,
 });
+const pageLogin = `${http} -X POST -H "Authorization: Bearer $KUBE_TOKEN" https://${master}:7480/api/session`;
 const connect = (socket: string) =>
   `perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new(Peer => shift) or die "$!"' ${socket}`;
 
@@ -78,6 +79,15 @@ const listeners: Record<string, { readonly refusal: RegExp; readonly actions: Re
   "supervisor API's socket": {
     refusal: /Permission denied|no such file/i,
     actions: { "control programs": "supervisorctl -s unix:///run/supervisor.sock stop all" },
+  },
+  page: {
+    refusal: /error: 401|"maySeeMachines":false/,
+    actions: {
+      "log in": pageLogin,
+      "see machines, or programs of other namespaces": `
+        view=$(${http} -N -H "Authorization: Bearer $(${pageLogin})" https://${master}:7480/api/cluster | head -n 1)
+        echo "$view"; echo "$view" | grep -q -e '"zone"' -e pods/caller`,
+    },
   },
   "D-Bus socket": {
     refusal: /Permission denied|No such file/,

@@ -129,6 +129,7 @@ export class CallersCluster implements AsyncDisposable {
       "nomad?listen=0.0.0.0:4646",
       "supervisor?socket=/run/supervisor.sock&listen=0.0.0.0:9001&username=admin&passwordFile=/run/password",
       "systemd",
+      "ui?listen=0.0.0.0:7480",
     ];
     this.#masterId = await this.#run(
       "master",

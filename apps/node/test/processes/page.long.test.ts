@@ -4,6 +4,10 @@ import { existsSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { join } from "node:path";
+import { memoryFaceContext } from "@revoada/fabric/memory";
+import { systemClock, systemRandom } from "@revoada/fabric/node";
+import { loginLink, servedFace } from "@revoada/face-ui";
+import { defaultFormats } from "@revoada/format";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { chromiumPath, launchBrowser } from "../page/browser.ts";
@@ -202,7 +206,7 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
   });
 });
 
-test("revoada ui says how to turn the page on, which then has a certificate of the cluster", async () => {
+test("revoada ui says how to turn the page on, which then gets and keeps a certificate of the cluster", async () => {
   const directory = join(workspace(), "node");
   const without = new Daemon(
     directory,
@@ -220,9 +224,22 @@ test("revoada ui says how to turn the page on, which then has a certificate of t
     err: expect.stringContaining("--face ui"),
   });
   await without.stop();
-  await new Daemon(directory, "--face", "ui?listen=127.0.0.1:0&tls=on").until(() => true);
+  const serving = new Daemon(directory, "--face", "ui?listen=127.0.0.1:0&tls=on");
+  await serving.until(() => true);
   const { out: link } = await revoada("ui", "--data-dir", directory);
   const { out: ca } = await revoada("credential", "authority", "--data-dir", directory);
-  const [response] = (await once(get(link.trim(), { ca }), "response")) as [IncomingMessage];
-  expect(response.resume().statusCode).toBe(200);
+  const statusOf = async (url: string): Promise<number | undefined> =>
+    ((await once(get(url, { ca }), "response")) as [IncomingMessage])[0].resume().statusCode;
+  expect(await statusOf(link.trim())).toBe(200);
+
+  // Like a node without a quorum, this context issues no certificates.
+  await serving.stop();
+  const context = memoryFaceContext({
+    directory: join(directory, "faces/ui"),
+    clock: systemClock(),
+    random: systemRandom(),
+    formats: defaultFormats(),
+  });
+  await using _face = await servedFace({ listen: "127.0.0.1:0", tls: true }).start(context);
+  expect(await statusOf((await loginLink(directory)).url)).toBe(200);
 });
