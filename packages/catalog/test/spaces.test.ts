@@ -143,7 +143,7 @@ test("the keys and leases of a space are apart from the cluster's and from anoth
   await write(space, { type: "delete", ...all });
   await space.revoke(id);
   expect(await front.leases.list()).toEqual([own]);
-  expect(await other.status()).toMatchObject({ revision: 2, leases: 1, bytes: 2 });
+  expect(await other.status()).toMatchObject({ revision: 2, leases: 1, bytes: 66 });
 });
 
 test("a renewed lease lasts, and an expiry from another term or for an earlier lease of its id is refused", async () => {
@@ -202,6 +202,36 @@ test("a restore keeps revisions, large values and leases, ends watches, and a re
   expect(await history(space, revision + 1)).toMatchObject([{ events: [{ type: "delete", previous }] }]);
 });
 
+test("a space drops its own oldest large values, and leaves the cluster's history alone", async () => {
+  const [clock, store] = [virtualClock(), memoryStore()];
+  using front = localCatalog({ clock, store });
+  const space = keySpace(front, "one", clock);
+  const large = put("a", undefined, new Uint8Array(2 ** 20));
+  for (let round = 0; round < 260; round++) await write(space, large);
+  expect([(await space.status()).compactedRevision, front.compactedRevision()]).toEqual([5, 0]);
+  expect((await clock.run(space.range({ ...all, revision: 5 }))).entries[0]?.value.length).toBe(2 ** 20);
+  const sizes = (limit: number) =>
+    Array.from(store.range("catalog/0/history", { limit }), ({ value }) => value.length >> 20);
+  expect(sizes(4)).toEqual([0, 0, 0, 1]);
+  await clock.run(front.compact(front.revision()));
+  expect(sizes(4)).toEqual([1]);
+});
+
+test("a full lease takes no more keys, and ends in one revision", async () => {
+  const clock = virtualClock();
+  using front = localCatalog({ clock });
+  const space = keySpace(front, "one", clock);
+  await space.grant({ id: 1n, ttlMs: 1_000 });
+  await write(space, ...Array.from({ length: keySpaceLimits.leaseKeys }, (_, at) => put(String(at), 1n)));
+  await expect(write(space, put("more", 1n))).rejects.toMatchObject({ code: "CATALOG_LEASE_LIMIT" });
+  await write(space, put("0", 1n));
+  expect((await clock.run(space.range(all))).entries).toHaveLength(keySpaceLimits.leaseKeys);
+  await space.revoke(1n);
+  const batches = await clock.run(history(space, 4));
+  expect(batches.map((batch) => batch.type === "events" && batch.events.length)).toEqual([keySpaceLimits.leaseKeys]);
+  expect(front.counts().keys).toBe(0);
+});
+
 test("a recovery skips revisions of a space and ends its history", async () => {
   const { space, store, machine } = replica();
   await write(space, put("a"));
@@ -233,18 +263,17 @@ test("commands and stored keys keep their format", async () => {
   const compare = [{ ...all, target: "lease", is: "<", value: 1n } as const];
   await space.txn({ compare, then: [put("a", -2n)], else: [{ type: "delete", ...all }] });
   const { entries } = await front.range({ start: Uint8Array.of(255), end: Uint8Array.of(255, 255, 255) });
-  expect(
-    [...log, ...entries.flatMap(({ key, value }) => [key, value])].map((bytes) => toHex(bytes)),
-  ).toMatchInlineSnapshot(`
-    [
-      "84010a636f6e6581468301211903e8",
-      "84010a636f6e6581581b830083818540400402018185004161413121f48185014040f6f4f6",
-      "ffff6b732f6f6e6500616666666666666666666666666666666561",
-      "",
-      "ffff6b732f6f6e65006b61",
-      "000000000000000200000000000000020000000000000001fffffffffffffffe31",
-      "ffff6b732f6f6e65006c66666666666666666666666666666665",
-      "00000000000003e80000000000000001",
-    ]
-  `);
+  expect([...log, ...entries.flatMap(({ key, value }) => [key, value])].map((bytes) => toHex(bytes)))
+    .toMatchInlineSnapshot(`
+      [
+        "84010a636f6e6581468301211903e8",
+        "84010a636f6e6581581b830083818540400402018185004161413121f48185014040f6f4f6",
+        "ffff6b732f6f6e6500616666666666666666666666666666666561",
+        "",
+        "ffff6b732f6f6e65006b61",
+        "000000000000000200000000000000020000000000000001fffffffffffffffe31",
+        "ffff6b732f6f6e65006c66666666666666666666666666666665",
+        "00000000000003e800000000000000010000000000000042",
+      ]
+    `);
 });

@@ -1,11 +1,11 @@
 import type { Clock, MachineStore, SpacePage, SpaceQuery } from "@revoada/fabric";
+import { spaceEntryBytes } from "@revoada/fabric/key-space";
 import { rangeSteps } from "../core/read.ts";
-import { decodeEntry, sizeOf } from "../core/spaces/layout.ts";
+import { decodeEntry } from "../core/spaces/layout.ts";
 import type { StoredSpace } from "../core/spaces/stored-space.ts";
 import { CatalogCompactedError, CatalogFutureRevisionError } from "../errors.ts";
 import { inTurns } from "../in-turns.ts";
 import type { ReadPacer } from "../read-pacer.ts";
-import { entryBytes } from "../recent-revisions.ts";
 
 /** An answer is encoded in one turn, and fits into a message. */
 const [pageEntries, pageBytes] = [2_048, 2_097_152];
@@ -47,7 +47,7 @@ async function scan(
   const steps = rangeSteps(view, state, { ...layout.keys.range(query), ...bounds, revision: at, count });
   const found = await inTurns(steps, clock, signal).finally(() => view.dispose());
   const entries = found.entries.map(({ key, value }) => decodeEntry(layout.keys.inner(key), value));
-  if (entries.length > 1) await pacer.admit(entries.reduce((sum, entry) => sum + sizeOf(entry) + entryBytes, 0));
+  if (entries.length > 1) await pacer.admit(entries.reduce((sum, entry) => sum + spaceEntryBytes(entry), 0));
   return {
     ...found,
     revision: newest,

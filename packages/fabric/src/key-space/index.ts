@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export { keySpace } from "./client.ts";
-export { checkSpaceGrant, missingLease, planTransaction } from "./plan.ts";
+export { checkSpaceGrant, missingLease, planTransaction, spaceEntryBytes } from "./plan.ts";
 export type { SpaceChange, SpacePlan, SpaceView, SpaceWork } from "./plan.ts";
 export { checkSpaceOwner, isInSpaceRange } from "./check.ts";
 export {

@@ -21,7 +21,7 @@ export interface SpaceView {
   get(key: Uint8Array): SpaceEntry | undefined;
   /** In byte order. */
   keys(range: SpaceRange): Iterable<Uint8Array>;
-  lease(id: bigint): { readonly keys: number } | undefined;
+  lease(id: bigint): { readonly keys: number; readonly bytes: number } | undefined;
 }
 
 /** The change of one key. Without `entry`, it is deleted. */
@@ -46,7 +46,6 @@ export interface SpaceWork {
 type Step<Type extends SpaceOperation["type"]> = Extract<SpaceOperation, { type: Type }>;
 
 const noValue = new Uint8Array(0);
-const entryBytes = 32;
 
 /** The error for a lease that does not exist. */
 export function missingLease(id: bigint): FabricError {
@@ -81,8 +80,9 @@ export function planTransaction(
   return { succeeded, results, changes, revision: view.revision + Number(changes.length > 0) };
 }
 
-function sizeOf(entry: SpaceEntry | undefined): number {
-  return entry === undefined ? 0 : entry.key.length + entry.value.length;
+/** The size of an entry in a quota and in the limits. */
+export function spaceEntryBytes(entry: SpaceEntry | undefined): number {
+  return entry === undefined ? 0 : entry.key.length + entry.value.length + keySpaceLimits.entryBytes;
 }
 
 function meets(entry: SpaceEntry | undefined, compare: SpaceCompare): boolean {
@@ -102,8 +102,8 @@ class Planner {
   readonly #view: SpaceView;
   readonly #work: SpaceWork;
   readonly #sorted: SpaceChange[] = [];
-  /** Keys that each lease gains. Those that it loses are not subtracted. */
-  #attached: Map<bigint, number> | undefined;
+  /** What each lease holds after the puts so far. Keys that it loses are not subtracted. */
+  #attached: Map<bigint, ReturnType<SpaceView["lease"]>> | undefined;
 
   constructor(view: SpaceView, work: SpaceWork) {
     this.#view = view;
@@ -140,20 +140,27 @@ class Planner {
     };
     const value = put.value === "keep" ? kept().value : put.value;
     const lease = put.lease === "keep" ? kept().lease : put.lease;
-    if (lease !== undefined && lease !== previous?.lease) this.#attach(lease);
     const modRevision = this.#view.revision + 1;
     const [createRevision, version] = [previous?.createRevision ?? modRevision, (previous?.version ?? 0) + 1];
-    this.#change({ key, entry: { key, value, createRevision, modRevision, version, lease }, previous });
+    const entry = { key, value, createRevision, modRevision, version, lease };
+    if (lease !== undefined) this.#attach(lease, entry, lease === previous?.lease ? previous : undefined);
+    this.#change({ key, entry, previous });
     return put.previous === true && previous ? { type: "put", previous: this.#returned(previous) } : { type: "put" };
   }
 
-  #attach(id: bigint): void {
-    const lease = this.#view.lease(id);
+  /** The end of a lease cannot be refused, so its cost is bounded here. */
+  #attach(id: bigint, entry: SpaceEntry, replaced: SpaceEntry | undefined): void {
+    const lease = this.#attached?.get(id) ?? this.#view.lease(id);
     if (lease === undefined) throw missingLease(id);
-    const attached = ((this.#attached ??= new Map<bigint, number>()).get(id) ?? 0) + 1;
-    this.#attached.set(id, attached);
-    if (lease.keys + attached > keySpaceLimits.leaseKeys)
-      throw new FabricError("CATALOG_LEASE_LIMIT", `lease ${id} would have more than ${keySpaceLimits.leaseKeys} keys`);
+    const keys = lease.keys + Number(replaced === undefined);
+    const bytes = lease.bytes + spaceEntryBytes(entry) - spaceEntryBytes(replaced);
+    (this.#attached ??= new Map()).set(id, { keys, bytes });
+    const { leaseKeys, readBytes } = keySpaceLimits;
+    if (keys > leaseKeys || bytes > readBytes)
+      throw new FabricError(
+        "CATALOG_LEASE_LIMIT",
+        `lease ${id} would have more than ${leaseKeys} keys or ${readBytes} bytes`,
+      );
   }
 
   #delete(step: Step<"delete">): SpaceResult {
@@ -206,8 +213,8 @@ class Planner {
       throw new FabricError("CATALOG_INVALID_TRANSACTION", "a key is put twice, or put and deleted");
     this.#sorted.splice(this.#position(change.key), 0, change);
     checkLimit(this.changes.push(change), keySpaceLimits.changes, "changed keys");
-    this.freedBytes += sizeOf(change.previous);
-    checkLimit((this.putBytes += sizeOf(change.entry)), keySpaceLimits.transactionBytes, "written bytes");
+    this.freedBytes += spaceEntryBytes(change.previous);
+    checkLimit((this.putBytes += spaceEntryBytes(change.entry)), keySpaceLimits.transactionBytes, "written bytes");
   }
 
   #changeOf(key: Uint8Array): SpaceChange | undefined {
@@ -233,12 +240,12 @@ class Planner {
   /** The entry before the transaction. */
   #read(key: Uint8Array): SpaceEntry | undefined {
     const entry = this.#view.get(key);
-    checkLimit((this.#work.readBytes += sizeOf(entry)), keySpaceLimits.readBytes, "bytes of visited entries");
+    checkLimit((this.#work.readBytes += spaceEntryBytes(entry)), keySpaceLimits.readBytes, "bytes of visited entries");
     return entry;
   }
 
   #returned(entry: SpaceEntry): SpaceEntry {
-    checkLimit((this.#work.resultBytes += sizeOf(entry) + entryBytes), keySpaceLimits.resultBytes, "bytes of results");
+    checkLimit((this.#work.resultBytes += spaceEntryBytes(entry)), keySpaceLimits.resultBytes, "bytes of results");
     return entry;
   }
 }

@@ -2,7 +2,14 @@ import { FabricError, InvalidValueError } from "../errors.ts";
 import { encodeSpaceAnswer, type SpaceChanges } from "../key-space/answers.ts";
 import { isInSpaceRange } from "../key-space/check.ts";
 import { keySpace } from "../key-space/client.ts";
-import { checkSpaceGrant, missingLease, planTransaction, type SpaceChange, type SpaceView } from "../key-space/plan.ts";
+import {
+  checkSpaceGrant,
+  missingLease,
+  planTransaction,
+  type SpaceChange,
+  spaceEntryBytes,
+  type SpaceView,
+} from "../key-space/plan.ts";
 import { decodeSpaceRequest, type SpaceRequest } from "../key-space/requests.ts";
 import type { Clock } from "../seams/clock.ts";
 import type { KeySpace, SpaceEntry, SpaceEvent, SpacePage, SpaceQuery, SpaceRange } from "../seams/key-space.ts";
@@ -30,6 +37,7 @@ export function memorySpace({ clock, signal }: { readonly clock: Clock; readonly
 interface TimedLease {
   readonly ttlMs: number;
   keys: number;
+  bytes: number;
   deadlineMs: number;
   cancel?: () => void;
 }
@@ -107,7 +115,7 @@ class SpaceInMemory implements SpaceView {
       case "grant": {
         checkSpaceGrant(this, request);
         const { id, ttlMs } = request;
-        this.#leases.set(id, { ttlMs, keys: 0, deadlineMs: this.#clock.monotonicMs() + ttlMs });
+        this.#leases.set(id, { ttlMs, keys: 0, bytes: 0, deadlineMs: this.#clock.monotonicMs() + ttlMs });
         this.#expireWhenDue(id);
         return encodeSpaceAnswer("revision", this);
       }
@@ -140,9 +148,12 @@ class SpaceInMemory implements SpaceView {
     this.#changed.notify();
   }
 
-  #count({ key, value, lease }: SpaceEntry, sign: number): void {
-    this.bytes += sign * (key.length + value.length);
-    if (lease !== undefined) this.#existing(lease).keys += sign;
+  #count(entry: SpaceEntry, sign: number): void {
+    this.bytes += sign * spaceEntryBytes(entry);
+    if (entry.lease === undefined) return;
+    const lease = this.#existing(entry.lease);
+    lease.keys += sign;
+    lease.bytes += sign * spaceEntryBytes(entry);
   }
 
   #range(query: SpaceQuery): SpacePage {

@@ -5,6 +5,8 @@ export const keySpaceLimits = {
   /** Longest key that can be put. Each zero byte counts twice. */
   keyBytes: 900,
   valueBytes: 1_572_864,
+  /** What an entry counts beside its key and value. */
+  entryBytes: 64,
   /** Keys and values of a transaction, in all its branches and conditions. */
   transactionBytes: 3_145_728,
   /** Conditions and operations of a transaction, nested ones included. */
@@ -15,9 +17,9 @@ export const keySpaceLimits = {
   changes: 65_536,
   /** Keys that one transaction may compare, count, read or delete. */
   visits: 262_144,
-  /** Keys and values that one transaction may compare, read, replace or delete. */
+  /** Entries that one transaction may compare, read, replace or delete, and that one lease may have. */
   readBytes: 134_217_728,
-  /** Entries that one transaction may return, each counting 32 bytes beside its key and value. */
+  /** Entries that one transaction may return. */
   resultBytes: 6_291_456,
   leases: 65_536,
   /** Keys that may be attached to one lease. */
@@ -159,7 +161,7 @@ export interface SpaceStatus {
   readonly revision: number;
   /** The oldest revision that can be read, or 0 if all can. A watch can start at the next one. */
   readonly compactedRevision: number;
-  /** The size of the live keys and values. */
+  /** The size of the live entries, each with 64 bytes beside its key and value. */
   readonly bytes: number;
   readonly leases: number;
   /** The replicated log, as the answering replica knows it. Absent if there is none. */

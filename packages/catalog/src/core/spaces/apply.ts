@@ -1,4 +1,4 @@
-import { FabricError, InvalidValueError, isFabricError, type StoreTransaction } from "@revoada/fabric";
+import { FabricError, InvalidValueError, isFabricError, type SpaceEntry, type StoreTransaction } from "@revoada/fabric";
 import {
   checkSpaceGrant,
   decodeSpaceRequest,
@@ -6,6 +6,7 @@ import {
   encodeSpaceRefusal,
   planTransaction,
   type SpaceChange,
+  spaceEntryBytes,
   type SpaceRequest,
   type SpaceWork,
 } from "@revoada/fabric/key-space";
@@ -13,7 +14,8 @@ import { type Change, putChange } from "../evaluate.ts";
 import { readCurrent } from "../read.ts";
 import type { CatalogState } from "../records.ts";
 import { beginRun, liveCounters, markSpacesUsed } from "./counters.ts";
-import { encodeEntry, encodeLease, type Section, sizeOf, SpaceLayout } from "./layout.ts";
+import { encodeEntry, encodeLease, type Section, SpaceLayout } from "./layout.ts";
+import { listedBytes, listReplaced } from "./replaced-values.ts";
 import { StoredSpace } from "./stored-space.ts";
 
 /** What one command did to a key space. */
@@ -128,7 +130,7 @@ class SpaceWriter {
     const changes = space.leaseKeys(id).flatMap((key) => {
       const previous = space.get(key);
       work.visits++;
-      work.readBytes += sizeOf(previous);
+      work.readBytes += spaceEntryBytes(previous);
       return previous === undefined ? [] : [{ key, entry: undefined, previous }];
     });
     const revision = space.revision + Number(changes.length > 0);
@@ -140,15 +142,18 @@ class SpaceWriter {
     const space = this.#space;
     const { layout, counters } = space;
     let { revision, changedAt, bytes, leases } = counters;
+    let replaced = 0;
     this.#stored = [];
     for (const { key, entry, previous } of changes) {
       this.#set(layout.keys.outer(key), entry && encodeEntry(entry));
-      bytes += sizeOf(entry) - sizeOf(previous);
+      bytes += spaceEntryBytes(entry) - spaceEntryBytes(previous);
+      replaced += previous?.value.length ?? 0;
     }
-    if (changes.some(({ entry, previous }) => entry?.lease !== previous?.lease)) this.#attach(changes, lease?.id);
+    if (changes.some(({ entry, previous }) => (entry?.lease ?? previous?.lease) !== undefined))
+      this.#attach(changes, lease?.id);
     if (lease !== undefined) {
       const { id, ttlMs } = lease;
-      this.#set(layout.leaseKey(id), ttlMs === undefined ? undefined : encodeLease({ ttlMs, keys: 0 }));
+      this.#set(layout.leaseKey(id), ttlMs === undefined ? undefined : encodeLease({ ttlMs, keys: 0, bytes: 0 }));
       leases += ttlMs === undefined ? -1 : 1;
       this.effects.leases.push(id);
     }
@@ -160,28 +165,33 @@ class SpaceWriter {
       changedAt = at;
       this.effects.revisions.push(changes);
     }
-    space.counters = { revision, base: counters.base, changedAt, bytes, leases };
+    space.counters = { revision, base: counters.base, changedAt, bytes, leases, replacedBytes: counters.replacedBytes };
+    if (replaced < listedBytes) return;
+    const positions = this.#stored.slice(0, changes.length).flatMap((change) => change.replaced ?? []);
+    listReplaced(this.#around.transaction, space, replaced, positions);
   }
 
   /** Moves keys between leases, and counts them in all but the one that ends. */
   #attach(changes: readonly SpaceChange[], ending: bigint | undefined): void {
     const { layout } = this.#space;
-    const touched = new Map<bigint, { readonly attached: Section; gain: number }>();
-    const move = (key: Uint8Array, id: bigint | undefined, gain: 1 | -1): void => {
-      if (id === undefined) return;
-      const lease = touched.get(id) ?? { attached: layout.attachedTo(id), gain: 0 };
-      touched.set(id, lease);
-      lease.gain += gain;
-      this.#set(lease.attached.outer(key), gain > 0 ? nothing : undefined);
+    const gains = new Map<bigint, { readonly attached: Section; keys: number; bytes: number }>();
+    const count = (entry: SpaceEntry | undefined, sign: 1 | -1, moves: boolean): void => {
+      if (entry?.lease === undefined) return;
+      const gain = gains.get(entry.lease) ?? { attached: layout.attachedTo(entry.lease), keys: 0, bytes: 0 };
+      gains.set(entry.lease, gain);
+      gain.keys += sign;
+      gain.bytes += sign * spaceEntryBytes(entry);
+      if (moves) this.#set(gain.attached.outer(entry.key), sign > 0 ? nothing : undefined);
     };
-    for (const { key, entry, previous } of changes) {
-      if (entry?.lease === previous?.lease) continue;
-      move(key, previous?.lease, -1);
-      move(key, entry?.lease, 1);
+    for (const { entry, previous } of changes) {
+      const moves = entry?.lease !== previous?.lease;
+      count(previous, -1, moves);
+      count(entry, 1, moves);
     }
-    for (const [id, { gain }] of touched) {
-      const lease = id === ending ? undefined : this.#space.lease(id);
-      if (lease !== undefined) this.#set(layout.leaseKey(id), encodeLease({ ...lease, keys: lease.keys + gain }));
+    for (const [id, { keys, bytes }] of gains) {
+      const lease = id === ending || (keys === 0 && bytes === 0) ? undefined : this.#space.lease(id);
+      if (lease === undefined) continue;
+      this.#set(layout.leaseKey(id), encodeLease({ ...lease, keys: lease.keys + keys, bytes: lease.bytes + bytes }));
     }
   }
 

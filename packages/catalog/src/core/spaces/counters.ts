@@ -16,15 +16,17 @@ import { Section } from "./layout.ts";
 
 export interface SpaceCounters {
   readonly revision: number;
-  /** The revision at which its history begins: 1, or that of the last restore or recovery. */
+  /** The revision at which its history begins: 1, until a restore, a recovery or its size ends that history. */
   readonly base: number;
-  /** The catalog's revision at its last change, or 0 if there was none since `base`. */
+  /** The catalog's revision at its last change, or 0 if there was none since a restore or recovery. */
   readonly changedAt: number;
   readonly bytes: number;
   readonly leases: number;
+  /** The sum of the list in `replaced-values.ts`. */
+  readonly replacedBytes: number;
 }
 
-const newSpace: SpaceCounters = { revision: 1, base: 1, changedAt: 0, bytes: 0, leases: 0 };
+const newSpace: SpaceCounters = { revision: 1, base: 1, changedAt: 0, bytes: 0, leases: 0, replacedBytes: 0 };
 
 const inUseKey = encodeUtf8("spaces");
 const recordVersion = 1;
@@ -54,19 +56,19 @@ class CounterTable {
     const stored = reader.get(metaTree, this.#key(owner));
     if (stored === undefined) return newSpace;
     const fields = decodeCanonical(stored);
-    if (!Array.isArray(fields) || fields.length !== 6 || !fields.every(isCounter) || fields[0] !== recordVersion)
+    if (!Array.isArray(fields) || fields.length !== 7 || !fields.every(isCounter) || fields[0] !== recordVersion)
       throw new InvariantError(`catalog: the stored counters of the key space ${owner} cannot be read`);
-    const [, revision, base, changedAt, bytes, leases] = fields as [number, number, number, number, number, number];
-    return { revision, base, changedAt, bytes, leases };
+    const [, revision = 0, base = 0, changedAt = 0, bytes = 0, leases = 0, replacedBytes = 0] = fields;
+    return { revision, base, changedAt, bytes, leases, replacedBytes };
   }
 
   write(
     transaction: StoreTransaction,
     owner: string,
-    { revision, base, changedAt, bytes, leases }: SpaceCounters,
+    { revision, base, changedAt, bytes, leases, replacedBytes }: SpaceCounters,
   ): void {
     // Keys that were written past the space may have been counted out but not in.
-    const counts = [revision, base, changedAt, bytes, leases].map((count) =>
+    const counts = [revision, base, changedAt, bytes, leases, replacedBytes].map((count) =>
       Math.min(Math.max(0, count), Number.MAX_SAFE_INTEGER),
     );
     transaction.put(metaTree, this.#key(owner), encodeCanonical([recordVersion, ...counts]));
@@ -84,7 +86,7 @@ class CounterTable {
 export const liveCounters: CounterTable = new CounterTable("space/");
 export const stagedCounters: CounterTable = new CounterTable("space-staged/");
 
-function counterBytes(value: number): Uint8Array {
+export function counterBytes(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
   writeCounter(bytes, 0, value);
   return bytes;

@@ -2,7 +2,7 @@
  * A key space is stored as ordinary keys of the catalog, so history, compaction and snapshots need not know it:
  *
  *   mark owner 0 "k" key        createRevision, modRevision, version, lease (8 bytes each), value
- *   mark owner 0 "l" id         ttlMs, number of keys (8 bytes each)
+ *   mark owner 0 "l" id         ttlMs, number and size of its keys (8 bytes each)
  *   mark owner 0 "a" id key     nothing: the key is attached to the lease
  *
  * Ids are 16 hex digits. A plain transaction or a snapshot can put anything under these keys, so no reader here throws.
@@ -139,23 +139,20 @@ export function decodeEntry(key: Uint8Array, stored: Uint8Array): SpaceEntry {
   };
 }
 
-/** What an entry counts against a quota. */
-export function sizeOf(entry: SpaceEntry | undefined): number {
-  return entry === undefined ? 0 : entry.key.length + entry.value.length;
-}
-
 export interface LeaseRecord {
   readonly ttlMs: number;
   readonly keys: number;
+  readonly bytes: number;
 }
 
-export function encodeLease({ ttlMs, keys }: LeaseRecord): Uint8Array {
-  const bytes = new Uint8Array(16);
+export function encodeLease({ ttlMs, keys, bytes: size }: LeaseRecord): Uint8Array {
+  const bytes = new Uint8Array(24);
   writeCounter(bytes, 0, ttlMs);
   writeCounter(bytes, 8, keys);
+  writeCounter(bytes, 16, size);
   return bytes;
 }
 
 export function decodeLease(stored: Uint8Array): LeaseRecord {
-  return { ttlMs: readCounter(stored, 0) ?? 0, keys: readCounter(stored, 8) ?? 0 };
+  return { ttlMs: readCounter(stored, 0) ?? 0, keys: readCounter(stored, 8) ?? 0, bytes: readCounter(stored, 16) ?? 0 };
 }

@@ -1,9 +1,8 @@
 import type { SpaceRange } from "@revoada/fabric";
-import { isInSpaceRange, type SpaceChange, type SpaceChanges } from "@revoada/fabric/key-space";
+import { isInSpaceRange, type SpaceChange, type SpaceChanges, spaceEntryBytes } from "@revoada/fabric/key-space";
 import { compareBytes } from "@revoada/fabric/util";
 import type { SpaceEffects } from "./apply.ts";
 import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "./history.ts";
-import { sizeOf } from "./layout.ts";
 
 interface Item {
   readonly revision: number;
@@ -24,7 +23,7 @@ export const recentBytes = 8_388_608;
 const commandBytes = 8_192;
 
 function bytesOf({ entry, previous }: SpaceChange): number {
-  return changeBytes + sizeOf(entry) + sizeOf(previous);
+  return changeBytes + spaceEntryBytes(entry) + spaceEntryBytes(previous);
 }
 
 function itemsIn({ byKey }: Command, range: SpaceRange): Item[] {

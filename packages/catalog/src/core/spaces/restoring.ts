@@ -1,6 +1,7 @@
 import type { RestoredEntry, StoreTransaction } from "@revoada/fabric";
+import { spaceEntryBytes } from "@revoada/fabric/key-space";
 import { liveCounters, stagedCounters } from "./counters.ts";
-import { decodeEntry, ownerOf, sizeOf, SpaceLayout } from "./layout.ts";
+import { decodeEntry, ownerOf, SpaceLayout } from "./layout.ts";
 
 /** Clients may remember revisions from after the snapshot. Their watches would miss changes if those were used again. */
 const skippedAtRestore = 1_000_000_000;
@@ -15,7 +16,7 @@ export function stageSpaces(transaction: StoreTransaction, entries: readonly Res
       if (layout.leases.has(key)) counters.leases++;
       if (!layout.keys.has(key)) continue;
       const entry = decodeEntry(layout.keys.inner(key), value);
-      counters.bytes += sizeOf(entry);
+      counters.bytes += spaceEntryBytes(entry);
       counters.revision = Math.max(counters.revision, entry.modRevision);
     }
     stagedCounters.write(transaction, owner, counters);
@@ -26,8 +27,9 @@ export function stageSpaces(transaction: StoreTransaction, entries: readonly Res
 export function commitSpaces(transaction: StoreTransaction): void {
   for (const owner of new Set([...liveCounters.owners(transaction), ...stagedCounters.owners(transaction)])) {
     const staged = stagedCounters.read(transaction, owner);
-    const revision = Math.max(staged.revision, liveCounters.read(transaction, owner).revision) + skippedAtRestore;
-    liveCounters.write(transaction, owner, { ...staged, revision, base: revision });
+    const live = liveCounters.read(transaction, owner);
+    const revision = Math.max(staged.revision, live.revision) + skippedAtRestore;
+    liveCounters.write(transaction, owner, { ...staged, revision, base: revision, replacedBytes: live.replacedBytes });
   }
   stagedCounters.clear(transaction);
 }

@@ -124,10 +124,10 @@ const transactions: Bodies = {
     const { space, time } = fixture;
     const within = (quotaBytes: number, value: string) =>
       time.run(space.txn({ compare: [], then: [put("a", value)], else: [] }, { quotaBytes }));
-    await within(4, "123");
-    await rejects(within(4, "1234"), ["CATALOG_QUOTA_EXCEEDED"], "a larger value");
+    await within(68, "123");
+    await rejects(within(68, "1234"), ["CATALOG_QUOTA_EXCEEDED"], "a larger value");
     await within(1, "12");
-    equal((await time.run(space.status())).bytes, 3, "the size");
+    equal((await time.run(space.status())).bytes, 67, "the size");
   },
 };
 
