@@ -64,7 +64,7 @@ export interface ClusterNodes {
   leader(): NodeId | undefined;
   /** Members of the formation, by name. */
   list(): readonly ClusterNode[];
-  /** Calls `listener` after the formation or a node's liveness changed, until the returned function is called. */
+  /** Calls `listener` after the formation, the leader or a node's liveness changed, until the returned function is called. */
   onChange(listener: () => void): () => void;
   /** Stops new work on the node (`cordon`), allows it again (`restore`), or removes the node from the cluster (`remove`). */
   order(

@@ -36,20 +36,28 @@ export class RunningNodes implements ClusterNodes, Disposable {
   readonly #listeners = new Set<() => void>();
   readonly #abort = new AbortController();
   readonly #stopWatching: () => void;
+  readonly #stopFollowing: () => void;
+  #leader: NodeId | undefined;
   #generation = -1;
   #namesRevision = 0;
 
   constructor(cluster: ClusterMember, clock: Clock) {
     this.#cluster = cluster;
     this.#clock = clock;
-    const [{ machine }, membership] = [cluster.replica(), cluster.gossip()];
+    const [{ machine, consensus }, membership] = [cluster.replica(), cluster.gossip()];
     this.#stopWatching = machine.onApplied(() => this.#look());
+    this.#stopFollowing = consensus.onChange(({ leader }) => {
+      if (leader === this.#leader || !cluster.isRunning()) return;
+      this.#leader = leader;
+      this.#notify();
+    });
     void this.#followMembership(membership.changes({ signal: this.#abort.signal }));
     this.#lookAgain();
   }
 
   [Symbol.dispose](): void {
     this.#stopWatching();
+    this.#stopFollowing();
     this.#abort.abort();
     this.#listeners.clear();
   }
