@@ -49,6 +49,22 @@ test("a write is read back with its revision, and only the bytes of a view cross
   expect([entry?.value.buffer.byteLength, page.length]).toEqual([6, 1 << 20]);
 });
 
+test("a request to a key space crosses with its deadline, and is aborted with its caller", async () => {
+  const { task } = await bridge({
+    async askSpace(owner, request, { signal, timeoutMs } = {}) {
+      if (timeoutMs === undefined) await once(signal!, "abort");
+      return Buffer.from(`${owner} ${request.join()} ${timeoutMs}`);
+    },
+  });
+  const stop = new AbortController();
+  const calls = [{ timeoutMs: 5 }, { signal: stop.signal }].map((call) => task.askSpace!("lamps", key(2), call));
+  stop.abort();
+  expect((await Promise.all(calls)).map((answer) => Buffer.from(answer).toString())).toEqual([
+    "lamps 1,0,2 5",
+    "lamps 1,0,2 undefined",
+  ]);
+});
+
 test.for([{}, { limit: 2500 }])("a long range with %j is read in pages of one revision", async (bounds) => {
   const { node, task } = await bridge();
   await node.catalog.txn(puts(3000));
