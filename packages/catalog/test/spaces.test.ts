@@ -185,10 +185,8 @@ test("a restore keeps revisions, large values and leases, ends watches, and a re
   await write(source.space, put("large", undefined, new Uint8Array(keySpaceLimits.valueBytes)));
   const lost = keySpace(front, "lost", clock);
   await write(lost, put("a"));
-  const waiting = space
-    .watch({ ...all, fromRevision: 50, signal: new AbortController().signal })
-    [Symbol.asyncIterator]()
-    .next();
+  const watch = space.watch({ ...all, fromRevision: 50, signal: new AbortController().signal });
+  const waiting = watch[Symbol.asyncIterator]().next();
   const snapshot = await source.clock.run(buffer(source.front.snapshot()));
   await clock.run(front.restore(ReadableStream.from([snapshot])));
   const revision = 1_000_000_003;

@@ -39,7 +39,7 @@ function scratch(): string {
 async function start({ directory = scratch(), ...options }: Partial<CreateNodeOptions>) {
   const { plugin, context } = spaceFace();
   const node = await createNode({ directory, listen: "127.0.0.1:0", faces: [plugin], ...options });
-  onTestFinished(async () => void (await node.stop()));
+  onTestFinished(() => node.stop());
   return { ...(await context), node, directory };
 }
 

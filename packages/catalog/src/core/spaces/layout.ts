@@ -42,7 +42,7 @@ export class Section {
 
   constructor(prefix: Uint8Array) {
     this.start = prefix;
-    this.end = prefix.with(-1, (prefix.at(-1) as number) + 1);
+    this.end = prefix.with(prefix.length - 1, (prefix.at(-1) as number) + 1);
   }
 
   has(stored: Uint8Array): boolean {
