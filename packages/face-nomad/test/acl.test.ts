@@ -172,3 +172,16 @@ test("each request is audited under its token's accessor id, without secrets", a
   ]);
   expect(JSON.stringify(nomad.audited)).not.toMatch(new RegExp(`hidden|${root}|${reader}`));
 });
+
+test("an exec that is refused after its upgrade is audited as refused, without its command", async () => {
+  const nomad = await bootstrapped();
+  const auth_token = await tokenFor(nomad, 'namespace "default" { policy = "read" }');
+  const before = nomad.audited.length;
+  const socket = new WebSocket(`${nomad.url}/v1/job/web/action?ws_handshake=true&action=hidden`);
+  await once(socket, "open");
+  socket.send(JSON.stringify({ auth_token }));
+  await once(socket, "close");
+  expect(nomad.audited.slice(before)).toMatchObject([
+    { caller: expect.any(String), resource: "/v1/job/web/action", outcome: "denied" },
+  ]);
+});

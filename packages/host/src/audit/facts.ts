@@ -37,7 +37,7 @@ export function refNames(items: unknown): string | undefined {
   return words([...names, items.length > maxNames && "…"], ", ");
 }
 
-export function sizeOf(body: unknown): number | undefined {
+function sizeOf(body: unknown): number | undefined {
   return typeof body === "string" || body instanceof Uint8Array ? Buffer.byteLength(body) : undefined;
 }
 
