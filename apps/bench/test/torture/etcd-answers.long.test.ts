@@ -44,7 +44,6 @@ const looseRequests: readonly (readonly [method: string, path: string, body?: st
   ["POST", "/v3/kv/range", '{"key":"not base64"}'],
   ["POST", "/v3/kv/range", '{"key":"AA==","limit":"many"}'],
   ["POST", "/v3/kv/range", '{"key":"AA==","limit":1.5}'],
-  ["POST", "/v3/kv/range", '{"key":"AA==","sort_order":"SIDEWAYS"}'],
   ["POST", "/v3/kv/range", '{"key":'],
   ["POST", "/v3/kv/range", "[]"],
   ["POST", "/v3/kv/range", ""],

@@ -1,6 +1,6 @@
 import { isFabricError, keySpaceLimits } from "@revoada/fabric";
 import { checkPut, checkRange } from "../core/checks.ts";
-import { type Int64, numberOf } from "../core/int64.ts";
+import { bigintOf, type Int64, numberOf } from "../core/int64.ts";
 import { allKeys, oneKey, spaceRange } from "../core/key-range.ts";
 import {
   type DeleteRangeRequest,
@@ -19,9 +19,16 @@ import { txn } from "./txn.ts";
 async function put(store: Store, request: PutRequest, call: Call): Promise<Reply> {
   call.resource = oneKey(request.key);
   checkPut(request, call.caller);
-  const { revision, results } = await store.txn(always(putOf(request)));
-  const previous = results[0]?.type === "put" ? results[0].previous : undefined;
-  return { header: store.header(revision), prevKv: previous && keyValueOf(previous) };
+  try {
+    const { revision, results } = await store.txn(always(putOf(request)));
+    const previous = results[0]?.type === "put" ? results[0].previous : undefined;
+    return { header: store.header(revision), prevKv: previous && keyValueOf(previous) };
+  } catch (error) {
+    // Outside a transaction, etcd reports a missing lease before a missing key.
+    const lease = bigintOf(request.lease);
+    if (isFabricError(error, "CATALOG_KEY_NOT_FOUND") && lease !== 0n) await store.space.timeToLive(lease);
+    throw error;
+  }
 }
 
 /** A range that is too large for one transaction is deleted in steps, so that a full store can be emptied. */

@@ -29,11 +29,20 @@ function resourceOf(request: TxnRequest, operations: readonly RequestOp[]): KeyR
   return write?.requestDeleteRange ?? operations.find((one) => one.requestRange)?.requestRange ?? request.compare[0];
 }
 
-async function readPast(ranges: Ranges, operations: readonly RequestOp[], call: Call): Promise<PastReads> {
+async function readPast(
+  store: Store,
+  ranges: Ranges,
+  operations: readonly RequestOp[],
+  call: Call,
+): Promise<PastReads> {
   const past = new Map<RangeRequest, Selected | StatusError>();
   let bytes = 0;
   for (const { requestRange } of operations) {
-    if (!requestRange || numberOf(requestRange.revision) <= 0) continue;
+    if (!requestRange) continue;
+    const revision = numberOf(requestRange.revision);
+    // A negative revision means the newest. Only in a transaction, etcd first compares it with the compacted one.
+    if (revision < 0 && revision < (await store.compaction.revision())) past.set(requestRange, errors.compacted);
+    if (revision <= 0) continue;
     try {
       call.signal.throwIfAborted();
       const selected = await ranges.whole(requestRange, call);
@@ -74,7 +83,7 @@ export async function txn(store: Store, ranges: Ranges, request: TxnRequest, cal
   const operations = operationsOf(request);
   call.resource = resourceOf(request, operations);
   checkTxn(request, call.caller);
-  const past = await readPast(ranges, operations, call);
+  const past = await readPast(store, ranges, operations, call);
   const failure = [...past.values()].find((read) => read instanceof StatusError);
   try {
     const outcome = await (failure ? runGuarded(store, request, past, failure) : store.txn(transactionOf(request)));

@@ -108,11 +108,10 @@ class WatchStream implements WatchOutput {
         cancelReason: prefix + refusal.message,
       });
     }
-    while (this.#watchers.has(this.#nextId)) this.#nextId++;
-    const id = bigintOf(request.watchId) || this.#nextId++;
+    const id = bigintOf(request.watchId) || this.#freeId();
     const watchId = int64(id);
     this.#respond(revision, { watchId, created: true });
-    const watcher = new Watcher(this, watchId, request, start);
+    const watcher = new Watcher(this, watchId, request, { start, compacted });
     this.#watchers.set(id, watcher);
     this.store.context.metrics.gauge("revoada_etcd_watches", this.#ofNode.add(watcher).size);
     const isCurrent = (): boolean => this.#watchers.get(id) === watcher;
@@ -121,6 +120,11 @@ class WatchStream implements WatchOutput {
         isCurrent() && this.#remove(id) && this.#respond(0, { watchId, canceled: true, compactRevision }),
       (error: unknown) => isCurrent() && this.#call.fail(error),
     );
+  }
+
+  #freeId(): bigint {
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
   }
 
   #remove(id: bigint): boolean {

@@ -21,10 +21,14 @@ export interface WatchOutput {
   send(message: Reply): void;
 }
 
-function eventOf(change: SpaceEvent, modRevision: number): WatchEvent {
+function eventOf(change: SpaceEvent, modRevision: number, showsPrevious: boolean): WatchEvent {
   const kv =
     change.type === "put" ? keyValueOf(change.entry) : { key: change.key, createRevision: 0, modRevision, version: 0 };
-  return { type: eventTypes[change.type], kv, prevKv: change.previous && keyValueOf(change.previous) };
+  return {
+    type: eventTypes[change.type],
+    kv,
+    prevKv: showsPrevious && change.previous ? keyValueOf(change.previous) : undefined,
+  };
 }
 
 function fragmentsOf(events: readonly WatchEvent[]): readonly (readonly WatchEvent[])[] {
@@ -47,6 +51,8 @@ export class Watcher {
   /** Every event up to this revision has been sent. */
   reached: number;
   readonly startRevision: number;
+  /** The values that this revision replaced are hidden. */
+  readonly #compactedRevision: number;
   readonly #output: WatchOutput;
   readonly #watchId: Int64;
   readonly #request: WatchCreateRequest;
@@ -54,12 +60,18 @@ export class Watcher {
   #watch: SpaceWatch | undefined;
   #activity: "busy" | "idle" | "owes progress" = "idle";
 
-  constructor(output: WatchOutput, watchId: Int64, request: WatchCreateRequest, startRevision: number) {
+  constructor(
+    output: WatchOutput,
+    watchId: Int64,
+    request: WatchCreateRequest,
+    { start, compacted }: { readonly start: number; readonly compacted: number },
+  ) {
     this.#output = output;
     this.#watchId = watchId;
     this.#request = request;
-    this.startRevision = startRevision;
-    this.reached = startRevision - 1;
+    this.startRevision = start;
+    this.#compactedRevision = compacted;
+    this.reached = start - 1;
   }
 
   /** Nothing is sent after this. */
@@ -120,7 +132,7 @@ export class Watcher {
     }
     this.#reach(revision - 1);
     const events = batch.events
-      .map((change) => eventOf(change, revision))
+      .map((change) => eventOf(change, revision, revision > this.#compactedRevision))
       .filter(({ type }) => !this.#request.filters.includes(type));
     if (events.length > 0) {
       this.#activity = "busy";

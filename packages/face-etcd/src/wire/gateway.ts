@@ -1,11 +1,12 @@
 import { STATUS_CODES } from "node:http";
+import { maxMessageBytes } from "../core/limits.ts";
 import type { Reply } from "../core/messages.ts";
 import { statusCodes, type StatusError } from "../core/status.ts";
 import type { Exchange, Protocol } from "./exchange.ts";
 import { parseJson, toJson } from "./json.ts";
 import { isOpen, type Outbox, reset } from "./outbox.ts";
 import type { MessageType } from "./schema.ts";
-import { JsonSplitter, type Splitter } from "./splitters.ts";
+import { checkMessageLength, JsonSplitter, type Splitter } from "./splitters.ts";
 
 const headers = { "content-type": "application/json" };
 
@@ -22,7 +23,9 @@ export class GatewayProtocol implements Protocol {
   }
 
   decode(type: MessageType, bytes: Buffer | undefined): object {
-    return parseJson(type, bytes?.toString() ?? "");
+    const request = parseJson(type, bytes?.toString() ?? "");
+    if ((bytes?.length ?? 0) > maxMessageBytes) checkMessageLength(type.encode(request).len);
+    return request;
   }
 
   async reply(type: MessageType, message: Reply): Promise<void> {

@@ -52,11 +52,7 @@ export class GrpcSplitter implements Splitter {
     while (bytes.length >= prefixBytes) {
       const length = bytes.readUInt32BE(1);
       if (bytes[0] !== 0) throw new StatusError("Unimplemented", "grpc: compressed messages are not supported");
-      if (length > maxMessageBytes)
-        throw new StatusError(
-          "ResourceExhausted",
-          `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`,
-        );
+      checkMessageLength(length);
       this.#needed = prefixBytes + length;
       if (bytes.length < this.#needed) break;
       messages.push(bytes.subarray(0, this.#needed));
@@ -106,4 +102,13 @@ export class JsonSplitter implements Splitter {
     const rest = this.#pending.take(Buffer.alloc(0));
     return rest.toString().trim() === "" ? [] : [rest];
   }
+}
+
+/** Refuses a request by its length as protobuf. */
+export function checkMessageLength(length: number): void {
+  if (length > maxMessageBytes)
+    throw new StatusError(
+      "ResourceExhausted",
+      `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`,
+    );
 }
