@@ -61,6 +61,8 @@ await tab.getByText("no problems").waitFor();
 await (await cluster.otherVoters())[0]?.cutPower();
 for (const text of [/^over$/, "verified in this browser", "no problems", /\d%/])
   await tab.getByText(text).first().waitFor();
+// Until a sample of the load lies after the failover.
+await tab.waitForTimeout(11_000);
 if (all === undefined)
   await tab.screenshot({ path: join(import.meta.dirname, "../../../../docs/ui.png"), fullPage: true });
 else await tour(tab, cluster, all);
