@@ -3,7 +3,7 @@ import type { NodeRecord } from "@revoada/fabric";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
 import { servedFace } from "@revoada/face-ui";
 import { expect, test } from "vitest";
-import { TestPage } from "./support.ts";
+import { anna, TestPage } from "./support.ts";
 
 const cases = servedFaceContract(async () => {
   const { context } = new TestPage();
@@ -56,4 +56,29 @@ test("a node with a worker token does not serve the page", async () => {
   const page = new TestPage({ nodes: { ...context.nodes, formation: () => formation } });
   await expect(page.start()).rejects.toMatchObject({ code: "CLUSTER_NODE_RESTRICTED" });
   await expect(page.code()).rejects.toMatchObject({ code: "UI_NOT_SERVED" });
+});
+
+test("a node that reaches no replica shows the machines to an administrator alone, and names what it lacks", async () => {
+  const objects = { ...new TestPage().context.objects, list: () => Promise.reject(new Error("no replica answers")) };
+  const page = await new TestPage({ objects }).start();
+  page.hasQuorum = false;
+  expect(await page.tables()).toMatchObject({ machines: [{ name: "node-1" }], summary: [{ unread: ["programs"] }] });
+  expect(await page.tables(anna)).toMatchObject({ machines: [] });
+});
+
+test("the cluster is followed only while somebody looks", async () => {
+  const { nodes, clock } = new TestPage().context;
+  let followers = 0;
+  const onChange = (): (() => void) => {
+    followers += 1;
+    return () => (followers -= 1);
+  };
+  const schedule: typeof clock.schedule = (ms, callback) => clock.schedule(ms > 10_000 ? 0 : ms, callback);
+  const page = await new TestPage({ nodes: { ...nodes, onChange }, clock: { ...clock, schedule } }).start();
+  const session = await page.logIn();
+  expect(followers).toBe(0);
+  const streams = [await page.ask("cluster", session), await page.ask("cluster", session)];
+  expect(followers).toBe(1);
+  for (const { body } of streams) await body?.cancel();
+  await expect.poll(() => followers).toBe(0);
 });

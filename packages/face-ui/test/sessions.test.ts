@@ -20,11 +20,13 @@ test("a session outlasts a restart, and neither the disk nor the audit log has a
   await page.ask("cluster", session);
   await page.ask("evidence?incident=1", session);
   await page.ask("cluster", "wrong");
+  await page.ask("session", "wrong", "DELETE");
   expect(page.audited).toMatchObject([
     { caller: "anna", verb: "login", outcome: "ok" },
     { caller: "anna", verb: "watch", resource: "cluster", outcome: "ok" },
     { caller: "anna", verb: "get", resource: "evidence/1", outcome: "denied" },
     { verb: "watch", outcome: "unauthenticated" },
+    { verb: "logout", outcome: "unauthenticated" },
   ]);
   const { directory } = page.context.node;
   const files = readdirSync(directory).map((name) => name + readFileSync(join(directory, name), "utf8"));

@@ -83,7 +83,9 @@ export class Api {
     const from = request.socket.remoteAddress;
     const audit: Exchange["audit"] = {};
     const accept = (type: string, status = 200): void => {
-      const [verb, outcome] = [audit.verb, outcomes[status] ?? "failed"];
+      const { verb, caller } = audit;
+      // The audit log limits the rate of this outcome, so that strangers cannot fill it.
+      const outcome = caller === undefined ? "unauthenticated" : (outcomes[status] ?? "failed");
       if (verb !== undefined) context.audit?.record({ ...audit, verb, from, outcome, code: String(status) });
       response.writeHead(status, { "content-type": type });
     };

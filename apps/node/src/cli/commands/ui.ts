@@ -39,6 +39,7 @@ export const uiCommand: CommandSpec = {
   flags: [
     { name: "user", value: "NAME", summary: "the user whose rights the page has (default: an administrator)" },
     { name: "group", value: "NAME", summary: "a group of that user; repeatable", repeatable: true },
+    { name: "json", summary: "as --output json" },
     ...clientFlags,
   ],
   examples: [
