@@ -12,13 +12,15 @@ function revisionOf(entry: CatalogEntry | undefined): number {
 /** The revision that clients have compacted to. It only hides history, which the cluster drops by its own rules. */
 export class Compaction {
   readonly #keys: PrivateCatalog;
+  /** What this node has acknowledged. Its replica may be behind. */
+  #raised = -1;
 
   constructor(keys: PrivateCatalog) {
     this.#keys = keys;
   }
 
   async revision(options?: ReadOptions): Promise<number> {
-    return revisionOf(await this.#keys.get(key, options));
+    return Math.max(this.#raised, revisionOf(await this.#keys.get(key, options)));
   }
 
   async raise(revision: number, signal: AbortSignal): Promise<void> {
@@ -30,7 +32,8 @@ export class Compaction {
         then: [{ type: "put", key, value: encodeUtf8(String(revision)) }],
         else: [],
       });
-      if (succeeded) return;
+      if (succeeded) break;
     }
+    this.#raised = Math.max(this.#raised, revision);
   }
 }

@@ -1,14 +1,15 @@
-import type {
-  KeySpace,
-  NodeId,
-  ServedFaceContext,
-  SpaceEntry,
-  SpaceOutcome,
-  SpacePage,
-  SpaceQuery,
-  SpaceReadOptions,
-  SpaceStatus,
-  SpaceTransaction,
+import {
+  isFabricError,
+  type KeySpace,
+  type NodeId,
+  type ServedFaceContext,
+  type SpaceEntry,
+  type SpaceOutcome,
+  type SpacePage,
+  type SpaceQuery,
+  type SpaceReadOptions,
+  type SpaceStatus,
+  type SpaceTransaction,
 } from "@revoada/fabric";
 import { keyAfter, whenAborted } from "@revoada/fabric/util";
 import { type Int64, int64 } from "../core/int64.ts";
@@ -80,7 +81,25 @@ export class Store {
   /** The first page of a range. `limit` may be infinite. */
   page(query: SpaceQuery, options?: SpaceReadOptions): Promise<SpacePage> {
     const bounded = { ...query, limit: Math.min(query.limit ?? Infinity, pageEntries), maxBytes: pageBytes };
-    return this.#reads.run(() => this.space.range(bounded, options));
+    return this.#reads.run(() =>
+      options?.consistency === "stale" ? this.#readLocally(bounded, options) : this.space.range(bounded, options),
+    );
+  }
+
+  /**
+   * A follower acknowledges a write before its replica has it; a member of etcd does not. So a replica that is behind this node's answers first
+   * catches up, unless there is no quorum.
+   */
+  async #readLocally(query: SpaceQuery, options: SpaceReadOptions): Promise<SpacePage> {
+    const told = this.#revision;
+    const caughtUp = (): Promise<SpacePage> => this.space.range(query, { ...options, consistency: "linearizable" });
+    try {
+      const page = await this.space.range(query, options);
+      return page.revision >= told ? page : await caughtUp().catch(() => page);
+    } catch (error) {
+      if (isFabricError(error, "CATALOG_FUTURE_REVISION") && (query.revision ?? 0) <= told) return caughtUp();
+      throw error;
+    }
   }
 
   /** The pages after `first`, at the same revision. */

@@ -1,0 +1,37 @@
+import { FabricError } from "@revoada/fabric";
+import { expect, test, vi } from "vitest";
+import { startFace } from "./support/face.ts";
+
+/** A node that has acknowledged `a` at revision 2 and `b` at 3, and whose replica is at 2. */
+async function startLagging(hasQuorum: boolean): ReturnType<typeof startFace> {
+  const face = await startFace();
+  for (const key of "ab") await face.put(key);
+  const range = face.space.range.bind(face.space);
+  vi.spyOn(face.space, "range").mockImplementation(async (query, options) => {
+    if (options?.consistency !== "stale") {
+      if (!hasQuorum) throw new FabricError("RAFT_NO_QUORUM", "no quorum");
+      return range(query);
+    }
+    if ((query.revision ?? 0) > 2) throw new FabricError("CATALOG_FUTURE_REVISION", "not yet");
+    return { ...(await range({ ...query, revision: 2 })), revision: 2 };
+  });
+  return face;
+}
+
+test.for([0, 3])("a serializable read at revision %i sees what its node has acknowledged", async (revision) => {
+  const { keys } = await startLagging(true);
+  expect(await keys({ serializable: true, revision })).toBe("a b");
+});
+
+test("without a quorum, a serializable read gets what the replica has", async () => {
+  const { keys, call } = await startLagging(false);
+  expect(await keys({ serializable: true })).toBe("a");
+  expect((await call("kv/range", { key: "a", serializable: true, revision: 4 })).message).toContain("future revision");
+});
+
+test("a compaction holds on its node before the replica has it", async () => {
+  const { call, put, context } = await startFace();
+  await call("kv/compaction", { revision: await put("a") });
+  vi.spyOn(context.keys, "get").mockResolvedValue(undefined);
+  expect((await call("kv/range", { key: "a", serializable: true, revision: 1 })).message).toContain("compacted");
+});
