@@ -6,6 +6,7 @@ import { DemonstrationError } from "./failure.ts";
 import type { Fleet, Observed } from "./fleet.ts";
 import { applyManifests, readBack } from "./manifests.ts";
 import { nameLogBook, Programs } from "./machine-loss.ts";
+import { offerPage } from "./page.ts";
 import type { Daemon } from "./process.ts";
 import { type DemonstrationResult, type Progress, round } from "./report.ts";
 import { until } from "./waiting.ts";
@@ -22,16 +23,24 @@ export interface Demonstration {
   readonly result: DemonstrationResult;
   readonly chainFile: string;
   readonly cluster: string;
+  /** The daemon whose page was offered. */
+  readonly watched: Daemon | undefined;
 }
 
 /** Forms a cluster, injects failures under write load, and verifies that nothing was lost. */
-export async function demonstrate(fleet: Fleet, directory: string, progress: Progress): Promise<Demonstration> {
+export async function demonstrate(
+  fleet: Fleet,
+  { directory, hasPage }: { readonly directory: string; readonly hasPage: boolean },
+  progress: Progress,
+): Promise<Demonstration> {
   const { formedMs, cluster } = await form(fleet, progress);
+  const page = hasPage ? await offerPage(fleet, progress) : undefined;
   const logBook = join(directory, "log-book");
   await nameLogBook(fleet, logBook);
-  const applied = await applyAndReadBack(fleet, progress);
+  const applied = await applyAndReadBack(fleet, page?.daemon, progress);
   await using programs = new Programs(fleet, logBook);
   await startPrograms(programs, progress);
+  await page?.giveTime();
   const kill = await killLeaderUnderLoad(fleet, progress);
   const workloads = await loseMachine(fleet, programs, progress);
   await programs.close();
@@ -63,7 +72,7 @@ export async function demonstrate(fleet: Fleet, directory: string, progress: Pro
     stateHashes,
     ok,
   };
-  return { result, chainFile, cluster };
+  return { result, chainFile, cluster, watched: page?.daemon };
 }
 
 async function form(
@@ -85,11 +94,11 @@ async function form(
   return { formedMs, cluster: status.cluster };
 }
 
-async function applyAndReadBack(fleet: Fleet, progress: Progress): Promise<number> {
+async function applyAndReadBack(fleet: Fleet, spared: Daemon | undefined, progress: Progress): Promise<number> {
   progress.step("applying a directory of Kubernetes manifests through a follower");
   const leader = await fleet.leader();
   const other = fleet.daemons.find((daemon) => daemon !== leader.daemon) ?? leader.daemon;
-  const refs = await applyManifests(other);
+  const refs = await applyManifests(other, spared?.name);
   await readBack(fleet.daemons, refs);
   const kinds = new Set(refs.map((ref) => ref.kind));
   progress.done(`${refs.length} resources of ${kinds.size} kinds applied, and read back equal from every node`);

@@ -10,11 +10,12 @@ import { parseArgs } from "node:util";
 import { isFabricError } from "@revoada/fabric";
 import { demonstrate, type Demonstration } from "./demonstration.ts";
 import { Fleet } from "./fleet.ts";
+import { linkTo, pageHost } from "./page.ts";
 import { summarize, Timeline } from "./report.ts";
 
 const help = `The demonstration: five daemons become one cluster, lose their leader, and prove what happened.
 
-  npm start                  runs it, then stays up until Ctrl-C
+  npm start                  prints a link to watch it in a browser, runs it, then stays up until Ctrl-C
   npm start -- --once        runs it and ends; exit status 1 where anything was lost, differs or does not verify
   npm start -- --once --json prints one JSON object and nothing else
 
@@ -43,16 +44,20 @@ function options(): { readonly once: boolean; readonly json: boolean; readonly k
 
 const entry = fileURLToPath(new URL("../main.ts", import.meta.url));
 
-async function whatNext(fleet: Fleet, { chainFile, cluster }: Demonstration): Promise<string> {
+async function whatNext(fleet: Fleet, { chainFile, cluster, watched = fleet.founder }: Demonstration): Promise<string> {
   const directory = fleet.founder.directory;
   const kubeconfig = join(dirname(chainFile), "kubeconfig");
   await writeFile(kubeconfig, await fleet.founder.ask((client) => client.kubeconfig()), { mode: 0o600 });
   return [
     "",
+    `The page, with a new link: ${await linkTo(watched)}`,
+    "",
     "The cluster is up until you press Ctrl-C. In another terminal, try:",
     `  alias revoada="${process.execPath} ${process.execArgv.join(" ")} ${entry}"`,
     `  kubectl --kubeconfig ${kubeconfig} get pods --all-namespaces --output wide`,
     `  revoada status --data-dir ${directory} --watch`,
+    `  revoada incidents --data-dir ${watched.directory}`,
+    `  revoada ui --data-dir ${watched.directory}`,
     `  revoada list --data-dir ${directory}`,
     `  revoada formation --data-dir ${directory}`,
     `  revoada chain verify ${chainFile} --cluster ${cluster}`,
@@ -78,13 +83,16 @@ async function main(): Promise<void> {
   await using _ = {
     [Symbol.asyncDispose]: async () => (keep ? undefined : rm(directory, { recursive: true, force: true })),
   };
+  const [size, hasPage] = [5, !once && !json];
+  const hosts = hasPage ? await Promise.all(Array.from({ length: size }, pageHost)) : [];
   await using fleet = new Fleet({
     directory,
-    size: 5,
+    size,
+    hostOf: (index) => hosts[index] ?? {},
     // The demonstration's pods run as the current user.
     extraArguments: ["--processes", "own-user", "--face", "kubernetes?listen=127.0.0.1:0"],
   });
-  const outcome = await Promise.race([demonstrate(fleet, directory, timeline), end]);
+  const outcome = await Promise.race([demonstrate(fleet, { directory, hasPage }, timeline), end]);
   if (outcome === undefined) {
     process.exitCode = 130;
     return;

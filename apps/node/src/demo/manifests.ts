@@ -9,11 +9,11 @@ const withinMs = 30_000;
 
 const manifestDirectory = new URL("./manifests/", import.meta.url).pathname;
 
-/** Applies every manifest in the directory through one daemon, and returns the applied resources. */
-export async function applyManifests(daemon: Daemon): Promise<readonly ResourceRef[]> {
+/** Applies every manifest in the directory through one daemon, and returns the applied resources. The singleton avoids the node `spared`. */
+export async function applyManifests(daemon: Daemon, spared = "none"): Promise<readonly ResourceRef[]> {
   const refs: ResourceRef[] = [];
   for (const file of (await readdir(manifestDirectory)).toSorted()) {
-    const body = await readFile(join(manifestDirectory, file));
+    const body = Buffer.from((await readFile(join(manifestDirectory, file), "utf8")).replace("spared-node", spared));
     // An apply is idempotent, so it is safe to repeat after a leader change.
     const applied = await until(`${file} to be applied`, withinMs, () =>
       daemon.ask((client) => client.face.apply({ format: "yaml", body, source: file })),

@@ -15,8 +15,13 @@ spec:
       labels:
         app.kubernetes.io/name: log-book
     spec:
-      # Runs on a node that also runs a web server.
+      # Runs on a node that also runs a web server. That machine will be lost, so it is not the one whose page is watched.
       affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - { key: kubernetes.io/hostname, operator: NotIn, values: [spared-node] }
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
