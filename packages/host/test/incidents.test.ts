@@ -67,6 +67,7 @@ test("a standby succeeds a lost worker, and a node that joins does not", () => {
 test.for([
   ["unseen", "a lost, evicted at 2000"],
   [{ noticedMs: 9000 }, "a lost, evicted at 2000"],
+  [{ noticedMs: 2500 }, "a lost at 1000, noticed after 1.0 s"],
   [{ lostMs: undefined }, "a lost, noticed at 1300"],
   [{ isPlanned: true }, "a stopped at 1000, not back in time"],
 ] as const)("only what was observed is told: %j", ([seen, summary]) => {

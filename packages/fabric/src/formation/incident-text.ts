@@ -50,6 +50,11 @@ function slowestOfEach(programs: readonly IncidentProgram[]): readonly IncidentP
     );
 }
 
+function inOrder(steps: IncidentText["steps"]): IncidentText["steps"] {
+  const never = Number.MAX_SAFE_INTEGER;
+  return steps.toSorted((one, other) => (one.atMs ?? never) - (other.atMs ?? never));
+}
+
 function stepsOf(incident: Incident, names: string): IncidentText["steps"] {
   const { kind, cause, lostMs, noticedMs, restoredMs, awaits, blocks, programs, omittedPrograms = 0 } = incident;
   const observed = [
@@ -68,8 +73,7 @@ function stepsOf(incident: Incident, names: string): IncidentText["steps"] {
     }),
     ...(omittedPrograms === 0 ? [] : [{ text: `${omittedPrograms} more pods are not listed` }]),
   ];
-  const never = Number.MAX_SAFE_INTEGER;
-  return steps.toSorted((one, other) => (one.atMs ?? never) - (other.atMs ?? never));
+  return inOrder(steps);
 }
 
 /** Words an incident. `formatTime` writes a time of day. Remove the programs that the reader may not see first. */
@@ -88,10 +92,14 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
   else if (lostMs !== undefined && noticedMs !== undefined) parts.push(`noticed${after(noticedMs)}`);
   if (restoredMs !== undefined) parts.push(`back${after(restoredMs)}`);
   const programs = slowestOfEach(incident.programs);
-  for (const program of programs.slice(0, programsInSummary))
-    parts.push(`${program.name} ${programState(program)}${after(program.answeringMs)}`);
-  if (programs.length > programsInSummary) parts.push(`${programs.length - programsInSummary} more`);
-  for (const block of blocks)
-    if (block.verb === "admit" || block.node !== blocks[0]?.node) parts.push(blockText(block) + after(block.timeMs));
+  const repairs = inOrder([
+    ...programs.slice(0, programsInSummary).map((one) => ({ text: `${one.name} ${programState(one)}`, atMs: one.answeringMs })),
+    ...blocks
+      .filter(({ verb, node }) => verb === "admit" || node !== blocks[0]?.node)
+      .map((block) => ({ text: blockText(block), atMs: block.timeMs })),
+  ]);
+  parts.push(...repairs.map(({ text, atMs }) => text + after(atMs)));
+  const more = programs.length - programsInSummary;
+  if (more > 0) parts.push(`${more} more ${more === 1 ? "program" : "programs"}`);
   return { summary: parts.join(", "), steps: stepsOf(incident, names) };
 }

@@ -28,11 +28,20 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
   const [{ machine, consensus }, catalog] = [cluster.replica(), cluster.catalog()];
   let cancelPoll: (() => void) | undefined;
   let sealedHeight: number | undefined;
+  let situation = "";
   const look = (): void => {
     cancelPoll?.();
     if (!cluster.isRunning()) return;
     if (observer.look()) cancelPoll = clock.schedule(quorumPollMs, look);
-    onChange();
+    // Most changes in gossip concern no incident.
+    const now = [
+      nodes.formation().generation,
+      isRecorder(context),
+      observer.outage?.id,
+      observer.outages.length,
+    ].join();
+    if (now !== situation) onChange();
+    situation = now;
   };
   const onApplied = (): void => {
     if (!cluster.isRunning()) return;

@@ -36,10 +36,12 @@ function named({ commandHash: _hash, ...block }: ExcerptBlock, name: string): In
 function opened(block: ExcerptBlock, observations: Observations): Omit<Entry, "sequence"> {
   const seen = observations.sightingOf(block);
   const { name = observations.nameOf(block.node), role, replica, lostMs, noticedMs, revision } = seen ?? {};
+  // The leader had noticed when it evicted.
+  const firstNoticedMs = noticedMs && Math.min(noticedMs, block.timeMs);
   return {
     ...{ id: String(block.height), kind: "node", nodes: [{ id: block.node, name, role, replica }] },
     cause: seen?.isPlanned === true ? "stopped" : causeOf(block),
-    ...((noticedMs ?? 0) > block.timeMs + lateNoticeMs ? {} : { lostMs, noticedMs }),
+    ...((noticedMs ?? 0) > block.timeMs + lateNoticeMs ? {} : { lostMs, noticedMs: firstNoticedMs }),
     ...{ blocks: [named(block, name)], pods: [], revision, isRoleVacant: role !== undefined },
   };
 }
