@@ -57,11 +57,12 @@ test("two voters that are lost at once each get the node that took their seat", 
   ]);
 });
 
-test("a standby succeeds a lost worker, and a node that joins does not", () => {
+test("a standby succeeds a lost worker, and a node that joins or steps back does not", () => {
   const promote = [{ verb: "promote", node: "x", role: "worker" }];
   const blocksAfter = (...commands: object[][]) =>
     fold([evict("a"), ...commands], { role: "worker" })[0]?.blocks.length;
-  expect([blocksAfter(promote), blocksAfter([{ verb: "admit", node: "x" }], promote)]).toEqual([2, 1]);
+  expect(blocksAfter(promote)).toBe(2);
+  for (const verb of ["admit", "settle"]) expect(blocksAfter([{ verb, node: "x" }], promote)).toBe(1);
 });
 
 test.for([

@@ -93,7 +93,9 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
   if (restoredMs !== undefined) parts.push(`back${after(restoredMs)}`);
   const programs = slowestOfEach(incident.programs);
   const repairs = inOrder([
-    ...programs.slice(0, programsInSummary).map((one) => ({ text: `${one.name} ${programState(one)}`, atMs: one.answeringMs })),
+    ...programs
+      .slice(0, programsInSummary)
+      .map((one) => ({ text: `${one.name} ${programState(one)}`, atMs: one.answeringMs })),
     ...blocks
       .filter(({ verb, node }) => verb === "admit" || node !== blocks[0]?.node)
       .map((block) => ({ text: blockText(block), atMs: block.timeMs })),

@@ -95,8 +95,8 @@ export function withBlocks(
       const owner = continuedBy(entries, block, command);
       entries = entries.map((entry) => {
         const [lost] = entry.nodes;
-        // A node that joins or returns gets a role whether or not another was lost.
-        const fillsRole = block.verb === "admit" || (entry === owner && block.role === lost?.role);
+        // A node that joins, returns or has stepped back gets a role whether or not another was lost.
+        const fillsRole = ["admit", "settle"].includes(block.verb) || (entry === owner && block.role === lost?.role);
         const next = entry.isRoleVacant === true && fillsRole ? { ...entry, isRoleVacant: false } : entry;
         if (entry !== owner) return next;
         const name = block.node === lost?.id ? lost.name : observations.nameOf(block.node);
