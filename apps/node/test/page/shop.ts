@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { prescribedHomelab } from "@revoada/fabric";
 import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
-import { type Daemon, Fleet, stablePort } from "../../src/demo/fleet.ts";
+import { type Daemon, Fleet, stablePort, until } from "../../src/demo/fleet.ts";
 import { captureIo } from "../helpers.ts";
 
 const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
@@ -40,6 +40,9 @@ job "${name}" {
 export const manifest = (...objects: readonly object[]): string =>
   objects.map((one) => JSON.stringify(one)).join("\n---\n");
 
+const podAffinityTerm = { labelSelector: { matchLabels: { app: "web" } }, topologyKey: "kubernetes.io/hostname" };
+const podAntiAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] };
+
 const files = {
   "shop.yaml": manifest(
     { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } },
@@ -47,7 +50,7 @@ const files = {
       ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { namespace: "shop", name: "orders" } },
       spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
     },
-    deployment("shop", "web", 5),
+    deployment("shop", "web", 5, { affinity: { podAntiAffinity } }),
     deployment("shop", "database", 1, {
       nodeSelector: { "kubernetes.io/hostname": "node-1" },
       volumes: [{ name: "data", persistentVolumeClaim: { claimName: "orders" } }],
@@ -77,6 +80,8 @@ export class Shop implements AsyncDisposable {
     this.#faces.push("--face", `ui?listen=127.0.0.1:${await stablePort()}`);
     await this.fleet.form();
     await this.fleet.whole({ alive: 5 });
+    // Each machine gets one pod of web, whichever is killed later.
+    await until("five ready nodes", 60_000, async () => (await this.run("get", "nodes")).match(/\bReady\b/g)?.[4]);
     await this.apply(files);
     await this.run("systemctl", "start", "mail");
   }
