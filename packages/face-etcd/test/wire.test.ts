@@ -76,6 +76,13 @@ test.for([
   expect(await outcomeOf(open("KV/Range", range))).toMatchObject({ status: "0" });
 });
 
+test("a refused stream is closed although its client keeps it open", async () => {
+  const { session } = await startGrpc();
+  const stream = session.request({ ":method": "POST", ":path": "/no.Such/Method", "content-type": "application/grpc" });
+  const [[headers]] = await Promise.all([once(stream, "response"), once(stream.resume(), "close")]);
+  expect(headers).toMatchObject({ "grpc-status": "12" });
+});
+
 test("a call ends at its deadline", async () => {
   const { open, clock } = await startGrpc();
   const stream = open("Watch/Watch", frame(messageType("Watch"), { createRequest: all }), { "grpc-timeout": "1500m" });

@@ -33,6 +33,8 @@ const job = (namespace: string) =>
   });
 const nomad = (path: string, body: string) =>
   `${http} -H "X-Nomad-Token: $NOMAD_TOKEN" https://${master}:4646/v1/${path} -d '${body}'`;
+const etcd = (path: string) =>
+  `${http} -H "Authorization: $KUBE_TOKEN" https://${master}:2379/v3/${path} -d '{"key":"YQ=="}'`;
 const registry = (url: string) => ({
   pull: `${http} \${REGISTRY_TOKEN:+-u me:$REGISTRY_TOKEN} ${url}/v2/_catalog`,
   push: `${http} \${REGISTRY_TOKEN:+-u me:$REGISTRY_TOKEN} -X POST ${url}/v2/app/blobs/uploads/`,
@@ -62,6 +64,14 @@ const listeners: Record<string, { readonly refusal: RegExp; readonly actions: Re
       "run jobs in the namespace": nomad("jobs", job("team")),
       "run jobs in other namespaces": nomad("jobs", job("other")),
       "create tokens": nomad("acl/token", '{"Type":"management"}'),
+    },
+  },
+  "etcd API": {
+    refusal: /error: 40[013]/,
+    actions: {
+      "read health, version and members": `${http} https://${master}:2379/health https://${master}:2379/version && ${etcd("cluster/member/list")}`,
+      "read keys": etcd("kv/range"),
+      "write keys": etcd("kv/put"),
     },
   },
   "registry on loopback": { refusal: /error: 401|Failed to connect/, actions: registry("http://$LOOPBACK:5000") },
@@ -113,6 +123,7 @@ const listeners: Record<string, { readonly refusal: RegExp; readonly actions: Re
       "run commands in pods of other nodes": "revoada exec caller -n pods -- true",
       "save a snapshot": "revoada snapshot save /run/snapshot",
       "issue tokens": "revoada credential create --user anna",
+      "issue client certificates": "revoada credential create --user anna --certificate /run/anna",
     },
   },
 };

@@ -126,6 +126,7 @@ export class CallersCluster implements AsyncDisposable {
     writeFileSync(join(this.#directory, "objects.yaml"), objects);
     const faces = [
       "kubernetes?listen=0.0.0.0:6443",
+      "etcd?listen=0.0.0.0:2379",
       "nomad?listen=0.0.0.0:4646",
       "supervisor?socket=/run/supervisor.sock&listen=0.0.0.0:9001&username=admin&passwordFile=/run/password",
       "systemd",

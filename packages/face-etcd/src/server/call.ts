@@ -101,8 +101,6 @@ export class ServerCall implements StreamCall<never> {
     const status = statusOf(error);
     this.#protocol.end(status);
     this.#abort(status);
-    // Unread bytes would keep the stream open.
-    this.exchange.input.resume();
   }
 
   /** Records a call that failed before it had a record. */

@@ -60,7 +60,6 @@ export function router(
     const refusal = browserRefusal(exchange, settings);
     if (refusal === undefined && route !== undefined && exchange.method === "POST")
       return void calls.serve(new ServerCall(context, route, exchange, protocol));
-    exchange.input.resume();
     if (refusal === undefined && protocol instanceof GatewayProtocol) {
       const page = health.page(path, new URLSearchParams(query));
       if (page !== undefined)

@@ -51,7 +51,10 @@ export class GatewayProtocol implements Protocol {
     const { output } = this.#exchange;
     if (!isOpen(output)) return;
     if (this.#state === "within a message") return reset(output);
-    if (error === undefined) return void output.end();
+    if (error === undefined) {
+      if (this.#state === "new") this.#exchange.respond(200, headers);
+      return void output.end();
+    }
     const [{ message }, { grpc: code, http }] = [error, statusCodes[error.status]];
     if (this.#state === "new") return this.answer(http, { error: message, code, message });
     const details = { code, grpc_code: code, http_code: http, message, http_status: STATUS_CODES[http] };

@@ -60,6 +60,8 @@ export class Inbox {
 
   release(): void {
     this.fail(errors.canceled);
+    // Unread bytes would keep the stream open.
+    this.#input.resume();
     this.#charge(-this.#heldBytes);
     this.#lastBytes = 0;
   }
