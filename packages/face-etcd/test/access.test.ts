@@ -67,6 +67,14 @@ test("a token is its user's password, and calls are audited without it and witho
   expect(JSON.stringify(audit)).not.toContain(password);
 });
 
+test("calls without a credential are audited as unauthenticated, or not at all", async () => {
+  const { call, audit } = await startFace({ auth: true });
+  await call("cluster/member/list");
+  await call("unknown");
+  await call("auth/authenticate", "{");
+  expect(audit.map(({ outcome }) => outcome)).toEqual(["unauthenticated", "unauthenticated"]);
+});
+
 test.for(["is revoked", "expires"])(
   "a token that %s ends its calls, and a write under way has an unknown outcome",
   async (how) => {

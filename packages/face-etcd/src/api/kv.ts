@@ -16,6 +16,9 @@ import type { Call, Method } from "./method.ts";
 import { Ranges } from "./ranges.ts";
 import { txn } from "./txn.ts";
 
+/** A step holds up every replica, so a deletion that cannot be atomic goes on in short ones. */
+const deletionStep = 4_096;
+
 async function put(store: Store, request: PutRequest, call: Call): Promise<Reply> {
   call.resource = oneKey(request.key);
   checkPut(request, call.caller);
@@ -46,6 +49,7 @@ export async function deleteRange(store: Store, request: DeleteRangeRequest, cal
       if (previous || result?.deleted !== limit)
         return { header: store.header(revision), deleted, prevKvs: result?.previous.map((entry) => keyValueOf(entry)) };
       call.signal.throwIfAborted();
+      limit = Math.min(limit, deletionStep);
     } catch (error) {
       if (isFabricError(error, "CATALOG_TOO_LARGE") && !previous && limit > 1) limit = Math.ceil(limit / 8);
       // Any other error would say that nothing has changed.

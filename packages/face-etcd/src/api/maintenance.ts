@@ -110,7 +110,7 @@ export function maintenanceMethods(store: Store, members: Members): readonly Met
       paths: ["cluster/member/list"],
       types: ["MemberList", "MemberListReply"],
       // As in etcd. Patroni asks before it authenticates.
-      access: "public",
+      access: "probe",
       unary: (request) => memberList(store, members, request),
     },
     method("Status", ["Empty", "StatusReply"], memberStatus),

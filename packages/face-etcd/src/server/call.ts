@@ -17,7 +17,7 @@ export interface Route {
   readonly reply: MessageType;
 }
 
-export const anonymous: Caller = new Caller(undefined, [], Infinity);
+const anonymous = new Caller(undefined, [], Infinity);
 
 function outcomeOf(error: StatusError | undefined): AuditOutcome {
   if (error === undefined) return "ok";

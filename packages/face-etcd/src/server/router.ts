@@ -1,4 +1,4 @@
-import type { ServedFaceContext } from "@revoada/fabric";
+import type { Auditor, ServedFaceContext } from "@revoada/fabric";
 import type { Health } from "../api/health.ts";
 import type { Method } from "../api/method.ts";
 import { maxUnsentBytes } from "../core/limits.ts";
@@ -37,12 +37,20 @@ function unknownPath(path: string, isGrpc: boolean): StatusError {
   );
 }
 
+/** The log limits the rate of only this outcome. Under another, strangers could push its records out. */
+function markingStrangers(audit: Auditor): Auditor {
+  return {
+    record: (event) => audit.record(event.caller === undefined ? { ...event, outcome: "unauthenticated" } : event),
+  };
+}
+
 /** Returns the handler of all requests. */
 export function router(
-  context: ServedFaceContext,
+  given: ServedFaceContext,
   settings: Settings,
   { methods, calls, health }: { readonly methods: readonly Method[]; readonly calls: Calls; readonly health: Health },
 ): (exchange: Exchange) => void {
+  const context = settings.auth && given.audit ? { ...given, audit: markingStrangers(given.audit) } : given;
   const outbox = new Outbox(maxUnsentBytes);
   const [grpcRoutes, jsonRoutes] = [new Map<string, Route>(), new Map<string, Route>()];
   for (const method of methods) {
@@ -71,7 +79,7 @@ export function router(
     const error =
       refusal ?? (route ? new StatusError("Unimplemented", "Method Not Allowed") : unknownPath(path, isGrpc));
     protocol.end(error);
-    const outcome = refusal === undefined ? "failed" : "denied";
+    const outcome = refusal === undefined ? "failed" : "unauthenticated";
     context.audit?.record({
       from: exchange.socket.remoteAddress,
       verb: exchange.method,

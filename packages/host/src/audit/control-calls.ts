@@ -31,6 +31,7 @@ const rules = new Map<string, Rule>(
     "token.revoke": { result: named("revoked") },
     kubeconfig: { input: named("user", "groups") },
     "credential.create": { input: named("user", "groups") },
+    "credential.sign": { input: named("user", "groups") },
     "credential.revoke": { input: named("user", "ids") },
     "credential.rotate": { input: named("key") },
     "node.remove": { input: named("node") },
