@@ -71,6 +71,7 @@ describe("facePlugins", () => {
       ["kubernetes", undefined, false, true],
       ["systemd", undefined, false, true],
       ["supervisor", undefined, false, true],
+      ["etcd", undefined, false, false],
       ["ui", undefined, false, false],
     ]);
   });
