@@ -10,6 +10,7 @@ import {
   type NodeId,
   type PrivateCatalog,
   type Random,
+  type ReadOptions,
   type ServerCertificate,
 } from "@revoada/fabric";
 import { objectCatalog, type ObjectCodec, privateCatalog } from "@revoada/fabric/objects";
@@ -136,14 +137,20 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
     return { keys: tokenKeys.keys.map((key) => ({ ...key })) };
   }
 
+  /** With `stale`, it needs no quorum, and may come from an authority that has just been replaced. */
   async serverCertificate(
     names: readonly string[],
-    { signal }: { readonly signal?: AbortSignal } = {},
+    { signal, consistency }: ReadOptions = {},
   ): Promise<ServerCertificate> {
     const { createRequest } = await import("./request.ts");
     const { privateKey, request } = await createRequest();
     const all = [...new Set([...names, ...this.#sharedNames])];
-    const certificate = await this.#call("signServer", { request, names: all, callerMs: this.#options.clock.wallMs() });
+    const certificate = await this.#call("signServer", {
+      request,
+      names: all,
+      consistency,
+      callerMs: this.#options.clock.wallMs(),
+    });
     const validity = validityOf(certificate);
     if (signal?.aborted === false) {
       if (!this.#served.has(signal)) signal.addEventListener("abort", () => this.#served.delete(signal));

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import {
   type Clock,
   type ClusterNodes,
+  type Consistency,
   type FaceUser,
   type NodeId,
   NodeRestrictedError,
@@ -103,13 +104,20 @@ export class KeyService {
       request,
       names,
       callerMs,
-    }: { readonly request: string; readonly names: readonly string[]; readonly callerMs?: number },
+      consistency,
+    }: {
+      readonly request: string;
+      readonly names: readonly string[];
+      readonly callerMs?: number;
+      readonly consistency?: Consistency | undefined;
+    },
     caller: NodeId,
   ): Promise<string> {
     // With a server certificate, a node could pose as the API server and collect tokens.
     this.#requireTrusted(caller, "serve an API with the cluster's certificate");
     if (names.length > maxServerNames) throw new AccessDeniedError(`a certificate has at most ${maxServerNames} names`);
-    const keys = await this.#options.signing.open();
+    const { signing } = this.#options;
+    const keys = await (consistency === "stale" ? signing.known() : signing.open());
     const ownMs = this.#options.clock.wallMs();
     const otherMs = callerMs ?? ownMs;
     const period = { nowMs: Math.min(ownMs, otherMs), ttlMs: serverCertificateTtlMs + Math.abs(ownMs - otherMs) };

@@ -1,5 +1,5 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
-import type { Clock, Logger, PrivateCatalog, Random } from "@revoada/fabric";
+import type { Clock, Consistency, Logger, PrivateCatalog, Random } from "@revoada/fabric";
 import type { JWK } from "jose";
 import type { Authority } from "./authority.ts";
 import { decryptValue, encryptValue } from "./cipher.ts";
@@ -75,6 +75,11 @@ export class SigningKeyStore {
     });
   }
 
+  /** The keys as this replica has them, which takes no quorum. */
+  async known(): Promise<SigningKeys> {
+    return (await this.#read("stale")).keys;
+  }
+
   /** Replaces keys. The new ones are encrypted with the keyring's primary key. The old ones are accepted for `overlapMs`. */
   async rotate(kinds: readonly KeyKind[], overlapMs: number): Promise<void> {
     const { clock, keyring } = this.#options;
@@ -111,13 +116,15 @@ export class SigningKeyStore {
   }
 
   /** Decrypts the keys. Creates them on first use, and again after a lost keyring was replaced. */
-  async #read(): Promise<Unsealed & { readonly revision: number; readonly keys: SigningKeys }> {
+  async #read(
+    consistency: Consistency = "linearizable",
+  ): Promise<Unsealed & { readonly revision: number; readonly keys: SigningKeys }> {
     const { catalog, keyring, random } = this.#options;
     for (;;) {
-      const entry = await catalog.get(recordKey);
+      const entry = await catalog.get(recordKey, { consistency });
       const revision = entry?.modRevision ?? 0;
       if (this.#opened?.revision === revision) return this.#opened;
-      const encryptionKeys = await keyring.keys("linearizable");
+      const encryptionKeys = await keyring.keys(consistency);
       const record = entry && (decodeJson(entry.value) as SigningRecord);
       const plain = record && decryptValue(encryptionKeys, Buffer.from(record.encrypted, "base64"), recordKey);
       if (record !== undefined && plain !== undefined) {
@@ -132,6 +139,7 @@ export class SigningKeyStore {
         };
         return (this.#opened = { record, secrets, revision, keys });
       }
+      if (consistency === "stale") return this.#read();
       await (this.#creating ??= this.#create(encryptionKeys[0], revision).finally(() => (this.#creating = undefined)));
     }
   }

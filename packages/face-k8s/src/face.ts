@@ -26,10 +26,12 @@ import { Api } from "./serve/api.ts";
 import { Discovery } from "./serve/discovery.ts";
 import { healthChecks } from "./serve/health.ts";
 import { Lister } from "./serve/list.ts";
+import { serveNodeProxy } from "./serve/node-proxy.ts";
 import { OpenApi } from "./serve/openapi.ts";
 import { servePath } from "./serve/paths.ts";
 import { PodMetrics } from "./serve/pod-metrics.ts";
 import { Aggregator } from "./serve/aggregator.ts";
+import { RequestMetrics } from "./serve/request-metrics.ts";
 import type { ResourceDependencies } from "./serve/resources.ts";
 import { resourceRoutes } from "./serve/routes.ts";
 import { apiVersion } from "./serve/version.ts";
@@ -143,18 +145,16 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
   };
   const discovery = new Discovery(aggregator, options.address);
   const openApi = new OpenApi(registry, nowMs, () => aggregator.remotePaths);
+  const requests = new RequestMetrics(registry);
   const paths = {
-    discovery,
+    ...{ discovery, requests, clock },
     checks: healthChecks(store, cluster.namespaces.kind),
     access,
     nodeVersion: node.version,
     serveOpenApi: (exchange: Exchange) => openApi.serve(exchange),
   };
   return new Api({
-    ...context,
-    registry,
-    authenticator,
-    authorizer,
+    ...{ ...context, registry, requests, authenticator, authorizer },
     audit: options.audit,
     auditor: context.audit,
     serveRemote: (exchange) => aggregator.proxy(exchange),
@@ -164,6 +164,7 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
       streams,
       endpoints,
       metrics: new PodMetrics(store, context),
+      nodeProxy: (call) => serveNodeProxy(call, context),
       guard: faceObjectGuard(authorizer, (...name) => cluster.find("Pod", ...name)),
     }),
     servePath: (exchange) => servePath(exchange, paths),

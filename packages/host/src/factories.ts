@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { InvalidValueError, type VolumePlugin } from "@revoada/fabric";
+import { parseAddress } from "@revoada/fabric/util";
 import { checkAddressOptions } from "./addresses/options.ts";
 import { refuseUnknown, requirePackage } from "./checks.ts";
 import type { ContentOptions } from "./content/options.ts";
@@ -17,7 +18,11 @@ export function workloads(options: WorkloadOptions = {}): NodeService {
     "addresses",
     "diskReserveBytes",
     "memoryReserveBytes",
+    "metricsListen",
   ]);
+  const { metricsListen = "auto" } = options;
+  if (metricsListen !== "auto" && metricsListen !== "off" && parseAddress(metricsListen) === undefined)
+    throw new InvalidValueError("workloads.metricsListen", metricsListen, "auto, off or host:port");
   checkAddressOptions(options.addresses ?? {});
   const needsNetwork = options.addresses !== undefined || options.runtimes?.some((one) => one.needsNetwork);
   const network = options.network ?? (needsNetwork ? {} : undefined);

@@ -3,6 +3,7 @@ import type { BackupContent, BackupKeys, Backups, BackupStatus, BackupVolumes } 
 import type {
   Address,
   AgentAccess,
+  Auditor,
   Catalog,
   ClusterAccess,
   ClusterNodes,
@@ -107,7 +108,8 @@ export interface ServiceContext extends NodeEnvironment {
   readonly directory: string;
   readonly cluster: ClusterOperations;
   readonly nodes: ClusterNodes;
-  readonly access: ClusterAccess & Pick<ClusterKeys, "issuePodToken" | "isCurrentToken" | "shareNames" | "onChange">;
+  readonly access: ClusterAccess &
+    Pick<ClusterKeys, "serverCertificate" | "issuePodToken" | "isCurrentToken" | "shareNames" | "onChange">;
   /** The encryption keys, on a master. */
   readonly keys: BackupKeys;
   readonly transport: Transport;
@@ -121,6 +123,10 @@ export interface ServiceContext extends NodeEnvironment {
   /** The objects of that catalog. Only `get` decrypts. */
   readonly objects: ObjectCatalog;
   readonly provided: Provided;
+  /** All that was recorded through `metrics`, in Prometheus' text format. */
+  readonly renderMetrics: () => string;
+  /** Records the calls that a service answers, under a name. Undefined on a node without an audit log. */
+  readonly auditor: (name: string) => Auditor | undefined;
   /** Runs the built-in controllers and those of faces. Not for other services. */
   readonly tasks: TaskRunner;
   /** Aborts once the services have stopped. */

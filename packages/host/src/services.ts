@@ -29,6 +29,7 @@ import type { Observer } from "./incidents/observer.ts";
 import { recordIncidents } from "./incidents/service.ts";
 import type { NodeEnvironment } from "./layers.ts";
 import { formationObjects } from "./monitoring/formation-objects.ts";
+import type { MetricsRegistry } from "./monitoring/metrics.ts";
 import type { NodeOptions } from "./options.ts";
 import { forwardedOverview } from "./overview/forward.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
@@ -49,6 +50,7 @@ export interface ServiceOptions extends NodeEnvironment {
   readonly node: PreparedNode;
   readonly options: NodeOptions;
   readonly control: Control;
+  readonly metrics: MetricsRegistry;
   readonly tasks: TaskRunner;
   readonly audit?: { readonly log: AuditLog } | undefined;
   /** Wraps the catalogs of services, so that no pod runs under a name that is not this node's. */
@@ -143,6 +145,8 @@ export class NodeServices implements AsyncDisposable {
       catalog: guard(catalog),
       objects: objectCatalog(guard(this.encryption.agentCatalog(cluster.catalog())), codec),
       provided: this.#provided,
+      renderMetrics: () => metrics.render(),
+      auditor: (name) => parts.audit?.log.auditor(name),
     };
     for (const service of this.#instances) {
       const started = service.start(context);

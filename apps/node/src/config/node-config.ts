@@ -48,6 +48,7 @@ export interface NodeConfig {
   readonly advertise?: string;
   readonly faceListen?: string;
   readonly adminListen: string;
+  readonly metricsListen?: string;
   readonly name?: string;
   readonly faces?: readonly FaceSetting[];
   /** Default: `off`. */

@@ -36,6 +36,13 @@ export function address(value: unknown): string {
   throw new UnfitSetting(isBare ? "[host]:port for an IPv6 address" : "host:port", value);
 }
 
+/** YAML reads a bare `off` as false. */
+export function parseMetricsListen(value: unknown): string {
+  if (value === false || value === "off") return "off";
+  if (typeof value === "string" && (value === "auto" || isAddress(value))) return value;
+  throw new UnfitSetting("auto, off or host:port", value);
+}
+
 export const somePath: (value: unknown) => string = text(
   "a path",
   (value) => value.length > 0 && value.length <= 4096 && !value.includes("\0"),

@@ -14,6 +14,7 @@ import {
   parseAutopilotSetting,
   parseContainerLogs,
   parseContainers,
+  parseMetricsListen,
   parsePodRange,
   parseFaceMemory,
   parseSize,
@@ -199,6 +200,15 @@ export const settings: Settings = {
     "admin-listen",
     hostPort,
     `where /metrics and /healthz are served (default: ${defaultAdminListen})`,
+  ),
+  metricsListen: setting(
+    "metrics-listen",
+    {
+      value: "auto|off|ADDRESS",
+      parse: parseMetricsListen,
+      schema: { anyOf: [{ enum: ["auto", "off", false] }, hostPort.schema] },
+    },
+    "where Prometheus scrapes this node as a kubelet (default: auto, which prefers port 10250 of --listen's host)",
   ),
   name: setting(
     "name",

@@ -99,6 +99,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
       },
       diskReserveBytes: config.diskReserve,
       memoryReserveBytes: config.memoryReserve,
+      metricsListen: config.metricsListen,
     }),
     backups(),
   ];

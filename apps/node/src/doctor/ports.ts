@@ -31,6 +31,7 @@ export function portsOf(config: NodeConfig): readonly Port[] {
     ...faces.flatMap((face) => at("--face", face["listen"])),
     ...registry.flatMap((address) => at("--registry", address)),
     ...at("--admin-listen", config.adminListen),
+    ...at("--metrics-listen", config.metricsListen),
     ...at("--libp2p-listen", config.libp2pListen),
     ...(hasTunnel ? at("--pod-network", `0.0.0.0:${tunnelPort}`, "udp") : []),
   ];

@@ -80,6 +80,12 @@ const listeners: Record<string, { readonly refusal: RegExp; readonly actions: Re
     refusal: /Failed to connect/,
     actions: { "read metrics and health": `${http} http://$LOOPBACK:7401/metrics http://$LOOPBACK:7401/healthz` },
   },
+  "metrics port": {
+    refusal: /error: 40[13]/,
+    actions: {
+      "read metrics of the node and its pods": `${http} -H "Authorization: Bearer $KUBE_TOKEN" https://${master}:10250/metrics/cadvisor`,
+    },
+  },
   "supervisor API on TCP": {
     refusal: /requires authentication|Unauthorized/,
     actions: {

@@ -143,6 +143,10 @@ const settings: Record<string, Setting> = {
     after: "node example.ts",
     output: /written/,
   },
+  "monitoring.md": {
+    before: `${solo} --name attic --face kubernetes; revoada kubeconfig >kubeconfig; export KUBECONFIG=kubeconfig`,
+    output: /attic +\d+m[^]*machine_cpu_cores \d[^]*revoada_node_quorum 1/,
+  },
   "network-policies.md": {
     before: `${solo} --processes on`,
     after: "revoada apply -f example.yaml; eventually sh -c 'revoada status | grep 1.stored'",

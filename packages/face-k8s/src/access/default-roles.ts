@@ -120,10 +120,10 @@ export const defaultRoles: readonly KubeObject[] = [
     ),
   ),
   role("system:public-info-viewer", paths("/healthz", "/livez", "/readyz", "/version", "/version/")),
-  role(
-    "system:monitoring",
-    paths("/healthz", "/healthz/*", "/livez", "/livez/*", "/metrics", "/metrics/slis", "/readyz", "/readyz/*"),
-  ),
+  role("system:monitoring", [
+    ...paths("/healthz", "/healthz/*", "/livez", "/livez/*", "/metrics", "/metrics/slis", "/readyz", "/readyz/*"),
+    ...rules("get / core / nodes/metrics"),
+  ]),
   role(
     "system:basic-user",
     rules(

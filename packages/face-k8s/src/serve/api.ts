@@ -14,6 +14,7 @@ import { Exchange, type UpgradeRequest } from "../http/exchange.ts";
 import { ConcurrencyLimit, LargeWriteLimit, type ServerLimits } from "../http/limits.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import { randomUid } from "../write/random-names.ts";
+import type { RequestMetrics } from "./request-metrics.ts";
 import { checkPath, type ResourceCall } from "./resources.ts";
 
 export interface ApiDependencies {
@@ -25,6 +26,7 @@ export interface ApiDependencies {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics;
+  readonly requests: RequestMetrics;
   readonly audit: AuditLog | undefined;
   readonly auditor: Auditor | undefined;
   /** Proxies a request to an extension server; undefined for local APIs. */
@@ -45,7 +47,7 @@ function isLong({ info, query }: Exchange): boolean {
 
 const clientClosed = new StatusError(499, "ClientClosed", "the client closed the connection");
 const timedOut = new StatusError(504, "Timeout", "Timeout: request did not complete within the allotted timeout", {});
-const healthPath = /^\/(healthz|livez|readyz)$/;
+const healthPath = /^\/(healthz|livez|readyz|metrics)$/;
 
 /** The handler chain: authentication, authorization, concurrency limits, routing and audit. */
 export class Api {
@@ -111,6 +113,8 @@ export class Api {
     if (cancel === undefined) this.#streams.set(exchange, () => this.#streams.has(exchange) && connection.destroy());
     const record = auditor && auditRecorder(auditor, exchange);
     if (cancel === undefined) exchange.onOpen = record;
+    const count = this.#dependencies.requests.begin(exchange.info, cancel === undefined);
+    const beganMs = clock.monotonicMs();
     try {
       await this.#serve(exchange);
     } catch (error) {
@@ -126,6 +130,7 @@ export class Api {
       audit?.note(exchange, { startedMs, endedMs: clock.wallMs(), id });
       const labels = { verb: exchange.info.verb, code: String(response.statusCode) };
       metrics.count("revoada_kubernetes_requests_total", 1, labels);
+      count(response.statusCode, (clock.monotonicMs() - beganMs) / 1000);
     }
   }
 
@@ -159,7 +164,7 @@ export class Api {
     await this.#nextTurn();
     exchange.signal.throwIfAborted();
     await this.#authorize(exchange);
-    // Probes bypass the limits, so that a busy server is not taken for a dead one.
+    // Probes and scrapes bypass the limits, so that a busy server is not taken for a dead one.
     if (healthPath.test(exchange.path)) return this.#route(exchange);
     const isRead = exchange.method === "GET" || exchange.method === "HEAD";
     const limit = isLong(exchange) ? this.#longRunning : isRead ? this.#reads : this.#writes;

@@ -2,15 +2,14 @@ import type { ClusterAccess } from "@revoada/fabric";
 import { negotiate } from "../api/accept.ts";
 import type { Exchange } from "../http/exchange.ts";
 import type { Discovery } from "./discovery.ts";
-import { type HealthCheck, serveHealth } from "./health.ts";
+import { serveHealth } from "./health.ts";
+import { type MetricsDependencies, serveMetrics } from "./metrics.ts";
 import { tokenIssuer } from "./service-account-tokens.ts";
 import { versionDocument } from "./version.ts";
 
-export interface PathDependencies {
+export interface PathDependencies extends MetricsDependencies {
   readonly discovery: Discovery;
-  readonly checks: readonly HealthCheck[];
   readonly access: Pick<ClusterAccess, "tokenKeys">;
-  readonly nodeVersion: string;
   /** Handles `/openapi`. Returns false for an unknown document. */
   readonly serveOpenApi: (exchange: Exchange) => boolean;
 }
@@ -22,6 +21,8 @@ const rootPaths = [
   "/apis",
   "/healthz",
   "/livez",
+  "/metrics",
+  "/metrics/slis",
   "/openapi/v2",
   "/openapi/v3",
   "/openid/v1/jwks",
@@ -29,7 +30,7 @@ const rootPaths = [
   "/version",
 ];
 
-/** Handles discovery, health, version and OIDC paths. Resolves with false for an unknown path. */
+/** Handles discovery, health, metrics, version and OIDC paths. Resolves with false for an unknown path. */
 export async function servePath(exchange: Exchange, parts: PathDependencies): Promise<boolean> {
   const { segments } = exchange;
   const [root] = segments;
@@ -46,6 +47,8 @@ export async function servePath(exchange: Exchange, parts: PathDependencies): Pr
       return parts.discovery.serve(exchange, segments);
     case "version":
       return segments.length === 1 && json(versionDocument(parts.nodeVersion));
+    case "metrics":
+      return serveMetrics(exchange, parts);
     case "openapi":
       return parts.serveOpenApi(exchange);
     case "openid":

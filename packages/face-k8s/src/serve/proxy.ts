@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import { matchesLabels } from "@revoada/workload/objects";
 import { apiServerUser } from "../access/system-users.ts";
 import { at, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
-import { badRequest, methodNotAllowed, notFound, StatusError } from "../api/status.ts";
+import { badRequest, notFound, StatusError } from "../api/status.ts";
 import { secure } from "../http/backend.ts";
 import { forward } from "../http/forward.ts";
 import { builtinKind } from "../kinds/builtin.ts";
@@ -22,7 +22,7 @@ interface Target {
 }
 
 /** `name`, `name:port` or `scheme:name:port`. */
-function targetOf(text: string): Target {
+export function targetOf(text: string): Target {
   const parts = text.split(":");
   const [scheme, name, port] = parts.length === 3 ? parts : ["", ...parts];
   if (name === undefined || name === "" || parts.length > 3)
@@ -115,7 +115,6 @@ const prefixSegments = 8;
 /** Serves the `proxy` subresource of pods and Services. */
 export async function serveProxy(call: ResourceCall, store: Store, endpoints: Endpoints): Promise<void> {
   const { exchange, info, kind, hides } = call;
-  if (kind.kind === "Node") throw methodNotAllowed();
   const { name, port, isSecure } = targetOf(info.name);
   const found = await store.get(kind, info.namespace, name, { signal: exchange.signal });
   if (found === undefined || (kind.kind === "Pod" && hides?.(found.object))) throw notFound(resourceName(kind), name);

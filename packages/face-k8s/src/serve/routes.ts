@@ -40,10 +40,11 @@ export function resourceRoutes(options: {
   readonly streams: PodStreams;
   readonly endpoints: Endpoints;
   readonly metrics: PodMetrics;
+  readonly nodeProxy: Route;
   /** Applies the access rules that depend on the object. */
   readonly guard: (call: ResourceCall) => Promise<ResourceCall>;
 }): Route {
-  const { parts, streams, endpoints, metrics, guard } = options;
+  const { parts, streams, endpoints, metrics, nodeProxy, guard } = options;
   const resources = new Resources(parts);
   const pods = builtinKind("", "Pod");
   const bindingType = { group: "", version: "v1", kind: "Binding" };
@@ -58,7 +59,7 @@ export function resourceRoutes(options: {
     exec: (call) => streams.exec(call),
     log: (call) => streams.log(call),
     portforward: (call) => streams.portForward(call),
-    proxy: (call) => serveProxy(call, parts.store, endpoints),
+    proxy: (call) => (call.kind.kind === "Node" ? nodeProxy(call) : serveProxy(call, parts.store, endpoints)),
     scale: (call) => serveScale(call, parts),
     token: (call) => serveTokenRequest(call, parts),
   };

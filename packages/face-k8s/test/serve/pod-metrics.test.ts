@@ -15,5 +15,6 @@ test("pod and node metrics are computed from two agent samples", async () => {
   expect((cpu * seconds) / 1e9).toBeCloseTo(0.5, 2);
   const nodes = await ask(`${group}/nodes`);
   expect(listAt(nodes.json, "items").map((node) => at(node, "metadata", "name"))).toEqual(["node-1"]);
+  expect(at(nodes.json, "items", 0, "usage", "memory")).toBe("1048576Ki");
   expect((await ask(`${group}/namespaces/default/pods/none`)).status).toBe(404);
 });

@@ -124,10 +124,8 @@ async function remoteStats(request: Request, node: ClientNode): Promise<object> 
   const member = context.nodes.list().filter(({ name }) => name === node.Name);
   const [load] = (await new MachineLoads(context).measure(member)).values();
   if (load === undefined) return podStats(request, node);
-  const { diskBytes: Size, usedDiskBytes: Used = 0 } = load;
-  const disks = Size
-    ? [{ Device: "", Mountpoint: "", Size, Used, Available: Size - Used, UsedPercent: (100 * Used) / Size }]
-    : [];
+  const { diskBytes: Size, usedDiskBytes: Used = 0, availableDiskBytes: Available } = load;
+  const disks = Size ? [{ Device: "", Mountpoint: "", Size, Used, Available, UsedPercent: (100 * Used) / Size }] : [];
   return {
     Memory: memoryStats(load.memoryBytes, load.usedMemoryBytes),
     CPU: [],

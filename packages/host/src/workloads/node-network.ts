@@ -16,7 +16,7 @@ import {
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
 import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { apiPortsOf } from "@revoada/workload/internal";
+import { apiPortsOf, metricsFact } from "@revoada/workload/internal";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import { defaultPodRange } from "../defaults.ts";
@@ -63,7 +63,7 @@ function wantsKernel({ config: { mode = "auto" }, cniDirectory, addresses }: Nod
 function daemonAddresses({ addresses, facts }: ClusterNode, apiAddress: string | undefined): readonly string[] {
   const faces = [...facts].flatMap(([key, url]) => (key.startsWith("face.") && URL.parse(url)?.host) || []);
   const floating = apiAddress === undefined ? [] : apiPortsOf(facts).map((port) => `${apiAddress}:${port}`);
-  return [...addresses, ...faces, ...floating];
+  return [...addresses, ...faces, ...floating].concat(facts.get(metricsFact) ?? []);
 }
 
 /** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */

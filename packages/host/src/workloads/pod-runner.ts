@@ -3,13 +3,21 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { podTokenIssuer } from "@revoada/access";
-import { type AgentAccess, type NodeId, type VolumePlugin, PodRuntimeError } from "@revoada/fabric";
+import {
+  type AgentAccess,
+  type AgentCall,
+  type AgentStream,
+  type NodeId,
+  type VolumePlugin,
+  PodRuntimeError,
+} from "@revoada/fabric";
 import { privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { removeTree } from "@revoada/fabric/runtime";
 import { waitAtMost } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import {
   agentAccess,
+  AgentError,
   nodeAgent,
   type NodeAgent,
   removePluginMounts,
@@ -23,6 +31,7 @@ import { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { AddressOptions } from "../addresses/options.ts";
 import { FacePackageError } from "../errors.ts";
 import { staticManifests } from "../faces/static-manifests.ts";
+import { KubeletListener } from "../monitoring/kubelet/listener.ts";
 import type { PolicyMode } from "../network-policies/policy-mode.ts";
 import { hostOf } from "../peers/addresses.ts";
 import type { NetworkPolicyReport, RuntimeReport, ServiceContext } from "../service.ts";
@@ -66,6 +75,11 @@ export interface WorkloadOptions {
   /** Pods are evicted when less than this is free. */
   readonly diskReserveBytes?: number | undefined;
   readonly memoryReserveBytes?: number | undefined;
+  /**
+   * Where Prometheus finds what a kubelet serves: an address, or `off`. The default, `auto`, listens beside the peer port once any node serves
+   * the Kubernetes API: on 10250, or on a free port if that is taken or the host is loopback.
+   */
+  readonly metricsListen?: string | undefined;
 }
 
 type PodRunnerOptions = ServiceContext & WorkloadOptions & { readonly policyMode: PolicyMode };
@@ -88,7 +102,9 @@ export class PodRunner implements AsyncDisposable {
   readonly #runtimes = new Map<string, OpenedRuntime>();
   #network: NodeNetwork | undefined;
   #agent: NodeAgent | undefined;
-  #calls: ServedAgentCalls | undefined;
+  readonly #calls: ServedAgentCalls;
+  readonly #kubelet: KubeletListener;
+  #notReady = "";
   #stopping: Promise<void> | undefined;
 
   constructor(options: PodRunnerOptions) {
@@ -97,6 +113,12 @@ export class PodRunner implements AsyncDisposable {
     this.#context = { clock, logger, signal: this.#abort.signal };
     this.#address = hostOf(node.addresses[0] ?? "127.0.0.1:0");
     this.agents = agentAccess({ transport, local: () => this.#calls, clock });
+    // The calling node's face has authorized the user. Workers are not trusted with that, or a compromised one could run commands everywhere.
+    const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
+      from === node.id || isTrusted(this.#options, from);
+    this.#calls = serveAgentCalls({ agent: { open: (call) => this.#call(call) }, authorize, transport, clock, logger });
+    const served = { ...options, ...this.#context, agents: this.agents, address: () => this.#address };
+    this.#kubelet = new KubeletListener(served, options.metricsListen);
     this.#addresses = new NodeAddresses(options, options.network && (options.addresses ?? {}), () =>
       this.#followPool(),
     );
@@ -108,7 +130,7 @@ export class PodRunner implements AsyncDisposable {
       const error = this.#runtimes.get(one.name)?.problem?.();
       return error === undefined ? one : { ...one, error };
     });
-    runtimes.push(...this.#addresses.reports());
+    runtimes.push(...this.#addresses.reports(), ...this.#kubelet.reports());
     return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
   }
 
@@ -181,7 +203,7 @@ export class PodRunner implements AsyncDisposable {
     this.#abort.abort();
     await this.#addresses[Symbol.asyncDispose]();
     await this.#starting;
-    await this.#calls?.[Symbol.asyncDispose]();
+    await this.#calls[Symbol.asyncDispose]();
     // The agent stops acting at once, but a catalog call can take one timeout for each unreachable replica.
     if (this.#agent !== undefined)
       await waitAtMost(agentStopMs, this.#agent[Symbol.asyncDispose](), { clock: this.#options.clock });
@@ -226,6 +248,7 @@ export class PodRunner implements AsyncDisposable {
   }
 
   #announce(problem: keyof typeof nodeProblemKeys, message: string): void {
+    if (problem === "notReady") this.#notReady = message;
     this.#options.cluster.gossip().set(nodeProblemKeys[problem], message.slice(0, maxProblemLength).toWellFormed());
   }
 
@@ -296,8 +319,7 @@ export class PodRunner implements AsyncDisposable {
   }
 
   #startAgent(): void {
-    const { node, cluster, catalog, objects, directory, transport, access, faces, clock, random, logger } =
-      this.#options;
+    const { node, cluster, catalog, objects, directory, access, faces, clock, random, logger, metrics } = this.#options;
     const volumes = join(directory, "pods", "volumes");
     const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
     const [opened, containers] = [[...this.#runtimes.values()], this.#containers()];
@@ -332,13 +354,20 @@ export class PodRunner implements AsyncDisposable {
       objects,
       issueToken: podTokenIssuer(access, clock),
       onTokenChange: (listener) => access.onChange(listener),
+      port: this.#kubelet.port,
       clock,
       logger,
+      metrics,
     });
-    // The calling node's face has authorized the user. Workers are not trusted with that, or a compromised one could run commands everywhere.
-    const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
-      from === node.id || isTrusted(this.#options, from);
-    this.#calls = serveAgentCalls({ agent: this.#agent, authorize, transport, clock, logger });
+  }
+
+  async #call(call: AgentCall): Promise<AgentStream> {
+    const [agent, { renderMetrics }] = [this.#agent, this.#options];
+    const problem = agent === undefined ? "the node's runtimes have not started" : this.#notReady;
+    if (call.verb === "metrics")
+      return (await import("../monitoring/kubelet/pages.ts")).openPage(call.path, { agent, problem, renderMetrics });
+    if (agent === undefined) throw new AgentError("AGENT_NOT_RUNNING", problem);
+    return agent.open(call);
   }
 
   async #loadWorker(face: string): Promise<FaceWorkerModule> {

@@ -23,5 +23,6 @@ export interface MachineUsage {
   /** Of the file system that holds the volumes of pods. */
   readonly diskBytes?: number | undefined;
   readonly usedDiskBytes?: number | undefined;
+  readonly availableDiskBytes?: number | undefined;
   readonly uptimeMs: number;
 }

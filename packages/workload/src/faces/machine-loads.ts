@@ -10,12 +10,13 @@ export interface MachineLoad extends Omit<MachineUsage, "cpuNanoseconds"> {
 }
 
 function loadOf({ node, windowMs, before, now }: SamplePair<MachineUsage>): readonly [NodeId, MachineLoad] {
-  const { cores, memoryBytes, usedMemoryBytes, diskBytes, usedDiskBytes, uptimeMs } = now;
+  const { cores, memoryBytes, usedMemoryBytes, diskBytes, usedDiskBytes, availableDiskBytes, uptimeMs } = now;
   const usedCores = Math.min(cores, Math.max(0, now.cpuNanoseconds - before.cpuNanoseconds) / windowMs / 1e6);
-  const disk = diskBytes === undefined ? {} : { diskBytes, usedDiskBytes };
-  const load = { windowMs, cores, usedCores, memoryBytes, usedMemoryBytes, uptimeMs, ...disk };
-  if (!Object.values(load).every(Number.isFinite)) throw new InvalidValueError("usage", now, "numbers");
-  return [node.id, load];
+  const disk = { diskBytes, usedDiskBytes, availableDiskBytes };
+  const load = { windowMs, cores, usedCores, memoryBytes, usedMemoryBytes, uptimeMs };
+  const numbers = [...Object.values(load), ...Object.values(disk).filter((bytes) => bytes !== undefined)];
+  if (!numbers.every(Number.isFinite)) throw new InvalidValueError("usage", now, "numbers");
+  return [node.id, { ...load, ...disk }];
 }
 
 /** Asks the nodes' agents for the load of their machines. Needs no quorum, and authorizes nobody. */

@@ -1,5 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { sleep } from "@revoada/fabric/util";
+import { sleep, waitAtMost } from "@revoada/fabric/util";
 import type { MachineUsage } from "../../contract/pod-usage.ts";
 import { addMachineSeries, addPodSeries } from "../../core/metrics/cadvisor-page.ts";
 import { MetricsText } from "../../core/metrics/metrics-text.ts";
@@ -8,7 +8,7 @@ import type { NodeSample } from "../../core/metrics/samples.ts";
 import { summaryPage } from "../../core/metrics/summary-page.ts";
 import { TimeSlice } from "../../faces/time-slice.ts";
 import { machineUsage } from "./machine.ts";
-import { type MetricsContext, NodeSampler } from "./node-sampler.ts";
+import { type MetricsContext, NodeSampler, runtimeWaitMs } from "./node-sampler.ts";
 import { SpaceSampler } from "./space-sampler.ts";
 
 /** The bounds of the time over which the summary's CPU rates are taken. */
@@ -29,8 +29,13 @@ export class NodeMetrics {
   }
 
   async machine(): Promise<MachineUsage> {
-    const { capacityBytes, usedBytes } = (await this.#space.disk())?.space ?? {};
-    return { ...machineUsage(), diskBytes: capacityBytes, usedDiskBytes: usedBytes };
+    const { capacityBytes, usedBytes, availableBytes } = (await this.#space.disk())?.space ?? {};
+    return {
+      ...machineUsage(),
+      diskBytes: capacityBytes,
+      usedDiskBytes: usedBytes,
+      availableDiskBytes: availableBytes,
+    };
   }
 
   async page(path: string): Promise<string> {
@@ -51,14 +56,20 @@ export class NodeMetrics {
   }
 
   async #kubelet(): Promise<string> {
-    const [held, claims] = await Promise.all([this.#counters.held(), this.#space.claims()]);
-    const runs = held.flatMap(({ pods }) => pods).flatMap((pod) => pod.runs);
-    const running = runs.filter(({ state }) => state === "running");
+    const { runtimes, nodeName } = this.#context;
+    const asked = waitAtMost(runtimeWaitMs, Promise.all(runtimes.map((runtime) => runtime.pods())), this.#context);
+    const [held, claims] = await Promise.all([asked.catch(() => undefined), this.#space.claims()]);
     const page = new MetricsText();
-    page.with({ node: this.#context.nodeName })("kubelet_node_name", 1);
-    page.with()("kubelet_running_pods", new Set(running.map(({ pod }) => pod)).size);
-    page.with({ container_state: "running" })("kubelet_running_containers", running.length);
-    page.with({ container_state: "exited" })("kubelet_running_containers", runs.length - running.length);
+    page.with({ node: nodeName })("kubelet_node_name", 1);
+    if (held !== undefined) {
+      const { running = [], exited = [] } = Object.groupBy(
+        held.flat().flatMap(({ runs }) => runs),
+        ({ state }) => state,
+      );
+      page.with()("kubelet_running_pods", new Set(running.map(({ pod }) => pod)).size);
+      page.with({ container_state: "running" })("kubelet_running_containers", running.length);
+      page.with({ container_state: "exited" })("kubelet_running_containers", exited.length);
+    }
     for (const { namespace, name, space } of new Map(
       claims.map((one) => [`${one.namespace}/${one.name}`, one]),
     ).values()) {

@@ -23,7 +23,7 @@ import type { PodWorkers } from "../pods/pod-workers.ts";
 import { machineUsage, readKernelFile } from "./machine.ts";
 
 /** Prometheus gives up after 10 s. */
-const runtimeWaitMs = 3_000;
+export const runtimeWaitMs = 3_000;
 
 export interface MetricsContext extends TaskContext {
   readonly nodeName: string;
@@ -61,13 +61,6 @@ export class NodeSampler {
     return (this.#sampling ??= this.#sample().finally(() => (this.#sampling = undefined)));
   }
 
-  /** The pods of each runtime; none of one that does not answer. */
-  held(): Promise<readonly { readonly runtime: PodRuntime; readonly pods: readonly HeldPod[] }[]> {
-    return Promise.all(
-      this.#context.runtimes.map(async (runtime) => ({ runtime, pods: await this.#answer(runtime.pods()) })),
-    );
-  }
-
   async #answer<Item>(call: Promise<readonly Item[]>): Promise<readonly Item[]> {
     const answer = await waitAtMost(runtimeWaitMs, call, this.#context).catch(() => undefined);
     this.#isPartial ||= answer === undefined;
@@ -75,9 +68,11 @@ export class NodeSampler {
   }
 
   async #sample(): Promise<NodeSample> {
-    const { clock } = this.#context;
+    const { clock, runtimes } = this.#context;
     this.#isPartial = false;
-    const held = await this.held();
+    const held = await Promise.all(
+      runtimes.map(async (runtime) => ({ runtime, pods: await this.#answer(runtime.pods()) })),
+    );
     const hierarchies = parseHierarchies(readKernelFile("/proc/self/mountinfo"), ["blkio"]);
     const [devices, stat] = [machineDisks(readKernelFile("/proc/diskstats")), readKernelFile("/proc/stat")];
     const [machine, timeMs, monotonicMs] = [machineUsage(stat), clock.wallMs(), clock.monotonicMs()];
