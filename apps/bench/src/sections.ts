@@ -35,7 +35,6 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   etcd: {
     ...table("etcd-calls", async () => ({ measure: (await import("./etcd/suite.ts")).measureCalls })),
     ...table("etcd-kills", async () => ({ measure: (await import("./etcd/suite.ts")).measureKills })),
-    ...table("etcd-audit", async () => ({ measure: (await import("./etcd/suite.ts")).measureAuditing })),
   },
   idle: table("idle", () => import("./faces/idle.ts")),
   applies: table("applies", () => import("./faces/applies.ts")),

@@ -2,48 +2,48 @@
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, milliseconds, ratio, ratioOfRounds, words } from "../table.ts";
-import { takeTurns, type Standing } from "../turns.ts";
+import { takeTurns, type Comparison, type Standing } from "../turns.ts";
 import { EtcdCluster } from "./cluster.ts";
 import { FaceCluster } from "./face-cluster.ts";
 import type { Servers } from "./servers.ts";
 
 const noEtcd = "Not measured: `etcd` is not on the path.";
 
-async function compareCalls(ours: Servers, theirs: Servers, { quick, rounds, say }: Scope): Promise<string> {
-  const load = { callers: 100, payloadBytes: 256, warmUpMs: 200, measureMs: 1_200 };
-  const turns = { rounds: rounds ?? (quick ? 1 : 5), withinMs: 60_000, firstWarmUpMs: quick ? 1_000 : 3_000 };
-  const rows: string[][] = [];
-  // Gets come second, so that they find values.
-  for (const verb of ["puts", "gets"]) {
-    const programs = [ours, theirs].map((servers) => servers.program(verb === "gets"));
-    const [comparison] = await takeTurns(programs, [load], turns, say);
-    const [our, their] = programs.map(({ name }) => comparison?.standings[name]) as [Standing, Standing];
-    if (our.failed + their.failed > 0) throw new Error(`${our.failed} and ${their.failed} ${verb} of a round failed`);
-    rows.push([
-      `${verb}/s, ${load.callers} callers`,
-      figure(our.perSecond),
-      figure(their.perSecond),
-      ratioOfRounds(our.rounds.map((rate, round) => rate / (their.rounds[round] ?? Number.NaN))),
-      ratioOfRounds(our.p99Ratios?.[theirs.name]),
-      ratioOfRounds(our.cpuRatios?.[theirs.name]),
-    ]);
-  }
-  return markdownTable([words(""), ours.name, theirs.name, "ratio", "p99", "CPU of all members"], rows);
+const load = { callers: 100, payloadBytes: 256, warmUpMs: 200, measureMs: 1_200 };
+/** V8 optimizes for several seconds on busy cores. Gets come second, so that they find values. */
+const warmUpsMs = { puts: 12_000, gets: 6_000 };
+
+function rowOf(verb: string, { standings }: Comparison, ours: Servers, { name }: Servers): readonly string[] {
+  const [our, their] = [standings[ours.name], standings[name]] as [Standing, Standing];
+  if (our.failed + their.failed > 0) throw new Error(`${our.failed} and ${their.failed} ${verb} of a round failed`);
+  return [
+    `${verb}/s, ${load.callers} callers`,
+    figure(our.perSecond),
+    name,
+    figure(their.perSecond),
+    ratioOfRounds(our.rounds.map((rate, round) => rate / (their.rounds[round] ?? Number.NaN))),
+    ratioOfRounds(our.p99Ratios?.[name]),
+    ratioOfRounds(our.cpuRatios?.[name]),
+  ];
 }
 
-/** Puts and linearizable gets at the leader, with the default settings of both. */
-export async function measureCalls(scope: Scope): Promise<string> {
-  if (scope.etcd === undefined) return noEtcd;
-  await using ours = await FaceCluster.open();
+/** Puts and linearizable gets at the leader, each of them audited, beside etcd and beside daemons without an audit log. */
+export async function measureCalls({ etcd, quick, rounds = quick ? 1 : 5, say }: Scope): Promise<string> {
+  if (etcd === undefined) return noEtcd;
+  await using ours = await FaceCluster.open({ environment: { REVOADA_AUDIT: "file" } });
+  await using unaudited = await FaceCluster.open({ name: "no audit log", environment: { REVOADA_AUDIT: "none" } });
   await using theirs = await EtcdCluster.open();
-  return await compareCalls(ours, theirs, scope);
-}
-
-/** The same calls with a record of each in a file, and without an audit log. */
-export async function measureAuditing(scope: Scope): Promise<string> {
-  await using on = await FaceCluster.open({ name: "audited", environment: { REVOADA_AUDIT: "file" } });
-  await using off = await FaceCluster.open({ name: "not audited", environment: { REVOADA_AUDIT: "none" } });
-  return await compareCalls(on, off, scope);
+  const rows: (readonly string[])[] = [];
+  for (const [verb, warmUpMs] of Object.entries(warmUpsMs)) {
+    const programs = [ours, theirs, unaudited].map((servers) => servers.program(verb === "gets"));
+    const turns = { rounds, withinMs: 300_000, firstWarmUpMs: quick ? 1_000 : warmUpMs };
+    for (const comparison of await takeTurns(programs, [load], turns, say))
+      rows.push(rowOf(verb, comparison, ours, theirs), rowOf(verb, comparison, ours, unaudited));
+  }
+  return markdownTable(
+    [words(""), ours.name, words("baseline"), "its rate", "ratio", "p99", "CPU of all members"],
+    rows,
+  );
 }
 
 async function failoversMs(opening: Promise<Servers>, { quick, rounds, say }: Scope): Promise<readonly number[]> {
