@@ -92,9 +92,9 @@ export class Sequence {
     return this.#chance(0.85) ? this.#pastRevision() : this.#pick([0, -1, futureRevision]);
   }
 
-  /** One key, all keys from one, or a range, which may be empty or inverted. */
+  /** One key, all keys from one, or a range, which may be empty or inverted. Never an end of no bytes, which etcd misreads. */
   #span(): Message {
-    const [low, high] = [this.#key(), this.#key()].sort((a, b) => a.compare(b));
+    const [low, high] = [this.#pick(keys), this.#pick(keys)].sort((a, b) => a.compare(b));
     if (this.#chance(0.05)) return { key: high, range_end: low };
     return this.#pick([{ key: this.#key() }, { key: low, range_end: bytes("\0") }, { key: low, range_end: high }]);
   }
@@ -102,7 +102,8 @@ export class Sequence {
   #range(): Message {
     return {
       ...this.#span(),
-      ...this.#flags(0.15, "serializable", "keys_only", "count_only"),
+      ...this.#flags(0.3, "serializable"),
+      ...this.#flags(0.15, "keys_only", "count_only"),
       ...this.#some(0.35, {
         limit: this.#below(6) - 1,
         sort_order: this.#pick(sortOrders),
@@ -176,7 +177,7 @@ export class Sequence {
     return {
       ...this.#span(),
       ...this.#flags(0.4, "prev_kv", "fragment", "progress_notify"),
-      ...this.#some(0.5, { start_revision: this.#pastRevision() }),
+      ...this.#some(0.5, { start_revision: this.#chance(0.9) ? this.#pastRevision() : -1 }),
       ...this.#some(0.3, { watch_id: 1 + this.#below(6) }),
       filters: filters.filter(() => this.#chance(0.2)),
     };
