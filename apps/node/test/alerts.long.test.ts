@@ -44,6 +44,7 @@ const faults: Record<string, Series> = {
   RevoadaLogCorrupt: { revoada_raft_log_corrupt: "1x30" },
   RevoadaBackupFailed: { revoada_backup_failed: "1x30" },
   RevoadaBackupStale: { revoada_backup_stale: "1x30" },
+  RevoadaAuditFailing: { revoada_audit_sink_failing: "1x30" },
   RevoadaChainUnsealed: { revoada_chain_height: "10x30" },
   RevoadaChainAwaitsOperator: { revoada_chain_operator_signed_height: "8x1500" },
   RevoadaLeaderClockWrong: { revoada_cluster_clock_trusted: "0x30" },

@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "The last whole backup is too old."
           description: "`revoada status` gives its age."
+      - alert: RevoadaAuditFailing
+        expr: revoada_audit_sink_failing == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log."
+          description: "Calls go on, and records may be lost. `revoada status` on that node gives the error."
       - alert: RevoadaChainUnsealed
         expr: revoada_chain_height - revoada_chain_sealed_height > 0
         for: 5m
