@@ -103,7 +103,6 @@ const settings: Record<string, Setting> = {
     after: "rm model.bin; revoada content get model.bin ./model.bin; cat model.bin",
     output: /weights$/,
   },
-  "ui.md": { output: /http:\/\/127.0.0.1:7480\/#login=/ },
   "credentials.md": { before: solo, output: /anna[^]*revoked/ },
   "errors.md": {
     before: solo,
@@ -174,6 +173,7 @@ const settings: Record<string, Setting> = {
     files: { "web.service": "[Service]\nExecStart=/bin/sh -c 'echo hello; sleep 600'\n" },
     output: /active \(running\)/,
   },
+  "ui.md": { output: /http:\/\/127.0.0.1:7480\/#login=/ },
   "volumes.md": {
     files: {
       "db.yaml": `{ apiVersion: v1, kind: List, items: [
