@@ -11,7 +11,7 @@ const noEtcd = "Not measured: `etcd` is not on the path.";
 
 const load = { callers: 100, payloadBytes: 256, warmUpMs: 200, measureMs: 1_200 };
 /** V8 optimizes for several seconds on busy cores. Gets come second, so that they find values. */
-const warmUpsMs = { puts: 12_000, gets: 6_000 };
+const warmUpRounds = { puts: 9, gets: 4 };
 
 function rowOf(verb: string, { standings }: Comparison, ours: Servers, { name }: Servers): readonly string[] {
   const [our, their] = [standings[ours.name], standings[name]] as [Standing, Standing];
@@ -34,9 +34,11 @@ export async function measureCalls({ etcd, quick, rounds = quick ? 1 : 5, say }:
   await using unaudited = await FaceCluster.open({ name: "no audit log", environment: { REVOADA_AUDIT: "none" } });
   await using theirs = await EtcdCluster.open();
   const rows: (readonly string[])[] = [];
-  for (const [verb, warmUpMs] of Object.entries(warmUpsMs)) {
+  for (const [verb, warmUps] of Object.entries(warmUpRounds)) {
     const programs = [ours, theirs, unaudited].map((servers) => servers.program(verb === "gets"));
-    const turns = { rounds, withinMs: 300_000, firstWarmUpMs: quick ? 1_000 : warmUpMs };
+    const turns = { rounds, withinMs: 300_000, firstWarmUpMs: load.warmUpMs };
+    // In turns too: a daemon that waits ten seconds for the others shrinks its heap, and has to optimize again.
+    await takeTurns(programs, [load], { ...turns, rounds: quick ? 1 : warmUps }, (line) => say(`warm-up ${line}`));
     for (const comparison of await takeTurns(programs, [load], turns, say))
       rows.push(rowOf(verb, comparison, ours, theirs), rowOf(verb, comparison, ours, unaudited));
   }
