@@ -42,6 +42,26 @@ test("a user with a prefix reaches no other key by any call", async () => {
   );
 });
 
+test("a user with a prefix can use its own leases, and neither find nor use those of others", async () => {
+  const { call, issue } = await startFace({ auth: true });
+  const [owner, other] = [issue(["etcd:readwrite:a/"]), issue(["etcd:readwrite:b/"])];
+  await call("lease/grant", { ID: 1, TTL: 60 }, owner);
+  for (const [user, key, code] of [
+    [owner, "a/k", undefined],
+    [other, "b/k", 7],
+  ] as const)
+    for (const [path, body] of [
+      ["kv/put", { key, lease: 1 }],
+      ["kv/txn", { success: [{ request_txn: { success: [{ request_put: { key, lease: 1 } }] } }] }],
+      ["lock/lock", { name: btoa(key), lease: 1 }],
+      ["lease/keepalive", { ID: 1 }],
+    ] as const)
+      expect([path, (await call(path, body, user)).code]).toEqual([path, code]);
+  expect((await call("lease/leases", {}, other)).code).toBe(7);
+  expect(await call("lease/revoke", { ID: 1 }, owner)).toHaveProperty("header");
+  expect((await call("lease/keepalive", { ID: 1 }, other)).result).not.toHaveProperty("TTL");
+});
+
 test("a token is its user's password, and calls are audited without it and without values", async () => {
   const { call, issue, audit } = await startFace({ auth: true });
   const { authorization: password } = issue(all);

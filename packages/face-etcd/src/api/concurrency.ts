@@ -24,7 +24,8 @@ interface Proclamation {
   readonly value: Uint8Array;
 }
 
-async function sessionOf(store: Store, lease: Int64): Promise<bigint> {
+async function sessionOf(store: Store, lease: Int64, { caller }: Call): Promise<bigint> {
+  await store.leaseRights.requireUse(caller, bigintOf(lease));
   if (numberOf(lease) !== 0) return bigintOf(lease);
   const id = newLeaseId(store);
   await store.space.grant({ id, ttlMs: sessionTtlMs });
@@ -33,7 +34,7 @@ async function sessionOf(store: Store, lease: Int64): Promise<bigint> {
 
 async function lock(store: Store, { name, lease }: Candidate, call: Call): Promise<Reply> {
   const queue = new Queue(store, name, call, "write");
-  const { key, revision } = await queue.acquire(await sessionOf(store, lease), noBytes);
+  const { key, revision } = await queue.acquire(await sessionOf(store, lease, call), noBytes);
   return { header: store.header(revision), key };
 }
 
@@ -43,7 +44,7 @@ function unlock(store: Store, { key }: { readonly key: Uint8Array }, call: Call)
 
 async function campaign(store: Store, { name, lease, value }: Candidate, call: Call): Promise<Reply> {
   const queue = new Queue(store, name, call, "write");
-  const session = await sessionOf(store, lease);
+  const session = await sessionOf(store, lease, call);
   const { key, createRevision, revision } = await queue.acquire(session, value);
   return { header: store.header(revision), leader: { name, key, rev: createRevision, lease: int64(session) } };
 }
@@ -57,7 +58,7 @@ function placeOf({ leader }: Proclamation, call: Call): Place & { readonly lease
 
 async function proclaim(store: Store, request: Proclamation, call: Call): Promise<Reply> {
   const place = placeOf(request, call);
-  const lease = await sessionOf(store, place.lease);
+  const lease = await sessionOf(store, place.lease, call);
   const { succeeded, revision } = await store.txn(
     whileAt(place, { type: "put", key: place.key, value: request.value, lease }),
   );

@@ -22,6 +22,7 @@ const deletionStep = 4_096;
 async function put(store: Store, request: PutRequest, call: Call): Promise<Reply> {
   call.resource = oneKey(request.key);
   checkPut(request, call.caller);
+  if (numberOf(request.lease) !== 0) await store.leaseRights.requireUse(call.caller, bigintOf(request.lease));
   try {
     const { revision, results } = await store.txn(always(putOf(request)));
     const previous = results[0]?.type === "put" ? results[0].previous : undefined;

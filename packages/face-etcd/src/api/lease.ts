@@ -60,8 +60,9 @@ async function timeToLive(store: Store, request: LeaseRequest, call: Call): Prom
 }
 
 /** The header is read first: the lease was alive at its revision. */
-async function renew(store: Store, ID: Int64): Promise<Reply> {
+async function renew(store: Store, ID: Int64, { caller }: Call): Promise<Reply> {
   const [header, id] = [await store.currentHeader(), bigintOf(ID)];
+  await store.leaseRights.requireUse(caller, id);
   try {
     return { header, ID, TTL: id === 0n ? 0 : (await store.space.keepAlive(id)).ttlMs / 1_000 };
   } catch (error) {
@@ -75,7 +76,7 @@ async function keepAlive(store: Store, call: StreamCall<LeaseRequest>): Promise<
   call.caller.require("write");
   let answered = Promise.resolve();
   for (let count = 1, request = await call.receive(); request !== undefined; count++, request = await call.receive()) {
-    answered = Promise.all([renew(store, request.ID), answered]).then(
+    answered = Promise.all([renew(store, request.ID, call), answered]).then(
       ([reply]) => call.send(reply),
       (error: unknown) => call.fail(error),
     );
@@ -84,7 +85,9 @@ async function keepAlive(store: Store, call: StreamCall<LeaseRequest>): Promise<
   await answered;
 }
 
-async function list(store: Store): Promise<Reply> {
+/** Whoever knows the id of a lease can revoke it while it has no keys. */
+async function list(store: Store, { caller }: Call): Promise<Reply> {
+  caller.require("read", allKeys);
   const leases = (await store.space.leases()).map((id) => ({ ID: int64(id) }));
   return { header: await store.currentHeader(), leases };
 }
@@ -119,7 +122,7 @@ export function leaseMethods(store: Store): readonly Method[] {
       name: "etcdserverpb.Lease/LeaseLeases",
       paths: ["lease/leases", "kv/lease/leases"],
       types: ["Empty", "LeasesReply"],
-      unary: () => list(store),
+      unary: (_request, call) => list(store, call),
     },
   ];
 }

@@ -1,6 +1,6 @@
 import { isFabricError, type SpaceOperation, type SpaceOutcome } from "@revoada/fabric";
 import { checkTxn, operationsOf } from "../core/checks.ts";
-import { numberOf } from "../core/int64.ts";
+import { bigintOf, numberOf } from "../core/int64.ts";
 import { noBytes, oneKey } from "../core/key-range.ts";
 import { maxResultBytes } from "../core/limits.ts";
 import {
@@ -83,6 +83,8 @@ export async function txn(store: Store, ranges: Ranges, request: TxnRequest, cal
   const operations = operationsOf(request);
   call.resource = resourceOf(request, operations);
   checkTxn(request, call.caller);
+  for (const lease of new Set(operations.map(({ requestPut }) => bigintOf(requestPut?.lease ?? 0))))
+    await store.leaseRights.requireUse(call.caller, lease);
   const past = await readPast(store, ranges, operations, call);
   const failure = [...past.values()].find((read) => read instanceof StatusError);
   try {

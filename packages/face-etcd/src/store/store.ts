@@ -16,6 +16,7 @@ import { type Int64, int64 } from "../core/int64.ts";
 import { pageBytes, pageEntries } from "../core/limits.ts";
 import type { Header } from "../core/messages.ts";
 import { Compaction } from "./compaction.ts";
+import { LeaseRights } from "./lease-rights.ts";
 import { Semaphore } from "./semaphore.ts";
 
 export const stale: SpaceReadOptions = { consistency: "stale" };
@@ -33,6 +34,7 @@ export class Store {
   readonly context: ServedFaceContext;
   readonly space: KeySpace;
   readonly compaction: Compaction;
+  readonly leaseRights: LeaseRights;
   readonly quotaBytes: number;
   readonly memberId: Int64;
   readonly #clusterId: Int64;
@@ -47,6 +49,7 @@ export class Store {
     this.context = context;
     this.space = space;
     this.compaction = new Compaction(context.keys);
+    this.leaseRights = new LeaseRights(space, context.clock);
     this.quotaBytes = quotaBytes;
     this.memberId = shortId(context.node.id);
     this.#clusterId = shortId(clusterId);
