@@ -1,6 +1,8 @@
 import { FabricError } from "@revoada/fabric";
+import { sleep } from "@revoada/fabric/util";
 import { expect, test, vi } from "vitest";
-import { startFace } from "./support/face.ts";
+import { stale, Store } from "../src/store/store.ts";
+import { startFace, testCluster } from "./support/face.ts";
 
 /** A node that has acknowledged `a` at revision 2 and `b` at 3, and whose replica is at 2. */
 async function startLagging(hasQuorum: boolean): ReturnType<typeof startFace> {
@@ -34,4 +36,24 @@ test("a compaction holds on its node before the replica has it", async () => {
   await call("kv/compaction", { revision: await put("a") });
   vi.spyOn(context.keys, "get").mockResolvedValue(undefined);
   expect((await call("kv/range", { key: "a", serializable: true, revision: 1 })).message).toContain("compacted");
+});
+
+test("reads that wait for a quorum hold up no serializable one, and fail together", async () => {
+  const { context, space, clock } = testCluster();
+  const store = new Store(context, space, await space.status(), Infinity);
+  const query = { key: Uint8Array.of(1) };
+  const page = await space.range(query);
+  store.header(page.revision + 1);
+  vi.spyOn(space, "range").mockImplementation(async (_query, options) => {
+    if (options?.consistency === "stale") return page;
+    await sleep(5_000, { clock });
+    throw new FabricError("RAFT_NO_QUORUM", "no quorum");
+  });
+  const [failed, answered] = [vi.fn<() => void>(), vi.fn<() => void>()];
+  for (let read = 0; read < 300; read++) store.page(query).catch(failed);
+  void store.page(query, stale).then(answered);
+  await clock.advanceAsync(1_000);
+  expect(answered).toHaveBeenCalledWith(page);
+  await clock.advanceAsync(4_000);
+  expect(failed).toHaveBeenCalledTimes(300);
 });

@@ -11,10 +11,11 @@ import {
   type SpaceStatus,
   type SpaceTransaction,
 } from "@revoada/fabric";
-import { keyAfter, whenAborted } from "@revoada/fabric/util";
+import { keyAfter, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { type Int64, int64 } from "../core/int64.ts";
 import { pageBytes, pageEntries } from "../core/limits.ts";
 import type { Header } from "../core/messages.ts";
+import { errors } from "../core/status.ts";
 import { Compaction } from "./compaction.ts";
 import { LeaseRights } from "./lease-rights.ts";
 import { Semaphore } from "./semaphore.ts";
@@ -23,6 +24,9 @@ export const stale: SpaceReadOptions = { consistency: "stale" };
 const termAgeMs = 1_000;
 /** Bounds the pages that are on their way from the node. */
 const maxReads = 128;
+/** Without a quorum each read takes its whole timeout, so a full queue would take minutes. */
+const maxQueuedMs = 3_000;
+const catchUpMs = 1_000;
 
 /** The id of a node or cluster as etcd's 64 bits. In hexadecimal, it begins as Revoada's does. */
 export function shortId(id: string): Int64 {
@@ -39,6 +43,8 @@ export class Store {
   readonly memberId: Int64;
   readonly #clusterId: Int64;
   readonly #reads = new Semaphore(maxReads);
+  /** Apart from the others, which may all wait for a quorum. */
+  readonly #staleReads = new Semaphore(maxReads);
   #term: number;
   #termRead: { readonly atMs: number; readonly leader: NodeId | undefined } | undefined;
   /** The highest revision that a client was told. This replica may be behind it. */
@@ -84,8 +90,14 @@ export class Store {
   /** The first page of a range. `limit` may be infinite. */
   page(query: SpaceQuery, options?: SpaceReadOptions): Promise<SpacePage> {
     const bounded = { ...query, limit: Math.min(query.limit ?? Infinity, pageEntries), maxBytes: pageBytes };
-    return this.#reads.run(() =>
-      options?.consistency === "stale" ? this.#readLocally(bounded, options) : this.space.range(bounded, options),
+    return options?.consistency === "stale" ? this.#readLocally(bounded, options) : this.#read(bounded, options);
+  }
+
+  #read(query: SpaceQuery, options: SpaceReadOptions | undefined): Promise<SpacePage> {
+    const { clock } = this.context;
+    const deadlineMs = clock.monotonicMs() + maxQueuedMs;
+    return (options?.consistency === "stale" ? this.#staleReads : this.#reads).run(() =>
+      clock.monotonicMs() > deadlineMs ? Promise.reject(errors.timeout) : this.space.range(query, options),
     );
   }
 
@@ -95,10 +107,11 @@ export class Store {
    */
   async #readLocally(query: SpaceQuery, options: SpaceReadOptions): Promise<SpacePage> {
     const told = this.#revision;
-    const caughtUp = (): Promise<SpacePage> => this.space.range(query, { ...options, consistency: "linearizable" });
+    const caughtUp = (): Promise<SpacePage> => this.#read(query, { ...options, consistency: "linearizable" });
     try {
-      const page = await this.space.range(query, options);
-      return page.revision >= told ? page : await caughtUp().catch(() => page);
+      const page = await this.#read(query, options);
+      if (page.revision >= told || this.context.nodes.leader() === undefined) return page;
+      return (await waitAtMost(catchUpMs, caughtUp(), this.context).catch(() => undefined)) ?? page;
     } catch (error) {
       if (isFabricError(error, "CATALOG_FUTURE_REVISION") && (query.revision ?? 0) <= told) return caughtUp();
       throw error;
