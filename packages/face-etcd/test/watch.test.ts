@@ -78,3 +78,16 @@ test("without a leader, only calls that require one fail", async () => {
   await put("a");
   expect((await lenient.next()).events).toHaveLength(1);
 });
+
+test("a watch that requires a leader ends if the node knows one and cannot reach it", async () => {
+  const { stream, put, space, clock } = await startFace();
+  const watch = stream("watch", { create_request: everything }, { "grpc-metadata-hasleader": "true" });
+  await watch.next();
+  await clock.advanceAsync(10_000);
+  await put("a");
+  expect((await watch.next()).events).toHaveLength(1);
+  vi.spyOn(space, "status").mockReturnValue(new Promise(() => {}));
+  await clock.advanceAsync(4_000);
+  await put("a");
+  expect((await watch.next()).error).toMatchObject({ message: "etcdserver: no leader" });
+});

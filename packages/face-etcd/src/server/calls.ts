@@ -27,6 +27,7 @@ export class Calls {
   readonly #counts = new Map<string, Map<string, number>>();
   #cancelSweep: (() => void) | undefined;
   #sweepsWithoutLeader = 0;
+  #probe: "answered" | "waiting" | "failed" = "answered";
 
   /** Without an authenticator, everybody may do everything. */
   constructor(context: ServedFaceContext, authenticator: Authenticator | undefined) {
@@ -96,10 +97,24 @@ export class Calls {
       this.#cancelSweep = clock.schedule(sweepMs, () => this.#sweep());
   }
 
+  /** Whether the last probe was answered. A node may know the leader from gossip and still get nothing from it, so that its watches stay silent. */
+  #probeLeader(): boolean {
+    const { nodes, space } = this.#context;
+    const last = this.#probe;
+    if (last === "waiting" || nodes.leader() === undefined) return false;
+    this.#probe = "waiting";
+    space?.status().then(
+      () => (this.#probe = "answered"),
+      () => (this.#probe = "failed"),
+    );
+    return last === "answered";
+  }
+
   #sweep(): void {
-    const { clock, nodes, metrics } = this.#context;
+    const { clock, metrics } = this.#context;
     const calls = [...this.#protected, ...this.#public];
-    this.#sweepsWithoutLeader = calls.length > 0 && nodes.leader() === undefined ? this.#sweepsWithoutLeader + 1 : 0;
+    const needsLeader = calls.some(([call]) => "stream" in call.route.method && call.requiresLeader);
+    this.#sweepsWithoutLeader = needsLeader && !this.#probeLeader() ? this.#sweepsWithoutLeader + 1 : 0;
     for (const [call, startedMs] of calls) {
       if (call.caller.expiresMs <= clock.wallMs()) this.#interrupt(call, errors.invalidCredential);
       else if ("stream" in call.route.method) {
