@@ -1,4 +1,4 @@
-import { virtualClock } from "@revoada/fabric/memory";
+import { type memorySpace, virtualClock } from "@revoada/fabric/memory";
 import { expect, test, vi } from "vitest";
 import { ProgressBarrier } from "../src/api/progress-barrier.ts";
 import { everything, startFace } from "./support/face.ts";
@@ -90,4 +90,21 @@ test("a watch that requires a leader ends if the node knows one and cannot reach
   await clock.advanceAsync(4_000);
   await put("a");
   expect((await watch.next()).error).toMatchObject({ message: "etcdserver: no leader" });
+});
+
+test("a watch from the revision that the cluster compacted to is served, unless it could miss a deletion", async () => {
+  const { stream, put, call, space } = await startFace();
+  for (const key of "ac") await put(key);
+  await call("kv/txn", { success: [{ request_put: { key: "b" } }, { request_delete_range: { key: "c" } }] });
+  (space as ReturnType<typeof memorySpace>).compact(4);
+  await call("kv/deleterange", { key: "a" });
+  const firstOf = async (range: object) => {
+    const watch = stream("watch", { create_request: { start_revision: 4, ...range } });
+    await watch.next();
+    return watch.next();
+  };
+  expect((await firstOf({ key: "a" })).events).toMatchObject([{ type: "DELETE", kv: { mod_revision: "5" } }]);
+  expect((await firstOf({ key: "b" })).events).toMatchObject([{ kv: { mod_revision: "4" } }]);
+  for (const range of [{ key: "c" }, { key: "a", range_end: "d" }, { key: "a", start_revision: 3 }])
+    expect(await firstOf(range)).toMatchObject({ canceled: true, compact_revision: "5" });
 });

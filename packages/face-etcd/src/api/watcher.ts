@@ -5,7 +5,7 @@ import { spaceRange } from "../core/key-range.ts";
 import { maxMessageBytes } from "../core/limits.ts";
 import { keyValueOf, type Reply, sizeOf, type WatchCreateRequest, type WatchEvent } from "../core/messages.ts";
 import { errors } from "../core/status.ts";
-import type { Store } from "../store/store.ts";
+import { stale, type Store } from "../store/store.ts";
 import type { ProgressBarrier } from "./progress-barrier.ts";
 
 const eventTypes = { put: 0, delete: 1 } as const;
@@ -97,7 +97,7 @@ export class Watcher {
       const unsubscribe = whenAborted(this.#stop.signal, () => attempt.abort());
       try {
         const end = await this.#follow(attempt.signal);
-        if (end !== "stalled") return end;
+        if (end !== "again") return end;
       } finally {
         unsubscribe();
         attempt.abort();
@@ -107,18 +107,36 @@ export class Watcher {
     return undefined;
   }
 
-  async #follow(signal: AbortSignal): Promise<number | "stalled" | undefined> {
+  async #follow(signal: AbortSignal): Promise<number | "again" | undefined> {
     const { space, context } = this.#output.store;
     const fromRevision = Math.max(this.reached + 1, 1);
     this.#watch = space.watch({ ...spaceRange(this.#request), fromRevision, previous: this.#request.prevKv, signal });
     for await (const batch of this.#watch) {
-      if (batch.type === "compacted") return batch.revision + 1;
+      if (batch.type === "compacted") return (await this.#recover(batch.revision)) ? "again" : batch.revision + 1;
       while (this.#output.drained !== undefined)
-        if (!(await waitAtMost(stallMs, this.#output.drained, context))) return "stalled";
+        if (!(await waitAtMost(stallMs, this.#output.drained, context))) return "again";
       await this.#deliver(batch);
     }
     if (!signal.aborted) throw errors.stopped;
     return undefined;
+  }
+
+  /**
+   * Clients wait for a lock by watching from the revision that they read. In a quiet store that becomes the compacted one, whose events are gone. If the
+   * watch is of one key that existed then, no deletion is among them, and the key tells the rest.
+   */
+  async #recover(revision: number): Promise<boolean> {
+    const { key, rangeEnd } = this.#request;
+    if (revision !== this.reached + 1 || rangeEnd.length > 0) return false;
+    const page = await this.#output.store.page({ key, revision }, stale).catch(() => undefined);
+    const entry = page?.entries[0];
+    if (entry === undefined) return false;
+    await this.#deliver({
+      type: "events",
+      revision,
+      events: entry.modRevision === revision ? [{ type: "put", entry }] : [],
+    });
+    return true;
   }
 
   async #deliver(batch: Exclude<SpaceBatch, { type: "compacted" }>): Promise<void> {
