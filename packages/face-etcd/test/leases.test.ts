@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { FabricError } from "@revoada/fabric";
+import { expect, test, vi } from "vitest";
 import { everything, startFace } from "./support/face.ts";
 
 const name = btoa("n");
@@ -55,4 +56,14 @@ test("an observer sees each leader and what it proclaims", async () => {
   await call("election/resign", { leader });
   expect((await observer.next()).kv).toMatchObject({ key: (await second).leader.key, value: "second" });
   expect((await call("election/proclaim", { leader })).message).toBe("election: not leader");
+});
+
+test("a lock call that loses the quorum after it has queued reports an unknown outcome", async () => {
+  const { call, space } = await startFace();
+  const lost = new FabricError("RAFT_NO_QUORUM", "no quorum");
+  vi.spyOn(space, "range").mockImplementation(() => {
+    vi.spyOn(space, "txn").mockRejectedValue(lost);
+    return Promise.reject(lost);
+  });
+  expect((await call("lock/lock", { name })).message).toBe("etcdserver: request timed out");
 });

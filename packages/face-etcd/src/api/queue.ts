@@ -44,7 +44,10 @@ export class Queue {
     } catch (error) {
       // An older key may be a lock that is held. And when this node stops, the client may go on waiting at another.
       if (existing === undefined && !this.#store.context.signal.aborted)
-        await this.#store.txn(whileAt(place, { type: "delete", key }));
+        await this.#store.txn(whileAt(place, { type: "delete", key })).catch(() => {
+          // The key may remain, and "no leader" would say that nothing was written.
+          throw errors.timeout;
+        });
       throw error;
     }
   }
