@@ -51,7 +51,7 @@ async function serve(context: ServedFaceContext, settings: Settings): Promise<{ 
     calls: new Calls(context, authenticator),
     health: new Health(store),
   });
-  const { port, closed } = await listen(context, settings, handle);
+  const { port, closed } = await listen(context, settings, handle, authenticator?.strangers);
   const url = `${settings.tls ? "https" : "http"}://${formatAddress(reachableHost(context, settings), port)}`;
   void members.announce(settings.advertise ?? url);
   return { url, closed };

@@ -25,3 +25,4 @@ export const maxWatches = 8_192;
 /** Calls without a credential have limits of their own, so that they cannot crowd out the others. */
 export const maxAnonymousCalls = 256;
 export const maxAnonymousBytes = 16_384;
+export const maxAnonymousConnections = 1_024;

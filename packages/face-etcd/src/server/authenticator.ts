@@ -5,6 +5,7 @@ import { setBounded } from "@revoada/fabric/util";
 import { Caller } from "../core/caller.ts";
 import { errors } from "../core/status.ts";
 import type { Exchange } from "../wire/exchange.ts";
+import { Strangers } from "./strangers.ts";
 
 const audience = "etcd";
 const maxKnownTokens = 1_000;
@@ -15,6 +16,7 @@ function textsOf(value: unknown): readonly string[] {
 
 /** Finds the caller of a request by its token, or else by its client certificate. */
 export class Authenticator {
+  readonly strangers: Strangers = new Strangers();
   readonly #context: ServedFaceContext;
   #byToken = new Map<string, Caller>();
   #bySocket = new WeakMap<Socket, Caller>();
@@ -36,6 +38,7 @@ export class Authenticator {
       ? this.ofToken(String(token))
       : (this.#bySocket.get(socket) ?? this.#ofCertificate(socket)));
     if (caller === undefined || caller.expiresMs <= this.#context.clock.wallMs()) throw errors.invalidCredential;
+    this.strangers.identified(socket);
     return caller;
   }
 

@@ -9,6 +9,7 @@ import { maxConnections } from "../core/limits.ts";
 import { hostOf, type Settings } from "../settings.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { serveHttp2 } from "./http2.ts";
+import type { Strangers } from "./strangers.ts";
 
 const greetingMs = 10_000;
 const http2Greeting = "PRI";
@@ -71,8 +72,13 @@ function detectVersion(socket: Socket, serve: (isHttp2: boolean) => void): void 
 export async function listen(
   context: ServedFaceContext,
   settings: Settings,
-  handle: (exchange: Exchange) => void,
+  route: (exchange: Exchange) => void,
+  strangers: Strangers | undefined,
 ): Promise<{ readonly port: number; readonly closed: Promise<void> }> {
+  const handle = (exchange: Exchange): void => {
+    strangers?.requested(exchange);
+    route(exchange);
+  };
   const server = settings.tls ? await tlsServer(context, settings) : createServer(serverOptions);
   server.maxConnections = maxConnections;
   const event = settings.tls ? "secureConnection" : "connection";
@@ -83,6 +89,7 @@ export async function listen(
       else for (const listener of http1Listeners) Reflect.apply(listener, server, [socket]);
     }),
   );
+  server.on(event, (socket: Socket) => strangers?.connected(socket));
   server.on("request", (request, response) => handle(http1Exchange(request, response)));
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => sockets.add(socket.on("close", () => sockets.delete(socket))));
