@@ -1,4 +1,6 @@
-import { mkdtempSync, rmSync, statfsSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { mkdtempSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { PodRuntime, VolumePlugin } from "@revoada/fabric";
@@ -14,7 +16,7 @@ import { groupsOfRun } from "../src/core/agent/control-group-files.ts";
 import { groupDisks, groupUsage, interfacesOf, machineCpu, machineDisks } from "../src/core/metrics/kernel-files.ts";
 import { PodTotals } from "../src/core/metrics/pod-totals.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
-import { SharedRuntime } from "./support/process-fixture.ts";
+import { SharedRuntime, shell } from "./support/process-fixture.ts";
 import { VirtualRuntime } from "./support/virtual-runtime.ts";
 
 const groupFiles: Record<string, Record<string, string>> = {
@@ -142,14 +144,51 @@ onLinux("a process without a cgroup is measured together with its children", asy
   expect(await read("memory_cache")).toBeUndefined();
 });
 
-onLinux("a CSI volume that two pods share has one series, of its own file system", async () => {
+onLinux("pages that the processes of a run without a cgroup share count once", async () => {
+  await using shared = new SharedRuntime({ controlGroups: false });
+  const runtime = await shared.open();
+  await runtime.prepare({ id: "p", namespace: "default", name: "p", ports: [], hostNetwork: false });
+  const { pid } = await runtime.start("p", shell("main", `${"sleep 600 & ".repeat(20)}exec sleep 600`));
+  const status = () => readFileSync(`/proc/${pid}/status`, "utf8");
+  await expect.poll(status, { timeout: 15_000 }).toMatch(/^Name:\s+sleep[^]*State:\s+S/);
+  const [usage] = await runtime.statistics();
+  expect(usage?.processes).toBe(21);
+  expect(usage?.memoryBytes).toBeLessThan(10 * 1024 * Number(/VmRSS:\s*(\d+)/.exec(status())?.[1]));
+});
+
+/** Counts the runs of `stat` from now on. */
+function countStats(): () => number {
+  const children: ChildProcess[] = [];
+  const note = (message: unknown) => void children.push((message as { process: ChildProcess }).process);
+  subscribe("child_process", note);
+  onTestFinished(() => void unsubscribe("child_process", note));
+  return () => children.filter(({ spawnfile }) => spawnfile === "stat").length;
+}
+
+onLinux("a claim on a path of the host, which may hang, is measured by a child process", async () => {
+  const runtime = new VirtualRuntime("one", systemClock(), { ignoresTerm: () => false, onRun: () => undefined });
+  await using fixture = startAgent(runtime, { claimDirectory: async () => tmpdir() });
+  await fixture.create("a", {
+    containers: [{ name: "main", command: ["run"] }],
+    volumes: [{ name: "data", persistentVolumeClaim: { claimName: "claim" } }],
+  });
+  await fixture.pod("a", isPodReady);
+  const stats = countStats();
+  await expect
+    .poll(() => valuesOf(fixture, "/metrics", "kubelet_volume_stats_capacity_bytes"), { timeout: 15_000 })
+    .toHaveLength(1);
+  expect(stats()).toBe(1);
+});
+
+onLinux("a CSI volume that two pods share is measured once, on its own file system", async () => {
   const nothing = async () => undefined;
+  const paths = ["/dev", "/dev/."];
   const plugin: VolumePlugin = {
     kind: "csi",
     remove: nothing,
     open: async () => ({
       pods: async () => [],
-      mount: async () => ({ path: "/dev" }),
+      mount: async () => ({ path: paths.pop() ?? "/dev" }),
       unmount: nothing,
       [Symbol.asyncDispose]: nothing,
     }),
@@ -180,8 +219,10 @@ onLinux("a CSI volume that two pods share has one series, of its own file system
     });
     await fixture.pod(name, isPodReady);
   }
+  const stats = countStats();
   const { blocks, bsize } = statfsSync("/dev");
   await expect
     .poll(() => valuesOf(fixture, "/metrics", "kubelet_volume_stats_capacity_bytes"), { timeout: 15_000 })
     .toEqual([blocks * bsize]);
+  expect(stats()).toBe(1);
 });

@@ -15,6 +15,14 @@ interface Process {
   readonly ticks: number;
 }
 
+/** `smaps_rollup` would be exact, but it walks the page tables under the process's lock. */
+function residentBytes(pid: number): { readonly own: number; readonly shared: number } {
+  const status = readKernelFile(`/proc/${pid}/status`);
+  const bytes = (field: RegExp): number => 1024 * Number(field.exec(status)?.[1] ?? 0);
+  const shared = bytes(/^RssFile:\s*(\d+)/m) + bytes(/^RssShmem:\s*(\d+)/m);
+  return { own: bytes(/^VmRSS:\s*(\d+)/m) - shared, shared };
+}
+
 /** Measures runs without cgroups: the processes in the session of a run's main process, and their descendants. */
 export class ProcessUsage {
   readonly #slice = new TimeSlice(systemClock());
@@ -34,12 +42,15 @@ export class ProcessUsage {
     this.#counted = new Map();
     for (const leader of all.filter(({ pid }) => leaders.has(pid))) {
       const family = new Set([leader, ...(sessions.get(leader.pid) ?? [])]);
-      let [ticks, memoryBytes] = [0, 0];
+      let [ticks, ownBytes, sharedBytes] = [0, 0, 0];
       for (const member of family) {
         await this.#slice.pause();
         for (const child of children.get(member.pid) ?? []) family.add(child);
         ticks += member.ticks;
-        memoryBytes += 1024 * Number(/^VmRSS:\s*(\d+)/m.exec(readKernelFile(`/proc/${member.pid}/status`))?.[1] ?? 0);
+        const { own, shared } = residentBytes(member.pid);
+        ownBytes += own;
+        // Each process of a database maps the same buffers. Their sum would get it evicted within its request.
+        sharedBytes = Math.max(sharedBytes, shared);
       }
       const key = `${leader.pid}/${leader.startTicks}`;
       const { lastTicks = 0, totalTicks: earlier = 0 } = before.get(key) ?? {};
@@ -47,7 +58,7 @@ export class ProcessUsage {
       this.#counted.set(key, { lastTicks: ticks, totalTicks });
       usages.set(leader.pid, {
         cpuNanoseconds: totalTicks * (1e9 / ticksPerSecond),
-        memoryBytes,
+        memoryBytes: ownBytes + sharedBytes,
         processes: family.size,
       });
     }

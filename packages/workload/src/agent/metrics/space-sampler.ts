@@ -1,6 +1,6 @@
 import { realpath, statfs } from "node:fs/promises";
 import type { RuntimeStorage } from "@revoada/fabric";
-import { runTool } from "@revoada/fabric/runtime";
+import { isWithin, runTool } from "@revoada/fabric/runtime";
 import type { ClaimSample, FileSystemSample, SpaceSample } from "../../core/metrics/samples.ts";
 import { TimeSlice } from "../../faces/time-slice.ts";
 import { readKernelFile } from "./machine.ts";
@@ -31,7 +31,7 @@ async function localSpace(path: string): Promise<FileSystemSample> {
   return spaceOf([bsize, blocks, bfree, bavail, files, ffree]);
 }
 
-/** Only a child process may touch the mount of a plugin. */
+/** A plugin's mount or a path of the host may be on a server that hangs. That must not take threads from the pool, which syncs the log. */
 async function externalSpace(path: string, signal: AbortSignal): Promise<FileSystemSample> {
   const output = await runTool(["stat", "-f", "-c", "%S %b %f %a %c %d", "--", path], {
     signal,
@@ -82,7 +82,7 @@ export class SpaceSampler {
   }
 
   async claims(): Promise<readonly ClaimSample[]> {
-    const { workers, clock, signal } = this.#context;
+    const { workers, directory, clock, signal } = this.#context;
     const slice = new TimeSlice(clock);
     const found: Promise<ClaimSample | undefined>[] = [];
     for (const worker of workers.all()) {
@@ -90,7 +90,9 @@ export class SpaceSampler {
       const { namespace = "default" } = worker.pod.metadata;
       for (const { volume, name, path, isExternal } of worker.claims()) {
         await slice.pause();
-        const reading = this.#volumes.get(path, () => (isExternal ? externalSpace(path, signal) : localSpace(path)));
+        const reading = this.#volumes.get(`${namespace}/${name}`, () =>
+          isExternal || !isWithin(path, directory) ? externalSpace(path, signal) : localSpace(path),
+        );
         found.push(reading.then((space) => space && { pod: worker.uid, volume, namespace, name, space }));
       }
     }
