@@ -1,8 +1,10 @@
 import {
+  accessSync,
   chmodSync,
-  existsSync,
+  constants,
   lstatSync,
   mkdirSync,
+  readdirSync,
   readlinkSync,
   renameSync,
   symlinkSync,
@@ -13,6 +15,8 @@ import { basename, dirname, join } from "node:path";
 import type { Logger } from "@revoada/fabric";
 import { containerLogName, type LoggedPod, podLogName } from "./core/log-names.ts";
 
+const directoryMode = 0o750;
+
 export interface PodLogsContext {
   /** Gets `pods` and `containers`. Without it, new pods keep their logs in their own directory. */
   readonly logRoot: string | undefined;
@@ -21,6 +25,11 @@ export interface PodLogsContext {
 
 function linkTarget(path: string): string | undefined {
   return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : undefined;
+}
+
+/** A collector that is not root reads through the group, whatever the daemon's umask is. An existing directory keeps its mode. */
+function makeDirectory(path: string): void {
+  if (mkdirSync(path, { recursive: true, mode: directoryMode }) !== undefined) chmodSync(path, directoryMode);
 }
 
 /** The record of where a pod's logs were published, which holds whatever the settings are later. */
@@ -76,11 +85,13 @@ export class PodLogs {
     mkdirSync(dirname(this.directory), { recursive: true });
     try {
       this.#publish();
+      makeDirectory(directory);
+      accessSync(directory, constants.W_OK);
     } catch (error) {
       this.#warn(error);
-      if (linkTarget(this.directory) !== undefined && !existsSync(this.directory)) unlinkSync(this.directory);
+      if (linkTarget(this.directory) !== undefined) unlinkSync(this.directory);
+      makeDirectory(directory);
     }
-    mkdirSync(directory, { recursive: true });
     return directory;
   }
 
@@ -91,7 +102,7 @@ export class PodLogs {
       const published = linkTarget(this.#record);
       if (published === undefined) return;
       const link = join(linksBeside(published), containerLogName(this.#pod, container, containerId));
-      mkdirSync(dirname(link), { recursive: true });
+      makeDirectory(dirname(link));
       if (linkTarget(link) === undefined) symlinkSync(join(published, container, `${run}.log`), link);
     } catch (error) {
       this.#warn(error);
@@ -117,10 +128,10 @@ export class PodLogs {
     const recorded = linkTarget(this.#record);
     const published = recorded ?? (logRoot && join(logRoot, "pods", podLogName(this.#pod)));
     if (published === undefined) return;
-    mkdirSync(dirname(published), { recursive: true });
+    makeDirectory(dirname(published));
     if (recorded === undefined) symlinkSync(published, this.#record);
     if (lstatSync(this.directory, { throwIfNoEntry: false })?.isDirectory() === true && !this.#move(published)) return;
-    mkdirSync(published, { recursive: true, mode: 0o750 });
+    makeDirectory(published);
     if (linkTarget(this.directory) === undefined) symlinkSync(published, this.directory);
   }
 
@@ -129,7 +140,7 @@ export class PodLogs {
     if (linkTarget(published) !== undefined) return false;
     try {
       // Earlier releases kept termination messages here, which everybody may write.
-      chmodSync(this.directory, 0o750);
+      for (const name of [".", ...readdirSync(this.directory)]) chmodSync(join(this.directory, name), directoryMode);
       renameSync(this.directory, published);
       return true;
     } catch (error) {

@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   closeSync,
   mkdtempSync,
   openSync,
@@ -12,7 +13,7 @@ import {
   writeSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { containerLogName, podLogName } from "../src/core/log-names.ts";
@@ -41,9 +42,28 @@ test("a new pod's files are below the root and closed to other users", () => {
   expect(statSync(join(root, "pods/shop_web_u1")).mode & 0o007).toBe(0);
 });
 
+test("the group may enter the directories, also under the service's umask", () => {
+  const { root, open } = setUp();
+  const previous = process.umask(0o077);
+  onTestFinished(() => void process.umask(previous));
+  run(open(root), "main", 0, "c0");
+  for (const path of ["containers", "pods", "pods/shop_web_u1", "pods/shop_web_u1/main"])
+    expect(statSync(join(root, path)).mode & 0o777).toBe(0o750);
+});
+
+test("a container for which the root takes no directory logs to the pod's directory", () => {
+  const { folder, root, open } = setUp();
+  const logs = open(root);
+  logs.prepare();
+  writeFileSync(join(root, "pods/shop_web_u1/main"), "");
+  run(logs, "main", 0, "c0");
+  expect(readFileSync(join(folder, "u1/logs/main/0.log"), "utf8")).toBe("c0");
+});
+
 test("an open log in the pod's directory moves to the root and loses no line", () => {
   const { root, open } = setUp();
   const path = join(open(undefined).prepare("main"), "0.log");
+  chmodSync(dirname(path), 0o700);
   const file = openSync(path, "a");
   writeSync(file, "before\n");
   open(root).link("main", 0, "c0");
@@ -51,6 +71,7 @@ test("an open log in the pod's directory moves to the root and loses no line", (
   closeSync(file);
   expect(realpathSync(path)).toBe(join(root, "pods/shop_web_u1/main/0.log"));
   expect(readFileSync(path, "utf8")).toBe("before\nafter\n");
+  expect(statSync(dirname(path)).mode & 0o777).toBe(0o750);
   expect(statSync(join(root, "pods/shop_web_u1")).mode & 0o007).toBe(0);
 });
 
