@@ -42,6 +42,8 @@ import { Watchdog } from "./watchdog/watchdog.ts";
 const processPollMs = 100;
 const relistMs = 2_000;
 const imageCollectionMs = 300_000;
+/** A runtime may forget its sandboxes in a reboot. Their logs stay this long, for collectors and for pods that return. */
+const strayLogsMs = 3_600_000;
 
 /** Options of {@link criRuntime}. */
 export interface CriRuntimeOptions {
@@ -145,7 +147,7 @@ class Runtime implements CriRuntime {
   }
 
   async open(): Promise<void> {
-    const { client, watchdog, directory, logger } = this.#context;
+    const { client, watchdog, directory } = this.#context;
     const stages = join(directory, "mounts");
     for (const pod of await readdir(stages).catch(() => [])) await unstageMounts(join(stages, pod));
     const containers = (await client.call("ListContainers")).items;
@@ -154,8 +156,6 @@ class Runtime implements CriRuntime {
       await sandbox.recover(item, containers);
       this.#sandboxes.set(sandbox.pod.id, sandbox);
     }
-    for (const pod of await readdir(join(directory, "pods")).catch(() => []))
-      if (!this.#sandboxes.has(pod)) await unpublishLogs(join(directory, "pods", pod), logger);
     const imageDirectory = await this.#context.images.directory();
     const reclaim = async (): Promise<void> => void (await this.collectImages());
     if (imageDirectory !== undefined)
@@ -172,6 +172,7 @@ class Runtime implements CriRuntime {
         Promise.all(this.#running().map((one) => one.rotateLog(logFileBytes))),
       ),
       this.#every(imageCollectionMs, "delete unused images", () => this.collectImages()),
+      this.#every(strayLogsMs, "delete stray logs", () => this.#deleteStrayLogs()),
     ];
   }
 
@@ -302,6 +303,7 @@ class Runtime implements CriRuntime {
   async shutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
     await Promise.allSettled(this.#running().map((container) => container.stop({ graceMs })));
     await Promise.all([...this.#sandboxes.keys()].map((pod) => this.remove(pod)));
+    await this.#deleteStrayLogs();
     await this.collectImages({ maxUnusedMs: 0, minUnusedMs: 0 });
     await this[Symbol.asyncDispose]();
     this.#updateWitness();
@@ -314,6 +316,12 @@ class Runtime implements CriRuntime {
     this.#closed.abort();
     this.#context.client[Symbol.dispose]();
     await Promise.all(this.#loops);
+  }
+
+  async #deleteStrayLogs(): Promise<void> {
+    const { directory, logger } = this.#context;
+    for (const pod of await readdir(join(directory, "pods")).catch(() => []))
+      if (!this.#sandboxes.has(pod)) await unpublishLogs(join(directory, "pods", pod), logger);
   }
 
   #updateWitness(): void {

@@ -311,6 +311,17 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
     assert.deepEqual([...readdirSync("/var/log/pods"), ...readdirSync("/var/log/containers")], []);
   },
 
+  async "the logs of a pod that the runtime forgot stay in /var/log at a restart, and go at a shutdown"(fixture) {
+    await fixture.output("echo last words");
+    using client = new CriClient(fixture.machine.socket);
+    for (const { id } of (await client.call("ListPodSandbox")).items) await client.call("RemovePodSandbox", { id });
+    const runtime = await fixture.reopen();
+    assert.match(readIfPresent("/var/log/pods/shop_web_pod-1/main/0.log"), /last words/);
+    await runtime.shutdown({ graceMs: 0 });
+    await fixture.reopen();
+    assert.deepEqual([...readdirSync("/var/log/pods"), ...readdirSync("/var/log/containers")], []);
+  },
+
   async "a running container logs again after /var/log was emptied"(fixture) {
     const { containerId } = await fixture.start("while sleep 0.1; do echo tick; done");
     for (const name of ["containers", "pods"]) rmSync(join("/var/log", name), { recursive: true });
