@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import { type AgentAccess, InvalidValueError, type NodeId } from "@revoada/fabric";
-import { KeyedMutex, messageOf, onAbort, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, onAbort, waitAtMost } from "@revoada/fabric/util";
 import { askAgent, nodePages } from "@revoada/workload/internal";
 import { anonymous, describeDenial, openRbac, type Rbac } from "@revoada/workload/rbac";
 import type { ServiceContext } from "../../service.ts";
@@ -43,7 +43,8 @@ export class KubeletServer {
   readonly #connections = new Map<NodeId, Set<Duplex>>();
   readonly #deadlines = new WeakMap<Duplex, () => void>();
   readonly #answering = new WeakSet<Duplex>();
-  readonly #mutex = new KeyedMutex();
+  /** Connections share an attempt. In a queue, they would pile up while no master signs. */
+  readonly #preparing = new Map<NodeId, Promise<Site>>();
   #rbac: Promise<Rbac> | undefined;
 
   constructor(context: ServerContext) {
@@ -53,7 +54,9 @@ export class KubeletServer {
   /** Gets the certificate of a node, and resolves with a function that takes over one connection to it. */
   async prepare(id: NodeId, address: string): Promise<(connection: Duplex) => void> {
     const { signal } = this.#context;
-    const { server } = await this.#mutex.run(id, () => this.#site(id, address));
+    const site = this.#preparing.get(id) ?? this.#site(id, address).finally(() => this.#preparing.delete(id));
+    this.#preparing.set(id, site);
+    const { server } = await site;
     return (connection) => {
       const open = this.#connections.get(id) ?? new Set();
       if (open.size >= maxConnections || signal.aborted || connection.destroyed) return void connection.destroy();
