@@ -45,6 +45,7 @@ import { spanOf } from "./key-span.ts";
 import { LastChanges } from "./last-changes.ts";
 import { LocalLeases } from "./local-leases.ts";
 import type { CatalogMachine } from "./machine.ts";
+import { PrivateCount } from "./private-count.ts";
 import { PutBatcher } from "./put-batcher.ts";
 import { ReadPacer } from "./read-pacer.ts";
 import { entryBytes } from "./recent-revisions.ts";
@@ -165,6 +166,7 @@ class LocalFront implements CatalogFront {
   readonly #metrics: Metrics;
   readonly #unsubscribe: () => void;
   readonly #lastChanges: LastChanges;
+  readonly #privateCount: PrivateCount;
   readonly #batcher: PutBatcher | undefined;
   readonly #readPacer: ReadPacer;
   readonly #pacer: CompactionPacer;
@@ -183,6 +185,7 @@ class LocalFront implements CatalogFront {
       limits: options.watch,
     });
     this.#lastChanges = new LastChanges(this.#hub.state.revision);
+    this.#privateCount = new PrivateCount(options.store, options.clock);
     this.#pacer = new CompactionPacer(options.clock);
     this.#unsubscribe = options.machine.subscribe({
       committed: (revisions = [], spaces = []) => {
@@ -190,6 +193,7 @@ class LocalFront implements CatalogFront {
         this.#pacer.committed(revisions);
         const span = spanOf(revisions);
         if (span !== undefined) this.#lastChanges.addAll(revisions, span);
+        this.#privateCount.committed(revisions, span);
         this.#hub.committed(revisions, span);
         // A restore or a recovery replaces history.
         if (this.#hub.state.floor > before) this.#replaced();
@@ -207,6 +211,7 @@ class LocalFront implements CatalogFront {
 
   #replaced(): void {
     this.#lastChanges.reset(this.#hub.state.revision);
+    this.#privateCount.reset();
     this.#spaces?.replaced();
   }
 
@@ -376,9 +381,10 @@ class LocalFront implements CatalogFront {
     });
   }
 
-  counts(): { readonly keys: number; readonly watchers: number; readonly history: number } {
+  counts(): ReturnType<Catalog["counts"]> {
     const { keys, revision, floor } = this.#hub.state;
-    return { keys, watchers: this.#hub.count, history: floor === 0 ? revision : revision - floor + 1 };
+    const history = floor === 0 ? revision : revision - floor + 1;
+    return { keys, privateKeys: this.#privateCount.read(), watchers: this.#hub.count, history };
   }
 
   async *snapshot(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Uint8Array, void, undefined> {
@@ -410,6 +416,7 @@ class LocalFront implements CatalogFront {
     this.#localLeases?.close();
     this.#spaces?.close();
     this.#unsubscribe();
+    this.#privateCount.close();
     this.#hub.close();
   }
 

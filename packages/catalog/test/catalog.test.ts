@@ -1,5 +1,6 @@
 import { catalogLimits, localCatalog, type CatalogFront } from "@revoada/catalog";
 import type { CatalogOperation, Compare, Revision, TransactionResult } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
 import { describe, expect, test } from "vitest";
 import { all, get, put, remove, show, text } from "./support.ts";
 
@@ -304,4 +305,21 @@ describe("compaction", () => {
     expect(catalog.compactedRevision()).toBe(2);
     await expect(catalog.compact(3 as Revision)).rejects.toMatchObject({ code: "CATALOG_FUTURE_REVISION" });
   });
+});
+
+test("private keys are counted apart, through writes during the first count and through a restore", async () => {
+  using catalog = localCatalog();
+  const key = (index: number) => privateKey("test", text(String(1000 + index)));
+  const own = (index: number): CatalogOperation => ({ type: "put", key: key(index), value: text("1") });
+  for (const first of [0, 1000, 2000])
+    await write(catalog, put("a", "1"), ...Array.from({ length: 1000 }, (_, index) => own(first + index)));
+  const snapshot: Uint8Array[] = [];
+  for await (const chunk of catalog.snapshot()) snapshot.push(chunk);
+  expect(catalog.counts().privateKeys).toBeLessThan(3000);
+  await write(catalog, own(0), own(5000), { type: "delete", key: key(2000), end: key(2100) });
+  await expect.poll(() => catalog.counts()).toMatchObject({ keys: 2902, privateKeys: 2901 });
+  await write(catalog, put("b", "1"), own(5001));
+  expect(catalog.counts().privateKeys).toBe(2902);
+  await catalog.restore(ReadableStream.from(snapshot));
+  await expect.poll(() => catalog.counts()).toMatchObject({ keys: 3001, privateKeys: 3000 });
 });

@@ -42,7 +42,7 @@ describe("a snapshot", () => {
       expect([target.revision(), target.compactedRevision(), target.counts()]).toEqual([
         3,
         3,
-        { keys: 2, watchers: 0, history: 1 },
+        { keys: 2, privateKeys: 0, watchers: 0, history: 1 },
       ]);
       await expect(all(target, 2)).rejects.toMatchObject({ code: "CATALOG_COMPACTED" });
       await write(target, put("a", "4"), remove("b"));

@@ -215,6 +215,7 @@ class PureRaftFace extends FaceLifecycle implements Face {
   }
 
   counts(): { readonly resources: number; readonly subscribers: number } {
-    return { resources: this.#catalog.counts().keys, subscribers: this.#subscribers };
+    const { keys, privateKeys = 0 } = this.#catalog.counts();
+    return { resources: keys - privateKeys, subscribers: this.#subscribers };
   }
 }

@@ -363,3 +363,10 @@ describe("watch", () => {
 test("invalid size options are refused", () => {
   expect(() => makeFace({ pageItems: 0 })).toThrow("pageItems: expected a whole number from 1, got 0");
 });
+
+test("private keys do not count as resources", async () => {
+  const { face, catalog } = await startedFace();
+  const counts = { keys: 5, privateKeys: 3, watchers: 0, history: 0 };
+  vi.spyOn(catalog, "counts").mockReturnValue(counts);
+  expect(face.counts().resources).toBe(2);
+});

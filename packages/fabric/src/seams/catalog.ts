@@ -195,8 +195,13 @@ export interface Catalog {
   }): AsyncIterable<WatchBatch>;
   /** Drops history below `revision`; the newest value of each key stays. */
   compact(revision: Revision, options?: { readonly signal?: AbortSignal; readonly fence?: Fence }): Promise<void>;
-  /** Counts of live keys, of watchers, and of revisions kept. */
-  counts(): { readonly keys: number; readonly watchers: number; readonly history: number };
+  /** Counts of live keys, of watchers, and of revisions kept. `privateKeys` are those among `keys` that are no resources, as far as known. */
+  counts(): {
+    readonly keys: number;
+    readonly privateKeys?: number;
+    readonly watchers: number;
+    readonly history: number;
+  };
   /** All entries at one revision, as a self-contained checked stream. */
   snapshot(options?: { readonly signal?: AbortSignal }): AsyncIterable<Uint8Array>;
   /** Replaces the whole catalog by a snapshot, atomically and at a new revision. Nothing changes if the snapshot is damaged. */
