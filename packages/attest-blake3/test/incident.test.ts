@@ -66,3 +66,11 @@ test("a block after a forced recovery is not proven", () => {
   writer.seal("b");
   expect(verify(eviction("b", writer, "f"))).toMatchObject({ state: "recovered", proven: [] });
 });
+
+test("an unsealed claim at the height of a sealed block is invalid", () => {
+  const { block, records } = honest;
+  const blocks = [block, { ...block, verb: "admit", sealHeight: undefined } as const];
+  const incident = { nodes: [{ id: block.node, name: block.name }], blocks };
+  const verdict = verifyIncident(incident, encodeChainFile(records), testGenesis.clusterId, portableVerifier());
+  expect(verdict).toMatchObject({ state: "invalid", proven: [] });
+});

@@ -61,6 +61,9 @@ export function verifyIncident(
   try {
     if (first.verb !== "evict" || nodes.length !== 1 || first.node !== nodes[0]?.id)
       refuse("unproven", first.height, "it does not evict the node of the incident");
+    // Readers mark steps by height, so an unsealed claim could borrow the proof of a sealed one.
+    if (new Set(blocks.map(({ height }) => height)).size < blocks.length)
+      refuse("unproven", first.height, "the incident lists a height twice");
     const records = readChainFile(evidence);
     const recoveryHeight = checkSeals(records, clusterId, verifier);
     const signed = new Map(readExcerpt(records).map((block) => [block.height, block]));
