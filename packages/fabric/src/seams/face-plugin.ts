@@ -20,7 +20,7 @@ export interface FacePlugin {
   readonly triggers?: readonly ResourceSelector[] | undefined;
   /** Loads the API; absent where the face is not served. Rejects with `FABRIC_INVALID_VALUE` for invalid settings. */
   readonly serve?: (() => Promise<ServedFace>) | undefined;
-  /** Loads the controller, on the master that runs the controllers. */
+  /** Loads the controller, on the master that runs the controllers and on the nodes that may take over. */
   readonly controller?: (() => Promise<FaceControllerModule>) | undefined;
   /** Loads a `FaceWorkerModule` of `@revoada/workload`, which has the types of pods, once a pod on this node names the face. */
   readonly worker?: (() => Promise<{ podWorker(context: object): object }>) | undefined;

@@ -12,8 +12,8 @@ async function loadPlugin({ module, settings }: PluginSource): Promise<FacePlugi
 
 void new Channel<object, ThreadApi>(workerData as MessagePort, {
   ping: () => undefined,
-  async preload([source]) {
-    await (source === undefined ? import("@revoada/workload") : (await loadPlugin(source)).serve?.());
+  async preload([source, part]) {
+    await (source === undefined ? import("@revoada/workload") : (await loadPlugin(source))[part]?.());
   },
   // Unlike `--expose-gc`, this changes nothing for the rest of the process. The session has no socket.
   async collectGarbage() {

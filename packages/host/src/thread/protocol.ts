@@ -43,8 +43,8 @@ export interface NodeState {
 export interface ThreadApi {
   ping(): void;
   collectGarbage(): Promise<void>;
-  /** Imports a face, or without one the built-in controllers. */
-  preload(source: PluginSource | undefined): Promise<void>;
+  /** Imports a part of a face, or without one the built-in controllers. */
+  preload(source: PluginSource | undefined, part: "serve" | "controller"): Promise<void>;
 }
 
 /** The calls of the node to one task. */

@@ -71,6 +71,11 @@ export class TaskRunner implements AsyncDisposable {
     this.#threadOf("workloads").preload(undefined);
   }
 
+  /** The same for the controller of a face, whose import would hold up the built-in ones. */
+  preloadController({ name, source }: FacePlugin): void {
+    if (source !== undefined) this.#threadOf(`controller/${name}`).preload(structuredClone(source), "controller");
+  }
+
   /** Runs a task until the signal aborts. Rejects if it fails to start, or with `FACE_THREAD_FAILED`; the caller starts it again. */
   async run(task: Task, services: TaskServices): Promise<void> {
     services.signal.throwIfAborted();

@@ -61,8 +61,8 @@ export class Thread implements AsyncDisposable {
   }
 
   /** Imports code ahead of the task that needs it, and leaves it to that task to report a failure. */
-  preload(source: PluginSource | undefined): void {
-    this.#control.call("preload", [source]).catch(() => undefined);
+  preload(source: PluginSource | undefined, part: "serve" | "controller" = "serve"): void {
+    this.#control.call("preload", [source, part]).catch(() => undefined);
   }
 
   /** Like `runTask`, but also rejects when the thread fails. A task that does not stop in time is cut off from the node. */

@@ -72,7 +72,7 @@ async function runUntilWorkloadsExist(services: TaskServices): Promise<void> {
 
 /** Loads the controllers once this node is a master or learner of a cluster with workloads, so that a takeover does not wait for a new thread. */
 export async function standBy(context: ServiceContext): Promise<void> {
-  const { node, nodes, tasks, signal } = context;
+  const { node, nodes, faces, tasks, signal } = context;
   const mayTakeOver = Promise.withResolvers<void>();
   const check = (): void => {
     const { role, replica, limitedTo } = nodes.formation().nodes.get(node.id) ?? {};
@@ -84,12 +84,17 @@ export async function standBy(context: ServiceContext): Promise<void> {
   check();
   await mayTakeOver.promise.finally(unsubscribe);
   // It fails only without a quorum, which others report.
-  await retry("failed to look for workloads", { ...context, logger: silentLogger }, async () => {
-    await untilExists(workloadTriggers, context);
-    if (nodes.formation().nodes.get(node.id)?.role !== "master") await sleep(learnerDelayMs, context);
-    signal.throwIfAborted();
-    tasks.preloadWorkloads();
-  });
+  const onceUsed = (triggers: readonly ResourceSelector[], load: () => void): Promise<void> =>
+    retry("failed to look for workloads", { ...context, logger: silentLogger }, async () => {
+      await untilExists(triggers, context);
+      if (nodes.formation().nodes.get(node.id)?.role !== "master") await sleep(learnerDelayMs, context);
+      signal.throwIfAborted();
+      load();
+    });
+  await onceUsed(workloadTriggers, () => tasks.preloadWorkloads());
+  for (const face of faces)
+    if (face.controller !== undefined && face.triggers?.length)
+      void onceUsed(face.triggers, () => tasks.preloadController(face));
 }
 
 /** On the founder, marks a new cluster as having no dormant objects, as soon as it accepts writes. */

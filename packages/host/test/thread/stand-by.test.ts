@@ -16,9 +16,12 @@ test.for([
   const objects = objectCatalog(services.catalog, storedObjectCodec(defaultFormats()));
   await objects.write({ writes: [{ type: "put", ref: { kind: "Pod", name: "web" }, value: {} }] });
   const nodes = { formation: () => ({ nodes: new Map([[services.node.id, record]]) }), onChange: () => () => {} };
-  void standBy({ ...services, nodes, tasks: { preloadWorkloads } } as never);
+  const faces = ["Pod", "Unused"].map((kind) => ({ triggers: [{ group: "", kind }], controller: () => {} }));
+  const preloadController = vi.fn<() => void>();
+  void standBy({ ...services, nodes, faces, tasks: { preloadWorkloads, preloadController } } as never);
   await clock.advanceAsync(1_000);
   const early = preloadWorkloads.mock.calls.length;
   await clock.advanceAsync(10_000);
   expect([early, preloadWorkloads.mock.calls.length]).toEqual(expected);
+  expect(preloadController.mock.calls.flat()).toEqual(faces.slice(0, expected[1]));
 });
