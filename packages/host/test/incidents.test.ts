@@ -1,13 +1,26 @@
 import type { ExcerptBlock } from "@revoada/attest-blake3";
-import type { ClusterId, ClusterNode, Formation } from "@revoada/fabric";
+import {
+  type ClusterId,
+  type ClusterNode,
+  FabricError,
+  type Formation,
+  silentLogger,
+  silentMetrics,
+} from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
 import { memoryCatalog } from "@revoada/fabric/memory";
-import type { Pod } from "@revoada/workload/objects";
-import { expect, test } from "vitest";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { type Pod, valueOf } from "@revoada/workload/objects";
+import { expect, test, vi } from "vitest";
 import { type Sighting, withBlocks, withVote } from "../src/incidents/core/blocks.ts";
 import { bounded, type Entry, incidentOf } from "../src/incidents/core/entry.ts";
 import { type SeenPod, withLostPods, withPods } from "../src/incidents/core/programs.ts";
 import { RevisionTimes } from "../src/incidents/core/revision-times.ts";
+import type { IncidentContext, Observer } from "../src/incidents/observer.ts";
+import { podsAt, podsOfWaiting } from "../src/incidents/pod-history.ts";
+import { IncidentReader } from "../src/incidents/reader.ts";
+import { Recorder } from "../src/incidents/recorder.ts";
 import { IncidentStore } from "../src/incidents/store.ts";
 
 const { signal } = new AbortController();
@@ -32,11 +45,13 @@ function fold(commands: readonly (readonly object[])[], seen: Partial<Sighting> 
 }
 
 function pod(name: string, nodeName: string, kind = "ReplicaSet", labels: object = { "pod-template-hash": "x" }): Pod {
-  const ownerReferences = [{ kind, name: kind === "Allocation" ? name : "web-x", controller: true }];
+  const ownerReferences = [
+    { apiVersion: "apps/v1", uid: "owner", kind, name: kind === "Allocation" ? name : "web-x", controller: true },
+  ];
   const metadata = { name, uid: name, namespace: "shop", labels, ownerReferences };
   return {
-    metadata,
-    spec: { nodeName },
+    ...{ apiVersion: "v1", kind: "Pod", metadata },
+    spec: { nodeName, containers: [{ name: "main", command: ["true"] }] },
     status: { conditions: [{ type: "Ready", status: "True" }] },
   } as unknown as Pod;
 }
@@ -141,4 +156,60 @@ test("a recorder that is behind writes nothing, and incidents from another clust
   const write = () => store.write(before, { ...before, entries: fold([evict("a")]) }, new Map(), signal);
   expect([await write(), await write()]).toEqual([true, false]);
   expect((await new IncidentStore(catalog, "other" as ClusterId).read({})).entries).toEqual([]);
+});
+
+test("the summary says when it covers only some of the lost pods", () => {
+  const pods = Array.from({ length: 200 }, (_, index) => pod(`web-${index}`, "a"));
+  const entry = withLostPods(fold([evict("a")])[0]!, pods, []);
+  expect(summaryOf(entry)).toContain(`${200 - entry.pods.length} of its pods not followed`);
+});
+
+/** One revision for each pod, from 2 on. */
+async function catalogOf(...pods: Pod[]) {
+  const catalog = memoryCatalog();
+  const objects = objectCatalog(catalog, storedObjectCodec(defaultFormats()));
+  for (const one of pods) {
+    const ref = { kind: "Pod", namespace: "shop", name: one.metadata.name };
+    await objects.write({ expect: [], writes: [{ type: "put", ref, value: valueOf(one) }] });
+  }
+  return catalog;
+}
+
+test("the older siblings of a lost pod are not read", async () => {
+  const lost = pod("lost", "a");
+  const siblings = Array.from({ length: 8 }, (_, index) => pod(`old-${index}`, "b"));
+  const catalog = await catalogOf(lost, ...siblings, pod("new", "c"));
+  const seen = await podsOfWaiting(catalog, new RevisionTimes(), losing(lost));
+  expect(seen.map((one) => one.pod.metadata.name).toSorted()).toEqual(["lost", "new"]);
+});
+
+test("a node's present pods do not count as lost when the history is gone", async () => {
+  const catalog = await catalogOf(pod("one", "node-a"));
+  expect(await podsAt(catalog, ["node-a"], 2)).toHaveLength(1);
+  vi.spyOn(catalog, "range").mockRejectedValueOnce(new FabricError("CATALOG_COMPACTED", "restored"));
+  expect(await podsAt(catalog, ["node-a"], 2)).toEqual([]);
+});
+
+test("a node that was cut off stores no lost quorum while the leader does not answer", async () => {
+  const catalog = memoryCatalog();
+  const request = vi.fn<() => Promise<Uint8Array>>().mockRejectedValueOnce(new Error("timeout"));
+  const context = {
+    ...{ signal, logger: silentLogger, metrics: silentMetrics, clock: { wallMs: () => 10_000 } },
+    transport: { localId: "a", request },
+    nodes: { membership: () => ({ members: new Map([["b", { keys: new Map([["incidents", "1"]]) }]]) }) },
+    cluster: {
+      catalog: () => catalog,
+      origin: () => ({ genesis: { clusterId: "own" } }),
+      replica: () => ({ consensus: { status: () => ({ leader: "b", term: 2 }) } }),
+      shiftsAbove: () => [],
+    },
+  } as unknown as IncidentContext;
+  const outages = [{ id: "q1", nodes: [], term: 1, lostMs: 5000, graceUntilMs: 8000, restoredMs: 9000 }];
+  const observer = { outages, times: new RevisionTimes() } as unknown as Observer;
+  const [recorder, reader] = [new Recorder(context, observer, () => undefined), new IncidentReader(context, observer)];
+  await expect(recorder.record(() => false)).rejects.toMatchObject({ retryable: true });
+  expect(await reader.list({})).toMatchObject([{ isLocal: true, state: "over", restoredMs: 9000 }]);
+  request.mockResolvedValue(Buffer.from(JSON.stringify({ quorumMs: 4500 })));
+  await recorder.record(() => false);
+  expect(await reader.list({})).toEqual([]);
 });

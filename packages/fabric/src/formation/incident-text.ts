@@ -31,7 +31,8 @@ function blockText({ verb, name, role, replica }: IncidentBlock): string {
   if (verb === "admit") return `${name} back`;
   if (verb === "remove" || verb === "forget") return `${name} removed`;
   const gained = [role, replica === "voter" ? replica : undefined].filter((one) => one !== undefined);
-  return gained.length === 0 ? `${name} no longer votes` : `${name} became ${gained.join(" and ")}`;
+  if (gained.length > 0) return `${name} became ${gained.join(" and ")}`;
+  return verb === "seat" ? `${name} no longer votes` : `${name}: ${verb}`;
 }
 
 function programState({ state, node }: IncidentProgram): string {
@@ -103,5 +104,6 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
   parts.push(...repairs.map(({ text, atMs }) => text + after(atMs)));
   const more = programs.length - programsInSummary;
   if (more > 0) parts.push(`${more} more ${more === 1 ? "program" : "programs"}`);
+  if (incident.omittedPrograms) parts.push(`${incident.omittedPrograms} of its pods not followed`);
   return { summary: parts.join(", "), steps: stepsOf(incident, names) };
 }

@@ -1,4 +1,4 @@
-/** Reads pods as they are and as they were. It runs beside Raft, so it pauses between pages and decodes only what mentions a wanted name. */
+/** Reads pods as they are and as they were. It runs beside Raft, so it pauses between pages and decodes only those that may matter. */
 import { setImmediate } from "node:timers/promises";
 import { type CatalogEntry, isFabricError, type PrivateCatalog, type Revision } from "@revoada/fabric";
 import { findResourceRef, resourceRange } from "@revoada/fabric/objects";
@@ -37,7 +37,7 @@ function unlessCompacted(error: unknown): undefined {
 
 async function scan(
   catalog: PrivateCatalog,
-  names: readonly string[],
+  mayMatter: (stored: CatalogEntry) => boolean,
   revision: number = catalog.revision(),
 ): Promise<readonly { readonly stored: CatalogEntry; readonly pod: Pod }[]> {
   const found = [];
@@ -45,7 +45,7 @@ async function scan(
     const page = { ...allPods, start, revision: revision as Revision, limit: pageSize, count: false };
     const { entries, more } = await catalog.range(page, stale);
     for (const stored of entries) {
-      const pod = mentions(stored, names) ? podOf(stored) : undefined;
+      const pod = mayMatter(stored) ? podOf(stored) : undefined;
       if (pod !== undefined) found.push({ stored, pod });
     }
     if (!more) return found;
@@ -53,14 +53,14 @@ async function scan(
   }
 }
 
-/** The pods that mention one of these nodes at a revision, or now if that is compacted. */
+/** The pods that mention one of these nodes at a revision. None if that is compacted, as after a restore: its present pods are other ones. */
 export async function podsAt(
   catalog: PrivateCatalog,
   nodes: readonly string[],
   revision: number,
 ): Promise<readonly Pod[]> {
-  const found = (await scan(catalog, nodes, revision).catch(unlessCompacted)) ?? (await scan(catalog, nodes));
-  return found.map(({ pod }) => pod);
+  const found = await scan(catalog, (stored) => mentions(stored, nodes), revision).catch(unlessCompacted);
+  return found?.map(({ pod }) => pod) ?? [];
 }
 
 async function readiness(
@@ -85,12 +85,20 @@ async function readiness(
   return { revision };
 }
 
-/** The names of the programs that wait. */
-export function waitingNames(entries: readonly Entry[]): readonly string[] {
-  return [...new Set(entries.flatMap(({ pods }) => pods.filter(isWaiting).map(({ program }) => program.name)))];
+/** Tells without decoding which pods the waiting ones depend on: themselves, and newer pods of their programs. */
+function awaitedBy(entries: readonly Entry[]) {
+  const waiting = entries.filter(({ pods }) => pods.some(isWaiting));
+  const programs = waiting.flatMap(({ pods }) => pods.filter(isWaiting).map(({ program }) => program));
+  const listed = new Set(programs.flatMap(({ pod, replacement = pod }) => [pod, replacement]));
+  const names = [...new Set(programs.map(({ name }) => name))];
+  const lostRevision = Math.min(...waiting.map(({ revision = 0 }) => revision));
+  const isListed = (key: Uint8Array): boolean => listed.has(findResourceRef(key)?.name ?? "");
+  const mayMatter = (stored: CatalogEntry): boolean =>
+    isListed(stored.key) || (stored.createRevision > lostRevision && mentions(stored, names));
+  return { isListed, mayMatter };
 }
 
-/** The present pods of the programs that wait. */
+/** The pods that wait and those that may replace them, as they are now. */
 export async function podsOfWaiting(
   catalog: PrivateCatalog,
   times: RevisionTimes,
@@ -101,7 +109,7 @@ export async function podsOfWaiting(
     for (const { family } of pods.filter(isWaiting)) lostRevisions.set(family, revision);
   if (lostRevisions.size === 0) return [];
   const seen: SeenPod[] = [];
-  for (const { stored, pod } of await scan(catalog, waitingNames(entries))) {
+  for (const { stored, pod } of await scan(catalog, awaitedBy(entries).mayMatter)) {
     const lostRevision = lostRevisions.get(programOf(pod).family);
     if (lostRevision === undefined) continue;
     const ready = isPodReady(pod) ? await readiness(catalog, times, stored, lostRevision) : undefined;
@@ -110,15 +118,20 @@ export async function podsOfWaiting(
   return seen;
 }
 
-/** Resolves when a pod is deleted after a revision, or one changes that mentions one of the names. */
+/** Resolves when one of these pods changes after a revision. */
 export async function untilPodChange(
   catalog: PrivateCatalog,
-  names: readonly string[],
+  entries: readonly Entry[],
   { revision, signal }: { readonly revision: number; readonly signal: AbortSignal },
 ): Promise<void> {
+  const { isListed, mayMatter } = awaitedBy(entries);
   const fromRevision = (revision + 1) as Revision;
   for await (const batch of catalog.watch({ ...allPods, fromRevision, signal, previous: false, resetEntries: false })) {
     if (batch.type === "progress") continue;
-    if (batch.type === "reset" || batch.events.some((one) => one.type !== "put" || mentions(one.entry, names))) return;
+    if (
+      batch.type === "reset" ||
+      batch.events.some((one) => (one.type === "put" ? mayMatter(one.entry) : isListed(one.key)))
+    )
+      return;
   }
 }

@@ -18,20 +18,26 @@ export class IncidentReader {
 
   async list(options: ReadOptions): Promise<readonly Incident[]> {
     const stored = (await this.#store.read(options)).entries.map(incidentOf).toReversed();
-    const outage = this.#observer.outage ?? this.#observer.outages.at(-1);
+    const ended = this.#observer.outages.at(-1);
+    const outage = this.#observer.outage ?? ended;
     if (outage === undefined || this.#context.clock.wallMs() < outage.graceUntilMs) return stored;
     const { id, nodes, lostMs } = outage;
     if (stored.some((one) => one.id === id)) return stored;
+    const facts = { id, kind: "quorum", isLocal: true, nodes, lostMs, blocks: [], programs: [] } as const;
     const awaits = "this node reaches no majority of the voters";
-    const facts = { nodes, lostMs, awaits, blocks: [], programs: [] };
-    return [{ id, kind: "quorum", state: "repairing", isLocal: true, ...facts }, ...stored];
+    const own: Incident =
+      outage === ended
+        ? { ...facts, state: "over", restoredMs: ended.restoredMs }
+        : { ...facts, state: "repairing", awaits };
+    return [own, ...stored];
   }
 
   /** A chain file of genesis, a hop for each change of voters, and the runs of the incident's blocks. */
   async evidence(id: string, options: ReadOptions): Promise<Uint8Array | undefined> {
     const { cluster } = this.#context;
     const entries = (await this.#store.read(options)).entries.filter((entry) => entry.id === id);
-    if (entries.length === 0 && id !== this.#observer.outage?.id) return undefined;
+    const { outage, outages } = this.#observer;
+    if (entries.length === 0 && ![outage, ...outages].some((one) => one?.id === id)) return undefined;
     const heights = [...sealHeightsOf(entries)];
     const runs = await Promise.all(heights.map((height) => this.#store.run(height, options)));
     const hops = heights.length === 0 ? [] : await cluster.sealedChain().hops(Math.max(...heights));

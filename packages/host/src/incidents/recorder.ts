@@ -1,13 +1,13 @@
 import { setImmediate } from "node:timers/promises";
 import { encodeChainFile, readExcerpt } from "@revoada/attest-blake3";
-import { isFabricError, type NodeId } from "@revoada/fabric";
+import { FabricError, isFabricError, type NodeId } from "@revoada/fabric";
 import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
 import { withBlocks, withSeal, withVote } from "./core/blocks.ts";
-import { appended, bounded, type Entry } from "./core/entry.ts";
+import { appended, bounded, type Entry, isWaiting } from "./core/entry.ts";
 import { withLostPods, withPods } from "./core/programs.ts";
-import { incidentProtocol, type Testimony } from "./names.ts";
+import { incidentOwner, incidentProtocol, type Testimony } from "./names.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
-import { podsAt, podsOfWaiting, untilPodChange, waitingNames } from "./pod-history.ts";
+import { podsAt, podsOfWaiting, untilPodChange } from "./pod-history.ts";
 import { IncidentStore, type Journal, sealHeightsOf } from "./store.ts";
 
 const [askTimeoutMs, maxAsked] = [500, 4];
@@ -69,8 +69,12 @@ export class Recorder {
     const middleMs = (lostMs + restoredMs) / 2;
     const shifts = cluster.shiftsAbove(generation);
     if (nowTerm === term || shifts.some(({ timeMs }) => timeMs > lostMs && timeMs < middleMs)) return true;
-    if (leader === undefined || leader === transport.localId) return false;
-    return ((await this.#ask(leader, "", "quorumMs")) ?? restoredMs) < middleMs;
+    if (leader === transport.localId) return false;
+    const quorumSinceMs = leader && (await this.#ask(leader, "", "quorumMs"));
+    if (quorumSinceMs !== undefined) return quorumSinceMs < middleMs;
+    // A leader of an earlier release cannot tell.
+    if (leader && nodes.membership().members.get(leader)?.keys.has(incidentOwner) === false) return false;
+    throw new FabricError("RAFT_NO_QUORUM", "no leader has confirmed the outage", { retryable: true });
   }
 
   /** The time of a peer's observation on this node's clock. Undefined if it has none, is down, or runs an earlier release. */
@@ -108,15 +112,15 @@ export class Recorder {
     const entries = withPods(listed, { pods, nodes: members, wallMs: clock.wallMs() });
     const restMs = Math.min(maxRestMs, restFactor * (clock.monotonicMs() - startedMs));
     if (!(await this.#write(before, { ...after, entries }, runs))) return this.#wake();
-    const names = waitingNames(entries);
-    if (names.length > 0 && !signal.aborted) void this.#wakeAtPodChange(names, revision, restMs);
+    if (entries.some((entry) => entry.pods.some(isWaiting)) && !signal.aborted)
+      void this.#wakeAtPodChange(entries, revision, restMs);
   }
 
-  async #wakeAtPodChange(names: readonly string[], revision: number, restMs: number): Promise<void> {
+  async #wakeAtPodChange(entries: readonly Entry[], revision: number, restMs: number): Promise<void> {
     const { cluster, clock } = this.#context;
     const watch = (this.#watch = new AbortController());
     const { signal } = watch;
-    const changed = untilPodChange(cluster.catalog(), names, { revision, signal }).catch(() => undefined);
+    const changed = untilPodChange(cluster.catalog(), entries, { revision, signal }).catch(() => undefined);
     await Promise.all([sleep(restMs, { clock, signal }), waitAtMost(recheckMs, changed, { clock, signal })]);
     if (!signal.aborted) this.#wake();
     watch.abort();
