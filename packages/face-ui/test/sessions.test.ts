@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { loginLink } from "@revoada/face-ui";
 import { expect, test } from "vitest";
 import { anna, TestPage } from "./support.ts";
 
@@ -11,6 +12,14 @@ test("a link works once, for five minutes, and is no session", async () => {
   expect(new Set(await Promise.all([use(first), use(first)]))).toEqual(new Set([200, 401]));
   page.aheadMs = 5 * 60_000;
   expect(await use(second)).toBe(401);
+});
+
+test("a program can make a link that lasts up to a day", async () => {
+  const page = await new TestPage().start();
+  const { url } = await loginLink(page.root, { ttlMs: 3_600_000 });
+  page.aheadMs = 30 * 60_000;
+  expect((await page.ask("session", url.split("#login=")[1]!, "POST", "Link")).status).toBe(200);
+  await expect(loginLink(page.root, { ttlMs: 25 * 3_600_000 })).rejects.toThrow("ttlMs");
 });
 
 test("a session outlasts a restart, and neither the disk nor the audit log has a credential", async () => {

@@ -6,7 +6,7 @@ import { DemonstrationError } from "./failure.ts";
 import type { Fleet, Observed } from "./fleet.ts";
 import { applyManifests, readBack } from "./manifests.ts";
 import { nameLogBook, Programs } from "./machine-loss.ts";
-import { offerPage } from "./page.ts";
+import { offerPage, type WatchedPage } from "./page.ts";
 import type { Daemon } from "./process.ts";
 import { type DemonstrationResult, type Progress, round } from "./report.ts";
 import { until } from "./waiting.ts";
@@ -33,8 +33,7 @@ export async function demonstrate(
   { directory, hasPage }: { readonly directory: string; readonly hasPage: boolean },
   progress: Progress,
 ): Promise<Demonstration> {
-  const { formedMs, cluster } = await form(fleet, progress);
-  const page = hasPage ? await offerPage(fleet, progress) : undefined;
+  const { formedMs, cluster, page } = await form(fleet, hasPage, progress);
   const logBook = join(directory, "log-book");
   await nameLogBook(fleet, logBook);
   const applied = await applyAndReadBack(fleet, page?.daemon, progress);
@@ -77,11 +76,13 @@ export async function demonstrate(
 
 async function form(
   fleet: Fleet,
+  hasPage: boolean,
   progress: Progress,
-): Promise<{ readonly formedMs: number; readonly cluster: string }> {
+): Promise<{ readonly formedMs: number; readonly cluster: string; readonly page: WatchedPage | undefined }> {
   const startMs = performance.now();
   progress.step(`starting ${fleet.daemons.length} daemons: one founds the cluster, the others join with its token`);
   await fleet.form();
+  const page = hasPage ? await offerPage(fleet, progress) : undefined;
   progress.step("waiting for three voting masters and two warm standbys");
   const { status } = await fleet.whole({ alive: fleet.daemons.length });
   const formedMs = performance.now() - startMs;
@@ -91,7 +92,7 @@ async function form(
       `${fleet.byId(member.id).name}  ${member.id.slice(0, 12)}  ${member.role ?? member.state}, ${member.replica}${member.leader ? ", leads" : ""}`,
     );
   }
-  return { formedMs, cluster: status.cluster };
+  return { formedMs, cluster: status.cluster, page };
 }
 
 async function applyAndReadBack(fleet: Fleet, spared: Daemon | undefined, progress: Progress): Promise<number> {

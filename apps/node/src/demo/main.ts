@@ -50,7 +50,7 @@ async function whatNext(fleet: Fleet, { chainFile, cluster, watched = fleet.foun
   await writeFile(kubeconfig, await fleet.founder.ask((client) => client.kubeconfig()), { mode: 0o600 });
   return [
     "",
-    `The page, with a new link: ${await linkTo(watched)}`,
+    `The page (each link works once; revoada ui prints more): ${await linkTo(watched)}`,
     "",
     "The cluster is up until you press Ctrl-C. In another terminal, try:",
     `  alias revoada="${process.execPath} ${process.execArgv.join(" ")} ${entry}"`,
@@ -84,11 +84,11 @@ async function main(): Promise<void> {
     [Symbol.asyncDispose]: async () => (keep ? undefined : rm(directory, { recursive: true, force: true })),
   };
   const [size, hasPage] = [5, !once && !json];
-  const hosts = hasPage ? await Promise.all(Array.from({ length: size }, pageHost)) : [];
+  const lastHost = hasPage ? await pageHost() : {};
   await using fleet = new Fleet({
     directory,
     size,
-    hostOf: (index) => hosts[index] ?? {},
+    hostOf: (index) => (index === size - 1 ? lastHost : {}),
     // The demonstration's pods run as the current user.
     extraArguments: ["--processes", "own-user", "--face", "kubernetes?listen=127.0.0.1:0"],
   });

@@ -1,6 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { loadPageLogin } from "../builtins.ts";
-import { DemonstrationError } from "./failure.ts";
 import type { Daemon, DaemonHost, Fleet } from "./fleet.ts";
 import { stablePort } from "./ports.ts";
 import type { Progress } from "./report.ts";
@@ -8,6 +7,8 @@ import { until } from "./waiting.ts";
 
 /** How long a person has to open the link before the first failure. */
 const openingMs = 20_000;
+/** For somebody who comes back to the terminal much later. */
+const linkTtlMs = 24 * 3_600_000;
 const withinMs = 60_000;
 
 /** The page on which a person watches the demonstration. */
@@ -17,22 +18,19 @@ export interface WatchedPage {
   giveTime(): Promise<void>;
 }
 
-/** Every daemon serves the page, since roles are not known yet. Its port stays, so that an open page finds it after a restart. */
+/** The port of the page stays, so that an open page finds it after a restart. */
 export async function pageHost(): Promise<DaemonHost> {
   return { extraArguments: ["--face", `ui?listen=127.0.0.1:${await stablePort()}`] };
 }
 
 export async function linkTo({ name, directory }: Daemon): Promise<string> {
   const { loginLink } = await loadPageLogin();
-  return (await until(`the page of ${name}`, withinMs, () => loginLink(directory))).url;
+  return (await until(`the page of ${name}`, withinMs, () => loginLink(directory, { ttlMs: linkTtlMs }))).url;
 }
 
-/** Prints a link to the page of a node that has no vote, and so is not the leader that will be killed. */
+/** Prints a link to the page of the last daemon, which is never killed. */
 export async function offerPage(fleet: Fleet, progress: Progress): Promise<WatchedPage> {
-  const { status } = await fleet.leader();
-  const member = status.members.find(({ replica }) => replica !== "voter");
-  if (member === undefined) throw new DemonstrationError("every node votes, so none is safe to serve the page");
-  const daemon = fleet.byId(member.id);
+  const daemon = fleet.daemons.at(-1) as Daemon;
   const link = await linkTo(daemon);
   const untilMs = performance.now() + openingMs;
   progress.step(`open the page of ${daemon.name} to watch the failover:`);
@@ -43,7 +41,7 @@ export async function offerPage(fleet: Fleet, progress: Progress): Promise<Watch
       const leftMs = untilMs - performance.now();
       if (leftMs > 0) progress.step(`the leader is killed in ${Math.ceil(leftMs / 1000)} s; open the link above now`);
       await pause(Math.max(0, leftMs));
-      // Votes move to balance the zones, so it may lead by now. A restart hands that over.
+      // It may have won an election. A restart hands that over.
       if ((await fleet.leader()).daemon !== daemon) return;
       await daemon.stop();
       await fleet.restart(daemon);
