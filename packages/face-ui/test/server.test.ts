@@ -1,3 +1,6 @@
+import { execFileSync } from "node:child_process";
+import { cpSync, readdirSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { NodeRecord } from "@revoada/fabric";
 import { realTime, servedFaceContract } from "@revoada/fabric/contract/served-face";
@@ -34,6 +37,15 @@ test("the page and all that it refers to come from the node, and are under 200 k
     bytes += gzipSync(await file.text()).length;
   }
   expect(bytes).toBeLessThan(200_000);
+});
+
+test("the bundle can be made below node_modules, as in an installation from a git URL", () => {
+  const [own, copy] = [join(import.meta.dirname, ".."), join(new TestPage().root, "node_modules/installed")];
+  for (const name of ["build", "page"]) cpSync(join(own, name), join(copy, name), { recursive: true });
+  symlinkSync(join(own, "node_modules"), join(copy, "node_modules"));
+  const cwd = join(copy, "build");
+  const files: unknown = JSON.parse(execFileSync(process.execPath, readdirSync(cwd), { cwd, encoding: "utf8" }));
+  expect(files).toMatchObject({ "licenses.txt": expect.stringContaining("preact") });
 });
 
 test.for([

@@ -26,7 +26,7 @@ let files: Promise<ReadonlyMap<string, StaticFile>> | undefined;
 
 /** A published package has the bundle. A clone has the script that makes it, which runs apart so that the daemon never loads the bundler. */
 async function readBundle(): Promise<string> {
-  const script = join(root, "build/bundle.ts");
+  const script = join(root, "build/bundle.mjs");
   if (!existsSync(script)) return readFile(join(root, "dist/page.json"), "utf8");
   return (await promisify(execFile)(process.execPath, [script], { timeout: 60_000 })).stdout;
 }

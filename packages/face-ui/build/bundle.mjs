@@ -1,6 +1,11 @@
-/** Bundles `page/` and prints its files as JSON: the text of each by its name. Packing stores that as `dist/page.json`. */
+/**
+ * Bundles `page/` and prints its files as JSON: the text of each by its name. Packing stores that as `dist/page.json`.
+ *
+ * Not TypeScript: an installation from a git URL lies below `node_modules`, where Node strips no types.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
 import { rolldown } from "rolldown";
 
 const page = join(import.meta.dirname, "../page");
@@ -17,7 +22,9 @@ const bundle = await rolldown({
 const [script] = (await bundle.generate({ format: "esm", minify: true })).output;
 await bundle.close();
 
-const libraries = new Set(script.moduleIds.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []));
+const libraries = new Set(
+  script.moduleIds.flatMap((id) => /^.*\/\.pnpm\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? []),
+);
 const licenses = [...libraries].map(
   (folder) => `${folder.split("/node_modules/").at(-1)}\n\n${readFileSync(join(folder, "LICENSE"), "utf8")}`,
 );
