@@ -46,7 +46,6 @@ export interface Machine extends Row, Condition {
   readonly version: string;
   readonly addresses: readonly string[];
   readonly labels: Labels;
-
   readonly servesPage: boolean;
 }
 
@@ -84,7 +83,9 @@ export interface Instance extends Row, Condition {
   readonly restarts: number;
   readonly createdMs: number;
   readonly labels: Labels;
-  /** Those whose logs the user may read. */
+  /** True if the pod has succeeded or failed. */
+  readonly isFinished: boolean;
+  /** Those whose logs the user may read, the most telling first. */
   readonly containers: readonly string[];
 }
 
@@ -119,6 +120,8 @@ export interface Message {
   readonly tables?: Readonly<Record<string, { readonly put: readonly Row[]; readonly gone: readonly string[] }>>;
   /** Output of a program. */
   readonly text?: string;
+  /** The output comes faster than it is sent. */
+  readonly isBehind?: boolean;
   /** Why the stream ends. */
   readonly error?: { readonly status: number; readonly message: string };
 }

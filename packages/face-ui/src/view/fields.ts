@@ -3,6 +3,10 @@ import { isRecord } from "@revoada/fabric/util";
 import type { Labels } from "../protocol.ts";
 
 const maxTextLength = 2000;
+/** One user's objects must not make everybody's page too large to load. */
+export const maxListLength = 100;
+/** The limits of Kubernetes, which the catalog does not enforce. */
+const [maxLabelKeyLength, maxLabelLength] = [317, 63];
 
 export function at(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce((parent, name) => (isRecord(parent) ? parent[name] : undefined), value);
@@ -33,7 +37,10 @@ export function sumOf(values: readonly unknown[], field: string): number {
 }
 
 export function labelsOf(object: unknown): Labels {
-  return Object.fromEntries(entriesAt(object, "metadata", "labels").map(([key, value]) => [key, textAt(value)]));
+  const labels = entriesAt(object, "metadata", "labels").slice(0, maxListLength);
+  return Object.fromEntries(
+    labels.map(([key, value]) => [key.slice(0, maxLabelKeyLength), textAt(value).slice(0, maxLabelLength)]),
+  );
 }
 
 /** The condition of a type, if it has this status. */

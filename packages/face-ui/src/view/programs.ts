@@ -7,10 +7,11 @@ import { kubernetes } from "./faces/kubernetes.ts";
 import { nomad } from "./faces/nomad.ts";
 import { supervisor } from "./faces/supervisor.ts";
 import { systemd } from "./faces/systemd.ts";
-import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, sumOf, textAt } from "./fields.ts";
+import { at, conditionIn, labelsOf, listAt, maxListLength, numberAt, ownerOf, sumOf, textAt } from "./fields.ts";
 
 const readers = new Map(Object.entries({ kubernetes, nomad, systemd, supervisor }));
 const pods = { group: "", kind: "Pod" };
+const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 
 export const programSelectors: readonly ResourceSelector[] = [
   pods,
@@ -38,17 +39,36 @@ function exitOf(container: unknown): string {
 
 function conditionOfPod(pod: unknown, containers: readonly unknown[]): Condition {
   const [phase, message] = [textAt(pod, "status", "phase") || "Pending", textAt(pod, "status", "message")];
-  const exit = containers.map(exitOf).find((text) => text !== "");
+  const exit = containers
+    .filter((one) => at(one, "ready") !== true)
+    .map(exitOf)
+    .find((text) => text !== "");
   if (phase === "Succeeded") return { state: "Completed", tone: "idle" };
-  if (phase === "Failed") return { state: textAt(pod, "status", "reason") || phase, tone: "bad", why: message || exit };
+  // Without a reason, the message is only a remark about the node.
+  const reason = textAt(pod, "status", "reason");
+  if (phase === "Failed") return { state: reason || phase, tone: "bad", why: (reason && message) || exit || message };
   if (textAt(pod, "metadata", "deletionTimestamp") !== "") return { state: "Terminating", tone: "idle" };
   if (conditionIn(pod, "Ready", "True") !== undefined) return { state: phase, tone: "good" };
-  const unmet = conditionIn(pod, "PodScheduled", "False") ?? conditionIn(pod, "Ready", "False");
+  const unmet = ["PodScheduled", "Initialized", "Ready"].map((type) => conditionIn(pod, type, "False")).find(Boolean);
   const waiting = containers.map((one) => at(one, "state", "waiting")).find((one) => one !== undefined);
   const state = textAt(waiting, "reason") || (phase === "Running" ? "NotReady" : phase);
   const wait = textAt(waiting, "message").replace(/ restarting failed container=.*/, "");
   const causes = [exit, wait || textAt(unmet, "message") || message];
   return { state, tone: /BackOff|Err|Invalid/.test(state) ? "bad" : "warning", why: causes.filter(Boolean).join("; ") };
+}
+
+/** First a container that fails or holds the pod up, then the one that kubectl would choose. */
+function containersOf(pod: unknown, statuses: readonly unknown[]): readonly string[] {
+  const begun = statuses.filter((one) => exitOf(one) !== "" || at(one, "state", "running") !== undefined);
+  const suspect =
+    conditionIn(pod, "Initialized", "False") === undefined
+      ? begun.find((one) => at(one, "ready") !== true)
+      : begun.at(-1);
+  const preferred = [textAt(pod, "metadata", "annotations", defaultContainerAnnotation), textAt(suspect, "name")];
+  return ["containers", "initContainers"]
+    .flatMap((field) => listAt(pod, "spec", field).map((one) => textAt(one, "name")))
+    .toSorted((one, other) => preferred.lastIndexOf(other) - preferred.lastIndexOf(one))
+    .slice(0, maxListLength);
 }
 
 function describePod(pod: CatalogObject): StoredInstance {
@@ -57,7 +77,6 @@ function describePod(pod: CatalogObject): StoredInstance {
   const [face, owner] = [faceOfPod(usableObject(pod)), ownerOf(value)];
   const { kind, name } = owner.kind === "" || owner.kind === "Node" ? ref : owner;
   const statuses = ["initContainerStatuses", "containerStatuses"].flatMap((field) => listAt(value, "status", field));
-  const containers = ["containers", "initContainers"].flatMap((field) => listAt(value, "spec", field));
   const row: Instance = {
     ...conditionOfPod(value, statuses),
     id: `${namespace}/${ref.name}`,
@@ -68,7 +87,8 @@ function describePod(pod: CatalogObject): StoredInstance {
     restarts: sumOf(statuses, "restartCount"),
     createdMs: Date.parse(textAt(value, "metadata", "creationTimestamp")) || 0,
     labels: face === undefined ? labelsOf(value) : {},
-    containers: containers.map((one) => textAt(one, "name")),
+    isFinished: ["Succeeded", "Failed"].includes(textAt(value, "status", "phase")),
+    containers: containersOf(value, statuses),
   };
   return { row, ref, uid: textAt(value, "metadata", "uid"), scope: face === undefined ? namespace : "" };
 }
@@ -86,9 +106,14 @@ export function readPrograms(cache: Cache, lost: ReadonlySet<string>): Programs 
     const plain = described.get(pod) ?? describePod(pod);
     described.set(pod, plain);
     const row = { ...plain.row, ...readers.get(plain.row.program.face)?.instance(pod, cache) };
-    if (row.tone !== "good" || !lost.has(row.node)) return { ...plain, row };
+    if (row.isFinished) return { ...plain, row };
+    // The status of a CronJob says nothing of a run that is stuck.
+    if (row.program.kind === "CronJob" && (row.tone === "bad" || row.node === "")) doubted.add(row.program.id);
+    if (!lost.has(row.node)) return { ...plain, row };
+    const why = `${row.node} does not answer`;
+    if (row.tone !== "good") return { ...plain, row: { ...row, why } };
     doubted.add(row.program.id);
-    return { ...plain, row: { ...row, state: "Unknown", tone: "warning", why: `${row.node} does not answer` } };
+    return { ...plain, row: { ...row, state: "Unknown", tone: "warning", why } };
   });
   const programs = [...readers.values()]
     .flatMap((reader) => reader.programs(cache))

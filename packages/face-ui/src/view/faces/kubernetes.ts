@@ -7,6 +7,13 @@ const selectors = [
   ...["Job", "CronJob"].map((kind) => ({ group: "batch", kind })),
 ];
 
+/** An update that waits for an operator is not in progress. */
+function isHeldBack(object: unknown): boolean {
+  const strategy = at(object, "spec", "updateStrategy");
+  const partition = numberAt(strategy, "rollingUpdate", "partition") ?? 0;
+  return at(object, "spec", "paused") === true || at(strategy, "type") === "OnDelete" || partition > 0;
+}
+
 function replicated(object: unknown, isDaemonSet: boolean): Condition & Pick<Program, "wanted" | "ready"> {
   const count = (name: string): number => numberAt(object, "status", name) ?? 0;
   const [wanted, ready, updated] = isDaemonSet
@@ -14,11 +21,22 @@ function replicated(object: unknown, isDaemonSet: boolean): Condition & Pick<Pro
     : [numberAt(object, "spec", "replicas") ?? 1, count("readyReplicas"), count("updatedReplicas")];
   const failure = conditionIn(object, "ReplicaFailure", "True") ?? conditionIn(object, "Progressing", "False");
   const counts = { wanted, ready, why: textAt(failure, "message") };
-  if (wanted === 0) return { ...counts, state: "Scaled to 0", tone: "idle" };
+  if (wanted === 0) return { ...counts, state: isDaemonSet ? "No machine matches" : "Scaled to 0", tone: "idle" };
   if (ready === 0) return { ...counts, state: "Unavailable", tone: "bad" };
   if (ready < wanted) return { ...counts, state: "Degraded", tone: "warning" };
-  if (updated < wanted) return { ...counts, state: "Progressing", tone: "warning" };
+  if (failure !== undefined) return { ...counts, state: "Stalled", tone: "warning" };
+  // The ready pods may all be old ones, beside new ones that crash.
+  if (updated < Math.max(wanted, count("replicas")) && !isHeldBack(object))
+    return { ...counts, state: "Progressing", tone: "warning" };
   return { ...counts, state: "Available", tone: "good" };
+}
+
+function scheduled(status: unknown): Condition {
+  if (listAt(status, "active").length > 0) return { state: "Active", tone: "good" };
+  const timeOf = (field: string): number => Date.parse(textAt(status, field)) || 0;
+  return timeOf("lastSuccessfulTime") < timeOf("lastScheduleTime")
+    ? { state: "Scheduled", tone: "warning", why: "its last run did not succeed" }
+    : { state: "Scheduled", tone: "good" };
 }
 
 function batch(object: unknown, isCron: boolean): Condition {
@@ -26,7 +44,7 @@ function batch(object: unknown, isCron: boolean): Condition {
   if (failure !== undefined) return { state: "Failed", tone: "bad", why: textAt(failure, "message") };
   if (conditionIn(object, "Complete", "True") !== undefined) return { state: "Complete", tone: "idle" };
   if (at(object, "spec", "suspend") === true) return { state: "Suspended", tone: "idle" };
-  if (isCron) return { state: listAt(object, "status", "active").length > 0 ? "Active" : "Scheduled", tone: "good" };
+  if (isCron) return scheduled(at(object, "status"));
   return numberAt(object, "status", "ready")
     ? { state: "Running", tone: "good" }
     : { state: "Pending", tone: "warning" };
@@ -38,7 +56,7 @@ export const kubernetes: FaceReader = {
   programs: (cache) =>
     selectors
       .flatMap((selector) => cache.list(selector))
-      .filter(({ value }) => ownerOf(value).kind !== "CronJob")
+      .filter(({ ref, value }) => ref.kind !== "Job" || ownerOf(value).kind !== "CronJob")
       .map(({ ref, value }) => ({
         ref,
         resource: `${ref.kind.toLowerCase()}s`,
