@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { AgentAccess, ClusterId, ClusterOverview } from "@revoada/fabric";
+import { systemClock } from "@revoada/fabric/node";
 import { expect, test } from "vitest";
 import { anna, TestPage } from "./support.ts";
 
@@ -36,8 +37,7 @@ const agents: AgentAccess = {
   }),
 };
 
-async function populated(): Promise<TestPage> {
-  const page = new TestPage({ overview, agents });
+async function populated(page = new TestPage({ overview, agents })): Promise<TestPage> {
   const containers = [{ name: "main", command: ["confidential"], env: [{ name: "KEY", value: "confidential" }] }];
   for (const { annotations, ...place } of pods) {
     const metadata = { annotations: { note: "confidential", ...annotations } };
@@ -86,6 +86,29 @@ test("the right to list nodes shows incidents with only the user's own programs"
   const tables = await page.tables(anna);
   expect(tables).toMatchObject({ machines: [{ name: "node-1" }], incidents: [{ programs: [{ name: "web" }] }] });
   expect(JSON.stringify(tables)).not.toContain("hidden");
+});
+
+test("the right to list volumes shows that backups fail, and not why", async () => {
+  const page = await populated();
+  await page.allow(["persistentvolumes"]);
+  expect((await page.tables(anna)).summary[0]?.backup?.problem).toContain("attention");
+  expect((await page.tables()).summary[0]?.backup?.problem).toBe("hidden");
+});
+
+test("a flood of output is read at a limited rate, and the page is told", async () => {
+  let frames = 0;
+  const open: AgentAccess["open"] = async (...call) => ({
+    ...(await agents.open(...call)),
+    async *receive() {
+      while (call[1].verb === "logs" && frames++ < 100)
+        yield { channel: "stdout", bytes: Buffer.alloc(64 * 1024, "x") };
+    },
+  });
+  const clock = { ...systemClock(), monotonicMs: () => 0, schedule: () => () => undefined };
+  const page = await populated(new TestPage({ agents: { open }, clock }));
+  const logs = await page.stream("logs?pod=team/web&container=main", await page.logIn());
+  await logs("isBehind");
+  expect(frames).toBe(8);
 });
 
 test("a role that is taken away removes rows from an open page and ends its logs", async () => {

@@ -44,6 +44,13 @@ test("a session outlasts a restart, and neither the disk nor the audit log has a
   expect(page.tokens.has(session)).toBe(false);
 });
 
+test("each refusal of a stranger is audited as unauthenticated", async () => {
+  const page = await new TestPage().start();
+  for (const path of ["session", "logs", "unknown"])
+    for (const method of ["GET", "POST", "DELETE"]) await page.ask(path, "", method);
+  expect(page.audited.map(({ outcome }) => outcome)).toEqual(Array.from({ length: 9 }, () => "unauthenticated"));
+});
+
 test.for(["revocation", "expiry", "logout"])("%s ends an open stream", async (cause) => {
   const page = await new TestPage().start();
   const session = await page.logIn();

@@ -12,6 +12,8 @@ const beatMs = 1000;
 const [minPauseMs, maxPauseMs] = [100, 1000];
 const drainMs = 30_000;
 const tailLines = 500;
+/** Output passes through the thread that runs Raft, and a forgotten window follows it for hours. Small frames count as larger ones. */
+const [maxBytesPerBeat, minFrameBytes] = [512 * 1024, 512];
 
 /** An authenticated request. */
 export interface Viewer {
@@ -70,6 +72,20 @@ export async function streamTables(viewer: Viewer, read: (view: UserView) => obj
   }
 }
 
+/** Returns a function to call after each frame of output. It waits once a beat's share is used up. */
+function pacer(viewer: Viewer): (bytes: number) => Promise<void> {
+  const { clock } = viewer.context;
+  let [endMs, leftBytes] = [Number.NEGATIVE_INFINITY, 0];
+  return async (bytes) => {
+    const nowMs = clock.monotonicMs();
+    if (nowMs >= endMs || leftBytes <= 0) [endMs, leftBytes] = [nowMs + beatMs, maxBytesPerBeat];
+    leftBytes -= Math.max(bytes, minFrameBytes);
+    if (leftBytes > 0) return;
+    await send(viewer, { isBehind: true });
+    await sleep(endMs - nowMs, viewer.context);
+  };
+}
+
 /** Sends the last lines of a container, and follows them until it exits. */
 export async function streamLogs(viewer: Viewer, query: URLSearchParams): Promise<void> {
   const { agents, nodes, signal } = viewer.context;
@@ -87,11 +103,13 @@ export async function streamLogs(viewer: Viewer, query: URLSearchParams): Promis
     const pod = { namespace: found.ref.namespace ?? "", name: found.ref.name, ...(found.uid && { uid: found.uid }) };
     const call = { verb: "logs", pod, container, previous, follow: !previous, tailLines } as const;
     const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
+    const pace = pacer(viewer);
     try {
       await using stream = await agents.open(node.id, call, { user: view.user, signal });
       for await (const { channel, bytes } of stream.receive()) {
         if (channel === "stdout" || channel === "stderr")
           await send(viewer, { text: decoders[channel].decode(bytes, { stream: true }) });
+        await pace(bytes.length);
       }
     } catch (error) {
       throw new Refusal(503, `No logs: ${messageOf(error)}.`);

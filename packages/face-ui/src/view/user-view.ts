@@ -14,7 +14,10 @@ function programsOfPods(instances: readonly Instance[], known: readonly Program[
   const ids = new Set(known.map(({ id }) => id));
   const worstLast = instances
     .filter(({ program }) => !ids.has(program.id))
-    .toSorted((one, other) => severity.indexOf(other.tone) - severity.indexOf(one.tone));
+    .toSorted(
+      (one, other) =>
+        Number(other.isFinished) - Number(one.isFinished) || severity.indexOf(other.tone) - severity.indexOf(one.tone),
+    );
   const rows = worstLast.map(
     ({ program, state, tone }) => [program.id, { ...program, state, tone, labels: {} }] as const,
   );
@@ -103,13 +106,15 @@ export class UserView {
     const { maySeeMachines } = this;
     const maySeeBackup = this.#mayList("persistentvolumes");
     const stale = health?.stale && { sinceMs: health.stale.sinceMs, remedy: "tell the cluster's administrator" };
-    // The texts of problems may name the objects of any namespace.
-    const problems = maySeeBackup && this.#mayList("pods") ? (health?.problems ?? []) : [];
+    // The texts of problems may name the objects of any namespace, and the repository of backups.
+    const maySeeProblems = maySeeMachines && maySeeBackup && this.#mayList("pods");
+    const problems = maySeeProblems ? (health?.problems ?? []) : [];
+    const problem = backup?.problem && (maySeeProblems ? backup.problem : "backups need an administrator's attention");
     return {
       ...{ id: "summary", user: this.user.name, node, maySeeMachines, maySeeBackup, stale },
       unread: this.#observer.unread(),
       ...(maySeeMachines && health && { health: { ...health, problems }, stale: health.stale }),
-      ...(maySeeBackup && { backup }),
+      ...(maySeeBackup && backup && { backup: { ...backup, problem } }),
     };
   }
 
