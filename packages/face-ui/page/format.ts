@@ -1,4 +1,4 @@
-import type { Tone } from "../src/protocol.ts";
+import type { Instance, Tone } from "../src/protocol.ts";
 
 const clock = { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" } as const;
 const seconds = new Intl.DateTimeFormat("en", clock);
@@ -7,6 +7,7 @@ const days = new Intl.DateTimeFormat("en", { dateStyle: "medium" });
 const collator = new Intl.Collator("en", { numeric: true });
 const severity: readonly Tone[] = ["bad", "warning", "good", "idle"];
 
+export const timeZone: string = seconds.resolvedOptions().timeZone;
 export const timeOfDay = (timeMs: number): string => seconds.format(timeMs);
 export const exactTime = (timeMs: number): string => milliseconds.format(timeMs);
 export const day = (timeMs: number): string => days.format(timeMs);
@@ -32,6 +33,12 @@ export function troubledFirst<Item extends { readonly tone: Tone; readonly name:
   other: Item,
 ): number {
   return severity.indexOf(one.tone) - severity.indexOf(other.tone) || compareText(one.name, other.name);
+}
+
+/** Finished pods come last, the newest of them first. */
+export function currentFirst(one: Instance, other: Instance): number {
+  if (one.isFinished && other.isFinished) return other.createdMs - one.createdMs;
+  return Number(one.isFinished) - Number(other.isFinished) || troubledFirst(one, other);
 }
 
 /** True if each word of the query is part of one of the texts. */

@@ -1,4 +1,4 @@
-import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Message, Row } from "../src/protocol.ts";
 import { follow, RefusedError } from "./client.ts";
 
@@ -11,6 +11,16 @@ export function useBrowserValue<Value>(read: () => Value, ...events: readonly st
     return () => stop.abort();
   }, []);
   return value;
+}
+
+/** The text of a filter. It is kept in the history, so that Back returns to the same list. */
+export function useQuery(): readonly [string, (query: string) => void] {
+  const [query, setQuery] = useState(typeof history.state === "string" ? history.state : "");
+  const change = (text: string): void => {
+    setQuery(text);
+    history.replaceState(text, "");
+  };
+  return [query, change];
 }
 
 /** Runs `attempt` until it returns true, and anew when `key` changes. A hidden tab rests, since browsers allow a host only six connections. */
@@ -47,18 +57,17 @@ function changed(tables: Rows, changes: NonNullable<Message["tables"]>): Rows {
 /** Follows the tables of a stream. During an outage they stay as they were. */
 export function useTables<Tables>(path: string): { readonly tables?: Tables; readonly outage?: Outage } {
   const [state, setState] = useState<{ tables?: Tables; outage?: Outage }>({});
+  const heardMs = useRef(0);
   useAttempts(path, async (signal) => {
     let tables: Rows = {};
-    let heardMs = Date.now();
     const error = await follow(path, signal, (message) => {
-      heardMs = Date.now();
+      heardMs.current = Date.now();
       if (message.tables === undefined) return;
       tables = changed(tables, message.tables);
       setState({ tables: tables as Tables });
     }).catch((cause: unknown) => cause);
     const refusal = error instanceof RefusedError ? error.message : undefined;
-    if (!signal.aborted)
-      setState((last) => ({ ...last, outage: { sinceMs: last.outage?.sinceMs ?? heardMs, refusal } }));
+    if (!signal.aborted) setState((last) => ({ ...last, outage: { sinceMs: heardMs.current, refusal } }));
     return false;
   });
   return state;

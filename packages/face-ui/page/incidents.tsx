@@ -4,7 +4,7 @@ import { describeIncident, type IncidentText } from "@revoada/fabric/formation";
 import { useState } from "preact/hooks";
 import type { Condition, Summary } from "../src/protocol.ts";
 import { reasonOf, request } from "./client.ts";
-import { day, exactTime, sentence, timeOfDay } from "./format.ts";
+import { day, exactTime, sentence, timeOfDay, timeZone } from "./format.ts";
 import { useAttempts } from "./hooks.ts";
 import { type ClusterProps, Empty, Heading, State, usePaged, Why } from "./parts.tsx";
 
@@ -96,13 +96,14 @@ function Entry({
 interface ListProps {
   readonly incidents: readonly Incident[];
   readonly summary: Summary;
-  /** Only the latest, and closed. */
+  /** Only one, and closed: the latest that is not over, else the latest. */
   readonly isBrief?: boolean;
 }
 
 export function IncidentList({ incidents, summary, isBrief = false }: ListProps) {
+  const rank = ({ state }: Incident): number => Number(isBrief && state === "over");
   const [shown, more] = usePaged(
-    incidents.toSorted((one, other) => startOf(other) - startOf(one)),
+    incidents.toSorted((one, other) => rank(one) - rank(other) || startOf(other) - startOf(one)),
     isBrief ? 1 : 10,
   );
   return (
@@ -119,11 +120,14 @@ export function Incidents({ cluster: { incidents }, summary }: ClusterProps) {
   return (
     <>
       <Heading title="What happened" />
-      {incidents.length === 0 && <Empty>No loss of a machine or of the quorum is on record.</Empty>}
+      {incidents.length === 0 && !summary.unread.includes("incidents") && (
+        <Empty>No loss of a machine or of the quorum is on record.</Empty>
+      )}
       <IncidentList incidents={incidents} summary={summary} />
       <p class="muted">
         This browser checks the voters' signatures under each block against the cluster id{" "}
-        <code>{summary.health?.clusterId}</code>. Names, programs and observed times are not signed.
+        <code>{summary.health?.clusterId}</code>. Names, programs and observed times are not signed. Time zone:{" "}
+        {timeZone}.
       </p>
     </>
   );

@@ -4,7 +4,7 @@ import { follow, reasonOf } from "./client.ts";
 import { useAttempts } from "./hooks.ts";
 
 const maxCharacters = 200_000;
-const [paintMs, retryMs] = [100, 5000];
+const [paintMs, behindMs, retryMs] = [250, 2000, 5000];
 // oxlint-disable-next-line no-control-regex -- the colour codes of terminals
 const colourCodes = /\u001B\[[\d;]*[A-Za-z]/g;
 
@@ -13,16 +13,20 @@ function Output({ path, run }: { readonly path: string; readonly run: string }) 
   const [text, setText] = useState("");
   const [status, setStatus] = useState("Connecting…");
   const box = useRef<HTMLPreElement>(null);
-  const isAtEnd = useRef(true);
+  const lastTop = useRef(0);
+  /** What the reader has scrolled back in. New output would push it away. */
+  const [held, hold] = useState<string>();
   const read = async (signal: AbortSignal): Promise<boolean> => {
-    let received = "";
+    let [received, behindUntilMs] = ["", 0];
     const paint = (): void => {
+      received = received.slice(-maxCharacters);
       if (received !== "" && !signal.aborted) setText(received.replaceAll(colourCodes, ""));
     };
     const timer = setInterval(paint, paintMs);
     const failure = await follow(path, signal, (message) => {
-      received = (received + (message.text ?? "")).slice(-maxCharacters);
-      setStatus("Following.");
+      received += message.text ?? "";
+      if (message.isBehind) behindUntilMs = Date.now() + behindMs;
+      setStatus(Date.now() < behindUntilMs ? "Behind: too much output for this page. Use revoada logs." : "Following.");
     }).then(() => undefined, reasonOf);
     clearInterval(timer);
     paint();
@@ -31,21 +35,26 @@ function Output({ path, run }: { readonly path: string; readonly run: string }) 
   };
   useAttempts(run, read, retryMs);
   useLayoutEffect(() => {
-    if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
-  }, [text]);
+    if (held !== undefined || box.current === null) return;
+    box.current.scrollTo(0, box.current.scrollHeight);
+    lastTop.current = box.current.scrollTop;
+  }, [text, held]);
   const onScroll = ({
     currentTarget: { scrollTop, scrollHeight, clientHeight },
   }: {
     currentTarget: HTMLElement;
   }): void => {
-    isAtEnd.current = scrollHeight - scrollTop - clientHeight < 24;
+    // A narrower window moves the end away too, but only the reader scrolls up.
+    if (scrollHeight - scrollTop - clientHeight < 4) hold(undefined);
+    else if (scrollTop < lastTop.current) hold(held ?? text);
+    lastTop.current = scrollTop;
   };
   return (
     <div class="logs">
       <pre ref={box} role="log" aria-label="Output" aria-live="off" tabIndex={0} onScroll={onScroll}>
-        {text}
+        {held ?? text}
       </pre>
-      <p>{status}</p>
+      <p>{held === undefined ? status : "Paused. Scroll to the end to follow."}</p>
     </div>
   );
 }

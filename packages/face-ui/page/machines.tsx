@@ -1,6 +1,16 @@
-import { useState } from "preact/hooks";
 import type { ClusterTables, Instance, Load, Machine } from "../src/protocol.ts";
-import { compareText, counted, isTroubled, linkTo, matches, size, troubledFirst, when } from "./format.ts";
+import {
+  compareText,
+  counted,
+  currentFirst,
+  isTroubled,
+  linkTo,
+  matches,
+  size,
+  troubledFirst,
+  when,
+} from "./format.ts";
+import { useQuery } from "./hooks.ts";
 import { IncidentList } from "./incidents.tsx";
 import { type ClusterProps, Empty, Facts, Filter, Heading, LabelList, State, Table, Why } from "./parts.tsx";
 import { Tiles } from "./tiles.tsx";
@@ -57,7 +67,7 @@ function Roles({ of: { role, replica, isLeader } }: { readonly of: Machine }) {
 }
 
 function ProgramChips({ of: { instances, isAlive } }: { readonly of: Shown }) {
-  const active = instances.filter(({ tone }) => tone !== "idle").toSorted(troubledFirst);
+  const active = instances.filter(({ tone, isFinished }) => tone !== "idle" && !isFinished).toSorted(troubledFirst);
   const programs = [...Map.groupBy(active, ({ program }) => program.id)];
   return (
     <div class="chips programs">
@@ -164,13 +174,13 @@ function wordsOf({
 }
 
 export function Machines({ cluster, summary }: ClusterProps) {
-  const [query, setQuery] = useState("");
+  const [query, setQuery] = useQuery();
   return (
     <>
       <Tiles cluster={cluster} summary={summary} />
       <IncidentList incidents={cluster.incidents} summary={summary} isBrief />
       <Heading title="Machines">
-        <Filter label="Filter by name, role or program" onChange={setQuery} />
+        <Filter label="Filter by name, role or program" value={query} onChange={setQuery} />
       </Heading>
       <Zones machines={joined(cluster).filter((machine) => matches(query, wordsOf(machine)))} />
     </>
@@ -203,7 +213,7 @@ export function MachineDetails({ cluster, summary, id }: ClusterProps & { readon
       <LabelList labels={machine.labels} />
       <h2>Programs</h2>
       <Table
-        rows={machine.instances.toSorted(troubledFirst)}
+        rows={machine.instances.toSorted(currentFirst)}
         empty="No programs on this machine."
         columns={{
           Program: ({ program }) => <a href={linkTo("programs", program.id)}>{program.name}</a>,
@@ -213,6 +223,7 @@ export function MachineDetails({ cluster, summary, id }: ClusterProps & { readon
               <Why text={one.why} />
             </>
           ),
+          Namespace: ({ program }) => program.namespace,
           Instance: ({ name }) => name,
           Restarts: ({ restarts }) => restarts,
           Created: ({ createdMs }) => when(createdMs),

@@ -6,7 +6,7 @@ import { Notice } from "./parts.tsx";
 import { Shell } from "./shell.tsx";
 import { restoreTheme } from "./theme.ts";
 
-const linkCode = (): string | undefined => /^#login=(.*)/.exec(location.hash)?.[1];
+const linkCode = (text = location.hash): string | undefined => /#login=(.*)/.exec(text)?.[1];
 
 function Login({ reason, onToken }: { readonly reason: string; readonly onToken: (token: string) => void }) {
   const [token, setToken] = useState("");
@@ -19,10 +19,10 @@ function Login({ reason, onToken }: { readonly reason: string; readonly onToken:
       <h1 class="brand">Revoada</h1>
       {reason && <Notice tone="bad" title={reason} />}
       <p>
-        Run <code>revoada ui</code> on this node and open the link that it prints, or use a token of your own.
+        Run <code>revoada ui</code> on this node and open the link that it prints, or paste that link or a token here.
       </p>
       <form onSubmit={submit}>
-        <label for="token">Token</label>
+        <label for="token">Token or link</label>
         <input
           id="token"
           type="password"
@@ -47,6 +47,7 @@ function App() {
   useLayoutEffect(() => {
     const takeLink = (): void => {
       const code = linkCode();
+      setReason("");
       if (code === undefined) return;
       history.replaceState(null, "", location.pathname);
       setEntering(true);
@@ -54,13 +55,17 @@ function App() {
     };
     takeLink();
     addEventListener("hashchange", takeLink);
+    addEventListener("storage", () => setReason(""));
     addEventListener("session", (event) => setReason((event as CustomEvent<string>).detail));
   }, []);
   if (isEntering) return <main class="muted">Logging in…</main>;
   return session === null ? (
-    <Login reason={reason} onToken={(token) => enter("Bearer", token)} />
+    <Login
+      reason={reason}
+      onToken={(text) => enter(linkCode(text) === undefined ? "Bearer" : "Link", linkCode(text) ?? text)}
+    />
   ) : (
-    <Shell key={session} />
+    <Shell key={session} refusal={reason} />
   );
 }
 

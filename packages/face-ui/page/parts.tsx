@@ -44,13 +44,22 @@ export function Heading({ title, children }: Parent & { readonly title: string }
   );
 }
 
-export function Filter({ label, onChange }: { readonly label: string; readonly onChange: (text: string) => void }) {
+export function Filter({
+  label,
+  value,
+  onChange,
+}: {
+  readonly label: string;
+  readonly value: string;
+  readonly onChange: (text: string) => void;
+}) {
   return (
     <input
       type="search"
       aria-label={label}
       aria-keyshortcuts="/"
       placeholder={label}
+      value={value}
       onInput={(event) => onChange(event.currentTarget.value)}
     />
   );

@@ -1,7 +1,6 @@
-import { useState } from "preact/hooks";
 import type { ClusterTables, EventTables, Instance, Program } from "../src/protocol.ts";
-import { compareText, counted, isTroubled, linkTo, matches, troubledFirst, when } from "./format.ts";
-import { useTables } from "./hooks.ts";
+import { compareText, counted, currentFirst, isTroubled, linkTo, matches, troubledFirst, when } from "./format.ts";
+import { useQuery, useTables } from "./hooks.ts";
 import { Logs } from "./logs.tsx";
 import {
   type ClusterProps,
@@ -24,14 +23,17 @@ interface Shown extends Program {
 function joined(cluster: ClusterTables): readonly Shown[] {
   const instancesOf = Map.groupBy(cluster.instances, ({ program }) => program.id);
   return cluster.programs.map((program) => {
-    const instances = (instancesOf.get(program.id) ?? []).toSorted(troubledFirst);
-    const machines = new Set(instances.flatMap(({ node, tone }) => (node === "" || tone === "idle" ? [] : node)));
+    const instances = (instancesOf.get(program.id) ?? []).toSorted(currentFirst);
+    const machines = new Set(
+      instances.flatMap(({ node, tone, isFinished }) => (node === "" || isFinished || tone === "idle" ? [] : node)),
+    );
+    const cause = isTroubled(program) && instances.find(({ tone, why }) => tone !== "good" && why)?.why;
     return {
       ...program,
       instances,
       machines: [...machines].toSorted(compareText),
       restarts: program.restarts ?? instances.reduce((sum, { restarts }) => sum + restarts, 0),
-      why: (isTroubled(program) && instances.find((one) => isTroubled(one) && one.why)?.why) || program.why,
+      why: [...new Set([program.why, cause])].filter(Boolean).join(" · "),
     };
   });
 }
@@ -41,12 +43,12 @@ const kindOf = ({ face, kind }: Program): string =>
 const readyOf = ({ ready, wanted }: Program): string | undefined => (wanted ? `${ready}/${wanted}` : undefined);
 
 export function Programs({ cluster }: ClusterProps) {
-  const [query, setQuery] = useState("");
+  const [query, setQuery] = useQuery();
   const rows = joined(cluster).filter(({ id, state, machines }) => matches(query, [id, state, ...machines]));
   return (
     <>
       <Heading title="Programs">
-        <Filter label="Filter by name, kind or state" onChange={setQuery} />
+        <Filter label="Filter by name, kind or state" value={query} onChange={setQuery} />
       </Heading>
       <Table
         rows={rows.toSorted(troubledFirst)}

@@ -6,7 +6,7 @@ import { useBrowserValue, useTables } from "./hooks.ts";
 import { Incidents } from "./incidents.tsx";
 import { MachineDetails, Machines } from "./machines.tsx";
 import { ClusterNotices, OutageNotice } from "./notices.tsx";
-import { type ClusterProps, State } from "./parts.tsx";
+import { type ClusterProps, Notice, State } from "./parts.tsx";
 import { ProgramDetails, Programs } from "./programs.tsx";
 import { Addresses, Volumes } from "./resources.tsx";
 import { toggleTheme } from "./theme.ts";
@@ -25,8 +25,8 @@ function freshness(props: ClusterProps | undefined, isCut: boolean): Condition {
   return props.summary.stale ? { state: "Stale", tone: "warning" } : { state: "Live", tone: "good" };
 }
 
-/** The page of a user who is logged in. */
-export function Shell() {
+/** The page of a user who is logged in. `refusal` says why a later login has failed. */
+export function Shell({ refusal }: { readonly refusal: string }) {
   const { tables: cluster, outage } = useTables<ClusterTables>("cluster");
   const summary = cluster?.summary[0];
   const props = cluster && summary && { cluster, summary };
@@ -67,6 +67,9 @@ export function Shell() {
         </div>
       </header>
       <main ref={main} tabIndex={-1}>
+        {refusal && summary && (
+          <Notice tone="warning" title={`${refusal} You are still logged in as ${summary.user}.`} />
+        )}
         {outage ? <OutageNotice outage={outage} cluster={cluster} /> : props && <ClusterNotices {...props} />}
         {props && section && (
           <div key={hash} class={outage ? "content frozen" : "content"}>

@@ -1,5 +1,5 @@
 import type { Tone } from "../src/protocol.ts";
-import { counted, isTroubled, size, when } from "./format.ts";
+import { counted, day, isTroubled, size, timeOfDay } from "./format.ts";
 import type { ClusterProps } from "./parts.tsx";
 
 function Tile(props: { readonly name: string; readonly value: string; readonly note: string; readonly tone: Tone }) {
@@ -37,21 +37,23 @@ export function Tiles({
         note={hasQuorum ? `quorum, ${spare || "none"} to spare` : "no quorum"}
         tone={hasQuorum ? (voting < voters.length ? "warning" : "good") : "bad"}
       />
-      <Tile
-        name="Programs"
-        value={String(programs.length)}
-        note={stale ? "stale" : troubled > 0 ? counted(troubled, "problem") : "no problems"}
-        tone={stale || troubled > 0 ? "warning" : "good"}
-      />
+      {!unread.includes("programs") && (
+        <Tile
+          name="Programs"
+          value={String(programs.length)}
+          note={stale ? "stale" : troubled > 0 ? counted(troubled, "problem") : "no problems"}
+          tone={stale || troubled > 0 ? "warning" : "good"}
+        />
+      )}
       {maySeeBackup && !unread.includes("backup") && (
         <Tile
           name="Last backup"
-          value={backup?.last ? when(backup.last.finishedMs) : "None"}
+          value={backup?.last ? day(backup.last.finishedMs) : "None"}
           note={
             backup?.problem
               ? "needs attention"
               : backup?.last
-                ? size(backup.last.bytes)
+                ? `at ${timeOfDay(backup.last.finishedMs)}, ${size(backup.last.bytes)}`
                 : backup
                   ? "none yet"
                   : "not set up"

@@ -95,6 +95,32 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     await see(page.getByRole("log"), `GET /orders/${lines} `);
   });
 
+  test("a pasted link logs in, and a used one says who is still logged in", async () => {
+    const link = await shop.run("ui");
+    const page = await visit(new URL(link).origin, /401/);
+    await page.getByLabel("Token").fill(link);
+    await page.keyboard.press("Enter");
+    await see(page, "admin on node-1");
+    await page.goto(link);
+    await see(page, "already used. You are still logged in as admin");
+  });
+
+  test("logs pause while the reader is scrolled back, and Back keeps the filter", async () => {
+    await shop.apply({ "chatty.yaml": manifest(deployment("shop", "chatty", 1, {}, "seq 300; exec sleep 600")) });
+    const page = await visit(await shop.run("ui"));
+    await follow(page, "Programs");
+    await see(row(page, "chatty"), /^Available$/);
+    await page.keyboard.type("/chat");
+    await follow(page, "chatty");
+    await see(page.getByRole("log"), "300");
+    await page.getByRole("log").press("Home");
+    await see(page, "Paused.");
+    await page.getByRole("log").press("End");
+    await see(page, "Following.");
+    await page.goBack();
+    expect(await page.getByRole("searchbox").inputValue()).toBe("chat");
+  });
+
   test("markup in labels, events and logs stays text", async () => {
     const metadata = { namespace: "team", name: "marked", labels: { note: markup } };
     const objects = [
