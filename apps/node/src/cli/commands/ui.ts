@@ -1,6 +1,7 @@
 import { FabricError } from "@revoada/fabric";
 import { loadPageLogin } from "../../builtins.ts";
 import type { NodeClient } from "../../client.ts";
+import { serviceConfigFile } from "../../config/settings.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
 import { clientFlags, daemonDirectoryOf, onNode, outputOf, pause, show } from "./common.ts";
@@ -12,7 +13,7 @@ async function awaitPage(node: NodeClient, signal: AbortSignal): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += pollMs) {
     const face = (await node.status()).faces.find(({ name, state }) => name === "ui" && state !== "loaded");
     if (face === undefined) {
-      const how = 'restart it with --face ui, or with "- package: ui" added to faces in its settings file';
+      const how = `restart it with --face ui, or with "- package: ui" added to faces in its settings file (${serviceConfigFile} after init or join)`;
       throw new FabricError("UI_NOT_SERVED", `this node does not serve the page: ${how}`);
     }
     if (face.state === "serving") return;
