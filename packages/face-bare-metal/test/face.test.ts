@@ -103,7 +103,7 @@ test("each call is audited, without passwords and input", async () => {
     { caller: undefined, from: "127.0.0.1", outcome: "unauthenticated" },
     { caller: "admin", outcome: "failed", code: "400" },
     { verb: "supervisor.sendProcessStdin", resource: "web", code: "BAD_NAME" },
-    { verb: "supervisor.getPID", outcome: "ok" },
+    { verb: "supervisor.getPID", outcome: "ok", revision: expect.toSatisfy((at) => at >= 0) },
   ]);
   expect(JSON.stringify(audited)).not.toContain("hidden");
 });

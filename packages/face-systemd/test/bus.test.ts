@@ -68,7 +68,13 @@ test("each call is audited with its unit, and without an environment", async () 
     .poll(() => audited, { timeout: 10_000 })
     .toMatchObject([
       { outcome: "unauthenticated" },
-      { caller: "local", verb: "SetEnvironment", resource: undefined, outcome: "ok" },
+      {
+        caller: "local",
+        verb: "SetEnvironment",
+        resource: undefined,
+        outcome: "ok",
+        revision: expect.toSatisfy((at) => at > 0),
+      },
       { verb: "StartUnit", resource: "a.service", outcome: "failed", code: "NoSuchUnit" },
     ]);
 });

@@ -40,7 +40,7 @@ export function apiListener(api: Api): ApiListener {
     let isReported = false;
     const report: Report = (event) => {
       isReported = true;
-      api.context.audit?.record({ ...event, caller, from, bytes });
+      api.context.audit?.record({ ...event, caller, from, bytes, revision: api.table.informer.revision });
     };
     void handle(request, response, report)
       .catch((error: Error) => {

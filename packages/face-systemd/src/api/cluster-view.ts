@@ -68,6 +68,11 @@ export class ClusterView extends EventEmitter<{ update: [Update] }> {
     this.#informer.onChange((changes) => this.#apply(changes));
   }
 
+  /** Undefined before the first list. */
+  get revision(): number | undefined {
+    return this.#informer.revision < 0 ? undefined : this.#informer.revision;
+  }
+
   /** Waits for the writes that were committed before the call, on any node. Rejects without a quorum. */
   async catchUp(): Promise<void> {
     await catchUp(this.context.objects, this.#informer);

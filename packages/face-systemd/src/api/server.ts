@@ -89,7 +89,7 @@ class Clients {
       busId: this.#busId,
       logger,
       resolve: (call) => resolveObject(client, call),
-      onAnswer: (...answer) => audit?.record(auditEventOf(...answer)),
+      onAnswer: (...answer) => audit?.record({ ...auditEventOf(...answer), revision: view.revision }),
       onRefused: () => audit?.record({ verb: "AUTH", outcome: "unauthenticated" }),
     });
     this.#connections.set(client, connection);
