@@ -45,6 +45,16 @@ test("each call through the library's handles leaves one record", async () => {
   expect(JSON.stringify(records)).not.toContain("hidden");
 });
 
+test("a failed apply names its resources, unless its body cannot be read", async () => {
+  await using cluster = await start({ sink: "ring" });
+  await expect(cluster.apply({ format: "yaml", body, ifRevision: 99 as never })).rejects.toThrow("99");
+  await expect(cluster.apply({ format: "yaml", body: "{ hidden" })).rejects.toMatchObject({
+    code: expect.stringMatching(/^FORMAT_/),
+  });
+  const { records } = await cluster.nodes[0]!.searchAudit({ outcome: "failed" });
+  expect(records.map(({ resource }) => resource)).toEqual(["Lamp desk", undefined]);
+});
+
 test("a user's sink that hangs delays no call, and gets the records later", async () => {
   const [repair, lines] = [Promise.withResolvers<void>(), [] as string[]];
   await using cluster = await start({

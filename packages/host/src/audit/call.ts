@@ -7,6 +7,8 @@ export interface Rule {
   readonly verb?: string;
   readonly input?: (...input: unknown[]) => Facts;
   readonly result?: (result: unknown) => Facts;
+  /** Gets the first argument of a call that failed, for what only the result would have told. */
+  readonly failure?: (input: unknown) => Facts;
   /** For a stream that may never end. `item`: recorded at its first item. `soon`: also without one, unless it is refused at once. */
   readonly opens?: "item" | "soon";
 }
@@ -27,6 +29,7 @@ export class AuditedCall {
   readonly #rule: Rule;
   readonly #verb: string;
   readonly #facts: Facts | undefined;
+  readonly #input: unknown;
   readonly #cancel: (() => void) | undefined;
   #bytes: number | undefined;
   #lastItem: unknown;
@@ -36,6 +39,7 @@ export class AuditedCall {
     this.#recorder = recorder;
     this.#rule = rule;
     this.#facts = rule.input?.(...input);
+    this.#input = rule.failure && input[0];
     this.#verb = this.#facts?.verb ?? rule.verb ?? method;
     this.#bytes = this.#facts?.bytes;
     this.#cancel = rule.opens === "soon" ? recorder.clock.schedule(soonMs, () => this.succeed()) : undefined;
@@ -54,7 +58,10 @@ export class AuditedCall {
 
   fail(error: unknown): void {
     const code = isFabricError(error) ? error.code : undefined;
-    if (!this.isRecorded) this.#record(denials.has(code ?? "") ? "denied" : "failed", { code });
+    if (this.isRecorded) return;
+    // Shedding load must stay cheap.
+    const facts = code === "CONTROL_BUSY" ? undefined : this.#rule.failure?.(this.#input);
+    this.#record(denials.has(code ?? "") ? "denied" : "failed", { ...facts, code });
   }
 
   #record(outcome: AuditOutcome, facts: Facts | undefined): void {

@@ -1,7 +1,11 @@
 /** Picks names and numbers out of input that has not been validated. Nothing here throws. */
+import type { ResourceFormat } from "@revoada/fabric";
+import { defaultFormats } from "@revoada/format";
 import type { Facts, Rule } from "./call.ts";
 
 const maxNames = 64;
+/** A body is parsed again on the main thread. */
+const maxParsedBytes = 64 * 1024;
 
 export function at(value: unknown, name: string | number): unknown {
   return (value as Record<string | number, unknown> | null | undefined)?.[name];
@@ -41,6 +45,17 @@ function sizeOf(body: unknown): number | undefined {
   return typeof body === "string" || body instanceof Uint8Array ? Buffer.byteLength(body) : undefined;
 }
 
+function namesInBody(input: unknown): Facts {
+  const body = at(input, "body");
+  if ((sizeOf(body) ?? Infinity) > maxParsedBytes) return {};
+  try {
+    const format = defaultFormats().get(at(input, "format") as ResourceFormat);
+    return { resource: refNames(format.decode(Buffer.from(body as Uint8Array | string), "body")) };
+  } catch {
+    return {};
+  }
+}
+
 export function revisionOf(result: unknown): Facts {
   return { revision: at(result, "revision") as number | undefined };
 }
@@ -61,6 +76,7 @@ const itemsOf = (list: unknown): readonly unknown[] => (Array.isArray(list) ? li
 export const faceRules: Record<"apply" | "get" | "list" | "delete" | "watch" | "snapshot" | "restore", Rule> = {
   apply: {
     input: (input) => ({ bytes: sizeOf(at(input, "body")) }),
+    failure: namesInBody,
     result: (applied) => ({
       resource: refNames(applied),
       revision: itemsOf(applied).reduce<number>((most, one) => Math.max(most, Number(at(one, "revision"))), 0),
