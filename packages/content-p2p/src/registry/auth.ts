@@ -13,7 +13,7 @@ export type RegistryAccess = "pull" | "push";
 /** Who may use a registry endpoint. */
 export interface RegistryAuth {
   /** Returns undefined for a token that is invalid or has expired. */
-  readonly verifyToken: (token: string) => Promise<RegistryAccess | undefined>;
+  readonly verifyToken: (token: string, request?: IncomingMessage) => Promise<RegistryAccess | undefined>;
   /** Allows pulls without a token. Set it only for a server that listens on loopback. */
   readonly anonymousPull: boolean;
 }
@@ -44,7 +44,7 @@ export async function authorize(request: IncomingMessage, auth: RegistryAuth, ne
     if (needed === "pull" && auth.anonymousPull && hasLoopbackHost(request)) return token;
     throw new RegistryError(401, "UNAUTHORIZED", `${needed} needs a token as password; see revoada image token`);
   }
-  const access = await auth.verifyToken(token);
+  const access = await auth.verifyToken(token, request);
   if (access === undefined) throw new RegistryError(401, "UNAUTHORIZED", "the token is invalid or has expired");
   if (needed === "push" && access !== "push") throw new RegistryError(403, "DENIED", "the token allows only pulls");
   return token;

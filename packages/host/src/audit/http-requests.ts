@@ -96,7 +96,7 @@ function callerOf({ users }: Scope): string | undefined {
   return users.size === 1 ? [...users][0] : undefined;
 }
 
-function outcomeOf(status: number | undefined, hasUser: boolean): AuditOutcome {
+export function outcomeOf(status: number | undefined, hasUser: boolean): AuditOutcome {
   if (status !== undefined && status < 400) return "ok";
   if (!hasUser) return "unauthenticated";
   return status === 401 || status === 403 ? "denied" : "failed";

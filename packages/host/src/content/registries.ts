@@ -1,11 +1,12 @@
 import { once } from "node:events";
-import { createServer, type Server } from "node:http";
+import { createServer, type IncomingMessage, type Server } from "node:http";
 import { Server as SecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
 import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { auditRegistry } from "../audit/registry-requests.ts";
 import { advertisedAddresses, hostOf } from "../peers/addresses.ts";
 import type { ContentServiceOptions } from "./options.ts";
 
@@ -69,11 +70,16 @@ export class Registries {
   async #listen(address: string): Promise<string> {
     const { access, logger } = this.#options;
     const { signal } = this.#closing;
-    const verifyToken = async (token: string): Promise<RegistryAccess | undefined> => {
-      const claim = (await access.verifyToken(token))?.[accessClaim];
+    const callers = new WeakMap<IncomingMessage, string | undefined>();
+    const verifyToken = async (token: string, request?: IncomingMessage): Promise<RegistryAccess | undefined> => {
+      const claims = await access.verifyToken(token);
+      const [claim, id] = [claims?.[accessClaim], claims?.["jti"]];
+      if (request !== undefined) callers.set(request, claims && (typeof id === "string" ? id : "token"));
       return claim === "pull" || claim === "push" ? claim : undefined;
     };
     const server: Server = isLoopback(address) ? createServer() : new SecureServer();
+    const auditor = this.#options.auditor("registry");
+    if (auditor !== undefined) server.on("request", auditRegistry(auditor, callers));
     server.on("request", this.#content.registry({ verifyToken, anonymousPull: isLoopback(address) }));
     server.requestTimeout = 0;
     server.timeout = idleTimeoutMs;
