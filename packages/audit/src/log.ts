@@ -2,7 +2,7 @@ import { type Auditor, type Clock, FabricError, type Logger, type Metrics } from
 import { systemClock } from "@revoada/fabric/node";
 import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
 import { Backlog } from "./backlog.ts";
-import { type Chain, parseLine, resumeChain, type SealKind } from "./chain.ts";
+import { type Chain, type Line, parseLine, resumeChain, type SealKind } from "./chain.ts";
 import type { AuditKey } from "./key.ts";
 import { type AuditQuery, matches, parseAuditQuery } from "./query.ts";
 import { type AuditRecord, encodingAuditor, gapEntry, parseAuditRecord } from "./record.ts";
@@ -38,7 +38,10 @@ export interface AuditLog extends AsyncDisposable {
   gap(cause: string): void;
   /** Passes all waiting records to the sink. False if it has not taken them after `timeoutMs`, by default a second. */
   flush(timeoutMs?: number): Promise<boolean>;
-  /** The newest matching records, oldest first. Verifies nothing. Rejects with `AUDIT_UNREADABLE` or `FABRIC_INVALID_VALUE`. */
+  /**
+   * The newest matching records, oldest first, after the gap `rotated` if the sink has deleted lines that might match. Verifies nothing. Rejects with
+   * `AUDIT_UNREADABLE` or `FABRIC_INVALID_VALUE`.
+   */
   search(query?: AuditQuery, options?: { readonly signal?: AbortSignal }): Promise<readonly AuditRecord[]>;
   status(): AuditStatus;
 }
@@ -132,12 +135,26 @@ class Log implements AuditLog {
     if (sink.read === undefined) throw new Error("its sink only writes");
     const records: AuditRecord[] = [];
     let count = 0;
-    for await (const line of sink.read()) {
+    let oldest: Line | undefined;
+    for await (const text of sink.read()) {
       signal?.throwIfAborted();
-      const record = parseAuditRecord(parseLine(line));
+      const line = parseLine(text);
+      oldest = line ?? oldest;
+      const record = parseAuditRecord(line);
       if (record !== undefined && matches(record, query) && records.push(record) === query.limit) break;
       if (++count % sliceLines === 0) await this.#nextTurn();
     }
+    const beginsMs = typeof oldest?.["time"] === "string" && oldest.seq > 1 ? Date.parse(oldest["time"]) : Number.NaN;
+    // Without it, calls that were deleted would seem never to have been made.
+    if (records.length !== query.limit && beginsMs >= (query.sinceMs ?? -Infinity))
+      records.push({
+        seq: 0,
+        time: new Date(beginsMs).toISOString(),
+        face: "audit",
+        verb: "gap",
+        outcome: "failed",
+        code: "rotated",
+      });
     return records.toReversed();
   }
 

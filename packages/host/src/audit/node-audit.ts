@@ -1,6 +1,7 @@
-import { type AuditLog, fileSink, openAuditLog, ringSink } from "@revoada/audit";
+import { openAuditLog, ringSink } from "@revoada/audit";
 import { auditControl, type Recorders } from "./control-calls.ts";
 import type { HostedNode, NodeParts } from "../node-process.ts";
+import { openFileLog } from "./file-log.ts";
 import { auditedHandle } from "./handle.ts";
 import type { AuditOptions } from "./options.ts";
 
@@ -13,13 +14,12 @@ export function openNodeAudit(
   sink: Exclude<AuditOptions["sink"], "none" | undefined>,
   { config, data, node, clock, logger, metrics }: Omit<NodeParts, "cluster">,
 ): NodeAudit {
-  const options = { directory: data.paths.audit, maxBytes: config.audit?.maxBytes };
-  const log: AuditLog = openAuditLog({
-    sink: sink === "file" ? fileSink(options) : sink === "ring" ? ringSink(options) : sink,
-    key: node.identity.identity,
-    formerKeys: node.formerIds,
-    ...{ clock, logger, metrics },
-  });
+  const maxBytes = config.audit?.maxBytes;
+  const options = { key: node.identity.identity, formerKeys: node.formerIds, clock, logger, metrics };
+  const log =
+    sink === "file"
+      ? openFileLog(data.paths.audit, { ...options, maxBytes })
+      : openAuditLog({ ...options, sink: sink === "ring" ? ringSink({ maxBytes }) : sink });
   const recorders = (caller: string): Recorders => ({
     face: { auditor: log.auditor("pure-raft"), clock, caller },
     control: { auditor: log.auditor("control"), clock, caller },

@@ -43,6 +43,19 @@ test("faces share one thread with the node's monotonic clock, and one without a 
   expect(one?.nowMs).toBeLessThan(performance.now());
 });
 
+test("a crash of the thread leaves a gap in the audit log, and a stop leaves none", async () => {
+  const gap = vi.fn<(cause: string) => void>();
+  const services = testServices({ clock: virtualClock(), auditLog: { append: () => undefined, gap } });
+  {
+    await using stopped = FaceHost.start([faulty], services);
+    await stopped.awaitStart("faulty");
+  }
+  expect(gap).not.toHaveBeenCalled();
+  await using faces = FaceHost.start([faulty], services);
+  await ask(`${(await faces.awaitStart("faulty"))?.endpoints[0]}/throw`);
+  await expect.poll(() => gap.mock.calls).toEqual([["face-thread-failed"]]);
+});
+
 test.for([
   ["spin", "stall", "held its event loop", { stallMs: 2000 }],
   ["throw", "crash", "JSON", {}],

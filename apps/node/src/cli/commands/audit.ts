@@ -1,5 +1,6 @@
-import { resolve } from "node:path";
-import type { AuditVerdict } from "@revoada/audit";
+import { existsSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import type { AuditTrust, AuditVerdict } from "@revoada/audit";
 import { readFormerIds, readNodeFile } from "@revoada/host";
 import { type AuditReport, dataPaths, NotInitialisedError, toPlain } from "@revoada/host/client";
 import { CliValueError } from "../../errors.ts";
@@ -36,7 +37,8 @@ function timeFlag(invocation: Invocation, flag: string): number | undefined {
   throw new CliValueError(`--${flag}: expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
-function lostText(lost: number | undefined): string {
+function lostText(lost: number | undefined, code: string | undefined): string {
+  if (code === "rotated") return "earlier calls were deleted to make room";
   return lost === undefined ? "calls may be missing" : `${counted(lost, "call")} not recorded`;
 }
 
@@ -59,7 +61,7 @@ function rowOf(record: AuditReport["records"][number]): readonly Cell[] {
     ...[time, node, face, as === undefined ? caller : `${caller} as ${as}`, from, verb],
     outcome === "ok" ? outcome : { text: `${outcome} ${code ?? ""}`, style: outcome === "failed" ? "yellow" : "red" },
     ...[revision, bytes].map((number) => String(number ?? "-")),
-    face === "audit" && verb === "gap" ? lostText(record.lost) : resource,
+    face === "audit" && verb === "gap" ? lostText(record.lost, code) : resource,
   ];
 }
 
@@ -125,6 +127,30 @@ async function trustedKeys(invocation: Invocation): Promise<readonly string[]> {
   return [file.node, ...(await readFormerIds(paths))];
 }
 
+/** Anchors belong to the main log alone. */
+async function verifyWithCommands(directory: string, trust: AuditTrust): Promise<AuditVerdict> {
+  const { verifyAuditDirectory } = await import("@revoada/audit");
+  const [main, copy] = [await verifyAuditDirectory(directory, trust), join(directory, "commands")];
+  if (basename(directory) === "commands" && !existsSync(copy)) return main;
+  const { problems, unproven } = await verifyAuditDirectory(copy, { keys: trust.keys }).catch((error: Error) => ({
+    problems: [error.message],
+    unproven: [],
+  }));
+  const merged = (own: readonly string[], more: readonly string[]): string[] => [
+    ...own,
+    ...more.map((text) => `commands: ${text}`),
+  ];
+  return {
+    ...main,
+    ok: main.ok && problems.length === 0,
+    problems: merged(main.problems, problems),
+    unproven: merged(
+      main.unproven,
+      unproven.filter((text) => !main.unproven.includes(text)),
+    ),
+  };
+}
+
 function verdictText(
   { ok, calls, firstSeq, lastSeq, seal, problems, unproven, gaps }: AuditVerdict,
   paint: Paint,
@@ -135,7 +161,7 @@ function verdictText(
   ];
   if (ok && seal !== undefined) facts.push(["signed", `at ${seal.time} by ${seal.key}`], ["anchor", seal.anchor]);
   for (const text of problems) facts.push(["problem", { text, style: "red" }]);
-  for (const { time, code, lost } of gaps) facts.push(["gap", `at ${time}, ${lostText(lost)}: ${code}`]);
+  for (const { time, code, lost } of gaps) facts.push(["gap", `at ${time}, ${lostText(lost, code)}: ${code}`]);
   for (const text of unproven) facts.push(["unproven", { text, style: "yellow" }]);
   return renderFacts(facts, paint);
 }
@@ -159,7 +185,7 @@ const verifyCommand: CommandSpec = {
     const [given] = invocation.arguments;
     const directory = resolve(invocation.io.workingDirectory, given ?? dataPaths(daemonDirectoryOf(invocation)).audit);
     const [keys, anchors] = [await trustedKeys(invocation), invocation.values("anchor")];
-    const found = await (await import("@revoada/audit")).verifyAuditDirectory(directory, { keys, anchors });
+    const found = await verifyWithCommands(directory, { keys, anchors });
     const unproven = [...found.unproven];
     if (invocation.values("key").length === 0) {
       unproven.push("without --key, the node's id is taken from the data directory");
