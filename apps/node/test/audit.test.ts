@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { silentLogger } from "@revoada/fabric";
 import type { AuditReport } from "@revoada/host/client";
@@ -30,8 +30,11 @@ async function start(name: string, more: Partial<NodeConfig>) {
 }
 
 beforeAll(async () => {
-  const faces = [{ package: "@example/config-http", listen: "127.0.0.1:0" }];
-  master = await desk({ name: "master", faces }, (undo) => releases.unshift(undo));
+  const faces = [
+    { package: "@example/config-http", listen: "127.0.0.1:0" },
+    { package: "@revoada/face-ui", listen: "127.0.0.1:0" },
+  ];
+  master = await desk({ name: "master", faces, registry: ["127.0.0.1:0"] }, (undo) => releases.unshift(undo));
   writeFileSync(
     join(master.folder, "map.yaml"),
     "{apiVersion: v1, kind: ConfigMap, metadata: {name: app}, data: {a: hidden}}",
@@ -87,6 +90,72 @@ test("a third party's face is audited without knowing it", { timeout: 60_000 }, 
     ]);
 });
 
+test("a login link is recorded with its user", { timeout: 60_000 }, async () => {
+  expect(await master.run("ui --user anna --group developers")).toMatchObject({ code: 0 });
+  expect(await shown("--verb ui.link")).toMatchObject([
+    { caller: "local", resource: "anna developers", outcome: "ok" },
+  ]);
+});
+
+test("the registry records the id of a token, and no anonymous pull", { timeout: 60_000 }, async () => {
+  const url = await until("the registry", async () => (await json("image registry")).urls[0] as string | undefined);
+  const tokens = [(await json("image token")).token, (await json("image token --pull-only")).token, "hidden"];
+  await (await fetch(`${url}/v2/app/manifests/1`)).text();
+  const resource = "/v2/app/blobs/uploads/";
+  for (const token of tokens)
+    await (
+      await fetch(`${url}${resource}?a=hidden`, { method: "POST", headers: { authorization: `Bearer ${token}` } })
+    ).text();
+  const caller = expect.toBeOneOf((await json("credential list")).credentials.map(({ id }: { id: string }) => id));
+  await expect
+    .poll(() => shown("--face registry"))
+    .toMatchObject([
+      { caller, from: "127.0.0.1", verb: "POST", resource, outcome: "ok" },
+      { caller, outcome: "denied" },
+      { outcome: "unauthenticated" },
+    ]);
+});
+
+test(
+  "a reload by signal and commands on a stopped node are recorded, and verify checks their copy",
+  { timeout: 60_000 },
+  async () => {
+    const node = await start("stopped", { bootstrap: true, topology: "solo", strategy: "solo" });
+    await expect(node.reload()).rejects.toThrow("cannot be read again");
+    await node.stop();
+    const { to } = JSON.parse((await on("stopped", "key rotate -o json")).out);
+    await on("stopped", "reset");
+    const kept = join(
+      "stopped",
+      readdirSync(join(master.folder, "stopped")).find((name) => name.startsWith("audit"))!,
+    );
+    const copy = join(master.folder, kept, "commands", "0000000000000001.jsonl");
+    expect(readFileSync(copy, "utf8").match(/(?<="verb":")[^"]+/g)).toEqual(["reload", "key.rotate", "reset"]);
+    const verify = () => json(`audit verify ${kept} --key ${to}`);
+    expect(await verify()).toMatchObject({ ok: true, calls: 3, gaps: [] });
+    writeFileSync(copy, readFileSync(copy, "utf8").replace("reload", "status"));
+    expect(await verify()).toMatchObject({
+      ok: false,
+      problems: [expect.stringMatching(/^commands: .*record 2 was changed/)],
+    });
+    rmSync(join(copy, ".."), { recursive: true });
+    expect(await verify()).toMatchObject({ ok: false });
+  },
+);
+
+test("a reset empties a log that has a disk of its own, and leaves the link to it", { timeout: 60_000 }, async () => {
+  const node = await start("linked", { bootstrap: true, topology: "solo", strategy: "solo" });
+  const { id } = node.status();
+  await node.stop();
+  const [link, disk] = [join(master.folder, "linked", "audit"), join(master.folder, "disk")];
+  renameSync(link, disk);
+  symlinkSync(disk, link);
+  writeFileSync(join(disk, "foreign"), "");
+  const { kept } = JSON.parse((await on("linked", "reset -o json")).out);
+  expect(readdirSync(link)).toEqual(["foreign"]);
+  expect(await json(`audit verify linked/${kept.at(-1).path} --key ${id}`)).toMatchObject({ ok: true, calls: 1 });
+});
+
 test("show merges the logs, refuses a worker the others', and names missing nodes", { timeout: 60_000 }, async () => {
   const token = (await master.run("token create --role worker")).out.trim();
   const [worker] = await Promise.all([
@@ -122,11 +191,11 @@ test("verify follows a key rotation and finds a change, and a reset keeps the lo
   await on("lone", "token list");
   await first.stop();
   expect(await on("lone", "key rotate")).toMatchObject({ code: 0 });
-  expect(await on("lone", "audit verify")).toMatchObject({ code: 0, out: expect.stringContaining("since replaced") });
+  expect(await on("lone", "audit verify")).toMatchObject({ code: 0 });
   const second = await start("lone", solo);
   const { id } = second.status();
   await second.stop();
-  expect(await json(`audit verify lone/audit --key ${id}`)).toMatchObject({ ok: true, calls: 1 });
+  expect(await json(`audit verify lone/audit --key ${id}`)).toMatchObject({ ok: true, calls: 2 });
   expect(await master.run("audit verify lone/audit")).toMatchObject({
     code: 1,
     out: expect.stringContaining("another key"),

@@ -121,6 +121,7 @@ describe("the log of a stopped node", () => {
     expect((await run("wal verify")).code).toBe(0);
     const node = await start();
     expect((await run("status")).code).toBe(0);
+    expect(JSON.parse((await run("audit show --verb wal.repair --json")).out).records).toHaveLength(1);
     expect(await run("wal repair --accept-data-loss")).toMatchObject({
       code: 1,
       err: expect.stringContaining("DISK_LOCKED"),

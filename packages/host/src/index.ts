@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { auditOffline } from "./audit/offline.ts";
 export { startFormingControl } from "./control/forming-control.ts";
 export { DataDirectory, readFormerIds, readNodeFile, refuseForeignDirectory } from "./data-directory/data-directory.ts";
 export { loadPeers } from "./data-directory/peers-file.ts";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { createNode, type CreateNodeOptions, type Node } from "@revoada/cluster";
-import { FabricError, type Logger } from "@revoada/fabric";
+import { type Auditor, FabricError, type Logger } from "@revoada/fabric";
 import { readNodeFile } from "@revoada/host";
 import { dataPaths, NameChangedError, NotInitialisedError, toPlain } from "@revoada/host/client";
 import type { NodeService } from "@revoada/host/plugins";
@@ -49,9 +49,23 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     reloading = turn.catch(() => undefined);
     return turn;
   };
+  let audit: Auditor | undefined;
+  /** For SIGHUP. The control socket records its own calls. */
+  const auditedReload = (): Promise<ReloadReport> => {
+    const turn = reload();
+    const record = (outcome: "ok" | "failed") => () => audit?.record({ caller: "local", verb: "reload", outcome });
+    turn.then(record("ok"), record("failed"));
+    return turn;
+  };
   const settings: NodeService = {
     name: "settings",
-    create: () => ({ start: ({ control }) => void control.register("reload", async () => toPlain(await reload())) }),
+    create: () => ({
+      start({ control, auditor }) {
+        audit = auditor("control");
+        control.register("reload", async () => toPlain(await reload()));
+        return undefined;
+      },
+    }),
   };
   const nodeOptions: CreateNodeOptions = {
     ...{ ...plainOptionsOf(config), declaration, join, expect, logger, signal },
@@ -66,7 +80,7 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
     restarts: false,
   };
   const starting: Promise<Node> = withFastResolution(import.meta.url, () => createNode(nodeOptions));
-  return Object.assign(await starting, { reload });
+  return Object.assign(await starting, { reload: auditedReload });
 }
 
 async function reloadNode(

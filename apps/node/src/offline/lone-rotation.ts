@@ -4,6 +4,7 @@ import { planLoneRotation } from "@revoada/formation";
 import { isFabricError, type MachineStore, type NodeId } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { auditOffline } from "@revoada/host";
 import { providerPrefix } from "@revoada/workload/internal";
 import { type Node, objectOf } from "@revoada/workload/objects";
 import { openStoppedNode } from "./stopped-node.ts";
@@ -30,6 +31,7 @@ export async function rotateLoneVoter(directory: string): Promise<{ readonly fro
   // The log already names the new key, so the old one is unusable.
   await data.writeNode({ ...file, node: to });
   await data.adoptNextKey();
+  await auditOffline(data.paths, "key.rotate", to);
   return { from: file.node, to };
 }
 

@@ -1,5 +1,6 @@
 import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
+import { auditOffline } from "@revoada/host";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
@@ -39,6 +40,7 @@ export async function recoverNode(
   if (majorityLives && !options.evenIfAMajorityLives) return { ...facts, outcome: "majority lives", done: false };
   if (options.dryRun) return { ...facts, outcome: "possible", done: false };
   await node.log.append(plan.batch);
+  await auditOffline(node.data.paths, "recover");
   return { ...facts, outcome: "done", done: true };
 }
 

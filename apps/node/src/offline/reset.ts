@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
-import { readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
+import { cp, lstat, readdir, readFile, realpath, rename, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { writeDurably } from "@revoada/fabric/node";
 import { isOwnMount, parseMountTable, removeTree } from "@revoada/fabric/runtime";
 import {
+  auditOffline,
   DataDirectory,
   containerDirectory,
   keepVolumes,
@@ -100,17 +101,31 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
     throw new ResetRefusedError(directory, `its volumes cannot be unmounted (${error.message})`);
   });
   await refuseMounts(directory, plan.removed);
+  await auditOffline(data.paths, "reset", options.deleteVolumes ? "with volumes" : undefined);
   try {
     await writeDurably(join(directory, resetMark), [], { mode: 0o600 });
     if (!options.deleteVolumes) await keepVolumes(join(directory, claims));
-    // The next cluster would overwrite the keys, and this may be the last copy. The next node's key cannot continue the audit log.
-    for (const path of [join(directory, keyFile), data.paths.audit])
-      if (existsSync(path)) await rename(path, path + suffix);
+    // The next cluster would overwrite the keys, and this may be the last copy.
+    const keys = join(directory, keyFile);
+    if (existsSync(keys)) await rename(keys, keys + suffix);
+    if (existsSync(data.paths.audit)) await setAuditAside(data.paths.audit, data.paths.audit + suffix);
     for (const { path } of plan.removed) await removeEntry(join(directory, path));
   } catch (error) {
     throw new DataUnavailableError(directory, "reset", error);
   }
   return { ...plan, done: true, problems };
+}
+
+/** The next node's key cannot continue the audit log. If the log has a disk of its own, the link or the mount point stays. */
+async function setAuditAside(path: string, aside: string): Promise<void> {
+  try {
+    if (!(await lstat(path)).isSymbolicLink()) return await rename(path, aside);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
+  }
+  const names = (await readdir(path)).filter((name) => /^(\d{16}\.jsonl|head\.json|running|commands)$/.test(name));
+  for (const name of names) await cp(join(path, name), join(aside, name), { recursive: true });
+  for (const name of names) await removeTree(join(path, name));
 }
 
 async function planReset(

@@ -69,6 +69,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   const alone = new Daemon(survivor.directory);
   const { consensus } = await alone.until(({ mode, role }) => mode === "read-write" && role === "master");
   expect(consensus.voters).toEqual([self]);
+  await expectAudited(survivor);
   await write(alone, "after");
   expect(await written(alone)).toEqual(["after", "before"]);
   await expectReset(alone, revision + 100);
@@ -100,3 +101,8 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   for (const node of back) await node.until(({ condition }) => condition === "healthy");
   for (const node of [alone, ...back]) expect((await node.stop()).code).toBe(0);
 });
+
+async function expectAudited(survivor: Daemon): Promise<void> {
+  const audited = await revoada("audit", "show", "--verb", "recover", "--data-dir", survivor.directory);
+  expect(audited.out.match(/ recover +ok /g)).toHaveLength(1);
+}

@@ -30,6 +30,7 @@ const rules = new Map<string, Rule>(
     "token.create": { input: named("role") },
     "token.revoke": { result: named("revoked") },
     kubeconfig: { input: named("user", "groups") },
+    "ui.link": { input: named("user", "groups") },
     "credential.create": { input: named("user", "groups") },
     "credential.sign": { input: named("user", "groups") },
     "credential.revoke": { input: named("user", "ids") },

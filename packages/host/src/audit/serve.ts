@@ -9,6 +9,8 @@ export function serveAudit(node: AuditNode, control: Control): void {
     onStream: async (stream) => (await import("./search.ts")).answerPeer(node, stream),
   });
   whenAborted(node.signal, withdraw);
+  // A login link is a file that the command writes itself. It makes this call only to leave a record.
+  control.register("ui.link", async () => null);
   control.register("audit.show", async function* (parameters, { signal }) {
     const { searchCluster, pagesOf } = await import("./search.ts");
     const report = await searchCluster({ ...node, signal }, parameters ?? {});

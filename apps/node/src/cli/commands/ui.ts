@@ -53,6 +53,7 @@ export const uiCommand: CommandSpec = {
     await awaitPage(node, invocation.io.signal);
     const { loginLink } = await loadPageLogin();
     const link = await loginLink(daemonDirectoryOf(invocation), name === undefined ? {} : { user: { name, groups } });
+    await node.control.call("ui.link", name === undefined ? {} : { user: name, groups });
     show(invocation, link, () => `${link.url}\n`);
     if (outputOf(invocation) === undefined)
       invocation.io.stderr.write(`works once, within 5 minutes; ${hintFor(new URL(link.url))}\n`);

@@ -10,7 +10,7 @@ import {
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
 import { toHex } from "@revoada/fabric/util";
-import { readNodeFile } from "@revoada/host";
+import { auditOffline, readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -113,6 +113,7 @@ const repairCommand: CommandSpec = {
       const does = judgement === "may be repaired" && invocation.has("accept-data-loss") && !invocation.has("dry-run");
       const aside = `wal.before-repair-${Math.floor(systemClock().wallMs())}`;
       const repair = does ? await repairWal(log.disk, { random: systemRandom(), aside }) : plan;
+      if (does) await auditOffline(dataPaths(log.directory), "wal.repair");
       const groups = plan.groups.map((group) => ({ ...group, groupId: toHex(group.groupId) }));
       const facts = { judgement, repaired: does, groups, aside: repair.aside ?? null, report: printable(plan.report) };
       show(
