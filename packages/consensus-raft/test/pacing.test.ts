@@ -74,6 +74,25 @@ test("a follower applies what commits within followerApplyIntervalMs together, u
   await world.stop();
 });
 
+test("a machine that ends overdue batches early gets each entry once, and each caller its own result", async () => {
+  const world = new World();
+  const { consensus, machine, host } = await world.form([1]);
+  const now = vi.spyOn(host, "monotonicMs");
+  const apply = machine.apply.bind(machine);
+  const offered: number[] = [];
+  vi.spyOn(machine as StateMachine<string, string>, "apply").mockImplementation((entries, _detail, isOverdue) => {
+    offered.push(entries.length);
+    now.mockReturnValueOnce(host.monotonicMs() + 50);
+    return apply(isOverdue?.() === true ? entries.slice(0, 1) : entries);
+  });
+  const commands = ["a", "b", "c", "d"];
+  const answers = await world.run(Promise.all(commands.map((command) => consensus.propose(command))));
+  expect(machine.commands).toEqual(commands);
+  expect(answers.map(({ result }) => result)).toEqual(commands.map((command) => expect.stringContaining(command)));
+  expect(offered.slice(-3)).toEqual([3, 2, 1]);
+  await world.stop();
+});
+
 test("coalesced proposals wait for the leader's write in flight, but no longer than a heartbeat interval", async () => {
   const world = new World();
   const blocked = Promise.withResolvers<void>();

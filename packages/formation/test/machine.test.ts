@@ -212,3 +212,20 @@ describe("a store that fails", () => {
     expect(() => kit.shift([admit("b", { tokenId })])).toThrow(expect.objectContaining({ code: "FABRIC_INVARIANT" }));
   });
 });
+
+test("an overdue batch ends after a command of a key space, and its hash marker waits", () => {
+  const kit = replay([]);
+  const { spaces, catalog } = commandKinds;
+  const entries = [[catalog, 1], [spaces, 2], [spaces, 4], [catalog]].map((bytes, at) => ({
+    kind: "command" as const,
+    index: (log.length + 1 + at) as LogIndex,
+    term: 1 as Term,
+    command: Uint8Array.of(1, ...bytes),
+  }));
+  let markers = 0;
+  kit.machine.onHashMarker(() => markers++);
+  expect(kit.machine.apply(entries, "full", () => true)).toHaveLength(2);
+  expect([kit.reopened().machine.position().index, kit.counter.total, markers]).toEqual([log.length + 2, 304, 0]);
+  expect(kit.machine.apply(entries.slice(2), "full", () => false)).toHaveLength(2);
+  expect([kit.counter.total, markers]).toEqual([308, 1]);
+});

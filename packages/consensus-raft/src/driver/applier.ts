@@ -87,15 +87,17 @@ export class Applier<Command, Result> {
     }
   }
 
-  /** Reporting to the core triggers the next batch. After a partial batch that waits for the next turn, and on a follower it may wait longer. */
-  #onApplied(entries: readonly LogEntry[], results: readonly (Result | undefined)[], isWhole = true): void {
+  /** Reporting to the core triggers the next batch. After a partial or overdue batch that waits for the next turn, and on a follower it may wait longer. */
+  #onApplied(batch: readonly LogEntry[], results: readonly (Result | undefined)[], isWhole = true): void {
+    const { wasOverdue } = this.#options.runner.pace;
+    const entries = wasOverdue ? batch.slice(0, results.length) : batch;
     this.#options.onResults(entries, results);
     const index = entries.at(-1)?.index ?? 0;
     const report = (): void => {
       if (this.#options.isCurrent() && index > 0) this.#options.onApplied(index);
     };
     const pauseMs = this.#pauseMsAfter(index);
-    if (!isWhole) this.#options.clock.nextTurn(report);
+    if (!isWhole || wasOverdue) this.#options.clock.nextTurn(report);
     else if (pauseMs === 0) report();
     else this.#pause = { report, cancel: this.#options.clock.schedule(pauseMs, () => this.#resume()) };
   }

@@ -16,6 +16,7 @@ export class ApplyPace {
   readonly #clock: Clock;
   readonly #mostBytes: number;
   #bytes: number;
+  #wasOverdue = false;
 
   constructor(clock: Clock, mostBytes: number) {
     this.#clock = clock;
@@ -26,6 +27,11 @@ export class ApplyPace {
   /** No batch of several entries has more payload or more entries than this. */
   get limits(): { readonly bytes: number; readonly entries: number } {
     return { bytes: Math.floor(this.#bytes), entries: Math.floor(this.#bytes / leastBytes) };
+  }
+
+  /** True if the machine was told that the last batch had used up its time. */
+  get wasOverdue(): boolean {
+    return this.#wasOverdue;
   }
 
   /** The first of these entries that may be applied together, one at least. */
@@ -39,9 +45,10 @@ export class ApplyPace {
   }
 
   /** Runs `apply` for such a batch, and measures it up to where it returns. */
-  measure<T>(batch: readonly LogEntry[], apply: () => T): T {
+  measure<T>(batch: readonly LogEntry[], apply: (isOverdue: () => boolean) => T): T {
     const startMs = this.#clock.monotonicMs();
-    const result = apply();
+    this.#wasOverdue = false;
+    const result = apply(() => (this.#wasOverdue = this.#clock.monotonicMs() - startMs > longestSmallMs));
     const tookMs = this.#clock.monotonicMs() - startMs;
     const bytes = batch.reduce((sum, entry) => sum + weightOf(entry), 0);
     const bytesPerMs = bytes / tookMs;

@@ -73,8 +73,9 @@ export class MachineRunner<Command, Result> {
     results: readonly (Result | undefined)[],
     done: (results: readonly (Result | undefined)[]) => void,
   ): void {
+    const endedEarly = this.pace.wasOverdue && results.length > 0 && results.length < entries.length;
     // A caller must not get the result of another command.
-    if (results.length !== entries.length)
+    if (results.length !== entries.length && !endedEarly)
       throw new InvariantError(`the machine gave ${results.length} results for ${entries.length} entries`);
     done(results);
   }
@@ -110,10 +111,11 @@ export class MachineRunner<Command, Result> {
   }
 
   #applyNow(entries: readonly LogEntry[]): ReturnType<StateMachine<Command, Result>["apply"]> {
-    return this.pace.measure(entries, () =>
+    return this.pace.measure(entries, (isOverdue) =>
       this.machine.apply(
         entries.map((entry) => this.#applied(entry)),
         this.#detail(),
+        isOverdue,
       ),
     );
   }

@@ -75,10 +75,16 @@ export interface StateMachine<Command, Result> {
   flushedIndex(): LogIndex;
   /** Makes all that was applied before the call survive a crash. `apply` may be called meanwhile. */
   flush(): Promise<void>;
-  /** One result per entry, in order; those of no-ops and configurations are ignored. `detail` defaults to `full`. */
+  /**
+   * One result per entry, in order; those of no-ops and configurations are ignored. `detail` defaults to `full`.
+   *
+   * Batches are sized by their bytes. If a short command can take long, call `isOverdue` after it. Once that returns true, the machine may end the
+   * batch there and return fewer results. It gets the other entries in a later turn.
+   */
   apply(
     entries: readonly AppliedEntry<Command>[],
     detail?: ResultDetail,
+    isOverdue?: () => boolean,
   ): readonly (Result | undefined)[] | Promise<readonly (Result | undefined)[]>;
   snapshot(): Promise<MachineSnapshot>;
   /**

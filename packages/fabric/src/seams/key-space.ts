@@ -14,9 +14,9 @@ export const keySpaceLimits = {
   /** Levels of nested transactions. */
   depth: 128,
   /** Keys that one transaction may change. */
-  changes: 65_536,
+  changes: 16_384,
   /** Keys that one transaction may compare, count, read or delete. */
-  visits: 262_144,
+  visits: 65_536,
   /** Entries that one transaction may compare, read, replace or delete, and that one lease may have. */
   readBytes: 134_217_728,
   /** Entries that one transaction may return. */

@@ -103,21 +103,28 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   apply(
     entries: readonly AppliedEntry<Uint8Array>[],
     detail: ResultDetail = "full",
+    isOverdue?: () => boolean,
   ): readonly (Uint8Array | undefined)[] {
     // Replicas batch differently, so a transaction must end at the marker.
     const end = 1 + entries.findLastIndex((entry) => entry.kind === "command" && isHashMarker(entry.command));
-    if (end === 0) return this.#applyBatch(entries, detail);
-    const results = this.#applyBatch(entries.slice(0, end), detail);
+    if (end === 0) return this.#applyBatch(entries, detail, isOverdue);
+    const results = this.#applyBatch(entries.slice(0, end), detail, isOverdue);
+    if (results.length < end) return results;
     for (const listener of this.#markerListeners) listener();
-    return end === entries.length ? results : [...results, ...this.#applyBatch(entries.slice(end), detail)];
+    return end === entries.length ? results : [...results, ...this.#applyBatch(entries.slice(end), detail, isOverdue)];
   }
 
-  #applyBatch(entries: readonly AppliedEntry<Uint8Array>[], detail: ResultDetail): readonly (Uint8Array | undefined)[] {
-    const position = positionAfter(this.#position, entries);
+  #applyBatch(
+    entries: readonly AppliedEntry<Uint8Array>[],
+    detail: ResultDetail,
+    isOverdue: (() => boolean) | undefined,
+  ): readonly (Uint8Array | undefined)[] {
+    let position = positionAfter(this.#position, entries);
     let results: readonly (Uint8Array | undefined)[];
     try {
       results = this.#store.transact((transaction) => {
-        const applied = this.#applyEntries(transaction, entries, detail);
+        const applied = this.#applyEntries(transaction, entries, detail, isOverdue);
+        if (applied.length < entries.length) position = positionAfter(this.#position, entries.slice(0, applied.length));
         transaction.put(trees.position, positionKey, encodePosition(position));
         return applied;
       });
@@ -176,6 +183,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     transaction: StoreTransaction,
     entries: readonly AppliedEntry<Uint8Array>[],
     detail: ResultDetail,
+    isOverdue: (() => boolean) | undefined,
   ): readonly (Uint8Array | undefined)[] {
     const results: (Uint8Array | undefined)[] = [];
     let { configuration } = this.#position;
@@ -202,6 +210,10 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         endRun();
         results.push(this.#route(transaction, kind, { command: body, context }, configuration));
       }
+      // A few bytes from a client of a key space can cover a long range.
+      if (kind !== "spaces" || isOverdue === undefined) continue;
+      endRun();
+      if (isOverdue()) break;
     }
     endRun();
     return results;
