@@ -12,7 +12,7 @@ import {
 import { decodeSpaceAnswer, encodeSpaceRequest, keySpace } from "@revoada/fabric/key-space";
 import { memorySpace, seededRandom, virtualClock } from "@revoada/fabric/memory";
 import { toHex } from "@revoada/fabric/util";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { put as plainPut, text } from "./support.ts";
 
 const all = { key: text(""), end: text("") };
@@ -228,6 +228,37 @@ test("a full lease takes no more keys, and ends in one revision", async () => {
   const batches = await clock.run(history(space, 4));
   expect(batches.map((batch) => batch.type === "events" && batch.events.length)).toEqual([keySpaceLimits.leaseKeys]);
   expect(front.counts().keys).toBe(0);
+});
+
+test.each<[string, (space: KeySpace) => Promise<unknown>]>([
+  ["transactions that only read", (space) => write(space, { type: "get", ...all, limit: 0 })],
+  ["lists of leases", (space) => space.leases()],
+  ["watches of history", (space) => history(space, 2)],
+])("slow %s run in separate turns", async (_name, read) => {
+  const { space, store, clock } = replica();
+  await write(space, put("a"));
+  const [range, now] = [store.range.bind(store), clock.monotonicMs.bind(clock)];
+  let [spentMs, answered] = [0, 0];
+  vi.spyOn(clock, "monotonicMs").mockImplementation(() => now() + spentMs);
+  vi.spyOn(store, "range").mockImplementation((...input) => {
+    spentMs += 20;
+    return range(...input);
+  });
+  const reads = Promise.all([1, 2, 3].map(() => read(space).then(() => answered++)));
+  await new Promise(setImmediate);
+  expect(answered).toBe(1);
+  await clock.run(reads);
+});
+
+test("watches of other keys do not read a large value", async () => {
+  const { space, store, clock } = replica();
+  const watch = space.watch({ key: text("a"), fromRevision: 2, signal: new AbortController().signal });
+  const next = watch[Symbol.asyncIterator]().next();
+  await clock.advanceAsync(1);
+  const range = vi.spyOn(store, "range");
+  await write(space, put("b", undefined, new Uint8Array(keySpaceLimits.valueBytes)));
+  expect((await clock.run(next)).value).toEqual({ type: "progress", revision: 2 });
+  expect(range.mock.calls.map(([tree]) => tree)).not.toContain("catalog/0/history");
 });
 
 test("a recovery skips revisions of a space and ends its history", async () => {

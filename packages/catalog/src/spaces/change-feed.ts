@@ -6,6 +6,7 @@ import { type ChangesRequest, readChanges } from "../core/spaces/history.ts";
 import { recentBytes, RecentChanges } from "../core/spaces/recent-changes.ts";
 import type { StoredSpace } from "../core/spaces/stored-space.ts";
 import type { ReadPacer } from "../read-pacer.ts";
+import type { ReadQueue } from "./read-queue.ts";
 
 /** The longest wait of a request. A watch whose replica has stopped moves to another one after it. */
 const pollMs = 5_000;
@@ -20,6 +21,7 @@ interface Waiter {
 interface ChangeFeedOptions {
   readonly clock: Clock;
   readonly pacer: ReadPacer;
+  readonly reads: ReadQueue;
   readonly space: () => StoredSpace;
 }
 
@@ -36,7 +38,7 @@ export class ChangeFeed {
 
   async answer(request: ChangesRequest, signal: AbortSignal | undefined): Promise<SpaceChanges> {
     // The first change has revision 2.
-    const found = await this.#read({ ...request, from: Math.max(2, request.from) });
+    const found = await this.#read({ ...request, from: Math.max(2, request.from) }, signal);
     const { revision } = this.#options.space();
     if (found.events.length > 0 || found.next <= revision || revision >= (request.until ?? Infinity)) return found;
     const { promise, resolve: wake } = Promise.withResolvers<void>();
@@ -45,17 +47,18 @@ export class ChangeFeed {
     await waitAtMost(pollMs, promise, { clock: this.#options.clock, signal });
     this.#waiters.delete(waiter);
     signal?.throwIfAborted();
-    return this.#read({ ...request, from: waiter.next, place: waiter.next === found.next ? found.place : 0 });
+    return this.#read({ ...request, from: waiter.next, place: waiter.next === found.next ? found.place : 0 }, signal);
   }
 
   committed(effects: SpaceEffects): void {
     const { before, revisions } = effects;
     if (revisions.length === 0) return;
     const revision = before + revisions.length;
-    this.#bytesSinceWake += this.#recent.add(effects);
+    const { bytes, spares } = this.#recent.add(effects);
+    this.#bytesSinceWake += bytes;
     for (const waiter of this.#waiters) {
       const { range, until = Infinity } = waiter.request;
-      if (waiter.next > before && this.#recent.spares(range)) waiter.next = Math.max(waiter.next, revision + 1);
+      if (waiter.next > before && spares(range)) waiter.next = Math.max(waiter.next, revision + 1);
       if (waiter.next <= revision || until <= revision) waiter.wake();
     }
     // An interrupted watch asks again from the position that it knows, which should still be in memory.
@@ -73,11 +76,13 @@ export class ChangeFeed {
     for (const { wake } of this.#waiters) wake();
   }
 
-  async #read(request: ChangesRequest): Promise<SpaceChanges> {
-    const space = this.#options.space();
-    const { revision } = space;
+  async #read(request: ChangesRequest, signal: AbortSignal | undefined): Promise<SpaceChanges> {
+    const { revision } = this.#options.space();
     if (request.from > revision) return { events: [], next: request.from, place: request.place, revision };
-    const changes = this.#recent.read(request, revision) ?? readChanges(space, request);
+    const changes = await this.#options.reads.run(() => {
+      const space = this.#options.space();
+      return this.#recent.read(request, space.revision) ?? readChanges(space, request);
+    }, signal);
     await this.#options.pacer.admit(changes.readBytes);
     return changes;
   }

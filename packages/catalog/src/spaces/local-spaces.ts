@@ -17,6 +17,7 @@ import {
   isSpaceWrite,
   missingLease,
   planTransaction,
+  type SpaceRequest,
 } from "@revoada/fabric/key-space";
 import { sleep } from "@revoada/fabric/util";
 import type { CatalogCommand } from "../core/command.ts";
@@ -32,6 +33,7 @@ import type { ReadPacer } from "../read-pacer.ts";
 import { unexpected } from "../refusal.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { readPage } from "./read-page.ts";
+import { ReadQueue } from "./read-queue.ts";
 import { WriteQueue } from "./write-queue.ts";
 
 interface LocalSpacesOptions extends Pick<LessorOptions<string>, "leadership" | "logger"> {
@@ -62,12 +64,14 @@ const [supportLooks, supportLookMs] = [30, 100];
 export class LocalSpaces {
   readonly #options: LocalSpacesOptions;
   readonly #spaces = new Map<string, OpenSpace>();
+  readonly #reads: ReadQueue;
   /** Present once the cluster uses spaces. It is not the catalog's, whose expiries must not queue behind these. */
   #lessor: Lessor<string> | undefined;
   #isClosed = false;
 
   constructor(options: LocalSpacesOptions) {
     this.#options = options;
+    this.#reads = new ReadQueue(options.clock);
     this.#startLessor();
   }
 
@@ -78,16 +82,21 @@ export class LocalSpaces {
     signal?.throwIfAborted();
     const request = decodeSpaceRequest(bytes);
     if (request.type === "changes") {
-      open.feed ??= new ChangeFeed({ ...this.#options, space: () => this.#stored(owner) });
+      open.feed ??= new ChangeFeed({ ...this.#options, reads: this.#reads, space: () => this.#stored(owner) });
       return encodeSpaceAnswer("changes", await open.feed.answer(request, signal));
     }
     if (request.type === "keepAlive" || request.type === "timeToLive")
       return this.#time(owner, request.id, request.type === "keepAlive" ? "renew" : "look", options);
     if (!("isStale" in request && request.isStale)) await this.#options.readBarrier(options);
+    if (request.type === "range")
+      return encodeSpaceAnswer("page", await readPage(this.#options, this.#stored(owner), request.query, signal));
+    if (request.type === "status") return this.#read(owner, request);
+    return this.#reads.run(() => this.#read(owner, request), signal);
+  }
+
+  #read(owner: string, request: SpaceRequest): Uint8Array {
     const space = this.#stored(owner);
     switch (request.type) {
-      case "range":
-        return encodeSpaceAnswer("page", await readPage(this.#options, space, request.query, signal));
       case "read": {
         const plan = planTransaction(space, request);
         if (plan.changes.length === 0) return encodeSpaceAnswer("outcome", plan);

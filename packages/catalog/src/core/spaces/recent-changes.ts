@@ -26,7 +26,7 @@ function bytesOf({ entry, previous }: SpaceChange): number {
   return changeBytes + spaceEntryBytes(entry) + spaceEntryBytes(previous);
 }
 
-function itemsIn({ byKey }: Command, range: SpaceRange): Item[] {
+function itemsIn(byKey: readonly Item[], range: SpaceRange): Item[] {
   let [low, high] = [0, byKey.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -43,8 +43,11 @@ export class RecentChanges {
   readonly #commands: Command[] = [];
   #bytes = 0;
 
-  /** Returns the size of the command. One that is too large for an answer empties the cache. */
-  add({ before, revisions }: SpaceEffects): number {
+  /** Returns the size of the command, and a test that it left a range alone. One that is too large for an answer empties the cache. */
+  add({ before, revisions }: SpaceEffects): {
+    readonly bytes: number;
+    readonly spares: (range: SpaceRange) => boolean;
+  } {
     const items: Item[] = [];
     let bytes = commandBytes;
     for (const [at, changes] of revisions.entries()) {
@@ -55,18 +58,13 @@ export class RecentChanges {
     }
     const isTooLarge = bytes > 4 * answerBytes;
     if (isTooLarge || this.#commands.at(-1)?.after !== before) this.#shrinkTo(0);
-    if (isTooLarge) return bytes;
     const byKey = items.toSorted((one, other) => compareBytes(one.change.key, other.change.key));
+    const added = { bytes, spares: (range: SpaceRange) => itemsIn(byKey, range).length === 0 };
+    if (isTooLarge) return added;
     this.#commands.push({ before, after: before + revisions.length, bytes, byKey });
     this.#bytes += bytes;
     this.#shrinkTo(recentBytes);
-    return bytes;
-  }
-
-  /** True if the command that was added last is known to have changed nothing in the range. */
-  spares(range: SpaceRange): boolean {
-    const last = this.#commands.at(-1);
-    return last !== undefined && itemsIn(last, range).length === 0;
+    return added;
   }
 
   /** Undefined unless the cache has all from the request's position up to `revision`, the newest one. */
@@ -79,7 +77,7 @@ export class RecentChanges {
     const events: SpaceChanges["events"][number][] = [];
     let [next, readBytes] = [from, 0];
     for (const command of this.#commands.slice(first)) {
-      for (const item of itemsIn(command, range).toSorted((one, other) => one.order - other.order)) {
+      for (const item of itemsIn(command.byKey, range).toSorted((one, other) => one.order - other.order)) {
         if (item.revision < from) continue;
         events.push([item.revision, eventOf(item.change, previous)]);
         readBytes += bytesOf(item.change);
