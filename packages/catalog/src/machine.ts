@@ -23,7 +23,7 @@ import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
 import { applySpaceRequests, type SpaceEffects } from "./core/spaces/apply.ts";
-import { dropRuns } from "./core/spaces/counters.ts";
+import { dropRuns, usesSpaces } from "./core/spaces/counters.ts";
 import { skipSpaceRevisions } from "./core/spaces/restoring.ts";
 import { allTrees, metaTree, stateKey } from "./core/store-keys.ts";
 import { UnindexedRevisions } from "./core/unindexed-revisions.ts";
@@ -52,6 +52,10 @@ export interface CatalogMachine extends SubMachine {
   readonly name: "catalog";
   /** Calls the listener until the returned function is called. */
   subscribe(listener: CatalogMachineListener): () => void;
+}
+
+function writeState(transaction: StoreTransaction, state: CatalogState): void {
+  transaction.put(metaTree, stateKey, encodeState(state, usesSpaces(transaction)));
 }
 
 function refused(refusal: Refusal): CommandOutcome {
@@ -248,17 +252,18 @@ export function catalogMachine(): CatalogMachine {
       return command === undefined ? malformed : applyCommand(run, command, context);
     });
     changed ||= outcomes.some((outcome) => outcome !== malformed);
-    if (run.state !== state) transaction.put(metaTree, stateKey, encodeState(run.state));
+    if (run.state !== state || outcomes.some(({ type }) => type === "space")) writeState(transaction, run.state);
     return detail === "none" ? [] : outcomes.map(encodeOutcome);
   };
   const machine: CatalogMachine = {
     name: "catalog",
     trees: allTrees,
+    usesSpaces,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
     skipRevisions(transaction, count) {
       const state = readState(transaction);
       const revision = state.revision + count;
-      transaction.put(metaTree, stateKey, encodeState({ ...state, revision, floor: revision }));
+      writeState(transaction, { ...state, revision, floor: revision });
       skipSpaceRevisions(transaction, count);
       changed = true;
     },

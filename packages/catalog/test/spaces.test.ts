@@ -286,6 +286,17 @@ test("nothing is proposed until every member is known to be upgraded, and from t
   expect((await write(space, put("a"))).revision).toBe(3);
 });
 
+test("the first command of a space, even a refused one, gives the state a version that older releases refuse", async () => {
+  const { space, store, machine, writeOwn } = replica();
+  const marks = () => [store.get("catalog/meta", text("state"))?.[1], machine.usesSpaces?.(store)];
+  await writeOwn();
+  expect(marks()).toEqual([1, false]);
+  await expect(space.revoke(1n)).rejects.toMatchObject({ code: "CATALOG_LEASE_NOT_FOUND" });
+  expect(marks()).toEqual([2, true]);
+  await writeOwn();
+  expect(marks()).toEqual([2, true]);
+});
+
 test("commands and stored keys keep their format", async () => {
   const { space, front, log } = replica();
   await space.grant({ id: -2n, ttlMs: 1_000 });

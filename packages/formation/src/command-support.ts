@@ -1,4 +1,4 @@
-import type { Formation, MembershipView } from "@revoada/fabric";
+import type { Formation, MembershipView, NodeId } from "@revoada/fabric";
 import { type CommandKind, commandKinds } from "./machine/envelope.ts";
 
 /** The gossip key under which a node publishes the highest command kind that it can apply. Releases up to kind 10 do not publish it. */
@@ -16,6 +16,13 @@ export const knownCommands: string = String(Math.max(...Object.values(commandKin
  */
 export function commandSupport(kind: CommandKind): (formation: Formation, view: MembershipView) => boolean {
   return versionSupport(commandsKey, commandKinds[kind]);
+}
+
+/** The members that announce a release from before a kind of command. */
+export function membersWithout(kind: CommandKind, { members }: MembershipView): readonly NodeId[] {
+  return [...members.values()].flatMap(({ id, keys }) =>
+    Number(keys.get(commandsKey)) < commandKinds[kind] ? [id] : [],
+  );
 }
 
 /** Creates a check that every node of the formation publishes at least `version` under `key`. The answer is cached until the formation or the view changes. */

@@ -1,7 +1,7 @@
 import { type Formation, type Logger, type NodeId, silentLogger, type Transition } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import type { Policy } from "@revoada/topology";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { ClusterKit, type TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId, storeId } from "./doubles/keys.ts";
 import { PlannedFailure } from "./doubles/ledger.ts";
@@ -104,6 +104,23 @@ describe("the loop of the leader", () => {
     expect(formation(kit).nodes.get(victim)).toMatchObject({ state: "failed", replica: "none" });
     expect(configured(kit)).toHaveLength(3);
     expectChainVerifies(kit, kit.founder);
+  });
+
+  test("gives no vote to an older release once key spaces are in use, until it is upgraded", async () => {
+    const { kit, nodes } = await formed("b", "c", "d");
+    const spare = nodes.find(({ name }) => !configured(kit).includes(nodeId(name)))!;
+    const { membership } = spare.cluster.running();
+    vi.spyOn(kit.founder.cluster.running().machine, "usesSpaces").mockReturnValue(true);
+    await kit.clock.advanceAsync(6000);
+    membership.set("commands", "16");
+    kit.gossip.say(
+      configured(kit).find((id) => id !== nodeId("a"))!,
+      { status: "dead", evidence: "closed" },
+    );
+    await kit.clock.advanceAsync(60_000);
+    expect(configured(kit)).not.toContain(nodeId(spare.name));
+    membership.set("commands", "17");
+    await kit.clock.runUntil(() => configured(kit).includes(nodeId(spare.name)), { withinMs: 60_000 });
   });
 
   test("dates the eviction of a leader that died after a quiet time by the clocks of the voters", async () => {

@@ -10,6 +10,8 @@ const leaseBytes = 8;
 /** Record version of batched puts, which have no lease. It adds a link to a history record, and marks a current record as not indexed. */
 const linkedVersion = 3;
 const linkBytes = 12;
+/** Version of the state once key spaces are in use. Older releases refuse it: they would compact and restore differently, and expire no lease of a space. */
+const spacesVersion = 2;
 
 /** The catalog's counters, stored under one key. */
 export interface CatalogState {
@@ -31,16 +33,16 @@ function corrupt(what: string): InvariantError {
   return new InvariantError(`catalog: the stored ${what} cannot be read`);
 }
 
-export function encodeState(state: CatalogState): Uint8Array {
-  return encodeCanonical([recordVersion, state.slot, state.revision, state.floor, state.base, state.keys, state.swept]);
+export function encodeState(state: CatalogState, hasSpaces: boolean): Uint8Array {
+  const version = hasSpaces ? spacesVersion : recordVersion;
+  return encodeCanonical([version, state.slot, state.revision, state.floor, state.base, state.keys, state.swept]);
 }
 
 export function decodeState(bytes: Uint8Array | undefined): CatalogState {
   if (bytes === undefined) return emptyState;
   const fields = decodeCanonical(bytes);
-  if (!Array.isArray(fields) || fields.length !== 7 || !fields.every(isCounter) || fields[0] !== recordVersion) {
-    throw corrupt("state");
-  }
+  if (!Array.isArray(fields) || fields.length !== 7 || !fields.every(isCounter)) throw corrupt("state");
+  if (fields[0] !== recordVersion && fields[0] !== spacesVersion) throw corrupt("state");
   const [, slot, revision, floor, base, keys, swept] = fields as [
     number,
     number,

@@ -128,6 +128,8 @@ export interface SubMachine {
   ): readonly (Uint8Array | undefined)[];
   /** Advances the revision by `count` and gives up all history, so that revisions of lost entries are never used again. Called for a recovery. */
   skipRevisions?(transaction: StoreTransaction, count: number): void;
+  /** True once a command of a key space was applied. Nodes of releases without key spaces then get no replica. */
+  usesSpaces?(store: StoreReader): boolean;
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */
   committed(): void;
   /** Called after a snapshot replaced the store, and once before the first apply. Must rebuild caches. */

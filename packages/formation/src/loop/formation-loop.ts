@@ -7,8 +7,10 @@ import {
   type ConsensusStatus,
   isFabricError,
   type Logger,
+  type LogIndex,
   type MachineStore,
   type Membership,
+  type NodeId,
   type OperatorSignature,
   type ShiftDecision,
   shortId,
@@ -24,6 +26,7 @@ import {
   type TopologyReactor,
 } from "@revoada/topology";
 import type { Sealer } from "../chain/sealer.ts";
+import { membersWithout } from "../command-support.ts";
 import { CommandRefusedError } from "../errors.ts";
 import type { ActiveDeclaration } from "../active-declaration.ts";
 import { encodeDecided, encodeDecision } from "../machine/decision.ts";
@@ -86,6 +89,7 @@ export class FormationLoop {
   #again = false;
   #stopWatching: (() => void) | undefined;
   #term = -1;
+  #outdated: readonly NodeId[] = [];
   /** The last error of a broken topology or policy that was logged. */
   #broken: string | undefined;
 
@@ -343,15 +347,23 @@ export class FormationLoop {
     const { formation, sealing } = state;
     this.#noteOutage();
     const switchEnd = this.#switches.judge(state, status);
+    const nowMs = time.nowMs(state.timeMs);
+    const [progress, givenUp] = [new Map(status.progress), new Map(this.#givenUp.at(formation.generation))];
+    // Such a replica acknowledges entries before it stops at them, so it would seem to have caught up.
+    for (const id of this.#findOutdated()) {
+      const reported = progress.get(id);
+      if (reported !== undefined) progress.set(id, { ...reported, matchIndex: 0 as LogIndex });
+      givenUp.set(id, nowMs);
+    }
     return {
       observation: {
         view: this.#outage.apply(membership.view(), formation, clock.monotonicMs()),
         formation,
-        replication: this.#replication.observe(status, formation, strategy, clock.monotonicMs()),
+        replication: this.#replication.observe({ ...status, progress }, formation, strategy, clock.monotonicMs()),
         strategy,
         leader: status.id,
-        nowMs: time.nowMs(state.timeMs),
-        givenUp: this.#givenUp.at(formation.generation),
+        nowMs,
+        givenUp,
       },
       awaitsSeal: sealing.pending !== undefined,
       declaration: activeDeclaration.follows(formation.declared)
@@ -364,6 +376,16 @@ export class FormationLoop {
         : { declaredMark: activeDeclaration.mark(formation.declared.declaration) }),
       ...(switchEnd === undefined ? {} : { switchEnd }),
     };
+  }
+
+  /** The members whose release cannot apply the log. Logs each one once. */
+  #findOutdated(): readonly NodeId[] {
+    const { machine, membership, logger } = this.#options;
+    const known = this.#outdated;
+    this.#outdated = machine.usesSpaces() ? membersWithout("spaces", membership.view()) : [];
+    for (const id of this.#outdated.filter((one) => !known.includes(one)))
+      logger.warn("a node's release has no key spaces, so it cannot vote; upgrade it", { node: shortId(id) });
+    return this.#outdated;
   }
 
   #reactor(): TopologyReactor {

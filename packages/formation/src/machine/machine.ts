@@ -90,6 +90,11 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     return this.#position;
   }
 
+  /** True once the cluster has written to a key space. */
+  usesSpaces(): boolean {
+    return this.#catalog.usesSpaces?.(this.#store) === true;
+  }
+
   flushedIndex(): LogIndex {
     return this.#flushed;
   }
