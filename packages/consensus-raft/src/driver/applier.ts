@@ -97,9 +97,12 @@ export class Applier<Command, Result> {
       if (this.#options.isCurrent() && index > 0) this.#options.onApplied(index);
     };
     const pauseMs = this.#pauseMsAfter(index);
-    if (!isWhole || wasOverdue) this.#options.clock.nextTurn(report);
+    const { clock } = this.#options;
+    // After input, the first `nextTurn` comes before any timer, and so before the heartbeats that are due.
+    if (wasOverdue) clock.nextTurn(() => clock.nextTurn(report));
+    else if (!isWhole) clock.nextTurn(report);
     else if (pauseMs === 0) report();
-    else this.#pause = { report, cancel: this.#options.clock.schedule(pauseMs, () => this.#resume()) };
+    else this.#pause = { report, cancel: clock.schedule(pauseMs, () => this.#resume()) };
   }
 
   /** Only a follower that has caught up and has no callers of its own pauses. */
