@@ -261,6 +261,22 @@ test("watches of other keys do not read a large value", async () => {
   expect(range.mock.calls.map(([tree]) => tree)).not.toContain("catalog/0/history");
 });
 
+test("after the leader's snapshot is installed, a waiting watch gets what it missed and leases expire", async () => {
+  const [leader, { space, store, machine, clock }] = [replica(), replica()];
+  const watch = space.watch({ ...all, fromRevision: 2, signal: new AbortController().signal })[Symbol.asyncIterator]();
+  const first = watch.next();
+  await clock.advanceAsync(1);
+  await leader.space.grant({ id: 1n, ttlMs: 1_000 });
+  await write(leader.space, put("lock", 1n));
+  const replacement = await store.replace();
+  for (const tree of machine.trees)
+    for (const { key, value } of leader.store.range(tree)) replacement.put(tree, key, value);
+  await replacement.commit();
+  machine.restored(store);
+  expect((await first).value).toMatchObject({ revision: 2, events: [{ type: "put" }] });
+  expect((await clock.run(watch.next())).value).toMatchObject({ revision: 3, events: [{ type: "delete" }] });
+});
+
 test("a recovery skips revisions of a space and ends its history", async () => {
   const { space, store, machine } = replica();
   await write(space, put("a"));
