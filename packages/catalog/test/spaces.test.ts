@@ -130,7 +130,27 @@ test("a space that was quiet while the cluster compacted is read and watched fro
   expect(await history(space, 22)).toMatchObject([{ type: "events", events: [{ previous: { modRevision: 21 } }] }]);
   expect((await space.range({ ...all, revision: 21 })).entries).toMatchObject([{ version: 20 }]);
   expect(await history(space, 21)).toEqual([{ type: "compacted", revision: 21 }]);
-  expect([...store.range("catalog/meta")].length).toBeLessThan(6);
+  expect([...store.range("catalog/meta")].length).toBeLessThan(7);
+});
+
+test("the events of the newest revision outlast compaction, unless they are many or need previous values", async () => {
+  const { space, writeOwn, compact } = replica();
+  await write(space, put("a"));
+  await write(space, put("b"), { type: "delete", key: text("a") })
+    .then(writeOwn)
+    .then(compact);
+  const watch = space.watch({ ...all, fromRevision: 3, signal: new AbortController().signal });
+  expect((await watch[Symbol.asyncIterator]().next()).value).toMatchObject({
+    revision: 3,
+    events: [{ entry: { key: text("b"), modRevision: 3 } }, { type: "delete", key: text("a") }],
+  });
+  expect(await history(space, 3, { key: text("c") })).toEqual([]);
+  expect(await history(space, 3)).toEqual([{ type: "compacted", revision: 3 }]);
+  const large = replica();
+  await write(large.space, put("a"));
+  await write(large.space, ...Array.from({ length: 129 }, (_, index) => put(`${index}`)));
+  await large.writeOwn().then(large.compact);
+  expect(await history(large.space, 3)).toEqual([{ type: "compacted", revision: 3 }]);
 });
 
 test("the keys and leases of a space are apart from the cluster's and from another space's", async () => {
@@ -192,6 +212,7 @@ test("a restore keeps revisions, large values and leases, ends watches, and a re
   const revision = 1_000_000_003;
   expect((await waiting).value).toEqual({ type: "compacted", revision });
   expect(await space.status()).toEqual({ ...(await source.space.status()), revision, compactedRevision: revision });
+  expect(await history(space, revision)).toEqual([]);
   expect(await lost.status()).toMatchObject({ bytes: 0, revision: 1_000_000_002 });
   await clock.advanceAsync(4_900);
   expect(await space.leaseKeys(-7n)).toEqual([text("lock")]);

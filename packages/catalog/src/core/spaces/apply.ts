@@ -15,6 +15,7 @@ import { readCurrent } from "../read.ts";
 import type { CatalogState } from "../records.ts";
 import { beginRun, liveCounters, markSpacesUsed } from "./counters.ts";
 import { encodeEntry, encodeLease, type Section, SpaceLayout } from "./layout.ts";
+import { recordNewest } from "./newest-change.ts";
 import { listedBytes, listReplaced } from "./replaced-values.ts";
 import { StoredSpace } from "./stored-space.ts";
 
@@ -71,6 +72,8 @@ export function applySpaceRequests(
     if (Math.min(visits, readBytes, resultBytes) < 0) break;
   }
   if (space.counters !== counters) liveCounters.write(around.transaction, owner, space.counters);
+  const newest = writer.effects.revisions.at(-1);
+  if (newest !== undefined) recordNewest(around.transaction, space, newest);
   return { answers, effects: writer.effects };
 }
 

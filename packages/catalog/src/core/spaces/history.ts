@@ -1,7 +1,14 @@
 import type { SpaceEvent } from "@revoada/fabric";
-import { isInSpaceRange, type SpaceChange, type SpaceChanges, type SpaceRequest } from "@revoada/fabric/key-space";
+import {
+  isInSpaceRange,
+  type SpaceChange,
+  type SpaceChanges,
+  spaceEntryBytes,
+  type SpaceRequest,
+} from "@revoada/fabric/key-space";
 import { readHistory, readPrevious } from "../read.ts";
 import { decodeEntry } from "./layout.ts";
+import { readNewest } from "./newest-change.ts";
 import type { StoredSpace } from "./stored-space.ts";
 
 export type ChangesRequest = Extract<SpaceRequest, { type: "changes" }>;
@@ -29,8 +36,15 @@ export function readChanges(
   // Each round reads one run of the space, so the cluster's own history between runs is skipped.
   while (next <= revision && readBytes < answerBytes) {
     const before = space.lastAt(next - 1);
-    if (before === undefined)
-      return { events, next, place, revision, readBytes, compactedRevision: space.compactedRevision() };
+    if (before === undefined) {
+      const newest = next === revision && place === 0 ? readNewest(space) : undefined;
+      const changes = newest?.filter(({ key }) => isInSpaceRange(key, request.range));
+      if (changes === undefined || (request.previous && changes.some(({ entry }) => entry?.version !== 1)))
+        return { events, next, place, revision, readBytes, compactedRevision: space.compactedRevision() };
+      for (const { entry } of newest ?? []) readBytes += changeBytes + spaceEntryBytes(entry);
+      for (const change of changes) events.push([next, eventOf(change, false)]);
+      return { events, next: next + 1, place, revision, readBytes };
+    }
     const offset = before + 1 - next;
     for (const item of readHistory(reader, state, before + 1, place)) {
       const { event } = item;
