@@ -28,6 +28,8 @@ const minTickMs = 100;
 const maxTickMs = 5_000;
 /** A tick this late means that the process was paused, and renewals may be unread. */
 const stallMs = 250;
+/** What a lease has left after a stall, at least, unless its TTL is shorter. With its full TTL after each stall, a long lease might never expire. */
+const afterStallMs = 10_000;
 /** Delay before a failed expiry is retried. */
 const retryMs = 1_000;
 /** How long a renewal waits for a lease whose end is being committed. */
@@ -183,8 +185,11 @@ export class Lessor<Id extends number | string> {
     const lateMs = nowMs - this.#plannedMs;
     if (lateMs > stallMs) {
       // The holders kept running, and their renewals have not been read yet.
-      logger.info("process was paused; restarting all lease timers", { lateMs: Math.round(lateMs) });
-      for (const countdown of this.#countdowns.values()) countdown.deadlineMs = nowMs + countdown.ttlMs;
+      logger.info("process was paused; extending all leases", { lateMs: Math.round(lateMs) });
+      for (const countdown of this.#countdowns.values()) {
+        const leftMs = Math.max(countdown.deadlineMs - this.#plannedMs, afterStallMs);
+        countdown.deadlineMs = nowMs + Math.min(leftMs, countdown.ttlMs);
+      }
     }
     let nextMs = Number.POSITIVE_INFINITY;
     const over: Id[] = [];
