@@ -83,7 +83,7 @@ test.skipIf(process.getuid?.() !== 0)(
 
     await run(node, "reset", "--keep-content");
     const again = await found(folder, "data");
-    const keys = readdirSync(node.directory).find((name) => name.includes("before-reset"))!;
+    const keys = readdirSync(node.directory).find((name) => /^(?!audit).*before-reset/.test(name))!;
     await run(again, "encryption", "import", join(node.directory, keys));
     expect(JSON.parse(await run(again, "snapshot", "restore", path, "-o", "json")).notHeld).toMatchObject([
       { name: "notes", state: "present" },
