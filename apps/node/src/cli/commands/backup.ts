@@ -1,27 +1,15 @@
-import type { BackupOverview, BackupReport, BackupSummary } from "@revoada/backup";
+import type { BackupOverview, BackupSummary } from "@revoada/backup";
 import { CliValueError } from "../../errors.ts";
 import { callBackups, repositoryFlags } from "../backup-client.ts";
-import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
+import { showReport, timeText } from "../backup-report.ts";
+import type { CommandSpec, FlagSpec } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { type Cell, counted, formatSpan, oneLine, type Paint, renderFacts, renderTable } from "../output.ts";
+import { type Cell, formatSpan, type Paint, renderFacts, renderTable } from "../output.ts";
 import { formatBytes } from "../progress.ts";
-import { clientFlags, defaultNamespace, durationFlag, namespaceFlag, numberFlag, show } from "./common.ts";
+import { restoreCommand } from "./backup-restore.ts";
+import { clientFlags, durationFlag, numberFlag, show } from "./common.ts";
 
 const flags = [...repositoryFlags, ...clientFlags];
-const timeText = (timeMs: number): string => `${new Date(timeMs).toISOString().slice(0, 19)}Z`;
-
-function showReport(invocation: Invocation, done: string, report: BackupReport): void {
-  const { id, startedMs, bytes, volumes, blobs, notes } = report;
-  const rows = volumes.map((one) => [one.name, one.node, formatBytes(one.bytes), one.method]);
-  const content = blobs === 0 ? "" : `, ${counted(blobs, "blob")} of images and files`;
-  show(invocation, report, (paint) =>
-    [
-      rows.length === 0 ? "" : renderTable(["VOLUME", "NODE", "SIZE", "COPIED"], rows, paint),
-      ...notes.map((note) => `${paint("yellow", oneLine(note))}\n`),
-      `${done} backup ${id} of ${timeText(startedMs)}: ${formatBytes(bytes)}, ${counted(volumes.length, "volume")}${content}\n`,
-    ].join(""),
-  );
-}
 
 function renderOverview(
   { settings, success, running, nextMs, problem, masters }: BackupOverview,
@@ -91,50 +79,6 @@ const configureCommand: CommandSpec = {
     const order = { schedule, maxFreezeMs, keep: Object.fromEntries(counts) };
     const overview = await callBackups(invocation, isRemoval ? "unconfigure" : "configure", order);
     show(invocation, overview, (paint) => renderOverview(overview, paint));
-  },
-};
-
-function claimOf(invocation: Invocation): string | undefined {
-  const [claim, namespace] = [invocation.value("claim"), invocation.value("namespace")];
-  if (claim?.includes("/") === false) return `${namespace ?? defaultNamespace}/${claim}`;
-  if (namespace === undefined) return claim;
-  throw new CliValueError("--namespace needs --claim NAME; a namespace cannot be restored alone");
-}
-
-const restoreCommand: CommandSpec = {
-  path: ["backup", "restore"],
-  summary: "restore a whole cluster, or the data of one claim",
-  details: [
-    "BACKUP is an id or latest. On new machines, form a cluster first and give --repository.",
-    "Nothing changes until all data has been read. An interrupted restore can be repeated.",
-  ],
-  arguments: [{ name: "BACKUP", required: true }],
-  flags: [
-    { name: "claim", value: "NAME", summary: "only the data of this PersistentVolumeClaim" },
-    namespaceFlag,
-    { name: "skip", value: "NAMESPACE/CLAIM", repeatable: true, summary: "restore all but the data of this claim" },
-    { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
-    { name: "replace", summary: "confirm that present resources or data are replaced" },
-    { name: "dry-run", summary: "show what would go where" },
-    ...flags,
-  ],
-  examples: [
-    { command: "revoada backup restore latest -r /mnt/backups --password-file password", meaning: "on new machines" },
-    { command: "revoada backup restore latest --claim data-db-0 --replace", meaning: "one volume; its pods restart" },
-  ],
-  async run(invocation) {
-    const [id = ""] = invocation.arguments;
-    const nodes: Record<string, string> = {};
-    for (const pair of invocation.values("node")) {
-      const [, from = "", to] = /^([^=]+)=([^=]+)$/.exec(pair) ?? [];
-      if (to === undefined || Object.hasOwn(nodes, from))
-        throw new CliValueError(`--node: expected OLD=NEW, each OLD once, got ${JSON.stringify(pair)}`);
-      nodes[from] = to;
-    }
-    const [claim, replace, dryRun] = [claimOf(invocation), invocation.has("replace"), invocation.has("dry-run")];
-    const skip = invocation.values("skip");
-    const report = await callBackups(invocation, "restore", { id, claim, skip, nodes, replace, dryRun });
-    showReport(invocation, `${dryRun ? "would restore" : "restored"}${claim === undefined ? "" : " from"}`, report);
   },
 };
 
