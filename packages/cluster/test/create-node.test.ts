@@ -18,6 +18,7 @@ import { identityFromSeed } from "@revoada/attest-blake3";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import type { Duty, Transport } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
+import { controlClient } from "@revoada/face-pure-raft";
 import { defaultPolicies, shapedTopology } from "@revoada/topology";
 import { expect, onTestFinished, test, vi } from "vitest";
 
@@ -68,6 +69,32 @@ test("a node with backups() refuses a repository while restic is missing, and st
   const repository = { location: `${where.directory}-backups`, password: "example" };
   await expect(service.configure({ repository })).rejects.toThrow("no-restic is not installed");
   expect((await service.status()).settings).toBeUndefined();
+});
+
+test("a service's problem fails health and shows in status, the overview and the metrics, until it is gone", async () => {
+  const warning = { subject: "lamp", message: "the lamp flickers", failsHealth: false };
+  const failure = { subject: "lamp", message: "the lamp is out", failsHealth: true };
+  const problems = vi.fn<() => (typeof warning)[]>(() => [warning, failure]);
+  const lamps: NodeService = { name: "lamps", create: () => ({ start: () => undefined, problems }) };
+  const where = place();
+  await using node = await createNode({ ...where, declaration, services: [lamps], adminListen: "127.0.0.1:0" });
+  await node.ready();
+  await using control = await controlClient(join(where.directory, "control.sock"));
+  const page = async (path: string) => (await fetch(`http://${node.status().admin}/${path}`)).text();
+  expect(await control.call("health")).toMatchObject({ ok: false, problems: [warning, failure] });
+  expect(node.status().problems).toEqual([warning, failure]);
+  expect((await node.overview.health()).problems).toContain(failure.message);
+  expect(await page("metrics")).toContain('revoada_health_problems{subject="lamp"} 1');
+  expect(JSON.parse(await page("healthz"))).toMatchObject({ ok: true, problems: [warning, failure] });
+
+  problems.mockReturnValue([warning]);
+  expect(await control.call("health")).toMatchObject({ ok: true, problems: [warning] });
+  expect(await page("metrics")).toContain('revoada_health_problems{subject="lamp"} 0');
+
+  problems.mockImplementation(() => {
+    throw new Error("no socket");
+  });
+  expect(await control.call("health")).toMatchObject({ ok: false, problems: [{ subject: "service" }] });
 });
 
 test("a misspelled option of a service or runtime is refused", () => {

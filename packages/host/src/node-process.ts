@@ -32,6 +32,7 @@ import { NameKeeper } from "./node-name.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
 import type { NodeServices } from "./services.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
+import { problemGauges } from "./monitoring/problems.ts";
 import { measureProcess } from "./monitoring/process-metrics.ts";
 import { describeStatus, restartingKey, type NodeStatus } from "./monitoring/status.ts";
 import { type AdminEndpoint, collectGauges, healthFacts } from "./monitoring/admin-endpoint.ts";
@@ -158,7 +159,8 @@ export class NodeProcess implements HostedNode {
     this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
-    admin.health = () => healthFacts(cluster, services.certificateProblems(), services.backups?.status()?.problem);
+    metrics.collect(problemGauges(() => services.problems()));
+    admin.health = () => healthFacts(cluster, services.certificateProblems(), services.problems());
     const keeper = this.#keepName();
     if (node.origin.founding) await writeFirstToken(founding);
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);
@@ -277,6 +279,7 @@ export class NodeProcess implements HostedNode {
       advertise: advertisedAddresses(config.advertise, node.transport.listening()),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
+      problems: services.problems(),
       backup: services.backups?.status(),
       audit: this.#parts.audit?.log.status(),
       restarts: this.#parts.tasks.restarts(),

@@ -8,7 +8,14 @@ export type { AuditOptions } from "./audit/options.ts";
 export type { ContentOptions } from "./content/options.ts";
 export { backups, containers, content, csi, nfs, processes, workloads } from "./factories.ts";
 export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
-export type { NodePrograms, NodeService, Provided, ServiceContext, ServiceInstance } from "./service.ts";
+export type {
+  NodePrograms,
+  NodeService,
+  Provided,
+  ServiceContext,
+  ServiceInstance,
+  ServiceProblem,
+} from "./service.ts";
 export type { PodNetworkOptions, ProcessOptions } from "./workloads/options.ts";
 export type { WorkloadOptions } from "./workloads/pod-runner.ts";
 export type {

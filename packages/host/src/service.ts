@@ -37,6 +37,18 @@ export interface ServiceInstance {
   wrapCatalog?<T extends Catalog>(catalog: T, which: "local" | "shared"): T;
   /** What it offers to the node and the other services. */
   readonly provides?: Provided;
+  /** What is wrong now. Called for each `health`, `status` and scrape once the service has started, so it answers from memory. */
+  problems?(): readonly ServiceProblem[];
+}
+
+/** Something that a person should know or repair. */
+export interface ServiceProblem {
+  /** One of a few fixed words, such as `backup`. It labels the line of `health`, and the metric `revoada_health_problems`. */
+  readonly subject: string;
+  /** One short sentence that stands alone, then the command that helps. */
+  readonly message: string;
+  /** True makes `revoada health` exit with 1. `/healthz` only names it, or load balancers would drop all nodes at once. */
+  readonly failsHealth: boolean;
 }
 
 /** What services offer each other. */

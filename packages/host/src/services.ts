@@ -40,6 +40,7 @@ import type {
   RuntimeReport,
   ServiceContext,
   ServiceInstance,
+  ServiceProblem,
 } from "./service.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
@@ -72,7 +73,11 @@ export class NodeServices implements AsyncDisposable {
   readonly overview: ClusterOverview = forwardedOverview(async (method, argument = "") => {
     const { openOverview } = await import("./overview/overview.ts");
     const { context, observer } = this.#require();
-    return (this.#overview ??= openOverview(context, observer, () => this.certificateProblems()))[method](argument);
+    this.#overview ??= openOverview(context, observer, () => [
+      ...this.certificateProblems(),
+      ...this.problems().map(({ message }) => message),
+    ]);
+    return this.#overview[method](argument);
   });
   #overview: ClusterOverview | undefined;
   readonly #instances: readonly ServiceInstance[];
@@ -210,6 +215,22 @@ export class NodeServices implements AsyncDisposable {
   /** The certificates of this node that are not valid, or soon will not be. */
   certificateProblems(): readonly string[] {
     return this.#parts?.access.certificateProblems() ?? [];
+  }
+
+  /** What the services report. One that throws is a problem itself, and hides no other. */
+  problems(): readonly ServiceProblem[] {
+    if (this.#parts === undefined) return [];
+    return this.#instances.flatMap((service) => {
+      try {
+        return service.problems?.() ?? [];
+      } catch (error) {
+        return {
+          subject: "service",
+          message: `a service cannot report its state: ${String(error)}`,
+          failsHealth: true,
+        };
+      }
+    });
   }
 
   get faces(): FaceHost | undefined {

@@ -16,6 +16,8 @@ export function checkNode({ status, isRunning, isRoot }: Subject): readonly Find
   const problems = [...runtimes, ...faces].flatMap(({ name, error }) =>
     error === undefined || condition === "forming" ? [] : [failed(`${name}: ${error}`, readLog)],
   );
+  for (const { message } of status.problems ?? [])
+    problems.push(warning(message, "revoada health shows when it is repaired"));
   if (condition === "forming")
     problems.push(warning(awaits ?? "the cluster is forming", "run revoada join on the other machines"));
   if (condition === "degraded") problems.push(warning(`degraded: ${reason}`, "revoada health names the cause"));

@@ -34,6 +34,10 @@ export function nodeBackups(restic: string): ServiceInstance {
   };
   return {
     provides: { backups: { open, status: () => status?.() } },
+    problems() {
+      const message = status?.()?.problem;
+      return message === undefined ? [] : [{ subject: "backup", message, failsHealth: true }];
+    },
     start(context) {
       const taken = new ReleaseStack();
       taken.defer(async () => (await service)?.[Symbol.asyncDispose]());

@@ -26,6 +26,8 @@ import { membersOf, registerOperatorControl, requireUnlimited, resolveNode } fro
 import type { NodeServices } from "../services.ts";
 import { answerOn, wholeNumber } from "./plain.ts";
 import { registerSwitchControl, type SwitchHost } from "./switch-control.ts";
+import { problemFields } from "../monitoring/problems.ts";
+import type { ServiceProblem } from "../service.ts";
 import { describeFormation, type NodeStatus } from "../monitoring/status.ts";
 
 /** The dependencies of the control methods. */
@@ -55,8 +57,9 @@ export function registerControl(control: Control, host: ControlHost): void {
   const answer = answerOn(control);
   answer("status", () => host.status());
   answer("health", (): HealthReport => {
-    const backup = host.services.backups?.status()?.problem;
-    return { ...describeHealth(cluster, host.services.certificateProblems()), ...(backup && { ok: false, backup }) };
+    const health = describeHealth(cluster, host.services.certificateProblems());
+    const problems = host.services.problems();
+    return { ...health, ...problemFields(problems), ok: health.ok && !problems.some((one) => one.failsHealth) };
   });
   answer("formation", () => describeFormation(cluster.formation()));
   answer("incident.list", () => host.services.overview.incidents());
@@ -145,7 +148,9 @@ function limitOf(role: unknown, path: string): { readonly limitedTo?: LimitedRol
 export interface HealthReport extends ClusterHealth {
   readonly ok: boolean;
   readonly broken?: BrokenInvariant;
-  /** On a master: why backups need attention. */
+  /** What the node's services report; absent if nothing. */
+  readonly problems?: readonly ServiceProblem[];
+  /** The first of them that is about backups and fails health. */
   readonly backup?: string;
   /** Certificates of this node that are not valid, or soon will not be. */
   readonly certificates?: readonly string[];

@@ -2,6 +2,8 @@ import type { ClusterMember } from "@revoada/formation";
 import { startAdminServer, type HealthFacts } from "./admin-server.ts";
 import { describeHealth } from "../control/control.ts";
 import type { MetricsRegistry } from "./metrics.ts";
+import { problemFields } from "./problems.ts";
+import type { ServiceProblem } from "../service.ts";
 
 /** The admin server. It starts before the cluster and reports that state. */
 export class AdminEndpoint {
@@ -25,16 +27,16 @@ export class AdminEndpoint {
   }
 }
 
-/** The answer of `/healthz`. A problem of backups is named and fails nothing, or load balancers would drop all masters at once. */
+/** The answer of `/healthz`. A problem of a service is named and fails nothing, or load balancers would drop all nodes at once. */
 export function healthFacts(
   cluster: ClusterMember,
-  certificates: readonly string[] = [],
-  backup?: string,
+  certificates: readonly string[],
+  reported: readonly ServiceProblem[],
 ): HealthFacts {
   if (!cluster.isRunning()) return { ok: false, facts: { condition: "stopping" } };
   const { ok, condition, mode, broken } = describeHealth(cluster, certificates);
   const problems = {
-    ...(backup === undefined ? {} : { backup }),
+    ...problemFields(reported),
     ...(broken === undefined ? {} : { broken }),
     ...(certificates.length === 0 ? {} : { certificates }),
   };

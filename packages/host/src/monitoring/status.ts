@@ -12,7 +12,7 @@ import type { Formation, Member, NodeId, NodeRecord } from "@revoada/fabric";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
 import type { RestartReport } from "../thread/task-runner.ts";
-import type { NetworkPolicyReport, RuntimeReport } from "../service.ts";
+import type { NetworkPolicyReport, RuntimeReport, ServiceProblem } from "../service.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
 export interface MemberStatusLine {
@@ -98,6 +98,8 @@ export interface NodeStatus extends Pick<
   readonly clock?: ClusterHealth["clock"];
   /** Why this node cannot apply the active declaration, if so. */
   readonly refusal?: string;
+  /** What the node's services report. Earlier releases leave it out. */
+  readonly problems?: readonly ServiceProblem[];
   /** On the masters of a cluster that uses backups. */
   readonly backup?: BackupStatus | undefined;
   /** Absent if the node keeps no audit log. */
@@ -114,6 +116,7 @@ export type NodeFacts = Pick<
   | "listen"
   | "advertise"
   | "uptimeMs"
+  | "problems"
   | "backup"
   | "audit"
   | "faces"
@@ -145,6 +148,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     pid: process.pid,
     ...(facts.audit && { audit: facts.audit }),
     ...(facts.backup && { backup: facts.backup }),
+    problems: facts.problems ?? [],
     dataDir: facts.dataDir,
     workingDirectory: process.cwd(),
     listen: facts.listen,

@@ -46,12 +46,12 @@ function stalenessOf({ cluster, nodes }: ServiceContext, observer: Observer): Ov
   return { sinceMs: observer.outage?.lostMs, remedy };
 }
 
-function healthOf(context: ServiceContext, observer: Observer, certificates: readonly string[]): OverviewHealth {
+function healthOf(context: ServiceContext, observer: Observer, reported: readonly string[]): OverviewHealth {
   const { cluster, provided } = context;
   const { condition, reason, awaits, slowDisks = [] } = cluster.health();
   const stale = condition === "forming" || cluster.isRemoved() ? undefined : stalenessOf(context, observer);
   const problems = [
-    ...[reason, awaits, cluster.check()?.message, ...certificates],
+    ...[reason, awaits, cluster.check()?.message, ...reported],
     ...slowDisks.map(({ node }) => `the disk of ${observer.nameOf(node)} is slow`),
     ...(provided.programs?.reports() ?? []).map(({ name, state, error }) =>
       state === "unused" || error === undefined ? undefined : `${name}: ${error}`,
@@ -81,7 +81,7 @@ async function backupOf(
 export function openOverview(
   context: ServiceContext,
   observer: Observer,
-  certificateProblems: () => readonly string[],
+  reportedProblems: () => readonly string[],
 ): ClusterOverview {
   const { cluster, node, clock } = context;
   const incidents = new IncidentReader(context, observer);
@@ -100,7 +100,7 @@ export function openOverview(
     return unlessAborted(work({ consistency: "stale", signal: deadline.signal }), deadline.signal).finally(cancel);
   };
   return {
-    health: async () => healthOf(context, observer, certificateProblems()),
+    health: async () => healthOf(context, observer, reportedProblems()),
     incidents: () => read("incidents", (options) => incidents.list(options)),
     evidence: (id) => read("incidents", (options) => incidents.evidence(id, options)),
     backup: () => read("backups", (options) => backupOf(context, options)),

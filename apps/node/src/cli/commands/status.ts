@@ -1,5 +1,5 @@
 import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
-import type { FormationReport, HealthReport, NodeStatus } from "@revoada/host/client";
+import type { FormationReport, HealthReport, NodeStatus, ServiceProblem } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -34,6 +34,20 @@ function quorumOf({ quorum, quorumSinceMs }: { readonly quorum: boolean; readonl
 function conditionText({ condition, mode, reason }: Pick<NodeStatus, "condition" | "mode" | "reason">): string {
   if (condition === "no-quorum") return "no quorum, writes fail";
   return `${condition}, ${mode}${reason === undefined ? "" : `: ${reason}`}`;
+}
+
+/** The condition is that of the formation, which must not read "healthy" above a problem that fails health. */
+function conditionCell(report: Pick<NodeStatus, "condition" | "mode" | "reason" | "problems">): Cell {
+  if (report.condition === "healthy" && report.problems?.some(({ failsHealth }) => failsHealth))
+    return { text: `needs attention, ${report.mode}`, style: "red" };
+  return { text: conditionText(report), style: conditionStyles[report.condition] };
+}
+
+function problemFacts(problems: readonly ServiceProblem[] = []): readonly (readonly [string, Cell])[] {
+  return problems.map(({ subject, message, failsHealth }) => [
+    subject,
+    { text: message, style: failsHealth ? "red" : "yellow" },
+  ]);
 }
 
 function offClock({ aheadMs }: NonNullable<NodeStatus["clock"]>): string {
@@ -153,7 +167,7 @@ function policiesText({ mode, policies, isolatedPods, problems }: NonNullable<No
 
 /** Renders `revoada status`. */
 export function renderStatus(status: NodeStatus, paint: Paint): string {
-  const { consensus, chain, condition } = status;
+  const { consensus, chain } = status;
   const leader = leaderOf(consensus);
   const seat =
     status.role === undefined
@@ -163,7 +177,8 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
     [
       ["node", `${shortId(status.id)} (${seat})`],
       ["cluster", `${shortId(status.cluster)} ${status.declaration}`],
-      ["condition", { text: conditionText(status), style: conditionStyles[condition] }],
+      ["condition", conditionCell(status)],
+      ...problemFacts(status.problems?.filter(({ message }) => message !== status.backup?.problem)),
       ...(status.awaits === undefined ? [] : [["waiting", { text: status.awaits, style: "yellow" }] as const]),
       ...declarationFacts(status),
       ...fullRightsFacts(status),
@@ -246,7 +261,8 @@ function renderHealth(report: HealthReport, paint: Paint): string {
       .join(", ") || "none";
   return renderFacts(
     [
-      ["condition", { text: conditionText(report), style: conditionStyles[report.condition] }],
+      ["condition", conditionCell(report)],
+      ...problemFacts(report.problems),
       ...(report.awaits === undefined ? [] : [["waiting", { text: report.awaits, style: "yellow" }] as const]),
       [
         "invariants",
@@ -255,7 +271,10 @@ function renderHealth(report: HealthReport, paint: Paint): string {
           : { text: `${report.broken.name}: ${report.broken.message}`, style: "red" },
       ],
       ...(report.certificates ?? []).map((text) => ["certificate", { text, style: "red" }] as const),
-      ...(report.backup === undefined ? [] : [["backup", { text: report.backup, style: "red" }] as const]),
+      // A daemon of an earlier release has no list of problems.
+      ...(report.backup === undefined || report.problems !== undefined
+        ? []
+        : [["backup", { text: report.backup, style: "red" }] as const]),
       ...slowDiskFacts(report.node, report.slowDisks),
       ["face", `${report.face.name} (${report.face.protocol}), ${report.face.running ? "running" : "stopped"}`],
       ["members", count(report.members)],
