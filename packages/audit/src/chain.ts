@@ -1,6 +1,7 @@
 /** Each line has a number and the hash of the line before it. A seal is a signed line. The head is a signed note of where the log begins and ends. */
 import { hash } from "node:crypto";
 import { isRecord } from "@revoada/fabric/util";
+import { hasZeros, type Hole } from "./holes.ts";
 import { type AuditKey, signerOf, signLine } from "./key.ts";
 import type { AuditSink } from "./sink.ts";
 
@@ -82,6 +83,8 @@ interface Resumed {
   readonly wasInterrupted: boolean;
   /** The next seal notes it, because the next head replaces the evidence. */
   readonly damage: "head" | "end" | undefined;
+  /** Zeroed lines after the head, oldest first. */
+  readonly holes: readonly Hole[];
 }
 
 /** Continues the log that a sink holds, after comparing its end with its head. */
@@ -90,11 +93,24 @@ export async function resumeChain(sink: AuditSink, key: AuditKey, formerKeys: re
   const claimed = parseHead(state.head ?? "");
   const head = claimed !== undefined && [key.id, ...formerKeys].includes(claimed.key) ? claimed : undefined;
   let end: Position = { seq: 0, hash: "" };
-  let [hasStopped, hasHead] = [true, false];
+  let hasStopped = true;
+  let hasHead = false;
+  const holes: Hole[] = [];
+  let nextSeq: number | undefined;
+  let precedesZeros = false;
   for await (const text of sink.read?.() ?? []) {
     const line = parseLine(text);
-    if (line === undefined) continue;
-    if (end.seq === 0) [end, hasStopped] = [{ seq: line.seq, hash: hashOf(text) }, line["seal"] === "stop"];
+    if (line === undefined) {
+      precedesZeros ||= hasZeros(text);
+      continue;
+    }
+    if (end.seq === 0) {
+      end = { seq: line.seq, hash: hashOf(text) };
+      hasStopped = line["seal"] === "stop";
+    }
+    if (precedesZeros) holes.push({ after: line.seq, hash: hashOf(text), before: nextSeq ?? line.seq + 1 });
+    precedesZeros = false;
+    nextSeq = line.seq;
     if (head !== undefined && line.seq > head.seq) continue;
     hasHead = hashOf(text) === head?.hash;
     break;
@@ -103,7 +119,8 @@ export async function resumeChain(sink: AuditSink, key: AuditKey, formerKeys: re
   const lacksHead = head === undefined && state.head !== undefined && (state.head !== "" || end.seq > 1);
   return {
     chain: new Chain(key, head !== undefined && head.seq >= end.seq ? head : end, head?.first ?? 1),
-    wasInterrupted: !hasStopped || state.wasInterrupted === true,
+    wasInterrupted: !hasStopped || state.wasInterrupted === true || holes.length > 0,
+    holes: hasHead ? holes.toReversed() : [],
     damage: lacksHead ? "head" : head !== undefined && sink.read !== undefined && !hasHead ? "end" : undefined,
   };
 }

@@ -3,6 +3,7 @@ import { systemClock } from "@revoada/fabric/node";
 import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
 import { Backlog } from "./backlog.ts";
 import { type Chain, type Line, parseLine, resumeChain, type SealKind } from "./chain.ts";
+import { holesOfSeals } from "./holes.ts";
 import type { AuditKey } from "./key.ts";
 import { type AuditQuery, matches, parseAuditQuery } from "./query.ts";
 import { type AuditRecord, encodingAuditor, gapEntry, parseAuditRecord } from "./record.ts";
@@ -51,7 +52,11 @@ export function openAuditLog(options: AuditLogOptions): AuditLog {
   return new Log(options);
 }
 
-const [batchMs, sealMs, retryMs, hangMs, closeMs] = [100, 10_000, 1000, 10_000, 3000];
+const batchMs = 100;
+const sealMs = 10_000;
+const retryMs = 1000;
+const hangMs = 10_000;
+const closeMs = 3000;
 /** The lines to hash or parse in one turn of the event loop: a few milliseconds. */
 const sliceLines = 2048;
 const formatVersion = 1;
@@ -161,10 +166,13 @@ class Log implements AuditLog {
   async #start(): Promise<Chain> {
     const { sink, key, formerKeys = [], logger } = this.#options;
     const time = this.#now();
-    const { chain, damage, wasInterrupted } = await this.#insist(() => resumeChain(sink, key, formerKeys));
+    const { chain, damage, holes, wasInterrupted } = await this.#insist(() => resumeChain(sink, key, formerKeys));
     if (damage !== undefined) logger?.error("the audit log was changed while it was closed", { damage });
     const former = formerKeys.length > 0 ? formerKeys : undefined;
-    await this.#store(chain, [chain.seal("start", time, { version: formatVersion, former, damage })], "start");
+    const seals = holesOfSeals(holes).map((some) =>
+      chain.seal("start", time, { version: formatVersion, former, damage, holes: some }),
+    );
+    await this.#store(chain, seals, "start");
     if (wasInterrupted)
       await this.#store(chain, [chain.link(gapEntry(time, "unclean-stop")), chain.seal("interval", time)], "interval");
     return chain;

@@ -1,5 +1,6 @@
 import { InvalidValueError } from "@revoada/fabric";
 import { hashOf, type Head, type Line, parseHead, parseLine, type Position } from "./chain.ts";
+import { hasZeros, type Hole, parseHoles } from "./holes.ts";
 import { signerOf } from "./key.ts";
 import { type AuditRecord, isGap, parseAuditRecord } from "./record.ts";
 
@@ -40,6 +41,15 @@ function parseAnchor(text: string): Position {
   return { seq: Number(seq), hash };
 }
 
+/** Consecutive lines that have zeros. */
+interface Zeros {
+  readonly place: string;
+  /** The line before them, unless they begin the log. */
+  readonly last: Position | undefined;
+  /** The number of the line after them, unless they end the log. */
+  before?: number;
+}
+
 /** Checks a log line by line. */
 export class Verifier {
   readonly #keys: readonly string[];
@@ -50,6 +60,11 @@ export class Verifier {
   readonly #gaps: AuditRecord[] = [];
   /** Each change of the key, with the keys that the new one vouches for. */
   readonly #signers: { readonly key: string; readonly place: string; readonly former: readonly unknown[] }[] = [];
+  readonly #zeros: Zeros[] = [];
+  /** The holes that starts have signed, by the line after each. */
+  readonly #signedHoles = new Map<number, Hole>();
+  /** Set from a line with zeros to the next whole one. */
+  #openZeros: Zeros | undefined;
   #last: (Position & { readonly place: string }) | undefined;
   #seal: AuditVerdict["seal"];
   #sealedSeq = 0;
@@ -76,10 +91,14 @@ export class Verifier {
   }
 
   add(text: string, place: string): void {
+    if (hasZeros(text)) return this.#addZeros(place);
     const line = parseLine(text);
     if (line === undefined) return this.problem(`${place}: not a record`);
-    const [{ seq }, hash] = [line, hashOf(text)];
+    const { seq } = line;
+    const hash = hashOf(text);
     this.#checkLink(line, place);
+    if (this.#openZeros !== undefined) this.#openZeros.before = seq;
+    this.#openZeros = undefined;
     for (const anchor of this.#anchors)
       if (anchor.seq === seq && anchor.hash !== hash)
         this.problem(`${place}: record ${seq} does not match ${anchor.source}: the log was changed here or earlier`);
@@ -92,7 +111,9 @@ export class Verifier {
   }
 
   finish(): AuditVerdict {
-    const [firstSeq, lastSeq] = [this.#firstSeq, this.#last?.seq ?? 0];
+    for (const zeros of this.#zeros) this.#checkZeros(zeros);
+    const firstSeq = this.#firstSeq;
+    const lastSeq = this.#last?.seq ?? 0;
     if (this.#seal === undefined) this.problem("no record is signed");
     this.#checkSigners();
     if (this.#head !== undefined && firstSeq > this.#head.first)
@@ -117,10 +138,31 @@ export class Verifier {
     };
   }
 
+  #addZeros(place: string): void {
+    if (this.#openZeros !== undefined) return;
+    this.#openZeros = { place, last: this.#last };
+    this.#zeros.push(this.#openZeros);
+  }
+
+  /** A power cut explains zeros after the head, and those that a start has found there. */
+  #checkZeros({ place, last, before = 0 }: Zeros): void {
+    const signed = this.#signedHoles.get(before);
+    let after: number;
+    if (signed !== undefined && (last === undefined || last.hash === signed.hash)) after = signed.after;
+    else if (last !== undefined && this.#head !== undefined && last.seq >= this.#head.seq) after = last.seq;
+    else return this.problem(`${place}: signed records were overwritten with zeros, or changed just before them`);
+    if (last === undefined) this.#firstSeq = after + 1;
+    const lost = before > after + 1 ? span(after + 1, before - 1) : `records after ${after} are`;
+    this.note(`${place}: ${lost} zeros, as a power cut leaves what was not synced`);
+    for (const { seq, source } of this.#anchors)
+      if (seq > after && seq < before) this.problem(`${place}: record ${seq} was synced, according to ${source}`);
+  }
+
   #checkLink(line: Line, place: string): void {
     const [{ seq }, last] = [line, this.#last];
     if (last === undefined) [this.#firstSeq, this.#sealedSeq] = [seq, seq - 1];
     else if (seq <= last.seq) this.problem(`${place}: record ${seq} is out of order, after ${last.seq}`);
+    else if (seq > last.seq + 1 && this.#openZeros !== undefined) return;
     else if (seq > last.seq + 1) this.problem(`${place}: ${span(last.seq + 1, seq - 1)} missing before this line`);
     else if (line["prev"] !== last.hash)
       this.problem(`${last.place}: record ${last.seq} was changed, or its hash in the next line`);
@@ -137,6 +179,7 @@ export class Verifier {
     )
       return this.problem(`${place}: the signature of seal ${seq} is wrong`);
     if (key !== this.#seal?.key) this.#signers.push({ key, place, former: Array.isArray(former) ? former : [] });
+    for (const hole of parseHoles(line["holes"])) this.#signedHoles.set(hole.before, hole);
     if (damage !== undefined) {
       const found = damage === "head" ? "its head missing or forged" : "its end cut off or changed";
       this.problem(`${place}: the log was opened at ${String(time)} with ${found}`);

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { appendFileSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type AuditVerdict, verifyAuditDirectory, verifyAuditLines } from "@revoada/audit";
 import { expect, test } from "vitest";
@@ -136,4 +136,15 @@ test("only an anchor shows a rewrite with the right key", async () => {
   await run(2);
   expect((await verify()).ok).toBe(true);
   expect(await problemsOf(verify({ anchors }))).toContain("does not match the anchor");
+});
+
+test("an archive that keeps the files which have rotated away verifies from the first record", async () => {
+  const log = place(8192);
+  const archive = place();
+  for (let round = 0; round < 5; round++) {
+    await log.run(10);
+    cpSync(log.directory, archive.directory, { recursive: true });
+  }
+  expect((await log.verify()).firstSeq).toBeGreaterThan(1);
+  expect(await archive.verify()).toMatchObject({ ok: true, firstSeq: 1, calls: 50 });
 });
