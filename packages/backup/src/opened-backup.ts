@@ -29,7 +29,12 @@ function choose(all: readonly StoredBackup[], id: string, preferredCluster: stri
 }
 
 /** Finds a backup and reads its manifest. */
-export async function openBackup(job: Job, id: string, preferredCluster?: string): Promise<OpenedBackup> {
+export async function openBackup(
+  job: Job,
+  id: string,
+  preferredCluster?: string,
+  _wants?: (name: string) => boolean,
+): Promise<OpenedBackup> {
   job.begin("opening the repository");
   const all = await job.restic.list();
   const { summary, snapshots } = choose(all, id, preferredCluster);

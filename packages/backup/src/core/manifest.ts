@@ -51,6 +51,13 @@ export function volumePart({ name, copy }: VolumeEntry): Part {
   return { file: `${encodeURIComponent(name.replace("/", "_"))}.tar`, step: `volume ${name}`, bytes: copy?.bytes ?? 0 };
 }
 
+export const notFrozen = "not frozen";
+
+/** True if the files were copied under a running program. Earlier releases froze no pod that had a hook. */
+export function isUnsound({ copy }: VolumeEntry): boolean {
+  return copy?.method === notFrozen || copy?.method === "after a hook";
+}
+
 export function resourcesPart(bytes: number): Part {
   return { file: resourcesFile, step: "resources", bytes };
 }
@@ -97,6 +104,9 @@ export function reportOf(summary: BackupSummary, manifest: Manifest, notes: read
     notes: [
       ...volumes.flatMap(({ name, excluded }) => (excluded ? `not included: volume ${name}: ${excluded}` : [])),
       ...gapsOf(manifest).map((gap) => `missing: ${gap}`),
+      ...volumes
+        .filter(isUnsound)
+        .map(({ name }) => `warning: volume ${name} was not frozen; only files at rest, such as a dump, are sound`),
       ...notes,
     ],
   };

@@ -28,6 +28,8 @@ export interface BackupSettings {
   readonly changedMs?: number | undefined;
   readonly keep: BackupRetention;
   readonly maxFreezeMs: number;
+  /** When the newest backup of each volume is verified, and when that was set. */
+  readonly verify?: { readonly schedule: string; readonly sinceMs: number } | undefined;
 }
 
 /** What a cluster stores about its backups. */
@@ -47,6 +49,16 @@ export interface BackupState {
         readonly error?: string | undefined;
       }
     | undefined;
+  /** The newest backup that holds each PersistentVolume, by its uid. Undefined while that is not known. */
+  readonly copies?: Readonly<Record<string, { readonly id: string; readonly startedMs: number }>> | undefined;
+  /** The last verification of the newest backups. `warning` says what it could not check. */
+  readonly verification?:
+    | { readonly finishedMs: number; readonly error?: string | undefined; readonly warning?: string | undefined }
+    | undefined;
+  /** When a backup or a verification was last cancelled. Its schedule continues at its next time. */
+  readonly cancelledMs?: { readonly backup?: number; readonly verification?: number } | undefined;
+  /** Why the next backup cannot be whole. */
+  readonly obstacle?: string | undefined;
   /** Why old backups were not deleted after the last one. */
   readonly retentionError?: string | undefined;
   /** The cluster whose credentials this one has taken over. */
@@ -58,6 +70,7 @@ export interface BackupStatus extends BackupState {
   /** Such as `backup on attic`. */
   readonly running?: string | undefined;
   readonly nextMs?: number | undefined;
+  readonly nextVerificationMs?: number | undefined;
   readonly isFailed: boolean;
   readonly isStale: boolean;
   readonly problem?: string | undefined;
@@ -71,6 +84,14 @@ export interface BackupSummary {
   /** `partial`: it lacks volumes or blobs that could not be read. `incomplete`: it is running or was interrupted, or parts of it were deleted. */
   readonly state: "whole" | "partial" | "incomplete";
   readonly bytes: number;
+}
+
+/** A backup in a list. */
+export interface ListedBackup extends BackupSummary {
+  /** The volumes that no later backup of its cluster holds. Retention keeps it for them. */
+  readonly newestOf?: readonly string[];
+  /** The volumes that were copied under a running program. */
+  readonly unsound?: readonly string[];
 }
 
 /** The result of a backup, a verification or a restore. */
@@ -101,8 +122,10 @@ export interface ConfigureOrder {
   readonly repository?: BackupRepository | undefined;
   /** `off` ends the schedule. */
   readonly schedule?: string | undefined;
+  /** When to verify the newest backup of each volume, or `off`. */
+  readonly verifySchedule?: string | undefined;
   readonly keep?: Partial<BackupRetention> | undefined;
-  /** How long pods may stay frozen, and how long a hook may run. */
+  /** How long pods may stay frozen, and how long the hooks of a namespace may run. */
   readonly maxFreezeMs?: number | undefined;
 }
 
@@ -116,6 +139,13 @@ export interface RepositoryOrder {
 export interface BackupOrder extends RepositoryOrder {
   /** An id, or `latest` for the last whole one. */
   readonly id: string;
+}
+
+/** The backups to delete. */
+export interface DeleteOrder extends RepositoryOrder {
+  readonly ids: readonly string[];
+  /** Allows deleting the newest copy of a volume, the last whole backup, or a backup of another cluster. */
+  readonly force?: boolean | undefined;
 }
 
 /** What to restore, and where. */
