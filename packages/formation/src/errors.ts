@@ -159,9 +159,14 @@ export class NameTakenError extends FabricError {
   }
 }
 
-/** A member whose name a new node has taken over. */
+/** A member whose name a new node has taken over, or that was removed while it was dead. */
 export class NameLostError extends FabricError {
-  constructor(name: string) {
-    super("CLUSTER_NAME_LOST", `another machine took the name ${name} over while this node was dead`);
+  constructor(name: string, cause: "takeover" | "removal" = "takeover") {
+    super(
+      "CLUSTER_NAME_LOST",
+      cause === "removal"
+        ? `node ${name} was removed while it was dead`
+        : `another machine took the name ${name} over while this node was dead`,
+    );
   }
 }

@@ -245,6 +245,8 @@ export abstract class ClusterOperations {
   /**
    * Removes a node permanently: its seat goes to another node first, then its key is refused. Resolves once that is committed and sealed. Rejects with
    * `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED`, or `CLUSTER_REMOVE_TIMEOUT`; the formation shows how far the removal got.
+   *
+   * A dead voter whose seat no node can take loses its name at once, and its seat and key when another node has joined.
    */
   async remove(node: NodeId, options: { readonly timeoutMs: number }): Promise<void> {
     const { orders } = this.running();

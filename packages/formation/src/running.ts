@@ -206,7 +206,7 @@ export class RunningCluster {
     this.names = stopped(new NodeNames(tools));
     this.rights = new NodeRights({ ...tools, names: this.names, policy: layers.nodePolicy });
     stopped(new JoinServer({ ...tools, names: this.names, rights: this.rights }));
-    this.orders = stopped(new OrderServer(tools));
+    this.orders = stopped(new OrderServer({ ...tools, names: this.names }));
     this.approvals = stopped(new ApprovalServer({ ...tools, isRestricted: (id) => this.rights.isRestricted(id) }));
     this.successions = stopped(new SuccessionServer(tools));
     this.departures = stopped(new DepartureServer(tools));

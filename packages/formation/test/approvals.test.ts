@@ -69,6 +69,23 @@ async function statementOf(
 }
 
 describe("with operator keys", () => {
+  test("a dead voter of three keeps its name until its removal is approved, and its key until the ban is", async () => {
+    const { kit, nodes } = await formed("b", "c");
+    const { cluster } = kit.founder;
+    const dead = nodeId("c");
+    await kit.run((nodes[2] as TestNode).cluster.shutdown());
+    kit.gossip.say(dead, { status: "dead", evidence: "silent" });
+    await expect(kit.run(cluster.remove(dead, { timeoutMs }))).rejects.toThrow(code("CLUSTER_AWAITS_OPERATOR"));
+    expect(cluster.names().isRemoved(dead)).toBe(false);
+    await approve(kit, await only(kit));
+    await kit.run(cluster.remove(dead, { timeoutMs }));
+    expect(cluster.names().isRemoved(dead)).toBe(true);
+    await kit.joined("d");
+    await kit.clock.advanceAsync(20_000);
+    await approve(kit, await only(kit));
+    expect([...cluster.formation().tombstones]).toEqual([dead]);
+  });
+
   test("new nodes join and catch up, and the first shape waits for an approval submitted through any member", async () => {
     const { kit, nodes } = await waiting("b", "c");
     expect(replicasOf(kit.founder.cluster.formation(), "voter")).toEqual([nodeId("a")]);

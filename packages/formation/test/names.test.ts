@@ -1,7 +1,7 @@
 import { sealEnvelope, takeoverAfterMs } from "@revoada/formation";
 import type { LimitedRole } from "@revoada/fabric";
 import { describe, expect, test } from "vitest";
-import { encodeNameCommand } from "../src/machine/names.ts";
+import { encodeNameCommand, removedName } from "../src/machine/names.ts";
 import { openResult } from "../src/machine/result.ts";
 import { ClusterKit, formed, TestNode } from "./doubles/cluster-kit.ts";
 import { nodeId } from "./doubles/keys.ts";
@@ -96,6 +96,40 @@ describe("a name", () => {
     const worker = await join(kit, "f", "edge", "worker");
     await kit.run(namesOf(worker).refresh());
     expect([worker.cluster.running().holdsReplica(), namesOf(worker).of(nodeId("f"))]).toEqual([false, "edge"]);
+  });
+});
+
+describe("a dead voter of three that is removed", () => {
+  async function removed() {
+    const kit = await ClusterKit.founded();
+    await join(kit, "b", "web");
+    const dead = await join(kit, "c", "db");
+    await kit.clock.advanceAsync(10_000);
+    await die(dead);
+    const remove = () => kit.run(kit.founder.cluster.remove(nodeId("c"), { timeoutMs: 30_000 }));
+    await remove();
+    return { kit, dead, remove };
+  }
+
+  test("keeps its seat until a node joins, which may have its name at once; then its key is banned", async () => {
+    const { kit, remove } = await removed();
+    const { cluster } = kit.founder;
+    await remove();
+    await kit.clock.advanceAsync(5_000);
+    expect(cluster.formation().nodes.get(nodeId("c"))).toMatchObject({ replica: "voter", flags: ["quarantined"] });
+    expect(namesOf(kit.founder).of(nodeId("c"))).toBeUndefined();
+    await join(kit, "d", "db");
+    await kit.clock.advanceAsync(20_000);
+    expect(cluster.formation().nodes.get(nodeId("d"))?.replica).toBe("voter");
+    expect([...cluster.formation().tombstones]).toEqual([nodeId("c")]);
+  });
+
+  test("gets no name if it returns, and no node may pose as removed", async () => {
+    const { kit, dead } = await removed();
+    await kit.run(dead.cluster.start());
+    for (const name of ["db", removedName(nodeId("c"))])
+      await expect(claim(dead, name)).rejects.toMatchObject({ code: "CLUSTER_NAME_LOST" });
+    await expect(join(kit, "d", removedName(nodeId("b")))).rejects.toMatchObject(taken);
   });
 });
 

@@ -1,6 +1,6 @@
 import { shortId, type Formation, type LimitedRole, type MembershipView, type NodeId } from "@revoada/fabric";
 import { NameLostError, NameTakenError } from "../errors.ts";
-import { displaced, isSameNode, type Names } from "../machine/names.ts";
+import { displaced, isRemovedName, isSameNode, type Names } from "../machine/names.ts";
 
 /** The gossip key of a node's name. It counts only for nodes that have no committed one. */
 export const nameKey: string = "name";
@@ -24,6 +24,10 @@ function holdersOf({ names, formation, uncommitted }: NameFacts, name: string, b
   );
 }
 
+function refuseReserved(name: string): void {
+  if (isRemovedName(name)) throw new NameTakenError(`the name ${name} is reserved: choose another name`);
+}
+
 /** Gossip may know nothing of a node that died before this process started. The formation has the time of its eviction. */
 function deadForMs({ view, formation, wallMs }: NameFacts, id: NodeId): number {
   const [member, record] = [view.members.get(id), formation.nodes.get(id)];
@@ -38,6 +42,7 @@ export function judgeNewcomer(
   facts: NameFacts,
   { node, name, limitedTo }: { readonly node: NodeId; readonly name: string; readonly limitedTo?: LimitedRole },
 ): readonly NodeId[] {
+  refuseReserved(name);
   const holders = holdersOf(facts, name, node);
   const whose = (id: NodeId): string => `the name ${name} belongs to node ${shortId(id)}`;
   const living = holders.find((id) => facts.view.members.get(id)?.status === "alive");
@@ -64,6 +69,8 @@ export function judgeMember(
 ): void {
   const { names, view } = facts;
   const own = names.byNode.get(node);
+  if (isRemovedName(own)) throw new NameLostError(name, "removal");
+  refuseReserved(name);
   if (own === name) return;
   if (own === displaced) throw new NameLostError(name);
   if (own !== undefined) throw new NameTakenError(`this node is named ${own}, not ${name}`);

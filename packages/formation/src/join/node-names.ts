@@ -1,4 +1,12 @@
-import { InvalidValueError, isFabricError, parseNodeId, shortId, type LimitedRole, type NodeId } from "@revoada/fabric";
+import {
+  InvalidValueError,
+  isFabricError,
+  parseNodeId,
+  shortId,
+  type LimitedRole,
+  type NodeId,
+  type NodeRecord,
+} from "@revoada/fabric";
 import { askLeader, pause, retryWhileRetryable } from "../ask-leader.ts";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { commandSupport } from "../command-support.ts";
@@ -8,8 +16,10 @@ import { sealEnvelope } from "../machine/envelope.ts";
 import {
   displaced,
   encodeNameCommand,
+  isRemovedName,
   noNames,
   parseNodeName,
+  removedName,
   type NameCommand,
   type Names,
 } from "../machine/names.ts";
@@ -65,13 +75,29 @@ export class NodeNames {
 
   /** The committed name of a member. Both keys of a rotation have it. */
   of(node: NodeId): string | undefined {
-    const name = this.#names().byNode.get(node);
-    return name === displaced ? undefined : name;
+    return this.isDisplaced(node) ? undefined : this.#names().byNode.get(node);
   }
 
-  /** True for a member whose name a new node has taken over. It never gets a name again. */
+  /** True for a member whose name a new node has taken over, or that is removed. It never gets a name again. */
   isDisplaced(node: NodeId): boolean {
-    return this.#names().byNode.get(node) === displaced;
+    return this.#names().byNode.get(node) === displaced || this.isRemoved(node);
+  }
+
+  /** True for a removed voter that is in the formation only until another node takes its seat. */
+  isRemoved(node: NodeId): boolean {
+    return isRemovedName(this.#names().byNode.get(node));
+  }
+
+  /** On the leader: frees the name of a dead voter, and records its removal. */
+  async markRemoved(node: NodeId): Promise<void> {
+    if (!this.isRemoved(node)) await this.#commit({ node, name: removedName(node), replaces: [] });
+  }
+
+  /** False while another member runs a release that could not apply {@link markRemoved}. */
+  mayMarkRemoved(node: NodeId): boolean {
+    const { names, formation, view } = this.#facts();
+    const others = new Map([...formation.nodes].filter(([id]) => id !== node));
+    return names.revision > 0 || this.#isSupported({ ...formation, nodes: others }, view);
   }
 
   /** On a node without a replica, fetches the names if those that it knows do not fit the formation and gossip. Rejects as a request does. */
@@ -80,8 +106,11 @@ export class NodeNames {
     const { names, formation, view, uncommitted } = this.#facts();
     if (formation === this.#options.machine.formation.state?.formation) return;
     const isKnown = (id: NodeId): boolean => {
+      if (this.isDisplaced(id)) return true;
+      // Its name is about to be freed, which gossip does not show.
+      if (isRelievedDeadVoter(formation.nodes.get(id))) return false;
       const name = names.byNode.get(id);
-      return name === displaced || (name !== undefined && name === (uncommitted(id) ?? name));
+      return name !== undefined && name === (uncommitted(id) ?? name);
     };
     if ([...formation.nodes.keys()].every(isKnown)) return;
     const replicas = replicasByPreference(formation, view);
@@ -134,6 +163,7 @@ export class NodeNames {
     this.#admitting.add(name);
     try {
       await consensus.readBarrier({ timeoutMs: requestTimeoutMs });
+      if (this.isRemoved(node)) throw new NameTakenError("this node was removed: run revoada reset first");
       if (this.isDisplaced(node)) throw new NameTakenError("another machine took the name of this node over");
       const replaces = judgeNewcomer(this.#facts(), newcomer);
       // Asked before the admission: gossip does not know the release of the new node yet.
@@ -206,6 +236,10 @@ export class NodeNames {
     }
     this.#promised.delete(command.node);
   }
+}
+
+function isRelievedDeadVoter(record: NodeRecord | undefined): boolean {
+  return record?.state === "failed" && record.replica === "voter" && record.flags.includes("quarantined");
 }
 
 function encodeNames({ revision, byNode }: Names): Uint8Array {

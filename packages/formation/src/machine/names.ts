@@ -42,6 +42,18 @@ export function parseNodeName(value: unknown, path: string): string {
   throw new InvalidValueError(path, value, "1 to 63 of a-z, 0-9 and '-', a letter or digit at both ends");
 }
 
+/**
+ * The name of a dead voter from its removal until another node takes its seat. It is an ordinary name, so that replicas of earlier releases apply it,
+ * and their controllers see that no member has the former one.
+ */
+export function removedName(node: NodeId): string {
+  return `removed-${node.slice(0, 32)}`;
+}
+
+export function isRemovedName(name: string | undefined): boolean {
+  return name !== undefined && /^removed-[0-9a-f]{32}$/.test(name);
+}
+
 /** True if both ids are one node: the same key, or the two keys of a rotation. */
 export function isSameNode({ nodes }: Formation, one: NodeId, other: NodeId): boolean {
   return one === other || nodes.get(one)?.succeeds === other || nodes.get(other)?.succeeds === one;

@@ -6,7 +6,7 @@ import { decodeCanonical, encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
 import { CommandRefusedError, refusedForNow } from "../errors.ts";
 import { protocols } from "../protocols.ts";
-import { removeNode } from "./remove.ts";
+import { finishRemovals, removeNode, type RemovalTools } from "./remove.ts";
 import { shiftNode, shiftRoles, shiftVerbs, type ShiftOrder, type ShiftOutcome } from "./shift.ts";
 import { switchDeclaration, type SwitchOrder } from "./switch.ts";
 import { formationOf, type LeaderTools } from "./tools.ts";
@@ -19,18 +19,21 @@ const serveTimeoutMs = 60_000;
 
 /** Accepts operators' orders on any voter and has the leader carry them out. The chain records what is committed. */
 export class OrderServer {
-  readonly #options: LeaderTools;
+  readonly #options: LeaderTools & RemovalTools;
+  readonly #stopFinishing: () => void;
   readonly #withdraw: () => void;
   readonly #abort = new AbortController();
 
-  constructor(options: LeaderTools) {
+  constructor(options: LeaderTools & RemovalTools) {
     this.#options = options;
     this.#withdraw = options.transport.handle(protocols.operator, {
       onRequest: (payload, { peer }) => this.#serve(payload, peer),
     });
+    this.#stopFinishing = finishRemovals(options);
   }
 
   stop(): void {
+    this.#stopFinishing();
     this.#withdraw();
     this.#abort.abort(new CommandRefusedError("CLUSTER_NOT_STARTED", "the node is stopping"));
   }
@@ -38,7 +41,7 @@ export class OrderServer {
   /**
    * Removes a node permanently. Resolves once that is committed and sealed, and at once where the node was removed before.
    *
-   * Rejects with `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED` if no node can take its seat or the node is this one, and with the signal's
+   * Rejects with `CLUSTER_UNKNOWN_NODE`, `CLUSTER_REMOVE_REFUSED` if no node can take a live voter's seat or the node is this one, and with the signal's
    * reason.
    */
   async remove(node: NodeId, options: { readonly signal: AbortSignal }): Promise<void> {

@@ -1,14 +1,23 @@
 import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
 import { pause } from "../ask-leader.ts";
 import { CommandRefusedError, refusedForNow } from "../errors.ts";
+import type { NodeNames } from "../join/node-names.ts";
 import type { FormationState } from "../machine/formation-state.ts";
-import { commitOrder, formationOf, requireHeir, type OperatorTools } from "./tools.ts";
+import { commitOrder, formationOf, isDead, livingOf, requireHeir, whyNoHeir, type OperatorTools } from "./tools.ts";
+
+const finishEveryMs = 1_000;
+
+export interface RemovalTools extends OperatorTools {
+  readonly names: NodeNames;
+}
 
 /**
  * On the leader: removes a node permanently. A voter's seat goes to another node first; then the node leaves the formation and its key is refused.
  * Resolves once that is committed and sealed.
+ *
+ * A dead voter whose seat no node can take loses its name instead, which frees all that it had. {@link finishRemovals} does the rest.
  */
-export async function removeNode(tools: OperatorTools, node: NodeId, signal: AbortSignal): Promise<void> {
+export async function removeNode(tools: RemovalTools, node: NodeId, signal: AbortSignal): Promise<void> {
   const { sealer, logger } = tools;
   for (let asked = false; ;) {
     signal.throwIfAborted();
@@ -18,12 +27,68 @@ export async function removeNode(tools: OperatorTools, node: NodeId, signal: Abo
       if (await commit(tools, node, "remove", "an operator removes")) break;
       continue;
     }
-    if (!asked) asked = await relieve(tools, node, state);
+    const isStranded = !livingOf(tools)(node) && whyNoHeir(tools, node, state) !== undefined;
+    if (isStranded && (await removeInSeat(tools, node))) break;
+    if (!isStranded && !asked) asked = await relieve(tools, node, state);
     await pause(tools.clock, signal);
   }
   // Nodes without a replica learn of it from the sealed chain.
   await sealer.sealUpTo(formationOf(tools).head.height, { signal });
   logger.info("node removed", { node: shortId(node) });
+}
+
+/** False until the node is evicted: a new leader may only not have heard it yet. */
+async function removeInSeat(tools: RemovalTools, node: NodeId): Promise<boolean> {
+  const state = formationOf(tools);
+  if (!isDead(tools, node, state)) return false;
+  if (!tools.names.mayMarkRemoved(node))
+    throw new CommandRefusedError(
+      "CLUSTER_REMOVE_REFUSED",
+      `no node can take the vote of ${shortId(node)}: let another join first, or upgrade the other members`,
+    );
+  // This puts the removal into the chain, and under the operator's signature if the cluster requires one.
+  if (state.formation.nodes.get(node)?.flags.includes("quarantined") !== true) {
+    const check = (): void => requireHeir(tools, node, formationOf(tools), "CLUSTER_REMOVE_REFUSED");
+    if (!(await commit(tools, node, "quarantine", "an operator removes", check))) return false;
+  }
+  await tools.names.markRemoved(node);
+  return true;
+}
+
+/** While this node leads, bans the key of each removed voter whose seat has moved. Returns the function that stops this. */
+export function finishRemovals(tools: RemovalTools): () => void {
+  const { machine, consensus, names, clock, logger } = tools;
+  let seen: FormationState["names"] | undefined;
+  let removed: readonly NodeId[] = [];
+  let cancel: (() => void) | undefined;
+  let isStopped = false;
+  /** The orders that wait in the log for a signature. */
+  const ordered = new Set<NodeId>();
+  const finish = async (): Promise<void> => {
+    for (const node of removed) {
+      if (consensus.status().role !== "leader" || ordered.has(node) || votes(tools, node, formationOf(tools))) continue;
+      await commit(tools, node, "remove", "an operator removes").catch((error: unknown) => {
+        if (isFabricError(error, "CLUSTER_AWAITS_OPERATOR")) ordered.add(node);
+        else logger.warn("failed to ban a removed node; retrying", { node: shortId(node), error: String(error) });
+      });
+    }
+    cancel = undefined;
+    look();
+  };
+  const look = (): void => {
+    if (isStopped) return;
+    const now = machine.formation.state?.names;
+    if (now !== seen) removed = [...(now?.byNode.keys() ?? [])].filter((id) => names.isRemoved(id));
+    seen = now;
+    if (removed.length > 0) cancel ??= clock.schedule(finishEveryMs, () => void finish());
+  };
+  const unsubscribe = machine.onApplied(look);
+  look();
+  return () => {
+    isStopped = true;
+    unsubscribe();
+    cancel?.();
+  };
 }
 
 /** Checks both the formation and the log's configuration, which lags behind it. */

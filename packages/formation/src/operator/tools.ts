@@ -77,23 +77,25 @@ export function mayHoldSeat(record: NodeRecord): boolean {
   return isSteady && isFree && mayVote(record);
 }
 
-/** Refuses an order that would take a voter's seat when no live node could take it. `code` is the error's code. */
-export function requireHeir(
-  { membership, attestor }: OperatorTools,
-  node: NodeId,
-  state: FormationState,
-  code: string,
-): void {
-  const { formation } = state;
-  if (formation.nodes.get(node)?.replica !== "voter") return;
+/** Why no live node could take the seat of a voter. Undefined if one could, or if the node has no seat. */
+export function whyNoHeir(tools: OperatorTools, node: NodeId, { formation }: FormationState): string | undefined {
+  if (formation.nodes.get(node)?.replica !== "voter") return undefined;
   const voters = replicasOf(formation, "voter");
-  const lives = livingOf({ membership, attestor });
+  const lives = livingOf(tools);
   const heirs = [...formation.nodes].filter(([id, record]) => id !== node && mayHoldSeat(record) && lives(id));
-  if (heirs.length >= voters.length) return;
-  throw new CommandRefusedError(
-    code,
-    `${shortId(node)} votes, and ${heirs.length} other living nodes cannot hold ${voters.length} seats: let another node join first`,
-  );
+  if (heirs.length >= voters.length) return undefined;
+  return `${shortId(node)} votes, and ${heirs.length} other living nodes cannot hold ${voters.length} seats: let another node join first`;
+}
+
+/** True for a node that was evicted and has not been heard since. */
+export function isDead(tools: OperatorTools, node: NodeId, { formation }: FormationState): boolean {
+  return formation.nodes.get(node)?.state === "failed" && !livingOf(tools)(node);
+}
+
+/** Refuses an order that would cost the cluster a working vote. `code` is the error's code. */
+export function requireHeir(tools: OperatorTools, node: NodeId, state: FormationState, code: string): void {
+  const why = whyNoHeir(tools, node, state);
+  if (why !== undefined && !isDead(tools, node, state)) throw new CommandRefusedError(code, why);
 }
 
 /**
