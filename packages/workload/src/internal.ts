@@ -7,7 +7,7 @@ export { EventWriter } from "./agent/event-writer.ts";
 export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
 export {
-  fencingAnnotation, fencingModes, isVolumeGranted, isVolumeInUse, uniqueVolumeName,
+  fencingAnnotation, fencingModes, grantedAnnotation, isVolumeGranted, isVolumeInUse, uniqueVolumeName,
 } from "./contract/external-volume.ts";
 export {
   isReclaimable, localClass, localProvisioner, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume,
@@ -15,10 +15,10 @@ export {
 } from "./contract/local-volume.ts";
 export { identityOfPod, type PodIdentity, policyModeKey } from "./contract/network-policies.ts";
 export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";
-export { patienceRange } from "./contract/patience.ts";
+export { patienceKey, patienceRange } from "./contract/patience.ts";
 export { isStaticUid } from "./contract/pod-marks.ts";
 export {
-  firstIdOf, isMemberNode, type NodeRegistration, providerPrefix, registeredNode, runtimeProblemOf,
+  firstIdOf, isMemberNode, machineIdsOf, type NodeRegistration, providerPrefix, registeredNode, runtimeProblemOf,
   withExtendedResources, withRuntimeProblem,
 } from "./contract/registered-node.ts";
 export {

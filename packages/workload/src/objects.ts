@@ -12,6 +12,7 @@ export {
   workerAnnotation,
 } from "./contract/pod-marks.ts";
 export type { MachineUsage, PodUsage } from "./contract/pod-usage.ts";
+export { ifGone, splitRemedy, toRestore } from "./contract/remedies.ts";
 export { compareQuantities, type ExactQuantity, readQuantity, writeQuantity } from "./core/admission/exact-quantity.ts";
 export { afterDeletion } from "./core/controllers/lifecycle.ts";
 export { pendingPod } from "./core/controllers/new-pod.ts";

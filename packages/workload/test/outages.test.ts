@@ -126,11 +126,13 @@ describe("a singleton that could not move", () => {
     cluster.home.cutOff();
     await label(cluster, "three");
     await cluster.pass(60);
-    expect((await readiness(cluster))?.message).toContain("before it is removed from the cluster");
+    expect((await readiness(cluster))?.message).toMatch(
+      /^waiting for node (\S+)\. If .* revoada node remove \1 --gone$/,
+    );
     cluster.nodes.remove("two");
     await cluster.pass(60);
     expectUntouched(cluster);
-    expect((await readiness(cluster))?.message).toContain("before the pod is deleted");
+    expect((await readiness(cluster))?.message).toContain("--gone");
     await cluster.change(podRef, () => undefined);
     expect(await cluster.replaced()).toBeLessThan(1);
   });
@@ -152,7 +154,9 @@ describe("a singleton that could not move", () => {
     await cluster.pass(2);
     cluster.nodes.remove(cluster.first.node);
     await cluster.pass(30);
-    expect((await cluster.get<Pod>(podRef))?.status?.conditions?.[0]?.message).toContain("revoada reset");
+    expect((await cluster.get<Pod>(podRef))?.status?.conditions?.[0]?.message).toMatch(
+      /revoada reset.*restore latest --claim data-db-0 --namespace default/,
+    );
     for (const ref of [claimRef, podRef]) await cluster.change(ref, () => undefined);
     expect(await cluster.replaced()).toBeLessThan(3);
   });

@@ -34,7 +34,7 @@ test("a pod of a dead node is replaced only once the node's session has ended, a
   const ready = waiting?.status?.conditions?.find(({ type }) => type === "Ready");
   expect(ready).toMatchObject({ status: "False", reason: "WaitingForSessionEnd" });
   expect(ready?.message).toMatch(
-    new RegExp(`^node ${node} does not answer and may still run the pod.* ends at 2026-01-01T00:00:1\\dZ$`),
+    new RegExp(`^waiting for node ${node} until its session ends at 2026-01-01T00:00:1\\dZ$`),
   );
   expect((await cluster.list<Event>("Event")).map(({ reason }) => reason)).toContain("WaitingForSessionEnd");
   await cluster.endSession(node);
@@ -173,7 +173,7 @@ test("after a restore, a pod of a silent node names the restore as the reason fo
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(30_000);
   const ready = (await cluster.get<Pod>(podRef))?.status?.conditions?.find(({ type }) => type === "Ready");
-  expect(ready?.message).toMatch(/before the wait after the restore ends, which takes up to two minutes$/);
+  expect(ready?.message).toMatch(/for up to two minutes after the restore$/);
 });
 
 test("the next holder of the duty finishes a restore that was interrupted after the new epoch", async () => {

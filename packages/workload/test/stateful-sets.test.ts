@@ -171,13 +171,14 @@ describe("volumes", () => {
     await cluster.endSession(home);
     await cluster.clock.advanceAsync(1_000);
     const waiting = (await cluster.get<Pod>(podRef)) as Pod;
-    const message = `node ${home} does not answer; it has the data of persistentvolumeclaim "data-db-0"`;
+    const remedy = `If its machine is gone for good, run: revoada node remove ${home} --gone`;
+    const message = `node ${home} does not answer; it has the data of persistentvolumeclaim "data-db-0". ${remedy}`;
     expect(waiting.metadata.uid).toBe(before.metadata.uid);
     expect(waiting.status?.conditions).toContainEqual(expect.objectContaining({ status: "False", message }));
     await cluster.objects.write({ writes: [{ type: "delete", ref: podRef }] });
     await cluster.clock.advanceAsync(1_000);
     expect((await cluster.list<Event>("Event")).map((event) => event.message)).toContain(
-      `waiting for node ${home}, which has the data of persistentvolumeclaim "data-db-0": the node does not answer`,
+      `waiting for node ${home}, which has the data of persistentvolumeclaim "data-db-0". ${remedy}`,
     );
     await cluster.openSession(home);
     cluster.nodes.set(home, { isAlive: true });

@@ -74,7 +74,7 @@ describe.each([
     await cluster.settle();
     expect(await cluster.attachedNodes()).toEqual(["one"]);
     for (const text of [await cluster.conditions(), await cluster.events()])
-      expect(text).toMatch(new RegExp(`${cause}.*kubectl taint node one`));
+      expect(text).toMatch(new RegExp(`${cause}.*revoada node remove one --gone`));
     await cluster.setOutOfService("one");
     await cluster.settle();
     expect(await cluster.attachedNodes()).toEqual(["three"]);
@@ -86,7 +86,7 @@ describe.each([
     cluster.nodes.remove("one");
     await cluster.settle();
     const [attachment] = await cluster.list("VolumeAttachment");
-    expect(await cluster.conditions()).toContain(`kubectl delete volumeattachment ${attachment?.metadata.name}`);
+    expect(await cluster.conditions()).toContain("revoada node remove one --gone");
     await deleteGracefully(cluster, attachment);
     await cluster.settle();
     expect(await cluster.attachedNodes()).toEqual(["three"]);
@@ -110,7 +110,7 @@ test.each(Object.entries(setups))(
     await cluster.settle();
     expect(cluster.mounts.size).toBe(0);
     const [attachment] = await cluster.list("VolumeAttachment");
-    expect(await cluster.events()).toContain(`kubectl delete volumeattachment ${attachment?.metadata.name}`);
+    expect(await cluster.events()).toMatch(/revoada node remove [0-9a-f]{12} --gone/);
     await deleteGracefully(cluster, attachment);
     await cluster.settle();
     expect(cluster.mounts.size).toBe(1);

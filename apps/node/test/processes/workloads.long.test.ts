@@ -138,7 +138,7 @@ describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_00
     await kubectl("uncordon node-1 node-2");
     await daemon.stop();
     await kubectl("delete pod db-0 --force --wait=false");
-    const waiting = "node node-3 does not answer and may still run it, until its session ends at";
+    const waiting = "may still run: waiting for node node-3 until its session ends at";
     await untilOutput(waiting, () => kubectl("describe pod db-0"));
     expect(await cli("get", "pods")).toContain(waiting);
     await fleet.restart(daemon);

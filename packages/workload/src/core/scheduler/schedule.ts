@@ -1,4 +1,5 @@
 import { isSingletonPod } from "../../contract/pod-marks.ts";
+import { ifGone, toRestore } from "../../contract/remedies.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import type { Indexed } from "../engine/object-index.ts";
@@ -167,8 +168,8 @@ class Placement {
     const waiting = `waiting for node ${home.node}, which has the data of persistentvolumeclaim "${home.claim.metadata.name}"`;
     const state = this.#states.find(({ name }) => name === home.node);
     if (state === undefined)
-      return `${waiting}: the node is not a member. To bring the data back, run revoada reset on its machine and join with --name ${home.node}`;
-    if (!state.isAlive) return `${waiting}: the node does not answer`;
+      return `${waiting} and is not a member. If its disk is intact, run revoada reset there and join with --name ${home.node}. ${toRestore(home.claim.metadata)}`;
+    if (!state.isAlive) return `${waiting}. ${ifGone(state.name)}`;
     const refusals = this.preemption.refusals(pod, state);
     return refusals.length === 0 ? undefined : `${waiting}: ${refusals.join(", ")}`;
   }

@@ -3,7 +3,7 @@ import { formatResourceRef } from "@revoada/fabric/objects";
 import { asSingleton, isSingletonPod, singletonGroupAnnotation } from "../../contract/pod-marks.ts";
 import type { PodClaim } from "../../contract/session.ts";
 import { faceOfPrefix } from "../admission/face-objects.ts";
-import { untilStopped } from "../controllers/nodes/claim-release.ts";
+import { describeWait } from "../controllers/nodes/claim-release.ts";
 import { forbidsOverlap } from "../controllers/nodes/mobility.ts";
 import type { Plan } from "../controllers/plan.ts";
 import { standingOf, type ClusterView } from "../engine/cluster-view.ts";
@@ -97,8 +97,7 @@ export class SingletonGroups {
       if (former !== undefined && isPodActive(former)) continue;
       if (standingOf(this.#view, node, plan.moment.wallMs) === "alive")
         return `waiting for the end of the former pod ${name}, which node ${node} is stopping`;
-      const until = untilStopped(this.#view, node, uid, plan);
-      return `waiting for the end of the former pod ${name}: node ${node} does not answer and may still run it, until ${until}`;
+      return `the former pod ${name} may still run: ${describeWait(this.#view, node, uid, plan)}`;
     }
     return `waiting: all claims of ${group} are held by pods that may still run`;
   }

@@ -1,4 +1,5 @@
 /** Which nodes hold a volume, and whether it can be taken from one that does not answer. */
+import { shortId } from "@revoada/fabric";
 import {
   fencingAnnotation,
   grantedAnnotation,
@@ -6,6 +7,7 @@ import {
   isVolumeInUse,
 } from "../../contract/external-volume.ts";
 import { machineIdsOf } from "../../contract/registered-node.ts";
+import { ifGone } from "../../contract/remedies.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolume, StorageClass, VolumeAttachment } from "../../types/storage.ts";
@@ -75,10 +77,7 @@ export function whyUnfenced(view: ClusterView, { metadata, spec }: VolumeAttachm
   const unconfirmed = metadata.finalizers?.length ? undefined : "no attacher would confirm a detach";
   const cause = volume === undefined ? "its object is missing" : (whyDetachIsNoFence(view, volume) ?? unconfirmed);
   if (cause === undefined) return undefined;
-  const remedy = view.members.has(node)
-    ? `Bring the node back, or switch its machine off and run: kubectl taint node ${node} ${outOfServiceTaint}=nodeshutdown:NoExecute`
-    : `Switch its machine off and run: kubectl delete volumeattachment ${metadata.name}`;
-  return `it may still write to persistentvolume "${name}", and ${cause}. ${remedy}`;
+  return `it may still write to persistentvolume "${name}", and ${cause}. ${ifGone(node)}`;
 }
 
 /** Why a volume of this pod could not be taken from its node. */
@@ -120,8 +119,10 @@ export function describeHold(view: ClusterView, { name, volume }: ExternalUse, n
     const error = attachment.status?.detachError?.message;
     return `waiting for the attacher of ${attachment.spec.attacher} to detach ${subject} from node ${node}${error ? `: ${error}` : ""}`;
   }
-  if (attachment !== undefined && isInherited(view, attachment))
-    return `a former machine of the name ${node} may still write to ${subject}. Once it is off or reset, run: kubectl delete volumeattachment ${attachment.metadata.name}`;
+  if (attachment !== undefined && isInherited(view, attachment)) {
+    const former = attachment.metadata.annotations?.[grantedAnnotation]?.split(" ").at(-1) ?? "";
+    return `the former node ${node} may still write to ${subject}. ${ifGone(shortId(former))}`;
+  }
   const member = view.members.get(node);
   if (member?.isAlive === true) return `node ${node} uses ${subject}, which only one node may mount`;
   const why =

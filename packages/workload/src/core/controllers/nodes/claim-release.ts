@@ -1,4 +1,5 @@
 /** When a singleton on a silent node has provably stopped. */
+import { ifGone } from "../../../contract/remedies.ts";
 import { timestamp } from "../../../helpers/time.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { type ClusterView, hasSessionEnded } from "../../engine/cluster-view.ts";
@@ -11,7 +12,7 @@ function patienceMsOf(view: ClusterView, node: string, uid: string): number {
   const pod = view.index.withUid(uid)?.object as Pod | undefined;
   if (patienceMs === 0 || isSwitchedOff(view, node, pod)) return 0;
   if (view.members.has(node)) return patienceMs;
-  // A removed node can confirm nothing. Its removal alone starts no second copy: that takes the deletion of the pod or of what held it there.
+  // A removed node can confirm nothing. Its removal alone starts no second copy: that takes the deletion of its record, the pod or what held it there.
   const isGivenUp = pod === undefined || pod.metadata.deletionTimestamp !== undefined;
   return isGivenUp || whyImmovable(view, pod) !== undefined ? 0 : patienceMs;
 }
@@ -34,15 +35,15 @@ export function releaseIfStopped(view: ClusterView, node: string, uid: string, p
 }
 
 /** Describes what the replacement of a pod waits for. A time is an estimate: a new leader restarts every lease. */
-export function untilStopped(view: ClusterView, node: string, uid: string, plan: Plan): string {
-  if (!view.areSessionsComplete) return "the wait after the restore ends, which takes up to two minutes";
+export function describeWait(view: ClusterView, node: string, uid: string, plan: Plan): string {
+  const waiting = `waiting for node ${node}`;
+  if (!view.areSessionsComplete) return `${waiting} for up to two minutes after the restore`;
   const patienceMs = patienceMsOf(view, node, uid);
-  if (patienceMs > 0 && !view.members.has(node)) return "the pod is deleted, which is safe once that machine is off";
-  if (patienceMs === Infinity) return "it is removed from the cluster, which is safe once its machine is off";
-  if (patienceMs > 0) return `its session has been over for ${patienceMs / 1000} s`;
+  if (patienceMs === Infinity) return `${waiting}. ${ifGone(node)}`;
+  if (patienceMs > 0) return `${waiting} until its session has been over for ${patienceMs / 1000} s`;
   const { wallMs } = plan.moment;
   const backByMs = view.sessions.get(node)?.value.backByMs ?? 0;
   const endMs = Math.max(backByMs, (view.silentSinceMs.get(node) ?? wallMs) + view.sessionTimings.ttlMs);
   plan.again(endMs + 1);
-  return endMs < wallMs ? "its session ends, which is due" : `its session ends at ${timestamp(endMs)}`;
+  return `${waiting} until its session ends${endMs < wallMs ? ", which is due" : ` at ${timestamp(endMs)}`}`;
 }

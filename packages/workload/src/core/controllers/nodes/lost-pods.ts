@@ -1,6 +1,7 @@
 import { unreachableTaint } from "../../../contract/node-problems.ts";
 import { isSingletonPod } from "../../../contract/pod-marks.ts";
 import { isMemberNode } from "../../../contract/registered-node.ts";
+import { ifGone, splitRemedy } from "../../../contract/remedies.ts";
 import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
 import { isPodFinished } from "../../../helpers/pods.ts";
@@ -13,7 +14,7 @@ import { externalUsesOf } from "../../storage/external-uses.ts";
 import { whyVolumeStays } from "../../storage/fencing.ts";
 import { dropOrRecreate } from "../displaced-pods.ts";
 import { type Moment, Plan } from "../plan.ts";
-import { releaseIfStopped, untilStopped } from "./claim-release.ts";
+import { describeWait, releaseIfStopped } from "./claim-release.ts";
 import { forbidsOverlap, isSwitchedOff, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
 
 const component = "node-controller";
@@ -53,17 +54,24 @@ function isPinnedReplacement(pod: Pod): boolean {
   );
 }
 
-/** Why a pod is not replaced although its node does not answer; empty if that needs no reason. Undefined if it is to be replaced. */
+/** Adds the way out to a wait that has no end. A node that is lost only for its runtime is not gone. */
+function endless(view: ClusterView, node: string, message: string): string {
+  return view.members.get(node)?.isAlive === true ? message : `${splitRemedy(message).cause}. ${ifGone(node)}`;
+}
+
+/** Why a pod is not replaced although its node does not answer. Undefined if it is to be replaced. */
 function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string | undefined {
   const isSingleton = isSingletonPod(pod);
   const isDeleted = pod.metadata.deletionTimestamp !== undefined;
-  if (!isDeleted && [undefined, "DaemonSet"].includes(controllerOf(pod)?.kind)) return "";
+  const silent = `node ${node} does not answer`;
+  if (!isDeleted && controllerOf(pod)?.kind === "DaemonSet") return silent;
+  if (!isDeleted && controllerOf(pod) === undefined) return endless(view, node, silent);
   const immovable = isDeleted ? whyVolumeStays(view, pod) : whyImmovable(view, pod);
-  if (immovable !== undefined) return immovable;
+  if (immovable !== undefined) return endless(view, node, `${silent}; ${immovable}`);
   if (isDeleted && isSwitchedOff(view, node, pod)) return undefined;
   const hasLocalClaim = claimRefsOf(pod).length > externalUsesOf(view, pod).length;
   if (!isSingleton && (forbidsOverlap(view, pod) || (isDeleted && hasLocalClaim)))
-    return "the pod may still run there, and must not overlap with another";
+    return endless(view, node, `${silent}; the pod must not run twice`);
   if (isDeleted) return undefined;
   const { wallMs } = plan.moment;
   const tolerated = toleratedMs(pod);
@@ -71,12 +79,13 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
     // Also while it is pending: it may have started without being able to say so.
     const isWorking = !isSingleton && jobOf(view, pod) !== undefined;
     const mayReturn = view.sessions.has(node) && view.members.get(node)?.isAlive === false;
-    return isWorking && mayReturn ? "the Job waits until the node's session ends" : undefined;
+    return isWorking && mayReturn ? `${silent}; the Job waits until the node's session ends` : undefined;
   }
   const untilMs = (timeOf(taintOf(view, node, unreachableTaint)?.timeAdded) ?? wallMs) + tolerated;
   plan.again(untilMs);
   if (untilMs <= wallMs) return undefined;
-  return `the pod tolerates that${tolerated === Infinity ? "" : ` for ${tolerated / 1000} s`}`;
+  const tolerates = `${silent}; the pod tolerates that`;
+  return tolerated === Infinity ? endless(view, node, tolerates) : `${tolerates} for ${tolerated / 1000} s`;
 }
 
 /** Releases the claims of pods that were force-deleted, or that finished without their agent's knowledge. */
@@ -119,17 +128,14 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     }
     const stays = standing === "removed" ? undefined : whyStays(view, pod, node, plan);
     if (stays !== undefined) {
-      if (standing === "lost") notReady(pod, "NodeLost", `node ${node} does not answer${stays && `; ${stays}`}`, plan);
+      if (standing === "lost") notReady(pod, "NodeLost", stays, plan);
     } else if (!isSingletonPod(pod)) {
       // The node may just have announced a planned restart.
       plan.expectSession(node, view.sessions.get(node));
       replace(view, pod, node, plan);
     } else if (releaseIfStopped(view, node, uid, plan)) replace(view, pod, node, plan);
-    else if (standing !== "restarting") {
-      const until = untilStopped(view, node, uid, plan);
-      const message = `node ${node} does not answer and may still run the pod, which is replaced unless the node answers before ${until}`;
-      notReady(pod, "WaitingForSessionEnd", message, plan);
-    }
+    else if (standing !== "restarting")
+      notReady(pod, "WaitingForSessionEnd", describeWait(view, node, uid, plan), plan);
   }
   return plan;
 }

@@ -1,0 +1,21 @@
+/** The sentences that end a message about a wait that only a person can end. Incidents find them again in the conditions of pods. */
+
+/** The way out of a wait for a dead node, given by name or id. */
+export function ifGone(node: string): string {
+  return `If its machine is gone for good, run: revoada node remove ${node} --gone`;
+}
+
+/** The way out of a wait for the data of a claim. */
+export function toRestore(claim: { readonly namespace?: string | undefined; readonly name: string }): string {
+  const { namespace = "default", name } = claim;
+  return `If the data is lost, run: revoada backup restore latest --claim ${name} --namespace ${namespace} --replace`;
+}
+
+const word = "[a-z0-9][a-z0-9.-]*";
+const remedies = new RegExp(`\\. (${ifGone(word)}|${toRestore({ namespace: word, name: word })})$`);
+
+/** Separates a message from the remedy that ends it, if it has one. */
+export function splitRemedy(message: string): { readonly cause: string; readonly remedy: string | undefined } {
+  const found = remedies.exec(message);
+  return { cause: message.slice(0, found?.index), remedy: found?.[1] };
+}
