@@ -103,7 +103,7 @@ test.each([1, 2, 3, 4])(
         () => same((one) => one.grant({ id, ttlMs: 9e9 })),
         () => same((one) => one.revoke(id)),
         () => same((one) => one.leaseKeys(id)),
-        () => same((one) => one.status()),
+        () => same(async (one) => ({ ...(await one.status()), historyBytes: undefined })),
       ])();
       const { revision: newest, compactedRevision } = await model.status();
       const revision = Math.max(1, newest - random.pick([0, 1, 2, 5, 11, 30]));

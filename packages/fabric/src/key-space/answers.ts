@@ -1,9 +1,10 @@
 /* An answer is the CBOR list of its fields. A refusal is `[code, message]`: no answer begins with a text. */
 import { decodeCborInPlace, encodeCbor } from "../cbor/cbor.ts";
-import { FabricError } from "../errors.ts";
-import type { SpaceEntry, SpaceEvent, SpaceOutcome, SpacePage, SpaceResult, SpaceStatus } from "../seams/key-space.ts";
+import { FabricError, InvalidValueError } from "../errors.ts";
+import type { SpaceEntry, SpaceEvent, SpaceOutcome, SpacePage, SpaceStatus } from "../seams/key-space.ts";
 import { bytesOf, counterOf, int64Of, listOf, nameOf, optional } from "./fields.ts";
 import { operationTypes } from "./requests.ts";
+import { areRead, type SpacePart, type SpaceStepAnswer } from "./unread-results.ts";
 
 /** A stretch of the history of a range. */
 export interface SpaceChanges {
@@ -20,6 +21,8 @@ export interface SpaceChanges {
 /** The answers of a key space, by kind. */
 export interface SpaceAnswers {
   readonly outcome: SpaceOutcome;
+  /** An outcome whose results may be unread. Without those, the two are encoded alike. */
+  readonly steps: Omit<SpaceOutcome, "results"> & { readonly results: readonly SpaceStepAnswer[] };
   readonly page: SpacePage;
   readonly changes: SpaceChanges;
   readonly status: SpaceStatus;
@@ -46,9 +49,18 @@ function entryOf(fields: unknown): SpaceEntry {
   return lease === null ? entry : { ...entry, lease: int64Of(lease, "lease") };
 }
 
-function resultFields(result: SpaceResult): unknown {
-  const type = operationTypes.indexOf(result.type);
+const resultTypes = [...operationTypes, "unread"] as const;
+
+function partOf(fields: unknown): SpacePart {
+  const [key, end, revision] = listOf(fields, "part");
+  return { key: bytesOf(key, "key"), end: optional(bytesOf, end, "end"), revision: counterOf(revision, "revision") };
+}
+
+function resultFields(result: SpaceStepAnswer): unknown {
+  const type = resultTypes.indexOf(result.type);
   switch (result.type) {
+    case "unread":
+      return [type, result.parts.map(({ key, end, revision }) => [key, end ?? null, revision])];
     case "put":
       return [type, entryFields(result.previous)];
     case "delete":
@@ -60,10 +72,12 @@ function resultFields(result: SpaceResult): unknown {
   }
 }
 
-function resultOf(fields: unknown): SpaceResult {
+function resultOf(fields: unknown): SpaceStepAnswer {
   const [index, first, list] = listOf(fields, "result");
-  const type = nameOf(operationTypes, index, "result.type");
+  const type = nameOf(resultTypes, index, "result.type");
   switch (type) {
+    case "unread":
+      return { type, parts: listOf(first, "parts").map(partOf) };
     case "put":
       return first === null ? { type } : { type, previous: entryOf(first) };
     case "delete":
@@ -103,6 +117,14 @@ interface Codec<Answer> {
 
 const codecs: { readonly [Kind in keyof SpaceAnswers]: Codec<SpaceAnswers[Kind]> } = {
   outcome: {
+    write: (outcome) => codecs.steps.write(outcome),
+    read(fields) {
+      const { succeeded, revision, results } = codecs.steps.read(fields);
+      if (areRead(results)) return { succeeded, revision, results };
+      throw new InvalidValueError("results", results, "complete ones");
+    },
+  },
+  steps: {
     write: ({ succeeded, revision, results }) => [succeeded, revision, results.map(resultFields)],
     read: ([succeeded, revision, results]) => ({
       succeeded: succeeded === true,
@@ -130,16 +152,20 @@ const codecs: { readonly [Kind in keyof SpaceAnswers]: Codec<SpaceAnswers[Kind]>
     }),
   },
   status: {
-    write: ({ revision, compactedRevision, bytes, leases, log }) => [
+    write: ({ revision, compactedRevision, bytes, leases, log, historyBytes, isDiskFull }) => [
       ...[revision, compactedRevision, bytes, leases],
       log === undefined ? null : [log.clusterId, log.term, log.commitIndex, log.appliedIndex],
+      historyBytes ?? null,
+      isDiskFull === true,
     ],
-    read: ([revision, compactedRevision, bytes, leases, log]) => ({
+    read: ([revision, compactedRevision, bytes, leases, log, historyBytes = null, isDiskFull]) => ({
       revision: counterOf(revision, "revision"),
       compactedRevision: counterOf(compactedRevision, "compactedRevision"),
       bytes: counterOf(bytes, "bytes"),
       leases: counterOf(leases, "leases"),
       ...(log !== null && { log: logOf(log) }),
+      ...(historyBytes !== null && { historyBytes: counterOf(historyBytes, "historyBytes") }),
+      ...(isDiskFull === true && { isDiskFull }),
     }),
   },
   revision: {

@@ -1,6 +1,7 @@
 import { FabricError, InvalidValueError } from "../errors.ts";
 import { keySpaceLimits, type SpaceRange, type SpaceTransaction } from "../seams/key-space.ts";
 import { compareBytes, equalBytes } from "../util/compare-bytes.ts";
+import { openRules, type SpaceRules } from "./rules.ts";
 
 /** Throws `FABRIC_INVALID_VALUE` unless `owner` can name a key space. */
 export function checkSpaceOwner(owner: string): void {
@@ -13,19 +14,20 @@ export function isInSpaceRange(key: Uint8Array, { key: start, end }: SpaceRange)
   return compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0);
 }
 
+/** Throws `CATALOG_TOO_LARGE` if `count` exceeds `limit`. */
 export function checkLimit(count: number, limit: number, what: string): void {
   if (count > limit) throw new FabricError("CATALOG_TOO_LARGE", `${count} ${what} exceed the limit of ${limit}`);
 }
 
-function checkKey(key: Uint8Array): void {
+function checkKey(key: Uint8Array, { keyBytes, zeroBytes }: SpaceRules): void {
   if (key.length === 0) throw new FabricError("CATALOG_INVALID_TRANSACTION", "a key is empty");
-  if (2 * key.length <= keySpaceLimits.keyBytes) return;
-  const length = key.reduce((sum, byte) => sum + (byte === 0 ? 2 : 1), 0);
-  checkLimit(length, keySpaceLimits.keyBytes, "bytes of a key, zero bytes counting twice,");
+  if (zeroBytes * key.length <= keyBytes) return;
+  const length = key.reduce((sum, byte) => sum + (byte === 0 ? zeroBytes : 1), 0);
+  checkLimit(length, keyBytes, zeroBytes === 1 ? "bytes of a key" : "bytes of a key, zero bytes counting twice,");
 }
 
 /** Checks the limits that do not depend on the state. Returns true if any branch writes. */
-export function checkTransaction(transaction: SpaceTransaction): boolean {
+export function checkTransaction(transaction: SpaceTransaction, rules: SpaceRules = openRules): boolean {
   let [operations, bytes, writes] = [0, 0, false];
   const visit = ({ compare, then, else: otherwise }: SpaceTransaction, depth: number): void => {
     checkLimit(depth, keySpaceLimits.depth, "levels of transactions");
@@ -37,7 +39,7 @@ export function checkTransaction(transaction: SpaceTransaction): boolean {
       writes ||= one.type === "put" || one.type === "delete";
       if (one.type === "txn") visit(one, depth + 1);
       else if (one.type === "put") {
-        checkKey(one.key);
+        checkKey(one.key, rules);
         checkLimit(one.value.length, keySpaceLimits.valueBytes, "bytes of a value");
         bytes += one.key.length + one.value.length;
       } else bytes += one.key.length + (one.end?.length ?? 0);

@@ -1,12 +1,31 @@
-import { FabricError } from "../errors.ts";
+import { FabricError, isFabricError } from "../errors.ts";
 import type { Catalog } from "../seams/catalog.ts";
 import type { Clock, WaitOptions } from "../seams/clock.ts";
-import type { KeySpace, SpacePage, SpaceQuery, SpaceReadOptions } from "../seams/key-space.ts";
-import { keyAfter } from "../util/compare-bytes.ts";
+import {
+  type KeySpace,
+  keySpaceLimits,
+  type SpaceOutcome,
+  type SpacePage,
+  type SpaceQuery,
+  type SpaceReadOptions,
+  type SpaceTransaction,
+} from "../seams/key-space.ts";
+import { compareBytes, keyAfter } from "../util/compare-bytes.ts";
 import { decodeSpaceAnswer, type SpaceAnswers } from "./answers.ts";
 import { checkSpaceOwner, checkTransaction } from "./check.ts";
 import { encodeSpaceRequest, type SpaceRequest } from "./requests.ts";
+import { leaseKeysPageBytes } from "./rules.ts";
+import { areRead, ResultReader } from "./unread-results.ts";
 import { PolledWatch } from "./watch.ts";
+
+type Ask = <Kind extends keyof SpaceAnswers>(
+  kind: Kind,
+  request: SpaceRequest,
+  options: WaitOptions | undefined,
+) => Promise<SpaceAnswers[Kind]>;
+
+/** Of a transaction that only reads, if a compaction overtakes it. */
+const maxAttempts = 3;
 
 /**
  * The key space of `owner` in a catalog: 1 to 63 of `a-z`, `0-9`, `.` and `-`. A face's is `face.` and its name. `clock` times the retries of watches.
@@ -36,10 +55,9 @@ export function keySpace(catalog: Pick<Catalog, "askSpace">, owner: string, cloc
       const read = (query: SpaceQuery) => ask("page", { type: "range", query, isStale: isStale(options) }, options);
       return whole.end === undefined ? read(whole) : readPages(whole, read);
     },
-    async txn(transaction, options) {
-      const type = checkTransaction(transaction) ? "txn" : "read";
-      return await ask("outcome", { type, transaction, quotaBytes: options?.quotaBytes }, options);
-    },
+    txn: (transaction, options) => transact(ask, transaction, options),
+    dropHistory: (revision, options) =>
+      ask("revision", { type: "compact", revision, isPhysical: options?.physical === true }, options),
     watch: (request) =>
       new PolledWatch(request, { clock, newest: () => newest, poll: (one, signal) => ask("changes", one, { signal }) }),
     status: (options) => ask("status", { type: "status", isStale: isStale(options) }, options),
@@ -47,13 +65,57 @@ export function keySpace(catalog: Pick<Catalog, "askSpace">, owner: string, cloc
     revoke: (id, options) => ask("revision", { type: "revoke", id }, options),
     keepAlive: async (id, options) => ({ ttlMs: (await ask("ttl", { type: "keepAlive", id }, options)).ttlMs }),
     timeToLive: (id, options) => ask("ttl", { type: "timeToLive", id }, options),
-    leaseKeys: (id, options) => ask("keys", { type: "leaseKeys", id, isStale: isStale(options) }, options),
+    leaseKeys: (id, options) => readLeaseKeys(ask, id, options),
     leases: (options) => ask("ids", { type: "leases", isStale: isStale(options) }, options),
   };
 }
 
 function isStale(options: SpaceReadOptions | undefined): boolean {
   return options?.consistency === "stale";
+}
+
+async function transact(
+  ask: Ask,
+  transaction: SpaceTransaction,
+  options: Parameters<KeySpace["txn"]>[1],
+): Promise<SpaceOutcome> {
+  const type = checkTransaction(transaction) ? "txn" : "read";
+  for (let attempt = 1; ; attempt++) {
+    const answer = await ask("steps", { type, transaction, quotaBytes: options?.quotaBytes }, options);
+    const { succeeded, revision, results } = answer;
+    if (areRead(results)) return { succeeded, revision, results };
+    const reader = new ResultReader((query) =>
+      ask("page", { type: "range", query, isStale: false, isResult: true }, options),
+    );
+    try {
+      return { succeeded, revision, results: await reader.complete(transaction, answer) };
+    } catch (cause) {
+      // Any other error would say that nothing has changed.
+      if (type === "txn")
+        throw new FabricError(
+          "RAFT_OUTCOME_UNKNOWN",
+          `the transaction took effect at revision ${revision}, but its results could not be read`,
+          { cause },
+        );
+      if (attempt === maxAttempts || !isFabricError(cause, "CATALOG_COMPACTED")) throw cause;
+    }
+  }
+}
+
+async function readLeaseKeys(ask: Ask, id: bigint, options: SpaceReadOptions | undefined): Promise<Uint8Array[]> {
+  const keys: Uint8Array[] = [];
+  for (;;) {
+    const last = keys.at(-1);
+    const from = last === undefined ? new Uint8Array(0) : keyAfter(last);
+    let bytes = 0;
+    for (const key of await ask("keys", { type: "leaseKeys", id, isStale: isStale(options), from }, options)) {
+      // A space without pages answers with all keys.
+      if (compareBytes(key, from) < 0) continue;
+      keys.push(key);
+      bytes += key.length + keySpaceLimits.entryBytes;
+    }
+    if (bytes < leaseKeysPageBytes) return keys;
+  }
 }
 
 /** A catalog bounds each answer, so a long range is read in pages of one revision. */

@@ -4,9 +4,16 @@
  * @packageDocumentation
  */
 export { keySpace } from "./client.ts";
-export { checkSpaceGrant, missingLease, planTransaction, spaceEntryBytes } from "./plan.ts";
+export { checkSpaceGrant, meetsCondition, missingLease, planTransaction, spaceEntryBytes } from "./plan.ts";
 export type { SpaceChange, SpacePlan, SpaceView, SpaceWork } from "./plan.ts";
-export { checkSpaceOwner, isInSpaceRange } from "./check.ts";
+export { firstSpaceRules, leaseKeysPageBytes, spaceHistoryLimit, type SpaceRules } from "./rules.ts";
+export type { SpacePart, SpaceStepAnswer } from "./unread-results.ts";
+export {
+  checkLimit as checkSpaceLimit,
+  checkTransaction as checkSpaceTransaction,
+  checkSpaceOwner,
+  isInSpaceRange,
+} from "./check.ts";
 export {
   decodeSpaceAnswer,
   encodeSpaceAnswer,

@@ -12,6 +12,7 @@ import {
 } from "../seams/key-space.ts";
 import { compareBytes, equalBytes } from "../util/compare-bytes.ts";
 import { checkLimit, checkTransaction, isInSpaceRange } from "./check.ts";
+import { firstSpaceRules, type SpaceRules } from "./rules.ts";
 
 /** The newest state of a key space. */
 export interface SpaceView {
@@ -70,9 +71,10 @@ export function planTransaction(
     quotaBytes = Infinity,
   }: { readonly transaction: SpaceTransaction; readonly quotaBytes?: number | undefined },
   work: SpaceWork = { visits: 0, readBytes: 0, resultBytes: 0 },
+  rules: SpaceRules = firstSpaceRules,
 ): SpacePlan {
-  checkTransaction(transaction);
-  const planner = new Planner(view, work);
+  checkTransaction(transaction, rules);
+  const planner = new Planner(view, work, rules);
   const { succeeded, results } = planner.run(transaction);
   const { changes, putBytes, freedBytes } = planner;
   if (putBytes > freedBytes && view.bytes + putBytes - freedBytes > quotaBytes)
@@ -85,7 +87,8 @@ export function spaceEntryBytes(entry: SpaceEntry | undefined): number {
   return entry === undefined ? 0 : entry.key.length + entry.value.length + keySpaceLimits.entryBytes;
 }
 
-function meets(entry: SpaceEntry | undefined, compare: SpaceCompare): boolean {
+/** True if an entry, or the lack of one, meets a condition. */
+export function meetsCondition(entry: SpaceEntry | undefined, compare: SpaceCompare): boolean {
   let order: number;
   if (compare.target === "lease") order = Number((entry?.lease ?? 0n) - compare.value);
   else if (compare.target !== "value") order = (entry?.[compare.target] ?? 0) - compare.value;
@@ -101,11 +104,13 @@ class Planner {
   freedBytes = 0;
   readonly #view: SpaceView;
   readonly #work: SpaceWork;
+  readonly #rules: SpaceRules;
   readonly #sorted: SpaceChange[] = [];
   /** What each lease holds after the puts so far. Keys that it loses are not subtracted. */
   #attached: Map<bigint, ReturnType<SpaceView["lease"]>> | undefined;
 
-  constructor(view: SpaceView, work: SpaceWork) {
+  constructor(view: SpaceView, work: SpaceWork, rules: SpaceRules) {
+    this.#rules = rules;
     this.#view = view;
     this.#work = work;
   }
@@ -124,10 +129,10 @@ class Planner {
     let isEmpty = true;
     for (const key of compare.end === undefined ? [compare.key] : this.#view.keys(compare)) {
       this.#visit();
-      if (!meets(this.#read(key), compare)) return false;
+      if (!meetsCondition(this.#read(key), compare)) return false;
       isEmpty = false;
     }
-    return !isEmpty || meets(undefined, compare);
+    return !isEmpty || meetsCondition(undefined, compare);
   }
 
   #put(put: Step<"put">): SpaceResult {
@@ -155,7 +160,7 @@ class Planner {
     const keys = lease.keys + Number(replaced === undefined);
     const bytes = lease.bytes + spaceEntryBytes(entry) - spaceEntryBytes(replaced);
     (this.#attached ??= new Map()).set(id, { keys, bytes });
-    const { leaseKeys, readBytes } = keySpaceLimits;
+    const { leaseKeys, readBytes } = this.#rules;
     if (keys > leaseKeys || bytes > readBytes)
       throw new FabricError(
         "CATALOG_LEASE_LIMIT",
@@ -168,7 +173,7 @@ class Planner {
     const keys: Uint8Array[] = [];
     for (const key of this.#keys(step)) {
       if (keys.length === step.limit) break;
-      checkLimit(this.changes.length + keys.push(key), keySpaceLimits.changes, "changed keys");
+      checkLimit(this.changes.length + keys.push(key), this.#rules.changes, "changed keys");
     }
     const returned: SpaceEntry[] = [];
     for (const key of keys) {
@@ -212,7 +217,7 @@ class Planner {
     if (this.#changeOf(change.key) !== undefined)
       throw new FabricError("CATALOG_INVALID_TRANSACTION", "a key is put twice, or put and deleted");
     this.#sorted.splice(this.#position(change.key), 0, change);
-    checkLimit(this.changes.push(change), keySpaceLimits.changes, "changed keys");
+    checkLimit(this.changes.push(change), this.#rules.changes, "changed keys");
     this.freedBytes += spaceEntryBytes(change.previous);
     checkLimit((this.putBytes += spaceEntryBytes(change.entry)), keySpaceLimits.transactionBytes, "written bytes");
   }
@@ -234,18 +239,18 @@ class Planner {
   }
 
   #visit(): void {
-    checkLimit(++this.#work.visits, keySpaceLimits.visits, "visited keys");
+    checkLimit(++this.#work.visits, this.#rules.visits, "visited keys");
   }
 
   /** The entry before the transaction. */
   #read(key: Uint8Array): SpaceEntry | undefined {
     const entry = this.#view.get(key);
-    checkLimit((this.#work.readBytes += spaceEntryBytes(entry)), keySpaceLimits.readBytes, "bytes of visited entries");
+    checkLimit((this.#work.readBytes += spaceEntryBytes(entry)), this.#rules.readBytes, "bytes of visited entries");
     return entry;
   }
 
   #returned(entry: SpaceEntry): SpaceEntry {
-    checkLimit((this.#work.resultBytes += spaceEntryBytes(entry)), keySpaceLimits.resultBytes, "bytes of results");
+    checkLimit((this.#work.resultBytes += spaceEntryBytes(entry)), this.#rules.resultBytes, "bytes of results");
     return entry;
   }
 }

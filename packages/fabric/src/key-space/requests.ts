@@ -15,9 +15,19 @@ export type SpaceRequest =
   /** From the leader of `term`. It spares a lease of that id that was granted after the catalog's revision `seen`. */
   | { readonly type: "expire"; readonly id: bigint; readonly term: number; readonly seen: number }
   | { readonly type: "revoke" | "keepAlive" | "timeToLive"; readonly id: bigint }
-  | { readonly type: "leaseKeys"; readonly id: bigint; readonly isStale: boolean }
+  /** With `from`, it may be answered with a page that begins there. */
+  | {
+      readonly type: "leaseKeys";
+      readonly id: bigint;
+      readonly isStale: boolean;
+      readonly from?: Uint8Array | undefined;
+    }
+  | { readonly type: "compact"; readonly revision: number; readonly isPhysical: boolean }
+  /** From the leader: does a step of the work that writes have left. The results of transactions up to revision `released` have been read. */
+  | { readonly type: "tidy"; readonly released: number }
   | { readonly type: "leases" | "status"; readonly isStale: boolean }
-  | { readonly type: "range"; readonly query: SpaceQuery; readonly isStale: boolean }
+  /** `isResult` reads the result of a transaction, which outlasts a compaction for a while. */
+  | { readonly type: "range"; readonly query: SpaceQuery; readonly isStale: boolean; readonly isResult?: boolean }
   /** Waits a few seconds for changes, or until the space has reached the revision `until`. */
   | {
       readonly type: "changes";
@@ -29,9 +39,11 @@ export type SpaceRequest =
       readonly until: number | undefined;
     };
 
-const writes = ["txn", "grant", "revoke", "expire"] as const;
 const types = [
-  ...writes,
+  "txn",
+  "grant",
+  "revoke",
+  "expire",
   "read",
   "range",
   "changes",
@@ -40,14 +52,17 @@ const types = [
   "timeToLive",
   "leaseKeys",
   "leases",
+  "compact",
+  "tidy",
 ] as const;
+const writes: ReadonlySet<string | undefined> = new Set(["txn", "grant", "revoke", "expire", "compact", "tidy"]);
 const targets = ["createRevision", "modRevision", "version", "value", "lease"] as const;
 const relations = ["=", "!=", "<", ">"] as const;
 export const operationTypes = ["put", "delete", "get", "txn"] as const;
 
 /** True if an encoded request has to go through the log. */
 export function isSpaceWrite(request: Uint8Array): boolean {
-  return (request[1] ?? writes.length) < writes.length;
+  return writes.has(types[request[1] ?? types.length]);
 }
 
 function compareFields({ key, end, target, is, value }: SpaceCompare): unknown[] {
@@ -144,12 +159,16 @@ export function encodeSpaceRequest(request: SpaceRequest): Uint8Array {
     case "timeToLive":
       return encodeCbor([type, request.id]);
     case "leaseKeys":
-      return encodeCbor([type, request.id, request.isStale]);
+      return encodeCbor([type, request.id, request.isStale, request.from ?? null]);
+    case "compact":
+      return encodeCbor([type, request.revision, request.isPhysical]);
+    case "tidy":
+      return encodeCbor([type, request.released]);
     case "leases":
     case "status":
       return encodeCbor([type, request.isStale]);
     case "range":
-      return encodeCbor([type, queryFields(request.query), request.isStale]);
+      return encodeCbor([type, queryFields(request.query), request.isStale, request.isResult === true]);
     case "changes": {
       const { range, from, place, previous, until } = request;
       return encodeCbor([type, range.key, range.end ?? null, from, place, previous, until ?? null]);
@@ -175,12 +194,21 @@ export function decodeSpaceRequest(bytes: Uint8Array): SpaceRequest {
     case "timeToLive":
       return { type, id: int64Of(first, "lease") };
     case "leaseKeys":
-      return { type, id: int64Of(first, "lease"), isStale: second === true };
+      return {
+        type,
+        id: int64Of(first, "lease"),
+        isStale: second === true,
+        from: optional(bytesOf, third ?? null, "from"),
+      };
+    case "compact":
+      return { type, revision: counterOf(first, "revision"), isPhysical: second === true };
+    case "tidy":
+      return { type, released: counterOf(first, "released") };
     case "leases":
     case "status":
       return { type, isStale: first === true };
     case "range":
-      return { type, query: queryOf(first), isStale: second === true };
+      return { type, query: queryOf(first), isStale: second === true, isResult: third === true };
     case "changes":
       return {
         type,

@@ -11,8 +11,17 @@ import {
   type SpaceView,
 } from "../key-space/plan.ts";
 import { decodeSpaceRequest, type SpaceRequest } from "../key-space/requests.ts";
+import { openRules, spaceHistoryLimit } from "../key-space/rules.ts";
 import type { Clock } from "../seams/clock.ts";
-import type { KeySpace, SpaceEntry, SpaceEvent, SpacePage, SpaceQuery, SpaceRange } from "../seams/key-space.ts";
+import {
+  type KeySpace,
+  keySpaceLimits,
+  type SpaceEntry,
+  type SpaceEvent,
+  type SpacePage,
+  type SpaceQuery,
+  type SpaceRange,
+} from "../seams/key-space.ts";
 import { onAbort } from "../util/abort.ts";
 import { compareBytes } from "../util/compare-bytes.ts";
 import { toHex } from "../util/hex.ts";
@@ -20,7 +29,7 @@ import { Notifier } from "../util/notifier.ts";
 
 /** A key space for tests. */
 export interface MemorySpace extends KeySpace {
-  /** Drops the history before `revision`, as a cluster does after a while. */
+  /** Drops the history before `revision`, and that revision's events, as a cluster does at the bound. */
   compact(revision: number): void;
 }
 
@@ -30,7 +39,7 @@ export function memorySpace({ clock, signal }: { readonly clock: Clock; readonly
   if (signal !== undefined) onAbort(signal, () => state.stopTimers());
   return {
     ...keySpace({ askSpace: (_, bytes, call) => state.answer(decodeSpaceRequest(bytes), call?.signal) }, "test", clock),
-    compact: (revision) => void (state.floor = Math.max(state.floor, Math.min(revision, state.revision))),
+    compact: (revision) => state.raiseFloor(Math.min(revision, state.revision), false),
   };
 }
 
@@ -56,9 +65,21 @@ function set(entries: Map<string, SpaceEntry>, key: Uint8Array, entry: SpaceEntr
   else entries.set(toHex(key), entry);
 }
 
+function deletionBytes({ key, entry }: SpaceChange): number {
+  return entry === undefined ? key.length + keySpaceLimits.entryBytes : 0;
+}
+
+function futureRevision(revision: number): FabricError {
+  return new FabricError("CATALOG_FUTURE_REVISION", `revision ${revision} is in the future`, { retryable: true });
+}
+
 class SpaceInMemory implements SpaceView {
   bytes = 0;
   floor = 0;
+  /** The first revision whose events are kept. */
+  #eventsFrom = 0;
+  #historyBytes = 0;
+  #quotaBytes: number | undefined;
   readonly #clock: Clock;
   readonly #entries = new Map<string, SpaceEntry>();
   readonly #leases = new Map<bigint, TimedLease>();
@@ -90,6 +111,17 @@ class SpaceInMemory implements SpaceView {
     return this.#leases.get(id);
   }
 
+  raiseFloor(revision: number, keepsEvents: boolean): void {
+    if (revision <= Math.max(1, this.floor)) return;
+    const eventsFrom = keepsEvents ? revision : revision + 1;
+    for (const { previous } of this.#history.slice(this.floor + 1, revision + 1).flat())
+      this.#historyBytes -= spaceEntryBytes(previous);
+    for (const change of this.#history.slice(this.#eventsFrom, eventsFrom).flat())
+      this.#historyBytes -= deletionBytes(change);
+    this.floor = revision;
+    this.#eventsFrom = eventsFrom;
+  }
+
   stopTimers(): void {
     for (const lease of this.#leases.values()) lease.cancel?.();
   }
@@ -99,7 +131,8 @@ class SpaceInMemory implements SpaceView {
     switch (request.type) {
       case "txn":
       case "read": {
-        const plan = planTransaction(this, request);
+        const plan = planTransaction(this, request, undefined, openRules);
+        if (plan.changes.length > 0) this.#quotaBytes = request.quotaBytes ?? this.#quotaBytes;
         this.#commit(plan.changes);
         return encodeSpaceAnswer("outcome", plan);
       }
@@ -110,7 +143,13 @@ class SpaceInMemory implements SpaceView {
         return encodeSpaceAnswer("changes", this.#changes(request));
       case "status": {
         const { revision, floor: compactedRevision, bytes, leases } = this;
-        return encodeSpaceAnswer("status", { revision, compactedRevision, bytes, leases });
+        return encodeSpaceAnswer("status", {
+          revision,
+          compactedRevision,
+          bytes,
+          leases,
+          historyBytes: this.#historyBytes,
+        });
       }
       case "grant": {
         checkSpaceGrant(this, request);
@@ -132,6 +171,11 @@ class SpaceInMemory implements SpaceView {
         return encodeSpaceAnswer("keys", this.#keysOf(request.id));
       case "leases":
         return encodeSpaceAnswer("ids", [...this.#leases.keys()]);
+      case "compact":
+        if (request.revision > this.revision) throw futureRevision(request.revision);
+        this.raiseFloor(request.revision, true);
+        return encodeSpaceAnswer("revision", this);
+      case "tidy":
       case "expire":
         throw new InvalidValueError("request.type", request.type, "a request of a client");
     }
@@ -145,6 +189,10 @@ class SpaceInMemory implements SpaceView {
       if (previous !== undefined) this.#count(previous, -1);
     }
     this.#history.push(changes);
+    for (const change of changes) this.#historyBytes += spaceEntryBytes(change.previous) + deletionBytes(change);
+    const limit = spaceHistoryLimit(this.#quotaBytes, this.bytes);
+    for (let oldest = this.floor + 1; oldest < this.revision && this.#historyBytes > limit; oldest++)
+      this.raiseFloor(oldest, false);
     this.#changed.notify();
   }
 
@@ -159,8 +207,7 @@ class SpaceInMemory implements SpaceView {
   #range(query: SpaceQuery): SpacePage {
     const { revision = this.revision } = query;
     if (revision < this.floor) throw new FabricError("CATALOG_COMPACTED", `revision ${revision} was compacted`);
-    if (revision > this.revision)
-      throw new FabricError("CATALOG_FUTURE_REVISION", `revision ${revision} is in the future`, { retryable: true });
+    if (revision > this.revision) throw futureRevision(revision);
     const undone = this.#history
       .slice(revision + 1)
       .flat()
@@ -179,15 +226,17 @@ class SpaceInMemory implements SpaceView {
   #changes({ range, from, previous: needsPrevious }: Extract<SpaceRequest, { type: "changes" }>): SpaceChanges {
     const { revision, floor } = this;
     const position = { revision, next: Math.max(from, revision + 1), place: 0 };
-    if (floor > 1 && from <= floor) return { ...position, events: [], compactedRevision: floor };
-    const eventOf = ({ key, entry, previous }: SpaceChange): SpaceEvent => ({
+    if (Math.max(2, from) < this.#eventsFrom) return { ...position, events: [], compactedRevision: floor };
+    const eventOf = ({ key, entry, previous }: SpaceChange, at: number): SpaceEvent => ({
       ...(entry === undefined ? { type: "delete", key } : { type: "put", entry }),
-      ...(needsPrevious && previous && { previous }),
+      ...(needsPrevious && at > floor && previous && { previous }),
     });
     const events = this.#history
       .slice(from)
       .flatMap((changes, at) =>
-        changes.filter(({ key }) => isInSpaceRange(key, range)).map((change) => [from + at, eventOf(change)] as const),
+        changes
+          .filter(({ key }) => isInSpaceRange(key, range))
+          .map((change) => [from + at, eventOf(change, from + at)] as const),
       );
     return { ...position, events };
   }

@@ -2,8 +2,8 @@ import type { WaitOptions } from "./clock.ts";
 
 /** Limits of a {@link KeySpace}. */
 export const keySpaceLimits = {
-  /** Longest key that can be put. Each zero byte counts twice. */
-  keyBytes: 900,
+  /** Longest key that can be put. */
+  keyBytes: 65_536,
   valueBytes: 1_572_864,
   /** What an entry counts beside its key and value. */
   entryBytes: 64,
@@ -13,16 +13,18 @@ export const keySpaceLimits = {
   operations: 16_384,
   /** Levels of nested transactions. */
   depth: 128,
-  /** Keys that one transaction may change. */
+  /** Keys that one transaction may change until all members are upgraded. Afterwards there is no limit. */
   changes: 16_384,
-  /** Keys that one transaction may compare, count, read or delete. */
-  visits: 65_536,
-  /** Entries that one transaction may compare, read, replace or delete, and that one lease may have. */
+  /** Keys that a transaction that writes may compare, or delete with a `limit`. */
+  visits: 131_072,
+  /** Entries that a transaction that writes may compare by value, or replace. */
   readBytes: 134_217_728,
-  /** Entries that one transaction may return. */
-  resultBytes: 6_291_456,
+  /** Entries that one transaction may return. Here each counts 512 bytes beside its key and value. */
+  resultBytes: 2_147_483_648,
+  /** The history of a space that was never given a quota. */
+  historyBytes: 268_435_456,
   leases: 65_536,
-  /** Keys that may be attached to one lease. */
+  /** Keys that may be attached to one lease until all members are upgraded. Afterwards there is no limit. */
   leaseKeys: 16_384,
   leaseTtlMinMs: 1_000,
   leaseTtlMaxMs: 9_000_000_000_000,
@@ -67,7 +69,7 @@ export type SpaceOperation =
     }
   | (SpaceRange & {
       readonly type: "delete";
-      /** Deletes only the first keys, so that a range of any size can be deleted in steps. */
+      /** Deletes only the first keys. */
       readonly limit?: number | undefined;
       readonly previous?: boolean | undefined;
     })
@@ -161,8 +163,12 @@ export interface SpaceStatus {
   readonly revision: number;
   /** The oldest revision that can be read, or 0 if all can. A watch can start at the next one. */
   readonly compactedRevision: number;
-  /** The size of the live entries, each with 64 bytes beside its key and value. */
+  /** The size of the live entries, each with 64 bytes beside its key and value. It follows a large deletion with a delay. */
   readonly bytes: number;
+  /** The size of the replaced entries and the deletions that are kept. Absent until all members are upgraded. */
+  readonly historyBytes?: number;
+  /** True while puts and grants are refused because disks are full. */
+  readonly isDiskFull?: boolean;
   readonly leases: number;
   /** The replicated log, as the answering replica knows it. Absent if there is none. */
   readonly log?: {
@@ -193,10 +199,20 @@ export interface KeySpace {
   range(query: SpaceQuery, options?: SpaceReadOptions): Promise<SpacePage>;
   /**
    * Commits all changes at one revision, or none. Rejects with `CATALOG_INVALID_TRANSACTION` if the steps that run put a key twice, or change it
-   * both ways, and with `CATALOG_QUOTA_EXCEEDED` if they would grow the space beyond `quotaBytes`. Concurrent calls share a log entry.
+   * both ways, and with `CATALOG_QUOTA_EXCEEDED` if they would grow the live entries beyond `quotaBytes`. History gives way to them. Concurrent
+   * calls share a log entry.
    */
   txn(transaction: SpaceTransaction, options?: WaitOptions & { readonly quotaBytes?: number }): Promise<SpaceOutcome>;
   watch(request: SpaceWatchRequest): SpaceWatch;
+  /**
+   * Drops the history before `revision`, unless it is gone already. A watch can still start there, but gets no previous values for that revision.
+   * With `physical`, it resolves only once the room is free. Rejects with `CATALOG_FUTURE_REVISION`, and with `CATALOG_SPACES_UNSUPPORTED` until all
+   * members are upgraded.
+   */
+  dropHistory?(
+    revision: number,
+    options?: WaitOptions & { readonly physical?: boolean },
+  ): Promise<{ readonly revision: number }>;
   status(options?: SpaceReadOptions): Promise<SpaceStatus>;
   /** Rejects with `CATALOG_LEASE_EXISTS` if the id is in use. The revision does not change. */
   grant(

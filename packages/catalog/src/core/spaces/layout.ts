@@ -8,6 +8,7 @@
  * Ids are 16 hex digits. A plain transaction or a snapshot can put anything under these keys, so no reader here throws.
  */
 import { keySpaceLimits, type SpaceEntry, type SpaceRange } from "@revoada/fabric";
+import { firstSpaceRules } from "@revoada/fabric/key-space";
 import {
   allocateBytes,
   decodeUtf8,
@@ -51,7 +52,10 @@ export class Section {
 
   /** Beyond the longest key, the bytes of a bound make no difference. */
   outer(key: Uint8Array): Uint8Array {
-    return join(this.start, key.length > keySpaceLimits.keyBytes ? key.subarray(0, keySpaceLimits.keyBytes + 1) : key);
+    return join(
+      this.start,
+      key.length > firstSpaceRules.keyBytes ? key.subarray(0, firstSpaceRules.keyBytes + 1) : key,
+    );
   }
 
   inner(stored: Uint8Array): Uint8Array {

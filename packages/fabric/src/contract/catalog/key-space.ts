@@ -114,7 +114,7 @@ const transactions: Bodies = {
       [put("b", "2", "keep"), "CATALOG_KEY_NOT_FOUND"],
       [put("b", "2", 1n), "CATALOG_LEASE_NOT_FOUND"],
       [put("b", "2", highest + 1n), "FABRIC_INVALID_VALUE"],
-      [put("\0".repeat(keySpaceLimits.keyBytes / 2 + 1), "2"), "CATALOG_TOO_LARGE"],
+      [put("k".repeat(keySpaceLimits.keyBytes + 1), "2"), "CATALOG_TOO_LARGE"],
       [put("b", "x".repeat(keySpaceLimits.valueBytes + 1)), "CATALOG_TOO_LARGE"],
     ] as const;
     for (const [step, code] of refusals) await rejects(write(fixture, put("a", "1"), step), [code], code);
