@@ -1,5 +1,5 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
-import { copyBytes } from "@revoada/fabric/util";
+import { copyBytes, type IndexedRange, RangeIndex } from "@revoada/fabric/util";
 import type { KeyRange } from "./core/bytes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
@@ -43,11 +43,14 @@ export class WatchHub implements WatchSource {
   readonly clock: Clock;
   readonly pacer: ReadPacer;
   readonly lagRevisions: number;
+  readonly progressIntervalMs: number;
   readonly #store: MachineStore;
   readonly #metrics: Metrics;
   readonly #recent: RecentRevisions;
-  readonly #progressIntervalMs: number;
   readonly #watchers = new Set<Watcher>();
+  /** The watchers that see every commit. The others rest until one changes their keys, so their positions are out of date. */
+  readonly #awake = new Set<Watcher>();
+  readonly #byRange = new RangeIndex<Watcher>();
   #state: CatalogState;
   #cancelProgress: (() => void) | undefined;
 
@@ -63,7 +66,7 @@ export class WatchHub implements WatchSource {
     this.pacer = options.pacer;
     this.#metrics = options.metrics;
     this.lagRevisions = lagRevisions;
-    this.#progressIntervalMs = progressIntervalMs;
+    this.progressIntervalMs = progressIntervalMs;
     this.#recent = new RecentRevisions({ count: recentRevisions, bytes: recentBytes });
     this.#state = readState(options.store);
   }
@@ -80,9 +83,27 @@ export class WatchHub implements WatchSource {
   committed(revisions: readonly RevisionEvents[], span: KeySpan | undefined): void {
     const before = this.#state;
     this.#state = readState(this.#store);
+    for (const watcher of this.#affected(before, revisions)) this.#rouse(watcher, before.revision);
     if (before.base !== this.#state.base || this.#state.revision < before.revision) this.#recent.clear();
     else if (this.#watchers.size > 0 && span !== undefined) this.#retain(revisions, span);
-    for (const watcher of this.#watchers) watcher.advance();
+    for (const watcher of this.#awake) {
+      watcher.advance();
+      if (watcher.mayRest) this.#awake.delete(watcher);
+    }
+  }
+
+  /** Includes every resting watcher that a commit concerns. */
+  #affected(before: CatalogState, revisions: readonly RevisionEvents[]): Iterable<Watcher> {
+    if (this.#awake.size === this.#watchers.size) return [];
+    const { base, revision } = this.#state;
+    const isExplained = base === before.base && revision === before.revision + revisions.length;
+    return isExplained ? this.#byRange.overlapping(changedKeys(revisions)) : this.#watchers;
+  }
+
+  #rouse(watcher: Watcher, unaffectedRevision: number): void {
+    if (this.#awake.has(watcher)) return;
+    watcher.skipThrough(unaffectedRevision);
+    this.#awake.add(watcher);
   }
 
   /** The store was replaced, possibly with an older revision. */
@@ -92,6 +113,7 @@ export class WatchHub implements WatchSource {
     this.#recent.clear();
     const turnedBack = this.#state.revision < before.revision;
     for (const watcher of this.#watchers) {
+      this.#rouse(watcher, before.revision);
       if (turnedBack) watcher.replaced();
       watcher.advance();
     }
@@ -104,11 +126,15 @@ export class WatchHub implements WatchSource {
   ): AsyncIterator<WatchBatch, undefined> {
     const watcher = new Watcher(this, range, fromRevision ?? this.#state.revision + 1, signal, () => {
       this.#watchers.delete(watcher);
+      this.#awake.delete(watcher);
+      for (const part of watcher.parts) this.#byRange.delete(part, watcher);
       this.#metrics.gauge("revoada_catalog_watchers", this.#watchers.size);
       if (this.#watchers.size === 0) this.#stopProgress();
     });
     if (signal.aborted) return watcher;
     this.#watchers.add(watcher);
+    this.#awake.add(watcher);
+    for (const part of watcher.parts) this.#byRange.add(part, watcher);
     this.#metrics.gauge("revoada_catalog_watchers", this.#watchers.size);
     if (this.#cancelProgress === undefined) this.#scheduleProgress();
     return watcher;
@@ -213,7 +239,7 @@ export class WatchHub implements WatchSource {
     let oldest = Number.POSITIVE_INFINITY;
     let oldestWithPrevious = oldest;
     const known = new Map<string, number>();
-    for (const watcher of this.#watchers) {
+    for (const watcher of this.#awake) {
       const next = watcher.skipUnrelated(revisions, span, known);
       oldest = Math.min(oldest, next);
       if (watcher.needsPrevious) oldestWithPrevious = Math.min(oldestWithPrevious, next);
@@ -226,10 +252,14 @@ export class WatchHub implements WatchSource {
     }
   }
 
-  #scheduleProgress(): void {
-    this.#cancelProgress = this.clock.schedule(this.#progressIntervalMs, () => {
-      for (const watcher of this.#watchers) watcher.requestProgress();
-      this.#scheduleProgress();
+  #scheduleProgress(interval = 1): void {
+    this.#cancelProgress = this.clock.schedule(this.progressIntervalMs, () => {
+      for (const watcher of this.#watchers) {
+        if (!watcher.isProgressDue(interval)) continue;
+        this.#rouse(watcher, this.#state.revision);
+        watcher.requestProgress();
+      }
+      this.#scheduleProgress(interval + 1);
     });
   }
 
@@ -237,6 +267,12 @@ export class WatchHub implements WatchSource {
     this.#cancelProgress?.();
     this.#cancelProgress = undefined;
   }
+}
+
+function changedKeys(revisions: readonly RevisionEvents[]): readonly IndexedRange[] {
+  const keys: IndexedRange[] = [];
+  for (const { events } of revisions) for (const event of events) keys.push({ key: keyOf(event) });
+  return keys;
 }
 
 function bytesOf({ events }: EventBatch): number {

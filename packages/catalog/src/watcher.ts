@@ -1,5 +1,5 @@
 import type { CatalogEntry, CatalogEvent, Clock, Revision, WatchBatch } from "@revoada/fabric";
-import { compareBytes } from "@revoada/fabric/util";
+import { compareBytes, type IndexedRange } from "@revoada/fabric/util";
 import { boundsOf, inRange, type KeyRange } from "./core/bytes.ts";
 import type { CatalogState } from "./core/records.ts";
 import type { KeySpan } from "./key-span.ts";
@@ -22,6 +22,7 @@ export interface WatchSource {
   readonly pacer: ReadPacer;
   readonly state: CatalogState;
   readonly lagRevisions: number;
+  readonly progressIntervalMs: number;
   scan(range: WatchedRange, from: number): Scan;
   entries(range: KeyRange): Promise<readonly CatalogEntry[]>;
 }
@@ -72,6 +73,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   readonly #parts: readonly Bounds[];
   /** The same for watchers of the same keys. Undefined if a function has a say in what is watched. */
   readonly #interest: string | undefined;
+  /** True if it reports skipped changes sooner than the hub's interval would. */
+  readonly #reportsSkipped: boolean;
   readonly #signal: AbortSignal;
   readonly #onEnd: () => void;
   /** The next revision to look at. */
@@ -100,6 +103,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     this.#parts = range.within ?? [boundsOf(range)];
     const bounds = [boundsOf(range), ...this.#parts].map(({ start, end }) => `${start.join()}-${end.join()}`);
     this.#interest = (range.matchesKey ?? range.ignores) === undefined ? bounds.join(" ") : undefined;
+    const { within, matchesEvent, progressMs = skippedProgressMs } = range;
+    this.#reportsSkipped = (within ?? matchesEvent) !== undefined && progressMs < source.progressIntervalMs;
     this.#next = fromRevision;
     this.#delivered = fromRevision - 1;
     this.#signal = signal;
@@ -110,6 +115,27 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
 
   get needsPrevious(): boolean {
     return this.#range.previous !== false;
+  }
+
+  /** The keys whose changes it needs. */
+  get parts(): readonly IndexedRange[] {
+    return this.#parts.map(({ start, end }) => ({ key: start, end }));
+  }
+
+  /** True if it waits with all changes delivered, and need not be told of commits outside its parts. */
+  get mayRest(): boolean {
+    return this.#wake !== undefined && this.#next > this.#source.state.revision && !this.#reportsSkipped;
+  }
+
+  /** Ends a rest, during which nothing up to `revision` concerned it. */
+  skipThrough(revision: number): void {
+    this.#next = Math.max(this.#next, revision + 1);
+  }
+
+  /** True if it is to be told of progress at the hub's nth interval. */
+  isProgressDue(interval: number): boolean {
+    const { progressMs = 0 } = this.#range;
+    return interval % Math.max(1, Math.floor(progressMs / this.#source.progressIntervalMs)) === 0;
   }
 
   async next(): Promise<Step> {
@@ -177,8 +203,8 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
   }
 
   #reportSkipped(): void {
-    const { within, matchesEvent, progressMs = skippedProgressMs } = this.#range;
-    if ((within ?? matchesEvent) === undefined || this.#cancelPause !== undefined || !this.requestProgress()) return;
+    const { progressMs = skippedProgressMs } = this.#range;
+    if (!this.#reportsSkipped || this.#cancelPause !== undefined || !this.requestProgress()) return;
     this.#cancelPause = this.#source.clock.schedule(progressMs, () => {
       this.#cancelPause = undefined;
       this.#reportSkipped();

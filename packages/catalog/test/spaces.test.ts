@@ -251,10 +251,10 @@ test("a full lease takes no more keys, and ends in one revision", async () => {
   expect(front.counts().keys).toBe(0);
 });
 
-test.each<[string, (space: KeySpace) => Promise<unknown>]>([
+test.each<[string, (space: KeySpace, index: number) => Promise<unknown>]>([
   ["transactions that only read", (space) => write(space, { type: "get", ...all, limit: 0 })],
   ["lists of leases", (space) => space.leases()],
-  ["watches of history", (space) => history(space, 2)],
+  ["watches of history", (space, index) => history(space, 2, { key: text(`${index}`), end: all.end })],
 ])("slow %s run in separate turns", async (_name, read) => {
   const { space, store, clock } = replica();
   await write(space, put("a"));
@@ -265,7 +265,7 @@ test.each<[string, (space: KeySpace) => Promise<unknown>]>([
     spentMs += 20;
     return range(...input);
   });
-  const reads = Promise.all([1, 2, 3].map(() => read(space).then(() => answered++)));
+  const reads = Promise.all([1, 2, 3].map((index) => read(space, index).then(() => answered++)));
   await new Promise(setImmediate);
   expect(answered).toBe(1);
   await clock.run(reads);

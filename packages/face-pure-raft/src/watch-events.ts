@@ -11,6 +11,9 @@ import {
 import { findResourceRef, matchesSelector, resourceKeyMatcher, resourceRange } from "@revoada/fabric/objects";
 import type { BodyReader } from "./body-reader.ts";
 
+/** Progress is not passed on, so it would only wake an idle watch. */
+const progressMs = 60_000;
+
 export type ResetEvent = Extract<ResourceWatchEvent, { type: "reset" }>;
 
 /** Reads one page of the current state; the first one without a token. */
@@ -55,7 +58,7 @@ export async function* changeEvents(
   const { catalog, reader } = parts;
   const { selector, fromRevision, format, signal } = request;
   // Without a group, the range is the whole catalog.
-  const hints = { matchesKey: resourceKeyMatcher(selector), resetEntries: false, previous: false };
+  const hints = { matchesKey: resourceKeyMatcher(selector), resetEntries: false, previous: false, progressMs };
   for await (const batch of catalog.watch({ ...resourceRange(selector), fromRevision, signal, ...hints })) {
     if (batch.type === "progress") continue;
     if (batch.type === "reset") return { type: "reset", revision: batch.revision, reason: batch.reason };

@@ -59,6 +59,8 @@ export interface RemoteCatalog extends Catalog, Disposable {
 
 /** Delay before a refused `follow` stream is retried. */
 const followAgainMs = 5_000;
+/** A watch resumes at the next replica from its last progress, which must still be in history. */
+const maxProgressMs = 5_000;
 
 /**
  * Creates a catalog that asks the nodes that hold a replica, over the transport; {@link serveCatalog} answers there.
@@ -264,7 +266,7 @@ class AskedCatalog implements RemoteCatalog {
   }
 
   async *#watch(
-    { start, end, within, resetEntries = true, signal: until }: Parameters<Catalog["watch"]>[0],
+    { start, end, within, progressMs, resetEntries = true, signal: until }: Parameters<Catalog["watch"]>[0],
     from: number | undefined,
   ): AsyncGenerator<WatchBatch, void, undefined> {
     const signal = AbortSignal.any([until, this.#life.signal]);
@@ -275,8 +277,10 @@ class AskedCatalog implements RemoteCatalog {
         await this.#greet(signal);
         next = (await this.#firstRevision.promise) + 1;
       }
-      // Older releases ignore the last two fields.
-      return [start, end ?? null, next, resetEntries, within?.map((part) => [part.start, part.end]) ?? null];
+      const parts = within?.map((part) => [part.start, part.end]) ?? null;
+      const delayMs = progressMs === undefined ? null : Math.ceil(Math.min(progressMs, maxProgressMs));
+      // Older releases ignore up to three of the last fields.
+      return [start, end ?? null, next, resetEntries, parts, delayMs];
     };
     // The next replica resends a partly received batch.
     const onStart = (): void => void (reader = new BatchReader());

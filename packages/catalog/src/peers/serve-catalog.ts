@@ -179,7 +179,7 @@ function replicaIsGone(): CatalogNoReplicaError {
 
 async function* watchItems(
   catalog: Catalog,
-  [start, end, fromRevision, resetEntries, within]: readonly unknown[],
+  [start, end, fromRevision, resetEntries, within, progressMs = null]: readonly unknown[],
   signal: AbortSignal,
 ): AsyncGenerator<unknown, void, undefined> {
   const last = optional(end, bytesOf);
@@ -188,6 +188,7 @@ async function* watchItems(
     start: bytesOf(start),
     ...(parts && { within: parts.map(([from, to]) => ({ start: bytesOf(from), end: bytesOf(to) })) }),
     ...(last === undefined ? {} : { end: last }),
+    ...(progressMs !== null && { progressMs: counterOf(progressMs) }),
     fromRevision: counterOf(fromRevision) as Revision,
     resetEntries: resetEntries !== false,
     signal,

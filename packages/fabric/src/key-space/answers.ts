@@ -1,9 +1,9 @@
 /* An answer is the CBOR list of its fields. A refusal is `[code, message]`: no answer begins with a text. */
 import { decodeCborInPlace, encodeCbor } from "../cbor/cbor.ts";
 import { FabricError, InvalidValueError } from "../errors.ts";
-import type { SpaceEntry, SpaceEvent, SpaceOutcome, SpacePage, SpaceStatus } from "../seams/key-space.ts";
+import type { SpaceEntry, SpaceEvent, SpaceOutcome, SpacePage, SpaceRange, SpaceStatus } from "../seams/key-space.ts";
 import { bytesOf, counterOf, int64Of, listOf, nameOf, optional } from "./fields.ts";
-import { operationTypes } from "./requests.ts";
+import { operationTypes, rangeOf } from "./requests.ts";
 import { areRead, type SpacePart, type SpaceStepAnswer } from "./unread-results.ts";
 
 /** A stretch of the history of a range. */
@@ -16,6 +16,8 @@ export interface SpaceChanges {
   readonly revision: number;
   /** Present if the changes that were asked for are no longer kept. */
   readonly compactedRevision?: number | undefined;
+  /** Ranges that cover all changes after the request's `touchedAfter`, up to `through`. Absent: any key may have changed. */
+  readonly touched?: { readonly through: number; readonly ranges: readonly SpaceRange[] } | undefined;
 }
 
 /** The answers of a key space, by kind. */
@@ -100,6 +102,16 @@ function eventOf(fields: unknown): SpaceChanges["events"][number] {
   return [counterOf(revision, "revision"), previous === null ? event : { ...event, previous: entryOf(previous) }];
 }
 
+function touchedFields(touched: SpaceChanges["touched"]): unknown {
+  return touched === undefined ? null : [touched.through, touched.ranges.map(({ key, end }) => [key, end ?? null])];
+}
+
+function touchedOf(fields: unknown): SpaceChanges["touched"] {
+  const [through, list] = listOf(fields, "touched");
+  const ranges = listOf(list, "ranges").map((range) => listOf(range, "range"));
+  return { through: counterOf(through, "through"), ranges: ranges.map(([key, end]) => rangeOf(key, end)) };
+}
+
 function logOf(fields: unknown): NonNullable<SpaceStatus["log"]> {
   const [clusterId, term, commitIndex, appliedIndex] = listOf(fields, "log");
   return {
@@ -142,13 +154,21 @@ const codecs: { readonly [Kind in keyof SpaceAnswers]: Codec<SpaceAnswers[Kind]>
     }),
   },
   changes: {
-    write: (one) => [one.events.map(eventFields), one.next, one.place, one.revision, one.compactedRevision ?? null],
-    read: ([events, next, place, revision, compactedRevision]) => ({
+    write: (one) => [
+      one.events.map(eventFields),
+      one.next,
+      one.place,
+      one.revision,
+      one.compactedRevision ?? null,
+      touchedFields(one.touched),
+    ],
+    read: ([events, next, place, revision, compactedRevision, touched = null]) => ({
       events: listOf(events, "events").map(eventOf),
       next: counterOf(next, "next"),
       place: counterOf(place, "place"),
       revision: counterOf(revision, "revision"),
       compactedRevision: optional(counterOf, compactedRevision, "compactedRevision"),
+      touched: optional(touchedOf, touched, "touched"),
     }),
   },
   status: {

@@ -16,7 +16,8 @@ import { checkSpaceOwner, checkTransaction } from "./check.ts";
 import { encodeSpaceRequest, type SpaceRequest } from "./requests.ts";
 import { leaseKeysPageBytes } from "./rules.ts";
 import { areRead, ResultReader } from "./unread-results.ts";
-import { PolledWatch } from "./watch.ts";
+import { WatchGroup } from "./watch-group.ts";
+import { RangeWatch } from "./watch.ts";
 
 type Ask = <Kind extends keyof SpaceAnswers>(
   kind: Kind,
@@ -50,6 +51,7 @@ export function keySpace(catalog: Pick<Catalog, "askSpace">, owner: string, cloc
     newest = Math.max(newest, (answer as { readonly revision?: number }).revision ?? 0);
     return answer;
   }
+  const watches = new WatchGroup({ clock, newest: () => newest, ask: (request) => ask("changes", request, undefined) });
   return {
     range(whole, options) {
       const read = (query: SpaceQuery) => ask("page", { type: "range", query, isStale: isStale(options) }, options);
@@ -58,8 +60,7 @@ export function keySpace(catalog: Pick<Catalog, "askSpace">, owner: string, cloc
     txn: (transaction, options) => transact(ask, transaction, options),
     dropHistory: (revision, options) =>
       ask("revision", { type: "compact", revision, isPhysical: options?.physical === true }, options),
-    watch: (request) =>
-      new PolledWatch(request, { clock, newest: () => newest, poll: (one, signal) => ask("changes", one, { signal }) }),
+    watch: (request) => new RangeWatch(request, watches),
     status: (options) => ask("status", { type: "status", isStale: isStale(options) }, options),
     grant: ({ id, ttlMs }, options) => ask("revision", { type: "grant", id, ttlMs }, options),
     revoke: (id, options) => ask("revision", { type: "revoke", id }, options),

@@ -37,6 +37,8 @@ export type SpaceRequest =
       readonly place: number;
       readonly previous: boolean;
       readonly until: number | undefined;
+      /** Asks for `touched` in the answer. Older releases ignore it. */
+      readonly touchedAfter?: number | undefined;
     };
 
 const types = [
@@ -80,7 +82,7 @@ function compareOf(fields: unknown): SpaceCompare {
   return { key, end, is, target, value };
 }
 
-function rangeOf(key: unknown, end: unknown): SpaceRange {
+export function rangeOf(key: unknown, end: unknown): SpaceRange {
   return { key: bytesOf(key, "key"), end: optional(bytesOf, end, "end") };
 }
 
@@ -170,8 +172,8 @@ export function encodeSpaceRequest(request: SpaceRequest): Uint8Array {
     case "range":
       return encodeCbor([type, queryFields(request.query), request.isStale, request.isResult === true]);
     case "changes": {
-      const { range, from, place, previous, until } = request;
-      return encodeCbor([type, range.key, range.end ?? null, from, place, previous, until ?? null]);
+      const { range, from, place, previous, until = null, touchedAfter = null } = request;
+      return encodeCbor([type, range.key, range.end ?? null, from, place, previous, until, touchedAfter]);
     }
   }
 }
@@ -217,6 +219,7 @@ export function decodeSpaceRequest(bytes: Uint8Array): SpaceRequest {
         place: counterOf(fields[4], "place"),
         previous: fields[5] === true,
         until: optional(counterOf, fields[6], "until"),
+        touchedAfter: optional(counterOf, fields[7] ?? null, "touchedAfter"),
       };
   }
 }

@@ -1,92 +1,131 @@
-import { isFabricError } from "../errors.ts";
-import type { Clock } from "../seams/clock.ts";
-import type { SpaceBatch, SpaceEvent, SpaceWatch, SpaceWatchRequest } from "../seams/key-space.ts";
-import { reusableAbortController, whenAborted } from "../util/abort.ts";
-import { sleep } from "../util/wait.ts";
+import type { SpaceBatch, SpaceEvent, SpaceRange, SpaceWatch, SpaceWatchRequest } from "../seams/key-space.ts";
+import { onAbort, unlessAborted } from "../util/abort.ts";
 import type { SpaceChanges } from "./answers.ts";
-import type { SpaceRequest } from "./requests.ts";
+import { counterOf } from "./fields.ts";
+import type { GroupMember, WatchGroup } from "./watch-group.ts";
 
-interface WatchSource {
-  readonly clock: Clock;
-  /** The highest revision in any answer so far. */
-  newest(): number;
-  poll(request: SpaceRequest, signal: AbortSignal): Promise<SpaceChanges>;
-}
-
-const retryMs = 250;
-
-/** A watch that holds its own position and asks for what follows it. So any replica can answer, and none buffers for a slow consumer. */
-export class PolledWatch implements SpaceWatch {
+/** A watch that holds its own position, and reads what follows it when its range was touched. So any replica can answer, and none buffers for it. */
+export class RangeWatch implements SpaceWatch, GroupMember {
+  readonly range: SpaceRange;
   readonly #request: SpaceWatchRequest;
-  readonly #source: WatchSource;
+  readonly #group: WatchGroup;
+  #next: number;
+  /** How much of the revision `#next` has been read. */
+  #place = 0;
+  /** Up to the group's revision, all unread changes of the range lie between these two. */
+  #firstTouched = 0;
+  #lastTouched = 0;
   /** The least revision of the progress that is owed. */
   #owed: number | undefined;
-  #polling = reusableAbortController();
+  #state: "new" | "asked for progress" | "begun" = "new";
+  #failure: { readonly error: unknown } | undefined;
+  #wake: (() => void) | undefined;
 
-  constructor(request: SpaceWatchRequest, source: WatchSource) {
+  constructor(request: SpaceWatchRequest, group: WatchGroup) {
+    this.range = { key: request.key, end: request.end };
     this.#request = request;
-    this.#source = source;
+    this.#group = group;
+    // The first change has revision 2.
+    this.#next = Math.max(2, counterOf(request.fromRevision, "fromRevision"));
   }
 
   requestProgress(): void {
-    // A poll for progress does not wait for changes. Interrupting it too could starve the watch.
-    if (this.#owed === undefined) this.#polling.abort();
-    this.#owed = this.#source.newest();
+    if (this.#state === "begun") this.#group.requestProgress(this);
+    else this.#state = "asked for progress";
+  }
+
+  touch(first: number, last: number): void {
+    if (this.#lastTouched < this.#next) this.#firstTouched = first;
+    this.#lastTouched = last;
+    this.#wake?.();
+  }
+
+  oweProgress(revision: number): void {
+    this.#owed = revision;
+    this.#wake?.();
+  }
+
+  fail(error: unknown): void {
+    this.#failure = { error };
+    this.#leave();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<SpaceBatch, void, undefined> {
-    for await (const batch of this.#batches()) {
-      if (this.#request.signal.aborted) return;
-      yield batch;
+    const { signal } = this.#request;
+    if (signal.aborted) return;
+    const release = onAbort(signal, () => this.#leave());
+    this.#group.add(this);
+    if (this.#state === "asked for progress") this.#group.requestProgress(this);
+    this.#state = "begun";
+    try {
+      for await (const batch of this.#batches()) {
+        if (signal.aborted) return;
+        yield batch;
+      }
+    } finally {
+      release();
+      this.#leave();
     }
   }
 
   async *#batches(): AsyncGenerator<SpaceBatch, void, undefined> {
-    let position = { next: this.#request.fromRevision, place: 0 };
-    let delivered = position.next - 1;
     let open: { type: "events"; revision: number; events: SpaceEvent[] } | undefined;
+    let read = 0;
     while (!this.#request.signal.aborted) {
-      const isAsked = this.#owed !== undefined;
-      const changes = await this.#poll(position);
+      if (this.#failure !== undefined) throw this.#failure.error;
+      const hasUnread = this.#skipUntouched();
+      if (this.#owed !== undefined && this.#next > this.#owed) {
+        this.#owed = undefined;
+        // A watch may start in the future.
+        yield { type: "progress", revision: Math.min(this.#next - 1, Math.max(read, this.#group.revision)) };
+        continue;
+      }
+      if (!hasUnread) {
+        await new Promise<void>((resolve) => (this.#wake = resolve));
+        continue;
+      }
+      const changes = await this.#read();
       if (changes === undefined) continue;
       if (changes.compactedRevision !== undefined)
         return yield { type: "compacted", revision: changes.compactedRevision };
-      position = changes;
+      this.#next = changes.next;
+      this.#place = changes.place;
+      read = changes.next - 1;
       for (const [revision, event] of changes.events) {
         if (open !== undefined && open.revision !== revision) yield open;
         if (open?.revision !== revision) open = { type: "events", revision, events: [] };
         open.events.push(event);
-        delivered = revision;
       }
       if (open !== undefined && open.revision < changes.next) {
         yield open;
         open = undefined;
       }
-      const { revision } = changes;
-      if (changes.next <= revision) continue;
-      if (this.#owed === undefined ? revision <= delivered : !isAsked || revision < this.#owed) continue;
-      this.#owed = undefined;
-      delivered = Math.max(delivered, revision);
-      yield { type: "progress", revision };
     }
   }
 
-  /** Undefined if it has to be repeated. */
-  async #poll({ next: from, place }: Pick<SpaceChanges, "next" | "place">): Promise<SpaceChanges | undefined> {
-    const { key, end, previous = false, signal } = this.#request;
-    if (this.#polling.signal.aborted) this.#polling = reusableAbortController();
-    const polling = this.#polling;
-    const release = whenAborted(signal, () => polling.abort());
+  /** Moves past the revisions that left the range alone. Returns true if there is something to read. */
+  #skipUntouched(): boolean {
+    if (this.#place > 0) return true;
+    const isTouched = this.#lastTouched >= this.#next;
+    this.#next = Math.max(this.#next, isTouched ? this.#firstTouched : this.#group.revision + 1);
+    return isTouched;
+  }
+
+  /** Undefined if it has to be repeated, or the watch has ended. */
+  async #read(): Promise<SpaceChanges | undefined> {
+    const { previous = false, signal } = this.#request;
+    const from = this.#next;
+    const request = { type: "changes", range: this.range, from, place: this.#place, previous, until: from } as const;
     try {
-      const request = { type: "changes", range: { key, end }, from, place, previous, until: this.#owed } as const;
-      return await this.#source.poll(request, polling.signal);
+      return await unlessAborted(this.#group.read(request), signal);
     } catch (error) {
-      if (polling.signal.aborted) return undefined;
-      if (!isFabricError(error) || !error.retryable) throw error;
-      await sleep(retryMs, { clock: this.#source.clock, signal });
-      return undefined;
-    } finally {
-      release();
+      if (signal.aborted) return undefined;
+      throw error;
     }
+  }
+
+  #leave(): void {
+    this.#group.delete(this);
+    this.#wake?.();
   }
 }

@@ -186,7 +186,7 @@ export interface Catalog {
      * reference to a blob, and must not throw. Watchers get the same object for a recent change, so they can share the work of judging it.
      */
     readonly matchesEvent?: (event: CatalogEvent) => boolean;
-    /** How long `progress` may be delayed after a change that `within` or `matchesEvent` skipped. Default: 50 ms. */
+    /** How long `progress` may be delayed after a change that `within` or `matchesEvent` skipped. Default: 50 ms. Above 5 s, it also spaces out periodic `progress`. */
     readonly progressMs?: number;
     /** False if the consumer does not need the entries of a reset. They may then be left out, which saves reading the whole range. */
     readonly resetEntries?: boolean;

@@ -122,6 +122,8 @@ export interface ObjectCatalog {
       readonly ignores?: (object: CatalogObject) => boolean;
       /** The `within` hint of `Catalog.watch`, for objects. */
       readonly within?: readonly ResourceSelector[];
+      /** The `progressMs` hint of `Catalog.watch`. */
+      readonly progressMs?: number;
       /** False if the consumer does not need `previous`. It may then be left out. */
       readonly previous?: boolean;
     },

@@ -20,6 +20,7 @@ export { mapAsync } from "./map-async.ts";
 export { Notifier } from "./notifier.ts";
 export { pacedChunks } from "./paced-chunks.ts";
 export { parseQuantity } from "./quantity.ts";
+export { type IndexedRange, RangeIndex } from "./range-index.ts";
 export { ReleaseStack } from "./release-stack.ts";
 export { RepeatedLines, type RepeatedLinesOptions } from "./repeated-lines.ts";
 export { ReplicaPool, type ReplicaPoolOptions, type ReplicaReply, type ReplicaRequest } from "./replica-pool.ts";

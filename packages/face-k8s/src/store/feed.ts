@@ -35,7 +35,7 @@ function inOrder(changes: readonly ObjectChange[]): readonly ObjectChange[] {
 /** The batches that may wait for one reader. */
 const maxPending = 256;
 /** One batch in this interval goes to all readers, so that those without changes still advance and can send bookmarks. */
-const broadcastMs = 1_000;
+const broadcastMs = 20_000;
 
 interface Reader {
   readonly scope: Scope;
@@ -53,6 +53,8 @@ export class KindFeed {
   readonly #selector: ResourceSelector;
   readonly #clock: Clock;
   readonly #readers = new Set<Reader>();
+  /** The readers without a scope: the face's own, which get all progress. */
+  readonly #informers = new Set<Reader>();
   readonly #byScope = new ScopeIndex<Reader>();
   /** The readers that got a batch in this turn. */
   readonly #toWake = new Set<Reader>();
@@ -102,6 +104,7 @@ export class KindFeed {
       for (const stalled of this.#readers) this.#remove(stalled);
     this.#readers.add(reader);
     this.#byScope.add(reader);
+    if (scope === anyObject) this.#informers.add(reader);
     if (this.#shared === undefined) void this.#share(Math.min(after, this.#objects.revision()) as Revision);
     signal.addEventListener("abort", leave);
     let seen = after;
@@ -151,9 +154,11 @@ export class KindFeed {
       else if (pending.length === 1) this.#wakeSoon(reader);
     };
     const nowMs = this.#clock.monotonicMs();
-    if (batch.changes.length === 0 || nowMs >= this.#broadcastDueMs) {
+    if (nowMs >= this.#broadcastDueMs) {
       this.#broadcastDueMs = nowMs + broadcastMs;
       this.#readers.forEach(deliver);
+    } else if (batch.changes.length === 0) {
+      this.#informers.forEach(deliver);
     } else {
       for (const change of batch.changes) this.#byScope.forEachMatch(changedRef(change), deliver);
     }
@@ -179,6 +184,7 @@ export class KindFeed {
     reader.pending.length = 0;
     reader.wake?.();
     this.#byScope.delete(reader);
+    this.#informers.delete(reader);
     if (!this.#readers.delete(reader) || this.#readers.size > 0) return;
     this.#shared?.stop.abort();
     this.#shared = undefined;

@@ -101,8 +101,9 @@ test("a batch reaches only the readers whose scope it changes, each once", async
   expect(await write("delete", "b/z")).toEqual(["/ 1", "b/ 1"]);
 });
 
-test("a reader without changes advances once a second", async () => {
+test("a reader without changes is woken only every 20 s", async () => {
   const { clock, write } = await withScopedReaders("quiet/");
+  await clock.advanceAsync(19_000);
   expect(await write("put", "a/x")).toEqual([]);
   await clock.advanceAsync(1_000);
   expect(await write("put", "a/x")).toEqual(["quiet/ 1"]);

@@ -34,6 +34,8 @@ interface Event extends Omit<Subject, "payload" | "FilterKeys"> {
 }
 
 const heartbeatMs = 10_000;
+/** A stream has no use for progress, which would wake it after every write of another face. */
+const progressMs = 60_000;
 /** How far back a stream without an index starts. */
 const replayedRevisions = 100;
 
@@ -172,7 +174,7 @@ class Subscription {
     const matching = (name: string): readonly string[] =>
       this.#filters.filter(({ topic }) => topic === "*" || topic === name).map(({ key }) => key);
     const within = [lastCommitRef, ...Object.values(schemas)].map(({ group = "", kind }) => ({ group, kind }));
-    for await (const batch of context.objects.watch({}, { fromRevision, signal, within })) {
+    for await (const batch of context.objects.watch({}, { fromRevision, signal, within, progressMs })) {
       if (batch.type !== "changes") continue;
       await store.synced(batch.revision);
       const rights = this.#authorize();

@@ -18,7 +18,7 @@ interface Command {
   readonly byKey: readonly Item[];
 }
 
-export const recentBytes = 8_388_608;
+const recentBytes = 8_388_608;
 /** A command keeps the buffer that it arrived in. This also bounds their number. */
 const commandBytes = 8_192;
 
@@ -43,11 +43,8 @@ export class RecentChanges {
   readonly #commands: Command[] = [];
   #bytes = 0;
 
-  /** Returns the size of the command, and a test that it left a range alone. One that is too large for an answer empties the cache. */
-  add({ before, revisions }: SpaceEffects): {
-    readonly bytes: number;
-    readonly spares: (range: SpaceRange) => boolean;
-  } {
+  /** A command that is too large for an answer empties the cache. */
+  add({ before, revisions }: SpaceEffects): void {
     const items: Item[] = [];
     let bytes = commandBytes;
     for (const [at, changes] of revisions.entries()) {
@@ -58,13 +55,11 @@ export class RecentChanges {
     }
     const isTooLarge = bytes > 4 * answerBytes;
     if (isTooLarge || this.#commands.at(-1)?.after !== before) this.#shrinkTo(0);
+    if (isTooLarge) return;
     const byKey = items.toSorted((one, other) => compareBytes(one.change.key, other.change.key));
-    const added = { bytes, spares: (range: SpaceRange) => itemsIn(byKey, range).length === 0 };
-    if (isTooLarge) return added;
     this.#commands.push({ before, after: before + revisions.length, bytes, byKey });
     this.#bytes += bytes;
     this.#shrinkTo(recentBytes);
-    return added;
   }
 
   /** Undefined unless the cache has all from the request's position up to `revision`, the newest one. */
