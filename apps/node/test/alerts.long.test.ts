@@ -43,6 +43,8 @@ const faults: Record<string, Series> = {
   RevoadaNodeDown: { up: "1 0x30", revoada_node_term: "1 stale" },
   RevoadaLogCorrupt: { revoada_raft_log_corrupt: "1x30" },
   RevoadaBackupFailed: { revoada_backup_failed: "1x30" },
+  RevoadaBackupBlocked: { revoada_backup_blocked: "1x30" },
+  RevoadaBackupUnverified: { revoada_backup_verification_failed: "1x30" },
   RevoadaBackupStale: { revoada_backup_stale: "1x30" },
   RevoadaAuditFailing: { revoada_audit_sink_failing: "1x30" },
   RevoadaChainUnsealed: { revoada_chain_height: "10x30" },

@@ -1,16 +1,16 @@
 /** Makes a backup, records its outcome in the catalog, and deletes the backups that it replaces. */
-import { messageOf } from "@revoada/fabric/util";
-import { expiredBackups, hadLaterSettings } from "./core/listing.ts";
+import { isFabricError } from "@revoada/fabric";
+import { messageOf, toHex } from "@revoada/fabric/util";
+import { copiesIn } from "./core/listing.ts";
 import { gapsOf, reportOf } from "./core/manifest.ts";
-import type { BackupReport, BackupSettings, BackupState, BackupSummary } from "./core/types.ts";
+import type { BackupReport, BackupState } from "./core/types.ts";
 import { writeBackup } from "./create.ts";
+import { retain } from "./deletion.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
-import { readBackupState, updateState } from "./store.ts";
-
-const maxErrorLength = 1_000;
+import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 type Attempt = NonNullable<BackupState["attempt"]>;
 
@@ -22,30 +22,35 @@ export function failed({ clock }: BackupHost, attempt: Attempt, error: unknown):
   return { ...attempt, failedMs: clock.wallMs(), error: messageOf(error).slice(0, maxErrorLength) };
 }
 
-/** Returns the error, which does not undo the backup. */
-export async function retain(
+/** Retention also follows a failure, or a full repository would stay full. If that has made room, the backup starts over once. */
+async function writeOrMakeRoom(
   job: Job,
   lock: Lock,
-  made: BackupSummary,
-  settings: BackupSettings,
-): Promise<string | undefined> {
+  isConfigured: boolean,
+  mayRepeat = true,
+): ReturnType<typeof writeBackup> {
+  const { host, restic } = job;
+  const id = toHex(host.random.bytes(5));
   try {
-    const all = await job.restic.list({ isStrict: true });
-    if (hadLaterSettings(all, made, settings.changedMs))
-      return "a restored snapshot has brought back older settings; check them, and set any with revoada backup configure";
-    const expired = expiredBackups(all, made, settings.keep);
-    if (expired.length === 0) return undefined;
-    // Otherwise an incomplete backup in the list could be that of a successor.
-    await lock.confirm();
-    job.begin("deleting old backups");
-    await job.restic.delete(expired.flatMap(({ snapshots }) => snapshots));
-    return undefined;
+    await restic.repairIndex();
+    return await writeBackup(job, id, await readBackupState(host.catalog));
   } catch (error) {
-    return job.signal.aborted ? undefined : messageOf(error).slice(0, maxErrorLength);
+    const isFull = isFabricError(error, "BACKUP_FULL");
+    if (job.signal.aborted || !(isConfigured || isFull)) throw error;
+    const { deleted, error: obstacle } = await retain(job, lock, { isConfigured, isFull, made: id });
+    if (!isFull) throw error;
+    // Otherwise the pods would be frozen again for the same room.
+    const hasFreedOnlyItself = deleted.length === 1 && deleted[0] === id;
+    if (mayRepeat && !hasFreedOnlyItself && obstacle === undefined)
+      return writeOrMakeRoom(job, lock, isConfigured, false);
+    const why =
+      obstacle === undefined || obstacle === error.message ? "" : `; old backups were not deleted: ${obstacle}`;
+    const advice = "add space, lower the retention, or run: revoada backup delete ID";
+    throw new BackupError("BACKUP_FULL", `${error.message}${why}; ${advice}`);
   }
 }
 
-/** `cancelled` is true if the caller has given up, which is no failure. */
+/** `cancelled` is true if the caller has given up or the backup was cancelled, which is no failure. */
 export async function attemptBackup(
   job: Job,
   lock: Lock,
@@ -66,11 +71,13 @@ export async function attemptBackup(
   try {
     // Never created here: its disk may not be mounted.
     if (isConfigured) await restic.unlock();
-    const { summary, manifest } = await writeBackup(job, settings);
+    const { summary, manifest } = await writeOrMakeRoom(job, lock, isConfigured);
     const { id, state, startedMs, bytes } = summary;
     const success = { id, startedMs, bytes, finishedMs: host.clock.wallMs() };
-    if (state === "whole") await record({ success, attempt: undefined });
-    const retentionError = isConfigured && settings ? await retain(job, lock, summary, settings) : undefined;
+    const made = Object.fromEntries(copiesIn(manifest).map(({ uid }) => [uid, { id, startedMs }]));
+    const copies = { ...(await readBackupState(host.catalog)).copies, ...made };
+    await record(state === "whole" ? { copies, success, attempt: undefined, obstacle: undefined } : { copies });
+    const { error: retentionError } = isConfigured ? await retain(job, lock, { isConfigured, made: id }) : {};
     if (retentionError !== before.retentionError) await record({ retentionError });
     if (state !== "whole")
       throw new BackupError("BACKUP_PARTIAL", `backup ${id} is partial; it lacks ${gapsOf(manifest).join("; ")}`);
@@ -81,6 +88,6 @@ export async function attemptBackup(
     // If this is not recorded, the attempt counts as interrupted.
     if (cancelled() || !job.signal.aborted)
       await record({ attempt: cancelled() ? before.attempt : failed(host, attempt, error) }).catch(() => undefined);
-    throw error;
+    throw job.signal.reason ?? error;
   }
 }

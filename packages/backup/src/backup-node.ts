@@ -1,34 +1,40 @@
 /** Answers the requests of this node and of its peers. */
-import { type Duplex, InvalidValueError, isFabricError, type NodeId, NodeRestrictedError } from "@revoada/fabric";
+import { type Duplex, InvalidValueError, isFabricError, NodeRestrictedError } from "@revoada/fabric";
 import { KeyedMutex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { attemptBackup } from "./attempt.ts";
 import { answerOver, type Call, callOver, type Request } from "./calls.ts";
 import { notConfigured } from "./configure.ts";
-import { parseBackupOrder, parseRepositoryOrder, parseRestoreOrder } from "./core/orders.ts";
+import { parseBackupOrder, parseDeleteOrder, parseRepositoryOrder, parseRestoreOrder } from "./core/orders.ts";
+import { listed } from "./core/retention.ts";
 import type { BackupProgress, BackupSettings, RepositoryOrder } from "./core/types.ts";
+import { deleteBackups } from "./deletion.ts";
 import { BackupError } from "./errors.ts";
+import { ExclusiveWork, type StopOrder } from "./exclusive.ts";
 import type { BackupHost } from "./host.ts";
+import { inventory } from "./inventory.ts";
 import { type Job, volumeVerbs } from "./job.ts";
-import { type Lock, takeLock } from "./lock.ts";
-import { verifyBackup } from "./opened-backup.ts";
+import type { Lock, Purpose } from "./lock.ts";
+import { isTrusted, mayRunRestic } from "./nodes.ts";
 import { run } from "./program.ts";
-import { fingerprintOf, Restic } from "./restic.ts";
+import { Readiness } from "./readiness.ts";
+import { fingerprintOf } from "./repository-directory.ts";
+import { Restic } from "./restic.ts";
 import { restoreClaim } from "./restore-claim.ts";
 import { restoreCluster } from "./restore.ts";
 import { statusNow } from "./schedule.ts";
 import { readBackupState, readRepository } from "./store.ts";
+import { verifyBackup, verifyNewest } from "./verify.ts";
+import type { ExportOrder } from "./volume-export.ts";
+import { removeTrial } from "./volume-trial.ts";
 
 const progressMs = 250;
 const stopMs = 10_000;
 
-export function isTrusted({ nodes }: BackupHost, node: NodeId): boolean {
-  const record = nodes.formation().nodes.get(node);
-  return record !== undefined && record.limitedTo === undefined;
-}
-
-/** Voters hold the keys and a replica. */
-export function mayRunRestic(host: BackupHost, node: NodeId): boolean {
-  return isTrusted(host, node) && host.nodes.formation().nodes.get(node)?.replica === "voter";
+/** Work in one queue runs in turn, so that that of a caller who is gone has ended before a sweep or the next hook. No restore waits for a hook. */
+function queueOf({ verb, order }: Request): string | undefined {
+  if (verb === "check-volumes" || verb === "room") return undefined;
+  if (verb === "export") return `export ${(order as ExportOrder).volumes[0]?.name}`;
+  return verb === "try" ? "try" : "restore";
 }
 
 export class BackupNode implements AsyncDisposable {
@@ -36,9 +42,14 @@ export class BackupNode implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #volumeWork = new KeyedMutex();
   readonly #running = new Set<Promise<unknown>>();
+  readonly #readiness = new Readiness();
+  readonly #exclusive: ExclusiveWork;
 
   constructor(host: BackupHost) {
     this.#host = host;
+    this.#exclusive = new ExclusiveWork(host, (...call) => this.ask(...call));
+    // A killed daemon may have left one. The next verification reports a failure.
+    this.#volumeWork.run("try", () => removeTrial(host)).catch(() => undefined);
   }
 
   get signal(): AbortSignal {
@@ -71,6 +82,10 @@ export class BackupNode implements AsyncDisposable {
     });
   }
 
+  cancel(): Promise<string | undefined> {
+    return this.#exclusive.cancel(this.signal);
+  }
+
   /** Waits until pods are thawed and programs have ended. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort(new BackupError("BACKUP_FAILED", `node ${this.#host.nodeName} is stopping`));
@@ -85,16 +100,28 @@ export class BackupNode implements AsyncDisposable {
 
   async #dispatch({ verb, order }: Request, call: Call): Promise<unknown> {
     const host = this.#host;
-    // In turn, so that the work of a caller that is gone has ended before a sweep or the next hook.
-    if (Object.hasOwn(volumeVerbs, verb))
-      return this.#volumeWork.run<unknown>("", () =>
-        volumeVerbs[verb as keyof typeof volumeVerbs](host, order as never, call),
-      );
+    if (Object.hasOwn(volumeVerbs, verb)) {
+      const queue = queueOf({ verb, order });
+      const work = (): Promise<unknown> => volumeVerbs[verb as keyof typeof volumeVerbs](host, order as never, call);
+      return queue === undefined ? work() : this.#volumeWork.run(queue, work);
+    }
     switch (verb) {
       case "probe":
         return this.#probe(order as Partial<BackupSettings>, call);
+      case "check":
+        return this.#readiness.obstacles(await this.#job({}, call), order === true);
+      case "stop":
+        return this.#exclusive.stop(order as StopOrder);
       case "list":
-        return (await (await this.#job(parseRepositoryOrder(order), call)).restic.list()).map(({ summary }) => summary);
+        return listed(await inventory((await this.#job(parseRepositoryOrder(order), call)).restic));
+      case "delete": {
+        const wanted = parseDeleteOrder(order);
+        return this.#locked("deletion", wanted, call, (job, lock) => deleteBackups(job, lock, wanted));
+      }
+      case "verify-if-due":
+        return this.#locked("verification", {}, call, async (job) => {
+          if (await this.#isDue("nextVerificationMs")) await verifyNewest(job);
+        });
       case "verify": {
         const wanted = parseBackupOrder(order);
         return verifyBackup(await this.#job(wanted, call), wanted);
@@ -104,9 +131,11 @@ export class BackupNode implements AsyncDisposable {
         return this.#create(parseRepositoryOrder(order), verb === "create-if-due", call);
       case "restore": {
         const wanted = parseRestoreOrder(order);
-        await using lock = await takeLock(host, "restore");
-        const job = await this.#job(wanted, call, lock);
-        return await (wanted.claim === undefined ? restoreCluster(job, lock, wanted) : restoreClaim(job, wanted));
+        return this.#exclusive.run("restore", call, async (own, take) => {
+          const job = await this.#job(wanted, own);
+          const lock = await take();
+          return wanted.claim === undefined ? restoreCluster(job, lock, wanted) : restoreClaim(job, wanted);
+        });
       }
       default:
         throw new InvalidValueError("verb", verb, "one that this release knows");
@@ -123,21 +152,37 @@ export class BackupNode implements AsyncDisposable {
     await run([restic, "version"], { clock, signal });
   }
 
-  async #create(order: RepositoryOrder, onlyIfDue: boolean, call: Call): Promise<unknown> {
-    const host = this.#host;
-    await using lock = await takeLock(host, "backup");
-    const { nextMs = Infinity } = statusNow(host, await readBackupState(host.catalog));
-    if (onlyIfDue && nextMs > host.clock.wallMs()) return undefined;
-    const job = await this.#job(order, call, lock);
-    const cancelled = (): boolean => call.signal.aborted && !this.signal.aborted;
-    return await attemptBackup(job, lock, { cancelled, isConfigured: order.repository === undefined });
+  #create(order: RepositoryOrder, onlyIfDue: boolean, call: Call): Promise<unknown> {
+    return this.#locked("backup", order, call, async (job, lock) => {
+      if (onlyIfDue && !(await this.#isDue("nextMs"))) return undefined;
+      const cancelled = (): boolean =>
+        isFabricError(job.signal.reason, "BACKUP_CANCELLED") || (call.signal.aborted && !this.signal.aborted);
+      return attemptBackup(job, lock, { cancelled, isConfigured: order.repository === undefined });
+    });
   }
 
-  async #job(order: RepositoryOrder, call: Call, lock?: Lock): Promise<Job> {
+  async #isDue(time: "nextMs" | "nextVerificationMs"): Promise<boolean> {
+    const status = statusNow(this.#host, await readBackupState(this.#host.catalog));
+    return (status[time] ?? Infinity) <= this.#host.clock.wallMs();
+  }
+
+  #locked<T>(
+    purpose: Purpose,
+    order: RepositoryOrder,
+    call: Call,
+    work: (job: Job, lock: Lock) => Promise<T>,
+  ): Promise<T> {
+    return this.#exclusive.run(purpose, call, async (own, take) => {
+      const lock = await take();
+      return work(await this.#job(order, own), lock);
+    });
+  }
+
+  async #job(order: RepositoryOrder, call: Call): Promise<Job> {
     const host = this.#host;
     const repository = order.repository ?? (await readRepository(host.catalog));
     if (repository === undefined) throw notConfigured();
-    const signal = lock === undefined ? call.signal : AbortSignal.any([call.signal, lock.signal]);
+    const { signal } = call;
     const begin: Job["begin"] = (step, totalBytes = 0) => {
       let [bytes, toldMs] = [0, -Infinity];
       const count = (more: number): void => {

@@ -1,25 +1,37 @@
-import { type Duplex, NodeRestrictedError } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
-import { BackupNode, isTrusted, mayRunRestic } from "./backup-node.ts";
+import { type Duplex, isFabricError, NodeRestrictedError } from "@revoada/fabric";
+import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
+import { BackupNode } from "./backup-node.ts";
 import { configure, notConfigured, removeSettings } from "./configure.ts";
-import { parseBackupOrder, parseConfigureOrder, parseRepositoryOrder, parseRestoreOrder } from "./core/orders.ts";
+import {
+  parseBackupOrder,
+  parseConfigureOrder,
+  parseDeleteOrder,
+  parseRepositoryOrder,
+  parseRestoreOrder,
+} from "./core/orders.ts";
 import type {
   BackupOrder,
   BackupProgress,
   BackupReport,
   BackupSettings,
+  BackupState,
   BackupStatus,
   BackupSummary,
   ConfigureOrder,
+  DeleteOrder,
+  ListedBackup,
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError, isUnknownVerb } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
+import { isTrusted, mayRunRestic } from "./nodes.ts";
 import { Schedule, statusNow } from "./schedule.ts";
-import { readBackupState } from "./store.ts";
+import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 const probeMs = 20_000;
+const checkMs = 20_000;
+const recheckMs = 5_000;
 
 /** Options of a call of {@link Backups}. */
 export interface BackupCallOptions {
@@ -37,6 +49,7 @@ export interface BackupOverview extends BackupStatus {
  * All calls reject on a node with a worker or observer token.
  */
 export interface Backups {
+  /** Also checks whether the next backup can work. */
   status(): Promise<BackupOverview>;
   configure(order: ConfigureOrder, options?: BackupCallOptions): Promise<BackupOverview>;
   /** Forgets the repository, its password, the schedule and the last outcome. Deletes no backup. */
@@ -44,11 +57,15 @@ export interface Backups {
   /** Rejects with `BACKUP_PARTIAL` if the backup was stored without a volume or blob. */
   create(order?: RepositoryOrder, options?: BackupCallOptions): Promise<BackupReport>;
   /** Those of all clusters in the repository, oldest first. */
-  list(order?: RepositoryOrder, options?: BackupCallOptions): Promise<readonly BackupSummary[]>;
-  /** Reads all of a backup. Rejects with `BACKUP_DAMAGED` or `BACKUP_PARTIAL`. */
+  list(order?: RepositoryOrder, options?: BackupCallOptions): Promise<readonly ListedBackup[]>;
+  /** Reads and unpacks all of a backup. Rejects as a restore would, or with `BACKUP_PARTIAL`. */
   verify(order: BackupOrder, options?: BackupCallOptions): Promise<BackupReport>;
-  /** Takes effect at once and as a whole, after all data has been read. */
+  /** Takes effect at once and as a whole, after all data has been read. Cancels a running backup. */
   restore(order: RestoreOrder, options?: BackupCallOptions): Promise<BackupReport>;
+  /** Deletes backups and frees their space. Returns them. */
+  delete(order: DeleteOrder, options?: BackupCallOptions): Promise<readonly BackupSummary[]>;
+  /** Ends what {@link BackupStatus.running} names, on whichever node, and returns that. */
+  cancel(): Promise<{ readonly cancelled?: string | undefined }>;
 }
 
 /** A node's part in the backups of its cluster. */
@@ -75,11 +92,16 @@ class Service implements BackupService {
 
   async status(): Promise<BackupOverview> {
     this.#requireTrusted();
-    const state = await readBackupState(this.#host.catalog);
-    const { settings } = state;
-    const status = statusNow(this.#host, state);
-    const masters = settings && (await Promise.all(this.#masters().map((node) => this.#probe(node, settings))));
-    return { ...status, masters: masters ?? [] };
+    const { catalog, clock } = this.#host;
+    const before = await readBackupState(catalog);
+    const { settings } = before;
+    if (settings === undefined) return { ...statusNow(this.#host, before), masters: [] };
+    const check = this.#findObstacle(true)
+      .then((obstacle) => this.#recordObstacle(before, obstacle))
+      .catch(() => undefined);
+    const probes = Promise.all(this.#masters().map((node) => this.#probe(node, settings)));
+    await waitAtMost(probeMs, check, { clock });
+    return { masters: await probes, ...statusNow(this.#host, await readBackupState(catalog)) };
   }
 
   async configure(
@@ -103,7 +125,7 @@ class Service implements BackupService {
     return this.#run("create", parseRepositoryOrder(order), options);
   }
 
-  async list(order?: RepositoryOrder, options?: BackupCallOptions): Promise<readonly BackupSummary[]> {
+  async list(order?: RepositoryOrder, options?: BackupCallOptions): Promise<readonly ListedBackup[]> {
     return this.#run("list", parseRepositoryOrder(order), options);
   }
 
@@ -115,6 +137,15 @@ class Service implements BackupService {
     return this.#run("restore", parseRestoreOrder(order), options);
   }
 
+  async delete(order: DeleteOrder, options?: BackupCallOptions): Promise<readonly BackupSummary[]> {
+    return this.#run("delete", parseDeleteOrder(order), options);
+  }
+
+  async cancel(): ReturnType<Backups["cancel"]> {
+    this.#requireTrusted();
+    return { cancelled: await this.#node.cancel() };
+  }
+
   serve(stream: Duplex): Promise<void> {
     return this.#node.serve(stream);
   }
@@ -122,13 +153,59 @@ class Service implements BackupService {
   follow(): () => BackupStatus | undefined {
     const schedule = new Schedule(this.#host, this.#node.signal);
     schedule
-      .run(() => this.#run("create-if-due", {}))
+      .run({ backUpIfDue: () => this.#run("create-if-due", {}), verifyIfDue: () => this.#run("verify-if-due", {}) })
       .catch((error: unknown) => this.#host.logger.error("the schedule of backups has stopped", { error }));
+    void this.#keepChecking(schedule);
     return () => schedule.status();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#node[Symbol.asyncDispose]();
+  }
+
+  /** The first live master checks for all. An obstacle counts once it is seen twice, so that the restart of a node is none. */
+  async #keepChecking(schedule: Schedule): Promise<void> {
+    const { clock, nodes, nodeName, logger } = this.#host;
+    const { signal } = this.#node;
+    let isSuspect = false;
+    for (let checkedMs = clock.monotonicMs(); !signal.aborted; await sleep(recheckMs, { clock, signal })) {
+      try {
+        const state = schedule.status();
+        if (state?.settings === undefined) continue;
+        const isBlocked = state.obstacle !== undefined;
+        const isFirst =
+          nodes.list().find(({ id, isAlive }) => isAlive && mayRunRestic(this.#host, id))?.name === nodeName;
+        const isDue = clock.monotonicMs() - checkedMs >= checkMs;
+        // The first may have an earlier release, which would never clear an obstacle.
+        if (!(isFirst ? isDue || isSuspect || isBlocked : isDue && isBlocked)) continue;
+        const obstacle = await this.#findObstacle(false);
+        if (obstacle === undefined || (isSuspect && isFirst)) await this.#recordObstacle(state, obstacle);
+        isSuspect = obstacle !== undefined;
+        checkedMs = clock.monotonicMs();
+      } catch (error) {
+        logger.debug("failed to check whether backups can work", { error: messageOf(error) });
+      }
+    }
+  }
+
+  /** Rejects if that cannot be told, as without a quorum. */
+  async #findObstacle(isFresh: boolean): Promise<string | undefined> {
+    const { signal } = this.#node;
+    try {
+      const found = await this.#node.ask(await this.#runnerFor({}), { verb: "check", order: isFresh }, { signal });
+      return (found as readonly string[]).join("; ").slice(0, maxErrorLength) || undefined;
+    } catch (error) {
+      if (signal.aborted || (isFabricError(error) && error.retryable)) throw error;
+      return isUnknownVerb(error) ? undefined : messageOf(error).slice(0, maxErrorLength);
+    }
+  }
+
+  async #recordObstacle(checked: BackupState, obstacle: string | undefined): Promise<void> {
+    if (obstacle === checked.obstacle) return;
+    if (obstacle !== undefined) this.#host.logger.warn("the next backup will fail", { reason: obstacle });
+    await updateState(this.#host.catalog, (state) =>
+      state.settings?.changedMs === checked.settings?.changedMs ? { ...state, obstacle } : state,
+    );
   }
 
   #requireTrusted(): void {
@@ -139,7 +216,12 @@ class Service implements BackupService {
     this.#requireTrusted();
     const { signal = this.#node.signal, onProgress } = options;
     const emit = async (item: object): Promise<void> => onProgress?.(item as BackupProgress);
-    return (await this.#node.ask(await this.#runnerFor(order), { verb, order }, { signal, emit })) as T;
+    const runner = await this.#runnerFor(order);
+    return (await this.#node.ask(runner, { verb, order }, { signal, emit }).catch((error: unknown) => {
+      throw isUnknownVerb(error)
+        ? new BackupError("BACKUP_REFUSED", `node ${runner} has an earlier release; upgrade it`)
+        : error;
+    })) as T;
   }
 
   /** By name, so that all nodes choose the same one. */

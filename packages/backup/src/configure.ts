@@ -7,7 +7,8 @@ import { defaultMaxFreezeMs } from "./create.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { takeLock } from "./lock.ts";
-import { fingerprintOf, Restic } from "./restic.ts";
+import { fingerprintOf } from "./repository-directory.ts";
+import { Restic } from "./restic.ts";
 import { updateState } from "./store.ts";
 
 const defaultRetention: BackupRetention = { last: 3, daily: 7, weekly: 4, monthly: 0 };
@@ -17,19 +18,30 @@ export function notConfigured(): Error {
   return new BackupError("BACKUP_NO_REPOSITORY", `this cluster has no repository: ${advice}`);
 }
 
-function checkSchedule(schedule: string, nowMs: number): void {
+function checkSchedule(name: string, schedule: string | undefined, nowMs: number): void {
+  if (schedule === undefined || schedule === "off") return;
   const parsed = parseCronSchedule(schedule);
   if (typeof parsed === "string")
-    throw new InvalidValueError("schedule", schedule, `one such as "30 3 * * *", @daily or "@every 6h" (${parsed})`);
+    throw new InvalidValueError(name, schedule, `one such as "30 3 * * *", @daily or "@every 6h" (${parsed})`);
   if (nextTime(schedule, undefined, nowMs) === undefined)
-    throw new InvalidValueError("schedule", schedule, "a date that exists");
+    throw new InvalidValueError(name, schedule, "a date that exists");
+}
+
+function changedVerification(
+  before: BackupSettings["verify"],
+  schedule: string | undefined,
+  nowMs: number,
+): BackupSettings["verify"] {
+  if (schedule === undefined || schedule === before?.schedule) return before;
+  return schedule === "off" ? undefined : { schedule, sinceMs: nowMs };
 }
 
 /** Stores settings, once the repository has been opened with them. */
 export async function configure(host: BackupHost, order: ConfigureOrder, signal: AbortSignal): Promise<void> {
   const { repository } = order;
   const nowMs = host.clock.wallMs();
-  if (order.schedule !== undefined && order.schedule !== "off") checkSchedule(order.schedule, nowMs);
+  checkSchedule("schedule", order.schedule, nowMs);
+  checkSchedule("verifySchedule", order.verifySchedule, nowMs);
   // A running backup would be recorded as one in the new repository.
   await using _ = repository && (await takeLock(host, "change of the repository"));
   if (repository !== undefined) await new Restic(host, repository, signal).openOrCreate();
@@ -44,7 +56,10 @@ export async function configure(host: BackupHost, order: ConfigureOrder, signal:
     const schedule = order.schedule === "off" ? undefined : (order.schedule ?? before?.schedule);
     const isSame = location === before?.location && fingerprint === before.fingerprint;
     const settings: BackupSettings = {
-      ...{ location, fingerprint, schedule },
+      location,
+      fingerprint,
+      schedule,
+      verify: changedVerification(before?.verify, order.verifySchedule, nowMs),
       sinceMs: isSame && schedule === before.schedule ? before.sinceMs : nowMs,
       changedMs: nowMs,
       keep: { ...defaultRetention, ...before?.keep, ...order.keep },

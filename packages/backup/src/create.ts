@@ -2,11 +2,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ContentHash } from "@revoada/fabric";
 import { ByteReader } from "@revoada/fabric/node";
-import { messageOf, toHex, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, toHex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isMemberNode } from "@revoada/workload/internal";
 import type { Node, Pod } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
-import { manifestTags, partTags } from "./core/listing.ts";
+import { copiesIn, copyTags, manifestTags, partTags } from "./core/listing.ts";
 import {
   contentPart,
   gapsOf,
@@ -19,8 +19,8 @@ import {
   type VolumeEntry,
   volumePart,
 } from "./core/manifest.ts";
-import type { BackupSettings, BackupSummary } from "./core/types.ts";
-import { copiedTogether, inlineVolumes } from "./core/volumes.ts";
+import type { BackupState, BackupSummary } from "./core/types.ts";
+import { copiedTogether, inCopyOrder, inlineVolumes } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
@@ -37,6 +37,8 @@ const maxTextLength = 1_000;
 interface Writing extends Job {
   readonly tags: readonly string[];
   readonly maxFreezeMs: number;
+  /** How long the hooks of each namespace have run. They share `maxFreezeMs`, so that more pods do not delay the others for longer. */
+  readonly hookTimes: Map<string, number>;
 }
 
 /** Stores one file, unless it stays empty. */
@@ -132,13 +134,21 @@ async function exportFrom(
   } = job;
   const silence = new AbortController();
   const signal = AbortSignal.any([job.signal, silence.signal]);
+  const [namespace = ""] = volumes[0]?.name.split("/") ?? [];
+  const spentMs = job.hookTimes.get(namespace) ?? 0;
   let hasMoved = true;
   const emit: typeof take = async (item) => {
     signal.throwIfAborted();
+    if ("hookMs" in item) {
+      job.hookTimes.set(namespace, spentMs + Math.max(0, Number(item.hookMs) || 0));
+      return;
+    }
     hasMoved = true;
     await take(item);
   };
-  const answer = job.ask(node, "export", { volumes, maxFreezeMs }, { emit, signal }).then(String);
+  const order = { volumes, maxFreezeMs, hookBudgetMs: maxFreezeMs - spentMs };
+  // A cancellation does not wait for the hooks that follow it.
+  const answer = unlessAborted(job.ask(node, "export", order, { emit, signal }), signal).then(String);
   while (hasMoved) {
     hasMoved = false;
     // Two hooks and the freeze.
@@ -188,11 +198,17 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
 
 export async function writeBackup(
   given: Job,
-  settings: BackupSettings | undefined,
+  id: string,
+  { settings, copies }: BackupState,
 ): Promise<{ readonly summary: BackupSummary; readonly manifest: Manifest }> {
   const { host } = given;
-  const name = { id: toHex(host.random.bytes(5)), cluster: host.clusterId, startedMs: host.clock.wallMs() };
-  const job = { ...given, maxFreezeMs: settings?.maxFreezeMs ?? defaultMaxFreezeMs, tags: partTags(name) };
+  const name = { id, cluster: host.clusterId, startedMs: host.clock.wallMs() };
+  const job = {
+    ...given,
+    maxFreezeMs: settings?.maxFreezeMs ?? defaultMaxFreezeMs,
+    tags: partTags(name),
+    hookTimes: new Map(),
+  };
   const { volumes: all, hashes, ...resources } = await writeResources(job);
   // Keys are only ever added, so these open all of the snapshot.
   const keys = await host.keys.exportKeys();
@@ -200,7 +216,8 @@ export async function writeBackup(
   const pods = await listObjects<Pod>(host, "Pod");
   const volumes = [...all.filter(({ excluded }) => excluded !== undefined), ...inlineVolumes(pods)];
   const included = all.filter(({ excluded }) => excluded === undefined);
-  for (const group of copiedTogether(included, pods)) volumes.push(...(await writeVolumes(job, group)));
+  for (const group of inCopyOrder(copiedTogether(included, pods), pods, copies))
+    volumes.push(...(await writeVolumes(job, group)));
   const manifest: Manifest = {
     version: 1,
     keys,
@@ -216,7 +233,7 @@ export async function writeBackup(
   job.begin("keys and manifest");
   await job.restic.writeWhole(
     manifestFile,
-    manifestTags(summary, parts.length, settings?.changedMs),
+    [...manifestTags(summary, parts.length, settings?.changedMs), ...copyTags(copiesIn(manifest))],
     JSON.stringify(manifest),
   );
   return { summary, manifest };

@@ -1,9 +1,11 @@
-import { FabricError } from "@revoada/fabric";
+import { FabricError, isFabricError } from "@revoada/fabric";
 
 type BackupErrorCode =
   | "BACKUP_BUSY"
+  | "BACKUP_CANCELLED"
   | "BACKUP_DAMAGED"
   | "BACKUP_FAILED"
+  | "BACKUP_FULL"
   | "BACKUP_LOCKED"
   | "BACKUP_NOT_FOUND"
   | "BACKUP_NO_REPOSITORY"
@@ -13,6 +15,11 @@ type BackupErrorCode =
 
 export class BackupError extends FabricError {
   constructor(code: BackupErrorCode, message: string) {
-    super(code, message, { retryable: code === "BACKUP_BUSY" || code === "BACKUP_LOCKED" });
+    super(code, message, { retryable: ["BACKUP_BUSY", "BACKUP_CANCELLED", "BACKUP_LOCKED"].includes(code) });
   }
+}
+
+/** True for the answer of a node whose release lacks the call. */
+export function isUnknownVerb(error: unknown): boolean {
+  return isFabricError(error, "FABRIC_INVALID_VALUE") && error.message.startsWith("verb:");
 }

@@ -1,5 +1,5 @@
 import type { AgentAccess, FaceUser } from "@revoada/fabric";
-import { messageOf, waitAtMost } from "@revoada/fabric/util";
+import { messageOf, ReleaseStack, waitAtMost } from "@revoada/fabric/util";
 import { containerStatusOf, type Pod } from "@revoada/workload/objects";
 import { hookAnnotations } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
@@ -8,10 +8,10 @@ import type { BackupHost } from "./host.ts";
 const user: FaceUser = { name: "system:backup", groups: ["system:masters"] };
 const maxOutputLength = 300;
 
-export interface HookContext extends Pick<BackupHost, "transport" | "clock"> {
+interface HookContext extends Pick<BackupHost, "transport" | "clock"> {
   readonly agents: AgentAccess;
   readonly timeoutMs: number;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 function containerOf({ metadata, spec }: Pod): string {
@@ -31,7 +31,7 @@ function commandOf(text: string): readonly string[] {
 }
 
 /** Runs a hook of a pod on this node. Rejects unless it exits with 0 in time. */
-export async function runHook(pod: Pod, which: "before" | "after", context: HookContext): Promise<void> {
+async function runHook(pod: Pod, which: "before" | "after", context: HookContext): Promise<void> {
   const { agents, transport, timeoutMs } = context;
   const { namespace = "default", name, annotations = {} } = pod.metadata;
   try {
@@ -50,9 +50,55 @@ export async function runHook(pod: Pod, which: "before" | "after", context: Hook
       }
       throw new Error("it has no exit status");
     };
-    if (!(await waitAtMost(timeoutMs, succeed(), context))) throw new Error(`it took over ${timeoutMs / 1000} s`);
+    if (!(await waitAtMost(timeoutMs, succeed(), context)))
+      throw new Error(`it took over ${Math.round(timeoutMs / 1000)} s; raise --max-freeze`);
   } catch (error) {
+    context.signal?.throwIfAborted();
     const hook = `${hookAnnotations[which]} of pod ${namespace}/${name}`;
     throw new BackupError("BACKUP_FAILED", `${hook} failed: ${messageOf(error)}`);
+  }
+}
+
+interface HookBudget {
+  /** For all hooks before the work. */
+  readonly budgetMs: number;
+  readonly onSpent: (hookMs: number) => Promise<void>;
+}
+
+/** Runs `work` between the hooks of the pods. The hooks take at most the budget and one timeout, however many pods there are. */
+export async function betweenHooks<T>(
+  pods: readonly Pod[],
+  context: HookContext & HookBudget,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { clock, budgetMs } = context;
+  let spentMs = 0;
+  const timed = (hooks: Promise<unknown>): Promise<unknown> => {
+    const startedMs = clock.monotonicMs();
+    return hooks.finally(() => (spentMs += clock.monotonicMs() - startedMs));
+  };
+  const begun: Pod[] = [];
+  const afterwards = new ReleaseStack();
+  afterwards.defer(() => context.onSpent(spentMs));
+  // Also after a failure or a cancellation: a hook may release a lock.
+  afterwards.defer(async () => {
+    const hooks = begun.map((pod) => runHook(pod, "after", { ...context, signal: undefined }));
+    await timed(Promise.allSettled(hooks));
+    await Promise.all(hooks);
+  });
+  try {
+    for (const pod of pods.filter((one) => hasHook(one, "before") || hasHook(one, "after"))) {
+      context.signal?.throwIfAborted();
+      if (spentMs >= budgetMs)
+        throw new BackupError(
+          "BACKUP_FAILED",
+          "the hooks of its namespace have used up their time; raise --max-freeze",
+        );
+      if (hasHook(pod, "after")) begun.push(pod);
+      if (hasHook(pod, "before")) await timed(runHook(pod, "before", { ...context, timeoutMs: budgetMs - spentMs }));
+    }
+    return await work();
+  } finally {
+    await afterwards.release();
   }
 }

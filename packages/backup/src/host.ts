@@ -48,6 +48,8 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   /** The disk space that temporary copies must leave free. */
   readonly reserveBytes: number;
   readonly agents: AgentAccess;
+  /** Rejects as `whileFrozen` would if the selected pods cannot be frozen. */
+  readonly checkFreezer?: ((selects: Parameters<NodeAgent["whileFrozen"]>[0]) => Promise<void>) | undefined;
   /** A directory as a tar archive, which goes to the descriptor `into` if there is one. Throws if a file changes meanwhile, unless `mayChange`. */
   pack(
     directory: string,

@@ -21,6 +21,8 @@ export type {
   BackupStatus,
   BackupSummary,
   ConfigureOrder,
+  DeleteOrder,
+  ListedBackup,
   RepositoryOrder,
   RestoreOrder,
 } from "./core/types.ts";

@@ -3,8 +3,11 @@ import type { BackupHost } from "./host.ts";
 import type { Restic } from "./restic.ts";
 import { exportVolumes } from "./volume-export.ts";
 import { fillClaim, roomForVolumes, stageVolume, sweepStaged } from "./volume-import.ts";
+import { checkVolumes, tryUnpacking } from "./volume-trial.ts";
 
 interface VolumeVerbs {
+  readonly "check-volumes": typeof checkVolumes;
+  readonly try: typeof tryUnpacking;
   readonly export: typeof exportVolumes;
   readonly room: typeof roomForVolumes;
   readonly fill: typeof fillClaim;
@@ -14,6 +17,8 @@ interface VolumeVerbs {
 
 /** What the master that runs restic asks of the nodes that have the volumes. */
 export const volumeVerbs: VolumeVerbs = {
+  "check-volumes": checkVolumes,
+  try: tryUnpacking,
   export: exportVolumes,
   room: roomForVolumes,
   fill: fillClaim,

@@ -21,18 +21,33 @@ export interface Lock extends AsyncDisposable {
   confirm(): Promise<unknown>;
 }
 
+export type Purpose = "backup" | "change of the repository" | "deletion" | "restore" | "verification";
+
+export interface Holder {
+  readonly lease: LeaseId;
+  readonly purpose: Purpose;
+  readonly node: string;
+}
+
+/** Unlike {@link lockHolder}, it is linearizable and needs no replica. */
+export async function readHolder({ catalog }: BackupHost): Promise<Holder | undefined> {
+  const held = (await catalog.leases.list()).find((one) => one.duty === duty);
+  const [purpose, node = ""] = held?.holder?.split(" on ") ?? [];
+  return held && { lease: held.id, purpose: purpose as Purpose, node };
+}
+
 /** Such as `backup on attic`. */
 export function lockHolder({ catalog }: BackupHost): string | undefined {
   return catalog.leases.duties().find((held) => held.duty === duty)?.holder;
 }
 
 /** A lock in this node's name is from before a crash, if this run has taken none yet. */
-async function releaseOwnLock({ catalog: { leases }, nodeName }: BackupHost): Promise<void> {
-  const own = (await leases.list()).find((one) => one.duty === duty && one.holder?.endsWith(` on ${nodeName}`));
-  if (own !== undefined) await leases.revoke(own.id);
+async function releaseOwnLock(host: BackupHost): Promise<void> {
+  const holder = await readHolder(host);
+  if (holder?.node === host.nodeName) await host.catalog.leases.revoke(holder.lease);
 }
 
-export async function takeLock(host: BackupHost, purpose: string): Promise<Lock> {
+export async function takeLock(host: BackupHost, purpose: Purpose): Promise<Lock> {
   const { clock, catalog } = host;
   const holder = `${purpose} on ${host.nodeName}`;
   if (!cleanups.has(host))
@@ -43,8 +58,10 @@ export async function takeLock(host: BackupHost, purpose: string): Promise<Lock>
   await cleanups.get(host);
   const { id, token } = await catalog.leases.grant({ ttlMs, duty, holder }).catch((error: unknown) => {
     if (!isFabricError(error, "CATALOG_DUTY_HELD")) throw error;
-    const advice = `if its node has died, try again in ${ttlMs / 1000} s`;
-    throw new BackupError("BACKUP_BUSY", `a ${lockHolder(host) ?? "backup"} is running; ${advice}`);
+    throw new BackupError(
+      "BACKUP_BUSY",
+      `a ${lockHolder(host) ?? "backup"} is running; wait, or run: revoada backup cancel`,
+    );
   });
   const end = new AbortController();
   const { signal } = end;
@@ -62,7 +79,10 @@ export async function takeLock(host: BackupHost, purpose: string): Promise<Lock>
   };
   void renew();
   return {
-    ...{ signal, confirm, lease: id, fence: { duty, token } },
+    signal,
+    confirm,
+    lease: id,
+    fence: { duty, token },
     async [Symbol.asyncDispose]() {
       end.abort();
       await catalog.leases.revoke(id, { timeoutMs: renewMs }).catch(() => undefined);

@@ -1,64 +1,86 @@
 import { snapshotOf, type StoredBackup } from "./core/listing.ts";
-import { gapsOf, type Manifest, manifestFile, type Part, partsOf, reportOf } from "./core/manifest.ts";
-import type { BackupOrder, BackupReport, BackupSummary } from "./core/types.ts";
+import type { Manifest, Part } from "./core/manifest.ts";
+import { newestCopies, ofCluster } from "./core/retention.ts";
+import type { BackupSummary } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
+import { readManifest } from "./inventory.ts";
 import type { Job } from "./job.ts";
-import type { Program } from "./program.ts";
-import { readBackupState } from "./store.ts";
 
 export interface OpenedBackup {
   readonly summary: BackupSummary;
   readonly manifest: Manifest;
-  /** The later backups that `latest` has passed over. */
+  /** The backups that `latest` has passed over. */
   readonly notes: readonly string[];
   /** Throws `BACKUP_DAMAGED` instead of ending early. */
   read(part: Part): AsyncIterable<Uint8Array>;
 }
 
-function choose(all: readonly StoredBackup[], id: string, preferredCluster: string | undefined): StoredBackup {
-  const matches = all.filter(({ summary }) => (id === "latest" ? summary.state === "whole" : summary.id === id));
-  const own = matches.findLast(({ summary }) => summary.cluster === preferredCluster);
-  const chosen = own ?? matches.at(-1);
-  if (chosen === undefined) {
-    const what = id === "latest" ? "whole backup" : `backup ${id}`;
-    throw new BackupError("BACKUP_NOT_FOUND", `the repository has no ${what}; see revoada backup list`);
-  }
-  if (own === undefined && matches.some(({ summary }) => summary.cluster !== chosen.summary.cluster))
-    throw new BackupError("BACKUP_REFUSED", "the repository has backups of several clusters; name one by its id");
-  return chosen;
+type Wants = (volumeName: string) => boolean;
+
+function notFound(id: string): Error {
+  const what = id === "latest" ? "whole backup" : `backup ${id}`;
+  return new BackupError("BACKUP_NOT_FOUND", `the repository has no ${what}; see revoada backup list`);
 }
 
-/** Finds a backup and reads its manifest. */
+/** The newest of one cluster's backups that is whole, or has all wanted volumes. */
+async function latestOf({ restic }: Job, own: readonly StoredBackup[], wants: Wants | undefined) {
+  for (const backup of own.toReversed()) {
+    if (backup.summary.state === "whole") return backup;
+    if (wants === undefined || backup.summary.state !== "partial") continue;
+    if (backup.copies?.some(({ name }) => wants(name)) === false) continue;
+    const wanted = (await readManifest(restic, backup)).volumes.filter(({ name }) => wants(name));
+    if (wanted.some(({ copy }) => copy !== undefined) && wanted.every(({ error }) => error === undefined))
+      return backup;
+  }
+  return undefined;
+}
+
+async function latest(job: Job, all: readonly StoredBackup[], preferredCluster = "", wants?: Wants) {
+  const own = await latestOf(job, ofCluster(all, preferredCluster), wants);
+  if (own !== undefined) return own;
+  let found: StoredBackup | undefined;
+  for (const backups of Map.groupBy(all, ({ summary }) => summary.cluster).values()) {
+    const one = await latestOf(job, backups, wants);
+    if (one !== undefined && found !== undefined)
+      throw new BackupError("BACKUP_REFUSED", "the repository has backups of several clusters; name one by its id");
+    found ??= one;
+  }
+  return found;
+}
+
+function passedOver(own: readonly StoredBackup[], chosen: StoredBackup, wants: Wants | undefined): readonly string[] {
+  const later = own.slice(own.indexOf(chosen) + 1);
+  const others = newestCopies(own).filter(
+    ({ name, uid }) => wants?.(name) && chosen.copies?.every((copy) => copy.uid !== uid),
+  );
+  return [
+    ...later.map(({ summary }) => `the later backup ${summary.id} is ${summary.state}`),
+    ...others.map(({ name, backup }) => `backup ${backup.summary.id} has another volume of the claim ${name}`),
+  ];
+}
+
+/** Finds a backup and reads its manifest. With `wants`, `latest` may be a partial one that has those volumes. */
 export async function openBackup(
   job: Job,
   id: string,
   preferredCluster?: string,
-  _wants?: (name: string) => boolean,
+  wants?: Wants,
 ): Promise<OpenedBackup> {
   job.begin("opening the repository");
   const all = await job.restic.list();
-  const { summary, snapshots } = choose(all, id, preferredCluster);
-  const later = all
-    .map((one) => one.summary)
-    .filter((one) => id === "latest" && one.cluster === summary.cluster && one.startedMs > summary.startedMs);
-  const notes = later.map((one) => `the later backup ${one.id} is ${one.state}`);
+  const chosen =
+    id === "latest" ? await latest(job, all, preferredCluster, wants) : all.find((one) => one.summary.id === id);
+  if (chosen === undefined) throw notFound(id);
+  const { summary, snapshots } = chosen;
+  const notes = id === "latest" ? passedOver(ofCluster(all, summary.cluster), chosen, wants) : [];
+  const manifest = await readManifest(job.restic, chosen);
   const damaged = (why: string): Error => new BackupError("BACKUP_DAMAGED", `backup ${summary.id} ${why}`);
-  const reader = (file: string): Program => {
-    const snapshot = snapshotOf(snapshots, file);
-    if (snapshot === undefined) throw damaged(`is incomplete: it lacks ${file}`);
-    return job.restic.reader(snapshot);
-  };
-  await using program = reader(manifestFile);
-  const text = await program.finish();
-  // The parser's own error would quote the keys.
-  if (!/^\{"version":\d+,[^]*\}$/.test(text)) throw damaged("has no readable manifest");
-  const manifest = JSON.parse(text) as Manifest;
-  if (manifest.version !== 1)
-    throw new BackupError("BACKUP_REFUSED", `backup ${summary.id} is from a newer release; upgrade this node`);
   async function* read({ file, step, bytes }: Part): AsyncGenerator<Uint8Array> {
     if (bytes === 0) return;
+    const snapshot = snapshotOf(snapshots, file);
+    if (snapshot === undefined) throw damaged(`is incomplete: it lacks ${file}`);
     const count = job.begin(step, bytes);
-    await using dump = reader(file);
+    await using dump = job.restic.reader(snapshot);
     let seen = 0;
     for await (const chunk of dump.output()) {
       seen += chunk.length;
@@ -68,15 +90,4 @@ export async function openBackup(
     if (seen !== bytes) throw damaged(`is damaged: ${file} has ${seen} of ${bytes} bytes`);
   }
   return { summary, manifest, notes, read };
-}
-
-/** Reads every byte that a restore would. */
-export async function verifyBackup(job: Job, { id, repository }: BackupOrder): Promise<BackupReport> {
-  // If files of the last backup are gone, an earlier one must not pass in its place.
-  const { success } = id === "latest" && repository === undefined ? await readBackupState(job.host.catalog) : {};
-  const backup = await openBackup(job, success?.id ?? id, job.host.clusterId);
-  const { summary, manifest } = backup;
-  for (const part of partsOf(manifest)) for await (const _ of backup.read(part));
-  if (summary.state === "whole") return reportOf(summary, manifest, backup.notes);
-  throw new BackupError("BACKUP_PARTIAL", `backup ${summary.id} is readable, but lacks ${gapsOf(manifest).join("; ")}`);
 }

@@ -1,6 +1,4 @@
-import { hash } from "node:crypto";
-import { readdir, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { access, open, readdir, rm } from "node:fs/promises";
 import { isFabricError } from "@revoada/fabric";
 import { isWithin } from "@revoada/fabric/runtime";
 import { backupsOf, ownTag, type Snapshot, type StoredBackup } from "./core/listing.ts";
@@ -9,6 +7,7 @@ import type { BackupRepository } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { Program, type ProgramOptions, run } from "./program.ts";
+import { isDirectory, makeView, staleIndexMark } from "./repository-directory.ts";
 import { folderOf, makeFolder, scratchFile } from "./scratch.ts";
 
 type Host = Pick<BackupHost, "restic" | "directory" | "clock" | "clusterId" | "nodeName">;
@@ -21,12 +20,9 @@ const inherited = /^(PATH|HOME|SSH_AUTH_SOCK|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PRO
 const unreadSnapshot = /(could not|failed to) load snapshot.*|Ignoring ".*/;
 const damage =
   /ciphertext verification|invalid data|does not match|not found|no such file|does not exist|EOF|too short|damaged|corrupt/i;
-
-/** Identifies the repository in a directory without its password. Undefined if there is none, or for a remote location. */
-export async function fingerprintOf(location: string): Promise<string | undefined> {
-  const config = location.startsWith("/") ? await readFile(join(location, "config")).catch(() => undefined) : undefined;
-  return config && hash("sha256", config);
-}
+/** An SFTP server has no code of its own for a full disk. */
+const noRoom =
+  /no space left|quota|insufficient storage|storage ?full|minimum free (disk|drive)|cap exceeded|\((413|507)\)|SSH_FX_FAILURE/i;
 
 /** One repository, through restic 0.14 or newer. Reads take no lock, so they work on read-only storage and whatever locks dead machines have left. */
 export class Restic {
@@ -38,6 +34,10 @@ export class Restic {
     this.#host = host;
     this.#repository = repository;
     this.#signal = signal;
+  }
+
+  get location(): string {
+    return this.#repository.location;
   }
 
   /** Checks the password, and removes the locks of processes that have died. */
@@ -54,7 +54,7 @@ export class Restic {
       await this.unlock();
     } catch (error) {
       if (!isFabricError(error, "BACKUP_NO_REPOSITORY")) throw error;
-      const names = location.startsWith("/") ? await readdir(location).catch(() => []) : [];
+      const names = isDirectory(location) ? await readdir(location).catch(() => []) : [];
       if (names.some((name) => name !== "lost+found"))
         throw new BackupError("BACKUP_REFUSED", `${location} is neither a repository nor empty`);
       await this.#run(["init"], { idleMs: openMs });
@@ -62,10 +62,13 @@ export class Restic {
   }
 
   /** restic only warns of snapshots that it cannot read, so their backups look incomplete. That is an error if `isStrict`, or if no others are left. */
-  async list({ isStrict = false }: { readonly isStrict?: boolean } = {}): Promise<readonly StoredBackup[]> {
+  async list({
+    isStrict = false,
+    idleMs = 5 * openMs,
+  }: { readonly isStrict?: boolean; readonly idleMs?: number } = {}): Promise<readonly StoredBackup[]> {
     await makeFolder(this.#host, "tmp");
     const words = ["snapshots", "--no-lock", "--json", "--tag", ownTag];
-    await using program = new Program(...this.#command(words, { idleMs: 5 * openMs }));
+    await using program = new Program(...this.#command(words, { idleMs }));
     const snapshots = (JSON.parse(await program.finish()) as readonly Snapshot[] | null) ?? [];
     const [warning] = unreadSnapshot.exec(program.stderr) ?? [];
     if (warning !== undefined && (isStrict || snapshots.length === 0)) throw this.#failure(words[0], warning);
@@ -74,7 +77,7 @@ export class Restic {
 
   /** Stores what is written to the program as one file. */
   writer(file: string, tags: readonly string[], options: Partial<ProgramOptions> = {}): Program {
-    const marks = ["--host", `revoada-${this.#host.clusterId.slice(0, 12)}`, "--tag", tags.join(",")];
+    const marks = ["--host", `revoada-${this.#host.clusterId.slice(0, 12)}`, ...tags.flatMap((tag) => ["--tag", tag])];
     const words = ["backup", "--quiet", "--stdin", `--stdin-filename=${file}`, ...marks];
     return new Program(...this.#command(words, options));
   }
@@ -94,9 +97,46 @@ export class Restic {
     return new Program(...this.#command(["dump", "--no-lock", "--no-cache", "--quiet", id, ...paths]));
   }
 
-  async delete(snapshots: readonly Snapshot[]): Promise<void> {
-    const ids = snapshots.slice(0, maxForgotten).map(({ id }) => id);
-    if (ids.length > 0) await this.#run(["forget", "--quiet", "--prune", ...ids], { idleMs: pruneMs });
+  async forget(snapshotIds: readonly string[], { prunes }: { readonly prunes: boolean }): Promise<void> {
+    for (let at = 0; at < snapshotIds.length; at += maxForgotten) {
+      const flags = prunes && at + maxForgotten >= snapshotIds.length ? ["--prune"] : [];
+      await this.#run(["forget", "--quiet", ...flags, ...snapshotIds.slice(at, at + maxForgotten)], {
+        idleMs: pruneMs,
+      });
+    }
+  }
+
+  /** Frees the data that no snapshot uses. */
+  async prune(maxRepackBytes?: number): Promise<void> {
+    const flags = maxRepackBytes === undefined ? [] : [`--max-repack-size=${maxRepackBytes}`];
+    await this.#run(["prune", "--quiet", ...flags], { idleMs: pruneMs });
+  }
+
+  /**
+   * Deletes the unused packs of a directory without writing to it. Call {@link repairIndex} next.
+   * restic's `--unsafe-recover-no-free-space` needs room for a lock, and nothing can be restored after it was interrupted.
+   */
+  async pruneFromOutside({ sharesLocks }: { readonly sharesLocks: boolean }): Promise<void> {
+    await using mark = await open(staleIndexMark(this.location), "w");
+    await mark.sync();
+    const location = folderOf(this.#host, "view");
+    await using _ = await makeView(this.location, location, sharesLocks);
+    await new Restic(this.#host, { ...this.#repository, location }, this.#signal).prune(0);
+  }
+
+  /** Drops the packs that {@link pruneFromOutside} has deleted from the index. It must precede any backup. */
+  async repairIndex(): Promise<void> {
+    if (!isDirectory(this.location)) return;
+    const mark = staleIndexMark(this.location);
+    if (
+      !(await access(mark).then(
+        () => true,
+        () => false,
+      ))
+    )
+      return;
+    await this.#run(["rebuild-index", "--quiet"], { idleMs: pruneMs });
+    await rm(mark);
   }
 
   async #run(words: readonly string[], options: Partial<ProgramOptions>): Promise<string> {
@@ -124,7 +164,7 @@ export class Restic {
   /** Exit codes tell the causes apart only from 0.17 on. */
   #failure(verb: string | undefined, stderr: string): Error {
     const { location, password, environment = {} } = this.#repository;
-    const place = location.startsWith("/") ? `${location} on ${this.#host.nodeName}` : withoutCredentials(location);
+    const place = isDirectory(location) ? `${location} on ${this.#host.nodeName}` : withoutCredentials(location);
     if (stderr.includes("wrong password"))
       return new BackupError("BACKUP_WRONG_PASSWORD", `the password does not open the repository ${place}`);
     const secrets = Object.entries({ ...environment, password }).filter(([name]) =>
@@ -147,6 +187,14 @@ export class Restic {
         `${place} is locked ${holder}; a dead machine's lock ends after 30 minutes`,
       );
     }
+    const fullLines = stderr.split("\n").filter((line) => noRoom.test(line));
+    const isLocal = (line: string): boolean =>
+      line.includes(folderOf(this.#host, "tmp")) || line.includes(folderOf(this.#host, "cache"));
+    if (verb !== "dump" && !fullLines.every(isLocal))
+      return new BackupError(
+        "BACKUP_FULL",
+        `the repository ${place} is full (${isDirectory(location) ? "no space left on device" : detail})`,
+      );
     if (verb === "dump" && damage.test(stderr))
       return new BackupError("BACKUP_DAMAGED", `the backup is damaged; try an earlier one: ${detail}`);
     return new BackupError("BACKUP_FAILED", `restic ${verb} failed for ${place}: ${detail}`);

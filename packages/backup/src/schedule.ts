@@ -9,7 +9,7 @@ import { statusOf } from "./core/status.ts";
 import type { BackupState, BackupStatus } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
 import { lockHolder } from "./lock.ts";
-import { backupOwner, decodeState, stateKey, updateState } from "./store.ts";
+import { backupOwner, decodeState, maxErrorLength, stateKey, updateState } from "./store.ts";
 
 /** Timers do not notice that the wall clock was set. */
 const maxWaitMs = 60_000;
@@ -20,7 +20,12 @@ export function statusNow(host: BackupHost, state: BackupState): BackupStatus {
   return statusOf(state, { nowMs: host.clock.wallMs(), running: lockHolder(host), nextTime: next });
 }
 
-/** Follows the state of backups, and starts one when it is due. Every master does; the lock lets one through. */
+export interface ScheduledWork {
+  backUpIfDue(): Promise<unknown>;
+  verifyIfDue(): Promise<unknown>;
+}
+
+/** Follows the state of backups, and starts one, or a verification, when it is due. Every master does; the lock lets one through. */
 export class Schedule {
   readonly #host: BackupHost;
   readonly #context: TaskContext;
@@ -39,16 +44,16 @@ export class Schedule {
   }
 
   /** Runs until the signal aborts. */
-  async run(backUpIfDue: () => Promise<unknown>): Promise<void> {
+  async run(work: ScheduledWork): Promise<void> {
     const { clock, metrics } = this.#host;
     const { signal } = this.#context;
     const stopMeasuring = metrics.beforeRead?.(() => this.#measure());
     void keepWatching("failed to watch the state of backups", this.#context, () => this.#watch());
     while (!signal.aborted) {
-      const { nextMs = Infinity, running } = this.status() ?? {};
-      const waitMs = nextMs - clock.wallMs();
+      const { nextMs = Infinity, nextVerificationMs = Infinity, running } = this.status() ?? {};
+      const waitMs = Math.min(nextMs, nextVerificationMs) - clock.wallMs();
       if (waitMs <= 0) {
-        if (running === undefined) await this.#start(backUpIfDue);
+        if (running === undefined) await (nextMs <= nextVerificationMs ? this.#backUp(work) : this.#verify(work));
         await sleep(recheckMs, this.#context);
         continue;
       }
@@ -60,18 +65,41 @@ export class Schedule {
     stopMeasuring?.();
   }
 
-  /** A backup records its own failure. This records that none could begin. */
-  async #start(backUpIfDue: () => Promise<unknown>): Promise<void> {
-    const [host, before] = [this.#host, this.#state];
+  #backUp(work: ScheduledWork): Promise<void> {
+    const host = this.#host;
+    return this.#start(
+      "backup",
+      () => work.backUpIfDue(),
+      (state, error) => ({ attempt: failed(host, nextAttempt(host, state), error) }),
+    );
+  }
+
+  #verify(work: ScheduledWork): Promise<void> {
+    const { clock } = this.#host;
+    return this.#start(
+      "verification",
+      () => work.verifyIfDue(),
+      (_, error) => ({ verification: { finishedMs: clock.wallMs(), error } }),
+    );
+  }
+
+  /** The work records its own failure. This records that it could not begin. */
+  async #start(
+    name: string,
+    begin: () => Promise<unknown>,
+    failure: (state: BackupState, error: string) => BackupState,
+  ): Promise<void> {
+    const { logger, catalog } = this.#host;
+    const before = this.#state;
     try {
-      await backUpIfDue();
+      await begin();
     } catch (error) {
       if (this.#context.signal.aborted || (isFabricError(error) && error.retryable)) return;
-      host.logger.warn("the scheduled backup failed", { error: messageOf(error) });
-      const attempt = failed(host, nextAttempt(host, before), error);
+      const text = messageOf(error).slice(0, maxErrorLength);
+      logger.warn(`the scheduled ${name} failed`, { error: text });
       const change = (state: BackupState): BackupState =>
-        isDeepStrictEqual(state, before) ? { ...state, attempt } : state;
-      await updateState(host.catalog, change).catch(() => undefined);
+        isDeepStrictEqual(state, before) ? { ...state, ...failure(state, text) } : state;
+      await updateState(catalog, change).catch(() => undefined);
     }
   }
 
@@ -92,12 +120,14 @@ export class Schedule {
 
   #measure(): void {
     const { metrics } = this.#host;
-    const { success, isFailed, isStale, retentionError } = statusNow(this.#host, this.#state);
+    const { success, isFailed, isStale, retentionError, obstacle, verification } = statusNow(this.#host, this.#state);
     const { startedMs = 0, finishedMs = 0, bytes = 0 } = success ?? {};
     metrics.gauge("revoada_backup_last_success_timestamp_seconds", startedMs / 1000);
     metrics.gauge("revoada_backup_last_duration_seconds", (finishedMs - startedMs) / 1000);
     metrics.gauge("revoada_backup_last_size_bytes", bytes);
     metrics.gauge("revoada_backup_failed", Number(isFailed || retentionError !== undefined));
+    metrics.gauge("revoada_backup_blocked", Number(obstacle !== undefined));
+    metrics.gauge("revoada_backup_verification_failed", Number(verification?.error !== undefined));
     metrics.gauge("revoada_backup_stale", Number(isStale));
   }
 }

@@ -8,6 +8,8 @@ export const stateKey: Uint8Array = Buffer.from("state");
 /** Encrypted before it reaches the log. Masters decrypt it for no node with a worker or observer token. */
 export const repositoryKey: Uint8Array = Buffer.from("secret/repository");
 const maxAttempts = 16;
+/** Of each message in the state. */
+export const maxErrorLength = 1_000;
 
 export const encodeJson = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
 

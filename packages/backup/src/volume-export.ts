@@ -1,26 +1,31 @@
 /** Copies volumes on the node that has them. It never sees the repository. */
-import { access, type FileHandle } from "node:fs/promises";
+import type { FileHandle } from "node:fs/promises";
+import { isFabricError } from "@revoada/fabric";
 import { freeBytesAt } from "@revoada/fabric/node";
-import { dayMs, ReleaseStack } from "@revoada/fabric/util";
+import { dayMs } from "@revoada/fabric/util";
 import type { Pod } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
-import type { VolumeEntry } from "./core/manifest.ts";
-import { usesAny } from "./core/volumes.ts";
+import { notFrozen, type VolumeEntry } from "./core/manifest.ts";
+import { freezeAnnotation, mayFreeze, usesAny } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
-import { hasHook, runHook } from "./hooks.ts";
+import { betweenHooks, hasHook } from "./hooks.ts";
 import type { BackupHost } from "./host.ts";
 import { listObjects, volumesOf } from "./objects.ts";
-import { run } from "./program.ts";
 import { chunksOf, scratchFile } from "./scratch.ts";
+import { changeMark, measure } from "./volume-files.ts";
 
-/** tar reads paths of any length, but creates none beyond PATH_MAX. */
-const maxPathBytes = 4_000;
-/** What an entry adds to an archive, also one that takes no disk space. */
-const headerBytes = 1_536;
+const unfrozenAdvice = `back up a dump instead, with ${freezeAnnotation}: "false"`;
 
 export interface ExportOrder {
   readonly volumes: readonly VolumeEntry[];
   readonly maxFreezeMs: number;
+  /** What is left of the time for the hooks of the namespace. A master that gives it gets a {@link HookTime}. */
+  readonly hookBudgetMs?: number;
+}
+
+/** How long the hooks have run. */
+interface HookTime {
+  readonly hookMs: number;
 }
 
 /** Precedes the bytes of each volume. */
@@ -30,65 +35,46 @@ export interface ArchiveStart {
 
 type Copy = (mayChange: boolean, signal: AbortSignal) => Promise<void>;
 
-/** Runs the hooks of the volumes' pods, then `plan`, then its copy with the other pods frozen. Returns the method. */
-async function quiesced(
-  host: BackupHost,
-  order: ExportOrder,
-  given: AbortSignal,
-  plan: () => Promise<Copy>,
-): Promise<string> {
-  const { clock, nodeName } = host;
+/** Rethrows, with the way out if the machine has no freezer. */
+export function explainFreezer(error: unknown): never {
+  if (!isFabricError(error, "RUNTIME_UNSUPPORTED")) throw error;
+  throw new BackupError("BACKUP_FAILED", `${error.message}; ${unfrozenAdvice}`);
+}
+
+/** Runs the hooks of the volumes' pods, then `plan`, then its copy with the pods frozen. Returns the method. */
+async function quiesced(host: BackupHost, order: ExportOrder, call: Call, plan: () => Promise<Copy>): Promise<string> {
+  const { clock, nodeName, transport } = host;
+  const { maxFreezeMs, hookBudgetMs } = order;
   const volumes = volumesOf(host);
   const isUser = (pod: Pod): boolean => pod.spec.nodeName === nodeName && usesAny(pod, order.volumes);
   const users = (await listObjects<Pod>(host, "Pod")).filter(isUser);
-  const hooked = new Set(users.filter((pod) => hasHook(pod, "before")).map(({ metadata }) => metadata.uid));
-  const isFrozen = (pod: Pod): boolean => isUser(pod) && !hooked.has(pod.metadata.uid);
-  const hooks = { clock, transport: host.transport, agents: volumes.agents, timeoutMs: order.maxFreezeMs };
+  const running = new Set(users.filter((pod) => !mayFreeze(pod)).map(({ metadata }) => metadata.uid));
+  const isFrozen = (pod: Pod): boolean => isUser(pod) && !running.has(pod.metadata.uid);
   const deadline = new AbortController();
-  const signal = AbortSignal.any([given, deadline.signal]);
-  const afterwards = new ReleaseStack();
-  try {
-    for (const pod of users) {
-      // Also after a failure: it may release a lock.
-      if (hasHook(pod, "after")) afterwards.defer(() => runHook(pod, "after", hooks));
-      if (hasHook(pod, "before")) await runHook(pod, "before", { ...hooks, signal });
-    }
+  const signal = AbortSignal.any([call.signal, deadline.signal]);
+  const onSpent = async (hookMs: number): Promise<void> => {
+    if (hookBudgetMs !== undefined) await call.emit?.({ hookMs } satisfies HookTime);
+  };
+  const hooks = { clock, transport, signal, onSpent, agents: volumes.agents, timeoutMs: maxFreezeMs };
+  return betweenHooks(users, { ...hooks, budgetMs: hookBudgetMs ?? maxFreezeMs }, async () => {
     const copy = await plan();
     const freezes = users.some(isFrozen);
     const late = freezes
-      ? `its pods were thawed after ${order.maxFreezeMs / 1000} s; raise --max-freeze, or give them a hook`
+      ? `its pods were thawed after ${maxFreezeMs / 1000} s; raise --max-freeze, or ${unfrozenAdvice}`
       : "the copy took more than a day";
-    afterwards.defer(
-      clock.schedule(freezes ? order.maxFreezeMs : dayMs, () => deadline.abort(new BackupError("BACKUP_FAILED", late))),
+    const cancel = clock.schedule(freezes ? maxFreezeMs : dayMs, () =>
+      deadline.abort(new BackupError("BACKUP_FAILED", late)),
     );
     const startedMs = clock.monotonicMs();
-    await volumes.whileFrozen(isFrozen, () => copy(hooked.size > 0, signal), signal);
-    if (hooked.size > 0) return "after a hook";
-    return users.length === 0 ? "not in use" : `frozen for ${((clock.monotonicMs() - startedMs) / 1000).toFixed(1)} s`;
-  } finally {
-    await afterwards.release();
-  }
-}
-
-/** Estimates the size of a directory's archive. Rejects if that could not be unpacked. */
-async function measure({ clock, nodeName }: BackupHost, path: string, signal: AbortSignal): Promise<number> {
-  await access(path).catch(() => {
-    throw new BackupError("BACKUP_FAILED", `${path} does not exist on ${nodeName}`);
+    await volumes
+      .whileFrozen(isFrozen, () => copy(running.size > 0, signal), signal)
+      .catch(explainFreezer)
+      .finally(cancel);
+    if (running.size > 0) return notFrozen;
+    if (users.length === 0) return "not in use";
+    const frozen = `frozen for ${((clock.monotonicMs() - startedMs) / 1000).toFixed(1)} s`;
+    return users.some((pod) => hasHook(pod, "before")) ? `${frozen} after a hook` : frozen;
   });
-  // Both fail if a file vanishes meanwhile, and still go through the others.
-  const options = { clock, signal, failure: () => undefined };
-  const usage = await run(["du", "-sk", `${path}/`], options);
-  const tooLong = `${"?".repeat(Buffer.byteLength(path) + maxPathBytes)}*`;
-  const entries = await run(
-    ["find", `${path}/`, "-path", tooLong, "-printf", "!", "-quit", "-o", "-printf", "."],
-    options,
-  );
-  if (entries.endsWith("!"))
-    throw new BackupError(
-      "BACKUP_FAILED",
-      `${path} has a path of ${maxPathBytes} bytes or more, which tar cannot restore`,
-    );
-  return 1024 * (Number.parseInt(usage, 10) || 0) + headerBytes * entries.length;
 }
 
 /** Emits the archives. If the disk has room they are written there first, so that no pod waits for the network or the repository. */
@@ -106,6 +92,8 @@ export async function exportVolumes(host: BackupHost, order: ExportOrder, call: 
     const neededBytes = 1.5 * sources.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
     const hasRoom = (await freeBytesAt(host.directory)) - neededBytes > volumesOf(host).reserveBytes;
     return async (mayChange, signal) => {
+      const paths = sources.map(({ path }) => path);
+      const mark = mayChange ? undefined : await changeMark(host, paths, signal);
       for (const { path, totalBytes } of sources) {
         const file = hasRoom ? await scratchFile(host) : undefined;
         if (file !== undefined) files.push(file);
@@ -113,10 +101,12 @@ export async function exportVolumes(host: BackupHost, order: ExportOrder, call: 
         if (file === undefined) await send({ totalBytes }, chunks);
         else for await (const _ of chunks);
       }
+      if (mark !== undefined && mark !== (await changeMark(host, paths, signal)))
+        throw new BackupError("BACKUP_FAILED", "a program outside its pods wrote to it during the copy");
     };
   };
   try {
-    const method = await quiesced(host, order, call.signal, plan);
+    const method = await quiesced(host, order, call, plan);
     for (const file of files) await send({ totalBytes: (await file.stat()).size }, chunksOf(file));
     return method;
   } finally {

@@ -2,10 +2,11 @@ import { dayMs } from "@revoada/fabric/util";
 import { localVolume } from "@revoada/workload/internal";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { backupsOf, expiredBackups, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";
+import { backupsOf, copyTags, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";
 import { mapNodes } from "../src/core/node-map.ts";
 import { parseConfigureOrder, withoutCredentials } from "../src/core/orders.ts";
 import { relocated, withMarksOf } from "../src/core/relocation.ts";
+import { expiredBackups, ofCluster } from "../src/core/retention.ts";
 import { statusOf } from "../src/core/status.ts";
 import type { BackupState, BackupSummary } from "../src/core/types.ts";
 import { copiedTogether, inlineVolumes, volumeEntries } from "../src/core/volumes.ts";
@@ -17,7 +18,7 @@ const made = (id: string, state: BackupSummary["state"] = "whole", cluster = "ow
 });
 
 function snapshotsOf(summary: BackupSummary): Snapshot[] {
-  const manifest = { id: "m", paths: ["/manifest.json"], tags: manifestTags(summary, 1) };
+  const manifest = { id: "m", paths: ["/manifest.json"], tags: [...manifestTags(summary, 1), ...copyTags([])] };
   return [
     { id: "r", paths: ["/resources.rvds"], tags: partTags(summary) },
     ...(summary.state === "incomplete" ? [] : [manifest]),
@@ -25,7 +26,8 @@ function snapshotsOf(summary: BackupSummary): Snapshot[] {
 }
 
 function kept(all: readonly BackupSummary[], keep = onlyLast): readonly string[] {
-  const expired = expiredBackups(backupsOf(all.flatMap(snapshotsOf)), all.at(-1) as BackupSummary, keep);
+  const policy = { keep, included: new Set<string>(), nowMs: all.at(-1)?.startedMs ?? 0 };
+  const expired = expiredBackups(ofCluster(backupsOf(all.flatMap(snapshotsOf)), "own"), policy);
   return all.map(({ id }) => id).filter((id) => expired.every(({ summary }) => summary.id !== id));
 }
 
@@ -59,7 +61,7 @@ test("retention spares other clusters, the last whole backup, and a new one with
   const others = [made("2028", "whole", "other"), made("2029", "incomplete", "other")];
   const own = [made("2030"), made("2031", "incomplete"), made("2032", "partial"), made("2033", "partial")];
   expect(kept([...others, ...own])).toEqual(["2028", "2029", "2030", "2033"]);
-  expect(kept([...own, made("1971")])).toEqual(["2030", "1971"]);
+  expect(kept([...own, made("1971")])).toEqual(["2030", "2033", "1971"]);
 });
 
 const attempt = { node: "a", count: 1, startedMs: dayMs };

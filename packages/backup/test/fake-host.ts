@@ -13,7 +13,8 @@ export const signal: AbortSignal = new AbortController().signal;
 export function fakeHost(given: object = {}): BackupHost {
   const directory = mkdtempSync(join(tmpdir(), "revoada-backup-"));
   onTestFinished(() => removeTree(directory));
-  const objects = objectCatalog(memoryCatalog(), jsonObjectCodec());
+  const catalog = memoryCatalog();
+  const objects = objectCatalog(catalog, jsonObjectCodec());
   const names = { nodeName: "a", clusterId: "own", restic: "restic" };
-  return { ...names, directory, objects, clock: virtualClock(), ...given } as unknown as BackupHost;
+  return { ...names, directory, catalog, objects, clock: virtualClock(), ...given } as unknown as BackupHost;
 }

@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { virtualClock } from "@revoada/fabric/memory";
 import { dayMs } from "@revoada/fabric/util";
 import { expect, test, vi } from "vitest";
-import { retain } from "../src/attempt.ts";
-import { backupsOf, manifestTags } from "../src/core/listing.ts";
+import { backupsOf, copyTags, manifestTags } from "../src/core/listing.ts";
 import { gapsOf, type Manifest, withoutVolumes } from "../src/core/manifest.ts";
 import { writeVolumes } from "../src/create.ts";
+import { retain } from "../src/deletion.ts";
 import { checkedDirectory } from "../src/placement.ts";
+import { updateState } from "../src/store.ts";
 import { sweepStaged } from "../src/volume-import.ts";
 import { fakeHost, signal } from "./fake-host.ts";
 
@@ -20,17 +21,20 @@ test.for([
 ] as const)("after a backup with %s, changed at %i, retention deletes %i", async ([, settingsMs, deletions]) => {
   const made = { id: "new", cluster: "own", state: "whole", bytes: 1, startedMs: 20 } as const;
   const all = [manifestTags({ ...made, id: "old", startedMs: 10 }, 0, settingsMs), manifestTags(made, 0, 5)];
-  const list = async () => backupsOf(all.map((tags) => ({ id: "", paths: ["/manifest.json"], tags })));
-  const job = { signal, begin: () => undefined, restic: { list, delete: vi.fn<() => void>() } };
+  const list = async () =>
+    backupsOf(all.map((tags) => ({ id: "", paths: ["/manifest.json"], tags: [...tags, ...copyTags([])] })));
+  const host = fakeHost({ clock: { wallMs: () => 20 } });
+  const job = { host, signal, begin: () => undefined, restic: { list, forget: vi.fn<() => void>() } };
   const settings = { changedMs: 5, keep: { last: 1, daily: 0, weekly: 0, monthly: 0 } };
-  await retain(job as never, { confirm: () => undefined } as never, made, settings as never);
-  expect(job.restic.delete).toHaveBeenCalledTimes(deletions);
+  await updateState(host.catalog, () => ({ settings }) as never);
+  await retain(job as never, { confirm: () => undefined } as never, { isConfigured: true, made: made.id });
+  expect(job.restic.forget).toHaveBeenCalledTimes(deletions);
 });
 
 test("a node that never sends its volume makes the backup partial", async () => {
   const clock = virtualClock();
   const ask = () => Promise.withResolvers().promise;
-  const job = { host: fakeHost({ clock }), signal, maxFreezeMs: 1, begin: () => undefined, ask };
+  const job = { host: fakeHost({ clock }), signal, maxFreezeMs: 1, hookTimes: new Map(), begin: () => undefined, ask };
   const written = writeVolumes(job as never, [volume]);
   await clock.advanceAsync(dayMs);
   expect(await written).toMatchObject([{ error: expect.stringContaining("node b sent nothing") }]);

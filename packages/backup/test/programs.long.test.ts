@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { retain } from "../src/attempt.ts";
 import { manifestTags, partTags } from "../src/core/listing.ts";
+import { retain } from "../src/deletion.ts";
 import { Restic } from "../src/restic.ts";
 import { type ArchiveStart, exportVolumes } from "../src/volume-export.ts";
 import { fakeHost, signal } from "./fake-host.ts";
@@ -26,9 +26,8 @@ test.skipIf(!hasRestic)(
     for (const path of [manifest, join(host.directory, "backup-work/cache")]) rmSync(path, { recursive: true });
     writeFileSync(manifest, Buffer.alloc(300, 1));
 
-    const [job, lock] = [{ restic, signal, begin: () => undefined }, { confirm: () => undefined }];
-    const settings = { keep: { last: 3, daily: 0, weekly: 0, monthly: 0 } };
-    const error = await retain(job as never, lock as never, { ...old, id: "new" }, settings as never);
+    const [job, lock] = [{ host, restic, signal, begin: () => undefined }, { confirm: () => undefined }];
+    const { error } = await retain(job as never, lock as never, { isConfigured: true, made: "new" });
     expect(snapshots()).toHaveLength(2);
     expect(error).toContain("restic snapshots failed");
   },

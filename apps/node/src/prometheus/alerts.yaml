@@ -65,6 +65,20 @@ groups:
         annotations:
           summary: "The last backup failed."
           description: "`revoada status` gives the reason."
+      - alert: RevoadaBackupBlocked
+        expr: revoada_backup_blocked == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The next backup will fail."
+          description: "`revoada backup status` gives the reason."
+      - alert: RevoadaBackupUnverified
+        expr: revoada_backup_verification_failed == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The last verification of a backup failed."
+          description: "`revoada backup status` gives the reason."
       - alert: RevoadaBackupStale
         expr: revoada_backup_stale == 1
         for: 5m

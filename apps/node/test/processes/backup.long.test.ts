@@ -112,13 +112,17 @@ test.skipIf(!canRun)(
       await worker.until((status) => status.uptimeMs > uptimeMs + 3_500);
       expect(ticksIn(volume)).toBe(ticks);
     };
-    expect((await site.holding("--create", () => c.run("backup create"), whileFrozen)).err).toContain("default/data");
+    expect((await site.holding("--create.*claims", () => c.run("backup create"), whileFrozen)).err).toContain(
+      "default/data",
+    );
     await untilTicks(volume);
     expect(readFileSync(join(volume, "starts"), "utf8")).toBe("\n");
     expect((await worker.run("backup list", 1)).err).toContain("RESTRICTED");
 
     const killWorker = () => worker.daemon.kill().then(() => untilTicks(volume));
-    expect((await site.holding("--create", () => a.run("backup create", 1), killWorker)).err).toContain("is partial");
+    expect((await site.holding("--create.*claims", () => a.run("backup create", 1), killWorker)).err).toContain(
+      "is partial",
+    );
     expect((await listed(a)).map(({ state }) => state)).toEqual(["whole", "partial"]);
     expect((await c.run("health", 1)).out).toContain("lacks volume default/data");
     const { admin } = await c.until(({ backup }) => backup?.isFailed === true);
@@ -164,15 +168,7 @@ test.skipIf(!canRun)("a restore changes nothing until it has read all, and can b
   expect((await a.run("backup create", 1)).err).toMatch(/backup-before of pod default\/ticker failed.*No such file/);
   shell("head -c 3000000 /dev/urandom >source; chmod 644 source", volume);
   await a.run("credential create --user anna");
-  expect(
-    (
-      await site.holding(
-        "--create",
-        () => a.run("backup create"),
-        () => untilTicks(volume),
-      )
-    ).out,
-  ).toContain("after a hook");
+  expect((await a.run("backup create")).out).toMatch(/frozen for .* after a hook/);
   expect(existsSync(join(volume, "dump"))).toBe(false);
   expect(locks()).toEqual([]);
   await a.run("credential revoke --user anna");

@@ -1,7 +1,6 @@
 /** A backup is one restic snapshot for each of its files, tied together by tags. */
-import { dayMs, fromUtcParts, toUtcParts } from "@revoada/fabric/util";
-import { manifestFile } from "./manifest.ts";
-import type { BackupRetention, BackupSummary } from "./types.ts";
+import { isUnsound, type Manifest, manifestFile, volumePart } from "./manifest.ts";
+import type { BackupSummary } from "./types.ts";
 
 /** As `restic snapshots --json` prints it. */
 export interface Snapshot {
@@ -10,9 +9,18 @@ export interface Snapshot {
   readonly tags?: readonly string[];
 }
 
+/** The copy of a volume. A claim that is deleted and created again has its old name, and a volume with another uid. */
+export interface StoredCopy {
+  readonly uid: string;
+  readonly name: string;
+  readonly isUnsound: boolean;
+}
+
 export interface StoredBackup {
   readonly summary: BackupSummary;
   readonly snapshots: readonly Snapshot[];
+  /** Undefined if it has a manifest, and what that names is not known. */
+  readonly copies?: readonly StoredCopy[];
 }
 
 export const ownTag = "revoada";
@@ -29,6 +37,31 @@ export function manifestTags(summary: BackupSummary, parts: number, settingsMs =
     `parts=${parts}`,
     `settings=${settingsMs}`,
   ];
+}
+
+export function copiesIn({ volumes }: Pick<Manifest, "volumes">): readonly StoredCopy[] {
+  const held = volumes.filter(({ copy }) => copy !== undefined);
+  return held.map((one) => ({ uid: one.uid ?? one.volume, name: one.name, isUnsound: isUnsound(one) }));
+}
+
+/** More tags for the manifest, so that retention need not read it. */
+export function copyTags(copies: readonly StoredCopy[]): readonly string[] {
+  const fields = copies.map((one) => [one.uid, one.name, one.isUnsound ? "unsound" : "sound"]);
+  return [`copies=${copies.length}`, ...fields.map((one) => `copy=${one.map(encodeURIComponent).join(":")}`)];
+}
+
+function taggedCopies(manifest: Snapshot): readonly StoredCopy[] | undefined {
+  const copies = (manifest.tags ?? [])
+    .filter((tag) => tag.startsWith("copy="))
+    .map((tag) => tag.slice("copy=".length).split(":").map(decodeURIComponent))
+    .map(([uid = "", name = "", quality]) => ({ uid, name, isUnsound: quality !== "sound" }));
+  return tagOf(manifest, "copies") === String(copies.length) ? copies : undefined;
+}
+
+/** Only the copies whose archives still exist count. */
+export function withCopies(backup: StoredBackup, copies: readonly StoredCopy[]): StoredBackup {
+  const files = new Set(backup.snapshots.map(({ paths }) => paths[0]));
+  return { ...backup, copies: copies.filter((copy) => files.has(`/${volumePart(copy).file}`)) };
 }
 
 function tagOf(snapshot: Snapshot | undefined, name: string): string | undefined {
@@ -49,40 +82,16 @@ export function backupsOf(all: readonly Snapshot[]): readonly StoredBackup[] {
     const hasAll = new Set(snapshots.map(({ paths }) => paths[0])).size > Number(tagOf(manifest, "parts"));
     const state = !hasAll ? "incomplete" : tagOf(manifest, "state") === "whole" ? "whole" : "partial";
     const bytes = Number(tagOf(manifest, "bytes") ?? 0);
-    return [{ snapshots, summary: { id, cluster, state, bytes, startedMs: Number(started) } }];
+    const backup: StoredBackup = { snapshots, summary: { id, cluster, state, bytes, startedMs: Number(started) } };
+    const copies = manifest === undefined ? [] : taggedCopies(manifest);
+    return [copies === undefined ? backup : withCopies(backup, copies)];
   });
   return backups.toSorted((one, other) => one.summary.startedMs - other.summary.startedMs);
 }
 
-/** True if an earlier backup of the cluster had later settings than `made`: a restored snapshot has brought old ones back. */
-export function hadLaterSettings(all: readonly StoredBackup[], made: BackupSummary, settingsMs = 0): boolean {
-  return all
-    .filter(({ summary }) => summary.cluster === made.cluster)
+/** True if a backup had later settings than those of `settingsMs`: a restored snapshot has brought old ones back. */
+export function hadLaterSettings(own: readonly StoredBackup[], settingsMs: number, nowMs: number): boolean {
+  return own
     .map(({ snapshots }) => Number(tagOf(snapshotOf(snapshots, manifestFile), "settings")))
-    .some((timeMs) => timeMs > settingsMs && timeMs <= made.startedMs);
-}
-
-const periods: Readonly<Record<keyof BackupRetention, (timeMs: number) => number>> = {
-  last: (timeMs) => timeMs,
-  daily: (timeMs) => Math.floor(timeMs / dayMs),
-  // Day 0 was a Thursday, and weeks begin on Monday.
-  weekly: (timeMs) => Math.floor((timeMs / dayMs + 3) / 7),
-  monthly: (timeMs) => fromUtcParts(toUtcParts(timeMs).slice(0, 2)),
-};
-
-/** The backups to delete after `made`, of its cluster only. Partial ones displace no whole one, and go once there is a later whole one. */
-export function expiredBackups(
-  oldestFirst: readonly StoredBackup[],
-  made: BackupSummary,
-  keep: BackupRetention,
-): readonly StoredBackup[] {
-  const own = oldestFirst.filter(({ summary }) => summary.cluster === made.cluster).toReversed();
-  const inState = (state: BackupSummary["state"]) => own.filter(({ summary }) => summary.state === state);
-  const kept = new Set<StoredBackup | undefined>(made.state === "whole" ? [] : inState("partial").slice(0, keep.last));
-  for (const [rule, periodOf] of Object.entries(periods)) {
-    const byPeriod = Map.groupBy(inState("whole"), ({ summary }) => periodOf(summary.startedMs));
-    for (const [latest] of byPeriod.values().take(keep[rule as keyof BackupRetention])) kept.add(latest);
-  }
-  // By a clock that was set back, the new one is not the latest.
-  return own.filter((one) => !kept.has(one) && one.summary.id !== made.id);
+    .some((timeMs) => timeMs > settingsMs && timeMs <= nowMs);
 }

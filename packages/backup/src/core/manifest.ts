@@ -46,7 +46,7 @@ export interface Part {
   readonly bytes: number;
 }
 
-export function volumePart({ name, copy }: VolumeEntry): Part {
+export function volumePart({ name, copy }: Pick<VolumeEntry, "name" | "copy">): Part {
   // Names of objects have no underscore.
   return { file: `${encodeURIComponent(name.replace("/", "_"))}.tar`, step: `volume ${name}`, bytes: copy?.bytes ?? 0 };
 }

@@ -1,7 +1,14 @@
 /** Validates orders. No error quotes a password or the value of a variable. */
 import { InvalidValueError } from "@revoada/fabric";
 import { dayMs, FieldReader, isRecord } from "@revoada/fabric/util";
-import type { BackupOrder, BackupRepository, ConfigureOrder, RepositoryOrder, RestoreOrder } from "./types.ts";
+import type {
+  BackupOrder,
+  BackupRepository,
+  ConfigureOrder,
+  DeleteOrder,
+  RepositoryOrder,
+  RestoreOrder,
+} from "./types.ts";
 
 const remote = /^(sftp|rest|s3|swift|b2|azure|gs|rclone):./;
 const ownVariables = /^RESTIC_(PASSWORD|REPOSITORY)/;
@@ -76,10 +83,19 @@ export function parseBackupOrder(value: unknown): BackupOrder {
   return record(value, "backup", backupOf);
 }
 
+export function parseDeleteOrder(value: unknown): DeleteOrder {
+  return record(value, "backup", (fields) => {
+    const ids = fields.read("ids", textList);
+    if (ids.length === 0) throw new InvalidValueError(fields.at("ids"), ids, "at least one id");
+    return { ...repositoryOf(fields), ids, force: fields.boolean("force", false) };
+  });
+}
+
 export function parseConfigureOrder(value: unknown): ConfigureOrder {
   return record(value, "backup", (fields) => ({
     ...repositoryOf(fields),
     schedule: fields.optional("schedule", text),
+    verifySchedule: fields.optional("verifySchedule", text),
     keep: fields.optional("keep", parseRetention),
     maxFreezeMs: fields.optional("maxFreezeMs", between(1_000, dayMs)),
   }));

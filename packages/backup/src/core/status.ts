@@ -12,24 +12,45 @@ export interface Moment {
   readonly nextTime: (schedule: string, afterMs: number) => number | undefined;
 }
 
+/** A time from a clock that was far ahead must not suspend a schedule. */
+function unlessAhead({ nowMs }: Moment, timeMs = 0): number {
+  return timeMs > nowMs + graceMs ? 0 : timeMs;
+}
+
+/** What was due when it was cancelled waits for the next scheduled time. */
+function postponed(moment: Moment, schedule: string, dueMs: number, cancelledMs: number | undefined): number {
+  const timeMs = unlessAhead(moment, cancelledMs);
+  return timeMs === 0 || dueMs > timeMs ? dueMs : (moment.nextTime(schedule, timeMs) ?? Infinity);
+}
+
+function nextVerification({ settings, verification, cancelledMs }: BackupState, moment: Moment): number | undefined {
+  if (settings?.verify === undefined) return undefined;
+  const { schedule, sinceMs } = settings.verify;
+  const lastMs = Math.max(unlessAhead(moment, sinceMs), unlessAhead(moment, verification?.finishedMs));
+  return postponed(moment, schedule, moment.nextTime(schedule, lastMs) ?? Infinity, cancelledMs?.verification);
+}
+
 /** When the next backup is due, and from when the last one is stale. */
-function timesOf({ settings, success, attempt }: BackupState, moment: Moment): { nextMs?: number; staleMs: number } {
+function timesOf(
+  { settings, success, attempt, cancelledMs }: BackupState,
+  moment: Moment,
+): { nextMs?: number; staleMs: number } {
   const { schedule, sinceMs = 0 } = settings ?? {};
   if (schedule === undefined) return { staleMs: Infinity };
   const after = (timeMs: number): number => moment.nextTime(schedule, timeMs) ?? Infinity;
-  // A time from a clock that was far ahead must not suspend the schedule.
-  const past = (timeMs = 0): number => (timeMs > moment.nowMs + graceMs ? 0 : timeMs);
+  const past = (timeMs?: number): number => unlessAhead(moment, timeMs);
+  const next = (timeMs: number): number => postponed(moment, schedule, timeMs, cancelledMs?.backup);
   const dueMs = after(Math.max(past(sinceMs), past(success?.finishedMs)));
   const staleMs = Math.max(after(dueMs), dueMs + graceMs);
-  if (attempt === undefined) return { nextMs: dueMs, staleMs };
+  if (attempt === undefined) return { nextMs: next(dueMs), staleMs };
   const triedMs = past(attempt.failedMs ?? attempt.startedMs);
   const isTakeover = attempt.failedMs === undefined && attempt.count === 1;
   const pauseMs = isTakeover ? 0 : firstRetryMs * 4 ** (attempt.count - 1);
-  return { nextMs: Math.min(triedMs + pauseMs, after(triedMs)), staleMs };
+  return { nextMs: next(Math.min(triedMs + pauseMs, after(triedMs))), staleMs };
 }
 
 export function statusOf(state: BackupState, moment: Moment): BackupStatus {
-  const { success, attempt, retentionError } = state;
+  const { success, attempt, retentionError, obstacle, verification } = state;
   const { nowMs, running } = moment;
   const { nextMs, staleMs } = timesOf(state, moment);
   const isInterrupted = attempt !== undefined && attempt.failedMs === undefined && running === undefined;
@@ -38,9 +59,12 @@ export function statusOf(state: BackupState, moment: Moment): BackupStatus {
   const age = success === undefined ? "there is none yet" : `the last is from ${timestamp(success.startedMs)}`;
   const problems = [
     error && `the last backup failed: ${error}`,
+    obstacle && !error?.includes(obstacle) && `the next backup will fail: ${obstacle}`,
+    verification?.error && `the last verification failed: ${verification.error}`,
     isStale && `a whole backup is overdue: ${age}`,
     retentionError && `old backups were not deleted: ${retentionError}`,
   ];
   const problem = problems.filter(Boolean).join("; ") || undefined;
-  return { ...state, running, nextMs, isStale, problem, isFailed: error !== undefined };
+  const nextVerificationMs = nextVerification(state, moment);
+  return { ...state, running, nextMs, nextVerificationMs, isStale, problem, isFailed: error !== undefined };
 }

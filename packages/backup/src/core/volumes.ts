@@ -1,4 +1,5 @@
 /** Which volumes a backup copies, and how. */
+import { InvalidValueError } from "@revoada/fabric";
 import {
   claimRefsOf,
   isReclaimable,
@@ -10,6 +11,7 @@ import {
 } from "@revoada/workload/internal";
 import { controllerOf, isPodFinished, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import type { VolumeEntry } from "./manifest.ts";
+import type { BackupState } from "./types.ts";
 
 /** `"false"` on a claim or a volume leaves its data out. */
 const backupAnnotation = "revoada.dev/backup";
@@ -18,6 +20,14 @@ export const hookAnnotations = {
   after: "revoada.dev/backup-after",
   container: "revoada.dev/backup-container",
 } as const;
+/** `"false"` on a pod lets it run while its volumes are copied. */
+export const freezeAnnotation = "revoada.dev/backup-freeze";
+
+export function mayFreeze({ metadata: { namespace, name, annotations } }: Pod): boolean {
+  const value = annotations?.[freezeAnnotation] ?? "true";
+  if (value === "true" || value === "false") return value === "true";
+  throw new InvalidValueError(`${freezeAnnotation} of pod ${namespace}/${name}`, value, '"true" or "false"');
+}
 
 function whyExcluded(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): string | undefined {
   const { spec = {} } = volume;
@@ -61,17 +71,44 @@ export function inlineVolumes(pods: readonly Pod[]): readonly VolumeEntry[] {
   return [...new Set(names)].map((name) => ({ name, volume: "", uid: undefined, excluded: "an NFS or CSI volume" }));
 }
 
-export function usesAny(pod: Pod, volumes: readonly Pick<VolumeEntry, "name">[]): boolean {
-  const claims = isPodFinished(pod) ? [] : claimRefsOf(pod);
-  return claims.some((claim) => volumes.some(({ name }) => name === `${claim.namespace}/${claim.name}`));
+function liesIn(path: string | undefined, directory: string | undefined): boolean {
+  return path !== undefined && directory !== undefined && `${path}/`.startsWith(directory.replace(/\/?$/, "/"));
 }
 
-/** Groups the volumes that share a pod: a database and its log must be copied at the same moment. */
+/** True if the pod has the claim of one of the volumes, or a `hostPath` in its directory. */
+export function usesAny(pod: Pod, volumes: readonly Pick<VolumeEntry, "name" | "path">[]): boolean {
+  if (isPodFinished(pod)) return false;
+  const claims = claimRefsOf(pod).map(({ namespace, name }) => `${namespace}/${name}`);
+  return volumes.some(
+    ({ name, path }) => claims.includes(name) || pod.spec.volumes?.some(({ hostPath }) => liesIn(hostPath?.path, path)),
+  );
+}
+
+/** Groups the volumes that share a pod or files: a database and its log must be copied at the same moment. */
 export function copiedTogether(volumes: readonly VolumeEntry[], pods: readonly Pod[]): readonly VolumeEntry[][] {
   let groups = volumes.map((volume) => [volume]);
-  for (const pod of pods.filter((one) => claimRefsOf(one).length > 1)) {
-    const used = groups.filter((group) => group[0]?.node === pod.spec.nodeName && usesAny(pod, group));
+  const join = (node: string | undefined, belongs: (group: readonly VolumeEntry[]) => boolean): void => {
+    const used = groups.filter((group) => group[0]?.node === node && belongs(group));
     if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
-  }
+  };
+  for (const pod of pods.filter((one) => claimRefsOf(one).length > 1))
+    join(pod.spec.nodeName, (group) => usesAny(pod, group));
+  for (const { node, path } of volumes.filter(({ isProvisioned }) => isProvisioned !== true))
+    join(node, (group) => group.some((other) => liesIn(other.path, path) || liesIn(path, other.path)));
   return groups;
+}
+
+/** Groups without hooks come first, so that none waits for a hook. Among the others, the one with the oldest copy does. */
+export function inCopyOrder(
+  groups: readonly VolumeEntry[][],
+  pods: readonly Pod[],
+  copies: BackupState["copies"],
+): readonly VolumeEntry[][] {
+  const { before, after } = hookAnnotations;
+  const hooked = pods.filter(({ metadata: { annotations } }) => annotations?.[before] || annotations?.[after]);
+  const ranked = groups.map((group) => {
+    const hasHooks = hooked.some((pod) => usesAny(pod, group));
+    return { group, rank: hasHooks ? (copies?.[group[0]?.uid ?? ""]?.startedMs ?? 0) : -1 };
+  });
+  return ranked.toSorted((one, other) => one.rank - other.rank).map(({ group }) => group);
 }

@@ -39,11 +39,20 @@ const nodeRules: Partial<Record<keyof HostedNode, Rule>> = {
   searchAudit: { verb: "audit.show" },
 };
 
-const backupVerbs = ["configure", "unconfigure", "create", "list", "verify", "restore"] satisfies (keyof Backups)[];
+const backupVerbs = [
+  "configure",
+  "unconfigure",
+  "create",
+  "list",
+  "verify",
+  "restore",
+  "delete",
+  "cancel",
+] satisfies (keyof Backups)[];
 const backupRules = Object.fromEntries(
   backupVerbs.map((verb): [string, Rule] => [
     verb,
-    { verb: `backup.${verb}`, input: named("id"), result: named("id") },
+    { verb: `backup.${verb}`, input: named("id", "ids"), result: named("id") },
   ]),
 );
 

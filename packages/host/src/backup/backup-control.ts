@@ -3,7 +3,17 @@ import type { PlainValue } from "@revoada/fabric";
 import { FieldReader, Notifier } from "@revoada/fabric/util";
 import { toPlain } from "../control/plain.ts";
 
-const verbs = ["status", "configure", "unconfigure", "create", "list", "verify", "restore"] as const;
+const verbs = [
+  "status",
+  "configure",
+  "unconfigure",
+  "create",
+  "list",
+  "verify",
+  "restore",
+  "delete",
+  "cancel",
+] as const;
 
 /** Answers `{verb, order}` with any number of `{progress}` and one `{result}`. A slow client misses progress, and delays nothing. */
 export async function* answerBackup(

@@ -1,4 +1,4 @@
-import type { BackupOverview, BackupSummary } from "@revoada/backup";
+import type { BackupOverview, ListedBackup } from "@revoada/backup";
 import { CliValueError } from "../../errors.ts";
 import { callBackups, repositoryFlags } from "../backup-client.ts";
 import { showReport, timeText } from "../backup-report.ts";
@@ -11,15 +11,21 @@ import { clientFlags, durationFlag, numberFlag, show } from "./common.ts";
 
 const flags = [...repositoryFlags, ...clientFlags];
 
+function verificationCell({ finishedMs, error, warning }: NonNullable<BackupOverview["verification"]>): Cell {
+  const time = timeText(finishedMs);
+  if (error !== undefined) return { text: `failed at ${time}`, style: "red" };
+  return warning === undefined ? time : { text: `${time}, but ${warning}`, style: "yellow" };
+}
+
 function renderOverview(
-  { settings, success, running, nextMs, problem, masters }: BackupOverview,
+  { settings, success, running, nextMs, nextVerificationMs, verification, problem, masters }: BackupOverview,
   paint: Paint,
 ): string {
   const facts: (readonly [string, Cell])[] = [
     ["repository", settings?.location ?? "none; see revoada backup configure"],
   ];
   if (settings !== undefined) {
-    const { schedule, keep, maxFreezeMs } = settings;
+    const { schedule, verify, keep, maxFreezeMs } = settings;
     const able = masters.flatMap((one) => (one.problem === undefined ? one.node : []));
     const isSole = able.length === 1 && masters.length > 1;
     facts.push([
@@ -30,6 +36,7 @@ function renderOverview(
       if (one.problem) facts.push([`not by ${one.node}`, { text: one.problem, style: "yellow" }]);
     facts.push(
       ["schedule", nextMs ? `${schedule}, next at ${timeText(nextMs)}` : "off"],
+      ["verifies", nextVerificationMs ? `${verify?.schedule}, next at ${timeText(nextVerificationMs)}` : "off"],
       ["keeps", `the last ${keep.last}, ${keep.daily} daily, ${keep.weekly} weekly, ${keep.monthly} monthly`],
       ["freezes", `for at most ${formatSpan(maxFreezeMs)}`],
     );
@@ -38,6 +45,7 @@ function renderOverview(
     "last whole",
     success ? `${success.id} of ${timeText(success.startedMs)}, ${formatBytes(success.bytes)}` : "none",
   ]);
+  if (verification !== undefined) facts.push(["verified", verificationCell(verification)]);
   if (running !== undefined) facts.push(["running", running]);
   if (problem !== undefined) facts.push(["problem", { text: problem, style: "red" }]);
   return renderFacts(facts, paint);
@@ -46,11 +54,16 @@ function renderOverview(
 const settingFlags: readonly FlagSpec[] = [
   ...repositoryFlags,
   { name: "schedule", value: "CRON", summary: 'in UTC: "30 3 * * *", @daily, "@every 6h", or off' },
+  { name: "verify-schedule", value: "CRON", summary: "when to verify the latest backup, or off" },
   { name: "keep-last", value: "N", summary: "keep the latest backups (at first 3)" },
   { name: "keep-daily", value: "N", summary: "keep the last backup of this many days (at first 7)" },
   { name: "keep-weekly", value: "N", summary: "keep the last backup of this many weeks (at first 4)" },
   { name: "keep-monthly", value: "N", summary: "keep the last backup of this many months (at first 0)" },
-  { name: "max-freeze", value: "DURATION", summary: "the longest freeze of a pod, and run of a hook (at first 10m)" },
+  {
+    name: "max-freeze",
+    value: "DURATION",
+    summary: "the longest freeze, and time for a namespace's hooks (at first 10m)",
+  },
 ];
 
 const configureCommand: CommandSpec = {
@@ -75,16 +88,28 @@ const configureCommand: CommandSpec = {
       (rule) =>
         [rule, numberFlag(invocation, `keep-${rule}`, { least: rule === "last" ? 1 : 0, most: 10_000 })] as const,
     );
-    const [schedule, maxFreezeMs] = [invocation.value("schedule"), durationFlag(invocation, "max-freeze")];
-    const order = { schedule, maxFreezeMs, keep: Object.fromEntries(counts) };
+    const order = {
+      schedule: invocation.value("schedule"),
+      verifySchedule: invocation.value("verify-schedule"),
+      maxFreezeMs: durationFlag(invocation, "max-freeze"),
+      keep: Object.fromEntries(counts),
+    };
     const overview = await callBackups(invocation, isRemoval ? "unconfigure" : "configure", order);
     show(invocation, overview, (paint) => renderOverview(overview, paint));
   },
 };
 
-function rowOf({ id, startedMs, cluster, bytes, state }: BackupSummary): readonly Cell[] {
+const maxNames = 3;
+
+function noteOn(what: string, names: readonly string[] = []): readonly string[] {
+  const rest = names.length > maxNames ? ` and ${names.length - maxNames} more` : "";
+  return names.length === 0 ? [] : [`${what} ${names.slice(0, maxNames).join(", ")}${rest}`];
+}
+
+function rowOf({ id, startedMs, cluster, bytes, state, newestOf, unsound }: ListedBackup): readonly Cell[] {
+  const note = [...noteOn("newest copy of", newestOf), ...noteOn("not frozen:", unsound)].join("; ");
   const stateCell: Cell = state === "whole" ? state : { text: state, style: "yellow" };
-  return [id, timeText(startedMs), cluster.slice(0, 8), bytes === 0 ? "-" : formatBytes(bytes), stateCell];
+  return [id, timeText(startedMs), cluster.slice(0, 8), bytes === 0 ? "-" : formatBytes(bytes), stateCell, note];
 }
 
 /** `revoada backup …`. */
@@ -93,7 +118,7 @@ export const backupCommands: readonly CommandSpec[] = [
   {
     path: ["backup", "status"],
     summary: "show the settings of backups, and how the last one went",
-    details: ["Exits with 1 if the last backup failed or is overdue."],
+    details: ["Exits with 1 if the last backup or verification failed, or the next backup is overdue or cannot work."],
     flags: clientFlags,
     examples: [{ command: "revoada backup status", meaning: "also which masters can run them" }],
     async run(invocation) {
@@ -105,7 +130,7 @@ export const backupCommands: readonly CommandSpec[] = [
   {
     path: ["backup", "create"],
     summary: "back up resources, keys, images, files and local volumes",
-    details: ["Needs restic on a master. Pods are frozen while their volumes are copied, unless they have a hook."],
+    details: ["Needs restic on a master. Pods are frozen while their volumes are copied."],
     flags,
     examples: [
       { command: "revoada backup create", meaning: "to the configured repository, with its retention" },
@@ -120,7 +145,7 @@ export const backupCommands: readonly CommandSpec[] = [
     examples: [{ command: "revoada backup list", meaning: "oldest first" }],
     async run(invocation) {
       const backups = await callBackups(invocation, "list");
-      const headings = ["ID", "TIME", "CLUSTER", "SIZE", "STATE"];
+      const headings = ["ID", "TIME", "CLUSTER", "SIZE", "STATE", "NOTE"];
       show(invocation, { backups }, (paint) =>
         backups.length === 0 ? "no backups\n" : renderTable(headings, backups.map(rowOf), paint),
       );
@@ -128,7 +153,7 @@ export const backupCommands: readonly CommandSpec[] = [
   },
   {
     path: ["backup", "verify"],
-    summary: "read all of a backup and check it",
+    summary: "read and unpack all of a backup, as a restore would",
     arguments: [{ name: "BACKUP", required: false }],
     flags,
     examples: [{ command: "revoada backup verify", meaning: "the latest whole one" }],
@@ -138,4 +163,36 @@ export const backupCommands: readonly CommandSpec[] = [
     },
   },
   restoreCommand,
+  {
+    path: ["backup", "delete"],
+    summary: "delete backups and free their space",
+    arguments: [{ name: "BACKUP", required: true, repeatable: true }],
+    flags: [
+      { name: "force", summary: "also a volume's newest copy, the last whole backup, or another cluster's" },
+      ...flags,
+    ],
+    examples: [{ command: "revoada backup delete 3f9a61c2d0", meaning: "by its id in revoada backup list" }],
+    async run(invocation) {
+      const deleted = await callBackups(invocation, "delete", {
+        ids: invocation.arguments,
+        force: invocation.has("force"),
+      });
+      show(invocation, { deleted }, () =>
+        deleted.map(({ id, startedMs }) => `deleted backup ${id} of ${timeText(startedMs)}\n`).join(""),
+      );
+    },
+  },
+  {
+    path: ["backup", "cancel"],
+    summary: "end the running backup, restore, deletion or scheduled verification",
+    details: ["Frozen pods are thawed at once. A schedule continues at its next time."],
+    flags: clientFlags,
+    examples: [{ command: "revoada backup cancel", meaning: "on whichever node it runs" }],
+    async run(invocation) {
+      const result = await callBackups(invocation, "cancel");
+      show(invocation, result, () =>
+        result.cancelled ? `cancelled the ${result.cancelled}\n` : "nothing is running\n",
+      );
+    },
+  },
 ];

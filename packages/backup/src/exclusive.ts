@@ -1,0 +1,104 @@
+/** Work under the cluster's lock, and how any node ends it. */
+import { isFabricError, type LeaseId } from "@revoada/fabric";
+import { ReleaseStack, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import type { Call, Request } from "./calls.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import { type Holder, type Lock, type Purpose, readHolder, takeLock } from "./lock.ts";
+import { updateState } from "./store.ts";
+
+const stopMs = 20_000;
+/** The schedule may take the lock again first. */
+const maxPreemptions = 5;
+/** Work that is safe to end at any point. */
+const yielding: ReadonlySet<Purpose> = new Set(["backup", "verification", "deletion"]);
+
+export interface StopOrder {
+  readonly lease: LeaseId;
+  readonly reason: string;
+}
+
+type Ask = (node: string, request: Request, call: Call) => Promise<unknown>;
+
+export class ExclusiveWork {
+  readonly #host: BackupHost;
+  readonly #ask: Ask;
+  readonly #running = new Map<LeaseId, { readonly end: AbortController; readonly ended: Promise<void> }>();
+
+  constructor(host: BackupHost, ask: Ask) {
+    this.#host = host;
+    this.#ask = ask;
+  }
+
+  /** `work` takes the lock when it needs it. The signal of its call also aborts if that is lost, or the work is cancelled. */
+  async run<T>(purpose: Purpose, call: Call, work: (call: Call, take: () => Promise<Lock>) => Promise<T>): Promise<T> {
+    const end = new AbortController();
+    const ended = Promise.withResolvers<void>();
+    const taken = new ReleaseStack();
+    taken.defer(ended.resolve);
+    const take = async (): Promise<Lock> => {
+      const lock = taken.use(await (purpose === "restore" ? this.#preempt(call) : takeLock(this.#host, purpose)));
+      whenAborted(lock.signal, () => end.abort(lock.signal.reason));
+      this.#running.set(lock.lease, { end, ended: ended.promise });
+      taken.defer(() => this.#running.delete(lock.lease));
+      return lock;
+    };
+    try {
+      return await work({ ...call, signal: AbortSignal.any([call.signal, end.signal]) }, take);
+    } finally {
+      await taken.release();
+    }
+  }
+
+  /** Ends work on this node. False if it has none under that lease. */
+  async stop({ lease, reason }: StopOrder): Promise<boolean> {
+    const running = this.#running.get(lease);
+    running?.end.abort(new BackupError("BACKUP_CANCELLED", reason));
+    await running?.ended;
+    return running !== undefined;
+  }
+
+  /** Ends the work on whichever node has the lock, and returns what that was. */
+  async cancel(signal: AbortSignal): Promise<string | undefined> {
+    const { catalog, clock } = this.#host;
+    const holder = await readHolder(this.#host);
+    if (holder === undefined) return undefined;
+    const { purpose, node } = holder;
+    // First, or the schedule would start it again.
+    if (purpose === "backup" || purpose === "verification")
+      await updateState(catalog, (state) => ({
+        ...state,
+        cancelledMs: { ...state.cancelledMs, [purpose]: clock.wallMs() },
+      }));
+    await this.#end(holder, `the ${purpose} was cancelled`, signal);
+    return `${purpose} on ${node}`;
+  }
+
+  async #preempt({ signal, emit }: Call): Promise<Lock> {
+    for (let count = 0; ; count += 1) {
+      try {
+        return await takeLock(this.#host, "restore");
+      } catch (error) {
+        if (!isFabricError(error, "BACKUP_BUSY") || count === maxPreemptions) throw error;
+        const holder = await readHolder(this.#host);
+        if (holder === undefined) continue;
+        if (!yielding.has(holder.purpose)) throw error;
+        await emit?.({ step: `cancelling the ${holder.purpose} on ${holder.node}`, bytes: 0, totalBytes: 0 });
+        await this.#end(holder, `the ${holder.purpose} was cancelled for a restore`, signal);
+      }
+    }
+  }
+
+  async #end({ lease, node, purpose }: Holder, reason: string, signal: AbortSignal): Promise<void> {
+    const { catalog, clock } = this.#host;
+    const stopped = this.#ask(node, { verb: "stop", order: { lease, reason } }, { signal }).catch(() => false);
+    if ((await waitAtMost(stopMs, stopped, { clock })) === true) return;
+    signal.throwIfAborted();
+    if (!yielding.has(purpose))
+      throw new BackupError("BACKUP_BUSY", `the ${purpose} on ${node} has not stopped; see revoada backup status`);
+    // The node is down, hangs, or has an earlier release. It stops when it next renews the lease, and its writes are fenced.
+    await catalog.leases.revoke(lease).catch((error: unknown) => {
+      if (!isFabricError(error, "CATALOG_LEASE_NOT_FOUND")) throw error;
+    });
+  }
+}

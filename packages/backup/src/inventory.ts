@@ -1,0 +1,48 @@
+/** What the backups of a repository hold. */
+import { isFabricError } from "@revoada/fabric";
+import { setBounded } from "@revoada/fabric/util";
+import { copiesIn, snapshotOf, type StoredBackup, type StoredCopy, withCopies } from "./core/listing.ts";
+import { type Manifest, manifestFile } from "./core/manifest.ts";
+import { BackupError } from "./errors.ts";
+import type { Restic } from "./restic.ts";
+
+const maxRemembered = 10_000;
+/** By the id of the manifest's snapshot, which is a hash of its content. */
+const remembered = new Map<string, readonly StoredCopy[]>();
+
+export async function readManifest(restic: Restic, { summary: { id }, snapshots }: StoredBackup): Promise<Manifest> {
+  const snapshot = snapshotOf(snapshots, manifestFile);
+  if (snapshot === undefined)
+    throw new BackupError("BACKUP_DAMAGED", `backup ${id} is incomplete: it lacks ${manifestFile}`);
+  await using program = restic.reader(snapshot);
+  const text = await program.finish();
+  // The parser's own error would quote the keys.
+  if (!/^\{"version":\d+,[^]*\}$/.test(text))
+    throw new BackupError("BACKUP_DAMAGED", `backup ${id} has no readable manifest`);
+  const manifest = JSON.parse(text) as Manifest;
+  if (manifest.version === 1) return manifest;
+  throw new BackupError("BACKUP_REFUSED", `backup ${id} is from a newer release; upgrade this node`);
+}
+
+async function completed(restic: Restic, backup: StoredBackup): Promise<StoredBackup> {
+  const snapshot = snapshotOf(backup.snapshots, manifestFile);
+  if (backup.copies !== undefined || snapshot === undefined) return backup;
+  try {
+    const copies = remembered.get(snapshot.id) ?? copiesIn(await readManifest(restic, backup));
+    setBounded(remembered, snapshot.id, copies, maxRemembered);
+    return withCopies(backup, copies);
+  } catch (error) {
+    if (isFabricError(error, "BACKUP_DAMAGED") || isFabricError(error, "BACKUP_REFUSED")) return backup;
+    throw error;
+  }
+}
+
+/** Like `Restic.list`, but with the copies of backups of earlier releases too, which only their manifests name. */
+export async function inventory(
+  restic: Restic,
+  options?: Parameters<Restic["list"]>[0],
+): Promise<readonly StoredBackup[]> {
+  const all: StoredBackup[] = [];
+  for (const backup of await restic.list(options)) all.push(await completed(restic, backup));
+  return all;
+}

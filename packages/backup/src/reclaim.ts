@@ -1,0 +1,44 @@
+/** Deletes backups and frees their space. restic needs room for that: for a lock, a new index, and the used parts of the packs that it deletes. */
+import { isFabricError } from "@revoada/fabric";
+import { snapshotOf, type StoredBackup } from "./core/listing.ts";
+import { manifestFile } from "./core/manifest.ts";
+import { forgetDirectly, isDirectory } from "./repository-directory.ts";
+import type { Restic } from "./restic.ts";
+
+/** Each step makes room for a larger one. A pack has about 16 MiB. */
+const repackLimits = Array.from({ length: 14 }, (_, step) => 24 * 2 ** (20 + step));
+
+/** False if the repository is too full for the work. */
+async function fits(work: Promise<void>): Promise<boolean> {
+  try {
+    await work;
+    return true;
+  } catch (error) {
+    if (isFabricError(error, "BACKUP_FULL")) return false;
+    throw error;
+  }
+}
+
+async function deleteUnusedPacks(restic: Restic): Promise<void> {
+  if (!isDirectory(restic.location)) return restic.prune(0);
+  if (await fits(restic.prune(0))) return;
+  if (!(await fits(restic.pruneFromOutside({ sharesLocks: true })))) {
+    // No other restic can write a lock either.
+    await restic.pruneFromOutside({ sharesLocks: false });
+  }
+  await restic.repairIndex();
+}
+
+/** Also frees what failed backups have left. `isFull` skips the attempt that needs room. */
+export async function reclaim(restic: Restic, backups: readonly StoredBackup[], isFull = false): Promise<void> {
+  const manifests = backups.flatMap(({ snapshots }) => snapshotOf(snapshots, manifestFile) ?? []);
+  const ids = [...new Set([...manifests, ...backups.flatMap(({ snapshots }) => snapshots)])].map(({ id }) => id);
+  if (!isFull && (await fits(restic.forget(ids, { prunes: true })))) return;
+  if (isDirectory(restic.location)) await forgetDirectly(restic.location, ids);
+  else await restic.forget(ids, { prunes: false });
+  await deleteUnusedPacks(restic);
+  if (await fits(restic.prune())) return;
+  // A prune that has run out of room leaves its new packs behind.
+  await deleteUnusedPacks(restic);
+  for (const limit of repackLimits) if (!(await fits(restic.prune(limit)))) return deleteUnusedPacks(restic);
+}

@@ -1,0 +1,110 @@
+/** Does what a restore does, short of using the result. */
+import { FabricError, isFabricError, type RestoreOptions } from "@revoada/fabric";
+import { messageOf } from "@revoada/fabric/util";
+import { contentPart, gapsOf, reportOf, resourcesPart, type VolumeEntry, volumePart } from "./core/manifest.ts";
+import type { BackupOrder, BackupReport, BackupState } from "./core/types.ts";
+import { BackupError, isUnknownVerb } from "./errors.ts";
+import type { Job } from "./job.ts";
+import { isTrusted } from "./nodes.ts";
+import { listVolumes } from "./objects.ts";
+import { openBackup, type OpenedBackup } from "./opened-backup.ts";
+import { maxErrorLength, readBackupState, updateState } from "./store.ts";
+
+/** Lets the catalog decode and check the snapshot, and stops it before it proposes anything. */
+async function verifyResources({ host, signal }: Job, backup: OpenedBackup): Promise<void> {
+  const passed = new Error("the snapshot is valid");
+  let isTransforming = false;
+  const transform: RestoreOptions["transform"] = async function* (batches) {
+    isTransforming = true;
+    for await (const _ of batches) yield [];
+    throw passed;
+  };
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield* backup.read(resourcesPart(backup.manifest.resourceBytes));
+    // A catalog that ignores the option must never see the end of the snapshot.
+    if (!isTransforming) throw passed;
+  }
+  await host.catalog.restore(chunks(), { signal, transform }).catch((error: unknown) => {
+    if (isFabricError(error, "CATALOG_SNAPSHOT_INVALID"))
+      throw new BackupError("BACKUP_DAMAGED", `backup ${backup.summary.id} is damaged: ${error.message}`);
+    if (error !== passed) throw error;
+  });
+}
+
+/** The volume's own node comes first. No other with a worker token may see its data. */
+function nodesFor({ host }: Job, { summary }: OpenedBackup, volume: VolumeEntry): readonly string[] {
+  const live = host.nodes.list().filter(({ isAlive }) => isAlive);
+  const own = live.filter(({ name }) => name === volume.node && summary.cluster === host.clusterId);
+  return [...new Set([...own, ...live.filter(({ id }) => isTrusted(host, id))])].map(({ name }) => name);
+}
+
+/** Returns a warning if it could only be read. */
+async function verifyVolume(job: Job, backup: OpenedBackup, volume: VolumeEntry): Promise<readonly string[]> {
+  const part = volumePart(volume);
+  for (const node of nodesFor(job, backup, volume)) {
+    try {
+      if (await job.ask(node, "try", part.bytes, { input: backup.read(part) })) return [];
+    } catch (error) {
+      if (isUnknownVerb(error)) continue;
+      if (!isFabricError(error) || job.signal.aborted) throw error;
+      const message = `volume ${volume.name} of backup ${backup.summary.id} does not restore on ${node}: ${error.message}`;
+      throw new FabricError(error.code, message, { cause: error });
+    }
+  }
+  for await (const _ of backup.read(part));
+  return [`volume ${volume.name} was read but not unpacked: no node has room to restore it`];
+}
+
+/** Returns the warnings. */
+async function verifyParts(job: Job, backup: OpenedBackup, volumes = backup.manifest.volumes): Promise<string[]> {
+  const warnings: string[] = [];
+  await verifyResources(job, backup);
+  for await (const _ of backup.read(contentPart(backup.manifest.blobs)));
+  for (const volume of volumes.filter(({ copy }) => copy !== undefined))
+    warnings.push(...(await verifyVolume(job, backup, volume)));
+  return warnings;
+}
+
+function report({ summary, manifest, notes }: OpenedBackup, warnings: readonly string[]): BackupReport {
+  if (summary.state === "whole")
+    return reportOf(summary, manifest, [...notes, ...warnings.map((text) => `warning: ${text}`)]);
+  throw new BackupError("BACKUP_PARTIAL", `backup ${summary.id} is readable, but lacks ${gapsOf(manifest).join("; ")}`);
+}
+
+/** Verifies the last whole backup, and the later copies of volumes in partial ones, and records the outcome. Undefined if none is whole. */
+export async function verifyNewest(job: Job): Promise<BackupReport | undefined> {
+  const { catalog, clock } = job.host;
+  // By the state: if files of the last backup are gone, an earlier one must not pass in its place.
+  const before = await readBackupState(catalog);
+  const { success, copies = {} } = before;
+  const record = (outcome: { error?: string; warning?: string | undefined }): Promise<void> => {
+    const verification = { ...outcome, finishedMs: clock.wallMs() };
+    // Retention may have deleted what was being read.
+    const subject = (state: BackupState): string => JSON.stringify([state.success?.id, state.attempt?.startedMs]);
+    return updateState(catalog, (state) => (subject(state) === subject(before) ? { ...state, verification } : state));
+  };
+  const newest = (await listVolumes(job.host)).flatMap(({ uid = "" }) => copies[uid] ?? []);
+  const later = newest.filter(({ startedMs }) => startedMs > (success?.startedMs ?? 0));
+  try {
+    const whole = success && (await openBackup(job, success.id));
+    const warnings = whole === undefined ? [] : await verifyParts(job, whole);
+    for (const id of new Set(later.map((copy) => copy.id))) {
+      const partial = await openBackup(job, id);
+      const volumes = partial.manifest.volumes.filter(({ uid = "" }) => copies[uid]?.id === id);
+      warnings.push(...(await verifyParts(job, partial, volumes)));
+    }
+    if (whole === undefined) warnings.push("this cluster has no whole backup");
+    await record({ warning: warnings.join("; ").slice(0, maxErrorLength) || undefined });
+    return whole && report(whole, warnings);
+  } catch (error) {
+    if (!job.signal.aborted) await record({ error: messageOf(error).slice(0, maxErrorLength) }).catch(() => undefined);
+    throw error;
+  }
+}
+
+export async function verifyBackup(job: Job, { id, repository }: BackupOrder): Promise<BackupReport> {
+  const newest = id === "latest" && repository === undefined ? await verifyNewest(job) : undefined;
+  if (newest !== undefined) return newest;
+  const backup = await openBackup(job, id, job.host.clusterId);
+  return report(backup, await verifyParts(job, backup));
+}
