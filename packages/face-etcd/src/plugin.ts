@@ -17,9 +17,9 @@ export interface EtcdOptions {
   readonly names?: readonly string[];
   /** This node's client URL in the member list. Default: `listen`, with the node's address in place of a wildcard. */
   readonly advertise?: string;
-  /** The size at which puts are refused, in bytes or as a quantity. Default: `2Gi`. */
+  /** The size of keys, values and their history, in bytes or as a quantity. Default: `2Gi`. */
   readonly quota?: number | string;
-  /** How often an idle watch with `progress_notify` is told the revision. Default: `5s`. */
+  /** How often an idle watch with `progress_notify` is told the revision. Default: every 5 s if it has changed, else every 10 minutes. */
   readonly progressInterval?: string;
 }
 

@@ -11,7 +11,7 @@ export interface Settings {
   readonly names: readonly string[];
   readonly advertise: string | undefined;
   readonly quotaBytes: number;
-  readonly progressIntervalMs: number;
+  readonly progressIntervalMs: number | undefined;
 }
 
 export function isLoopback(host: string): boolean {
@@ -79,6 +79,6 @@ export function parseSettings(given: ServedFaceSettings): Settings {
     names,
     advertise,
     quotaBytes: quotaBytes ?? 2 ** 31,
-    progressIntervalMs: intervalMs ?? 5_000,
+    progressIntervalMs: intervalMs,
   };
 }

@@ -1,6 +1,6 @@
-import { FabricError } from "@revoada/fabric";
+import { FabricError, type SpaceEntry } from "@revoada/fabric";
 import { expect, test, vi } from "vitest";
-import { everything, startFace } from "./support/face.ts";
+import { everything, type Json, startFace, testCluster } from "./support/face.ts";
 
 const putA = { request_put: { key: "a" } };
 const compacted = { code: 11, error: "etcdserver: mvcc: required revision has been compacted" };
@@ -107,16 +107,56 @@ test("a full store refuses puts and raises an alarm until keys are deleted", asy
   expect((await fetch(`${url}/health`)).status).toBe(200);
 });
 
-test("a range that is too large for one transaction is deleted in steps", async () => {
-  const { call, put, keys, space } = await startFace();
-  for (const key of "abc") await put(key);
-  const txn = space.txn.bind(space);
-  vi.spyOn(space, "txn").mockImplementation(async (transaction) => {
-    if ((transaction.then[0] as { limit: number }).limit > 2) throw new FabricError("CATALOG_TOO_LARGE", "too large");
-    return txn(transaction);
-  });
-  expect(await call("kv/deleterange", everything)).toMatchObject({ deleted: "3" });
-  expect(await keys()).toBe("");
+test("dbSize counts history until it is compacted", async () => {
+  const { call, put } = await startFace();
+  const dbSize = async () => Number((await call("maintenance/status")).dbSize);
+  for (const value of "123") await put("a", value.repeat(935));
+  expect(await dbSize()).toBe(3_000);
+  await call("kv/compaction", { revision: 4, physical: true });
+  expect(await dbSize()).toBe(1_000);
+});
+
+test("a client that never compacts stays within the quota, and may compact what is gone already", async () => {
+  const { call, put } = await startFace({ quota: "1Mi" });
+  for (let round = 0; round < 20; round++) await put("a", "x".repeat(100_000));
+  expect(Number((await call("maintenance/status")).dbSize)).toBeLessThan(2 ** 20);
+  expect((await call("maintenance/alarm")).alarms).toBeUndefined();
+  expect(await call("kv/range", { key: "a", revision: 3 })).toMatchObject(compacted);
+  expect(await call("kv/compaction", { revision: 3 })).toEqual({ header: expect.anything() });
+});
+
+test("full disks raise the alarm, and a compaction still drops history", async () => {
+  const { call, put, space, context } = await startFace();
+  for (const value of "12") await put("a", value);
+  const status = space.status.bind(space);
+  vi.spyOn(space, "status").mockImplementation(async () => ({ ...(await status()), isDiskFull: true }));
+  vi.spyOn(context.keys, "txn").mockRejectedValue(new FabricError("CATALOG_NO_SPACE", "the disks are full"));
+  expect((await call("maintenance/alarm")).alarms).toMatchObject([{ alarm: "NOSPACE" }]);
+  expect(await call("kv/compaction", { revision: 3 })).toEqual({ header: expect.anything() });
+  expect(await status()).toMatchObject({ historyBytes: 0 });
+});
+
+test("a transaction needs no leader only if all its ranges are serializable", async () => {
+  const { call, space } = await startFace();
+  const txn = vi.spyOn(space, "txn");
+  const local = { request_range: { key: "a", serializable: true } };
+  for (const success of [[local], [local, { request_range: { key: "a" } }], [local, putA], []])
+    await call("kv/txn", { success });
+  expect(txn.mock.calls.map(([, options]) => options?.consistency === "stale")).toEqual([true, false, false, false]);
+});
+
+test("a sorted range beyond the face's memory is refused, and gives its memory back", async () => {
+  const { call, space } = await startFace({}, testCluster(2 ** 28));
+  const entry = { key: Buffer.from("a"), value: Buffer.alloc(2 ** 20), createRevision: 2, modRevision: 2, version: 1 };
+  const sorted = { request_range: { ...everything, sort_order: "DESCEND", sort_target: "VALUE", keys_only: true } };
+  const read = (count: number): Promise<Json> => {
+    const pages = () => ReadableStream.from(Array.from({ length: count }, (): SpaceEntry[] => [entry]));
+    const results = [{ type: "get", entries: [], count, pages } as const];
+    vi.spyOn(space, "txn").mockResolvedValueOnce({ succeeded: true, revision: 2, results });
+    return call("kv/txn", { success: [sorted] });
+  };
+  expect((await read(130)).message).toContain("raise --face-memory");
+  expect((await read(40)).responses[0].response_range.kvs).toHaveLength(40);
 });
 
 test.for([

@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { expect, onTestFinished, test } from "vitest";
-import { maxAnonymousConnections, maxCalls } from "../src/core/limits.ts";
+import { maxAnonymousConnections, maxAnonymousRequests } from "../src/core/limits.ts";
 import { everything, startFace } from "./support/face.ts";
 
 test.for([
   ["idle connections", maxAnonymousConnections + 1, 0],
-  ["unread answers", maxCalls / 128 + 1, 128],
+  ["unread answers", maxAnonymousRequests / 128 + 1, 128],
 ] as const)(
   "too many %s without a credential end the oldest connection, and no user's",
   async ([, connections, requests]) => {

@@ -48,6 +48,29 @@ test("an idle watch is told the revision on request, and at intervals if it aske
 });
 
 test.for([
+  [{}, 2],
+  [{ progressInterval: "1m" }, 10],
+] as const)("with %j, a watch is told an unchanged revision %i times in ten minutes", async ([settings, times]) => {
+  const { stream, put, clock } = await startFace(settings);
+  const watch = stream("watch", { create_request: { key: "a", progress_notify: true } });
+  await watch.next();
+  await clock.advanceAsync(600_001);
+  await put("a");
+  let told = 0;
+  while ((await watch.next()).events === undefined) told++;
+  expect(told).toBe(times);
+});
+
+test("a key of 64 KiB can be watched", async () => {
+  const { stream, put } = await startFace();
+  const key = "k".repeat(65_536);
+  const watch = stream("watch", { create_request: { key, range_end: `${key}\0` } });
+  await watch.next();
+  await put(key);
+  expect((await watch.next()).events).toMatchObject([{ kv: { key } }]);
+});
+
+test.for([
   ["catches up", ["event 5", "progress 5", "event 6"]],
   ["stays behind", ["event 6"]],
 ] as const)("progress overtakes no event and follows no later one, while a watcher %s", async ([how, expected]) => {

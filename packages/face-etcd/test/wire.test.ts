@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { type ClientHttp2Stream, connect } from "node:http2";
 import { PassThrough, Writable } from "node:stream";
 import { buffer, json } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AuthorityFilter } from "../src/wire/authority-filter.ts";
 import { frame } from "../src/wire/grpc.ts";
@@ -47,6 +48,35 @@ test("a range of several pages arrives as one message, and HTTP/2 also serves JS
   expect(await json(session.request({ ":path": "/version" }))).toMatchObject({ etcdcluster: "3.5.0" });
 });
 
+test("a transaction streams ranges of several pages at any depth, as gRPC and as JSON", async () => {
+  const { put, open, call } = await startGrpc();
+  for (const key of "abc") await put(key, "x".repeat(600_000));
+  const requestOf = (keys: object) => {
+    const read = (limit: number) => ({ requestRange: { ...keys, revision: 4, limit } });
+    return { success: [read(1), { requestTxn: { success: [read(0), read(1)] } }, read(2)] };
+  };
+  const keysOf = ({ responses }: Json): unknown =>
+    responses.map((response: Json) => {
+      const [inner]: Json = Object.values(response);
+      return inner.kvs?.map((kv: Json) => kv.key).join("") ?? keysOf(inner);
+    });
+  const expected = ["a", ["abc", "a"], "ab"];
+  const { body } = await outcomeOf(open("KV/Txn", frame(messageType("Txn"), requestOf(all))));
+  expect(body.readUInt32BE(1)).toBe(body.length - 5);
+  expect(keysOf(messageType("TxnReply").decode(body.subarray(5)))).toEqual(expected);
+  expect(keysOf(await call("kv/txn", requestOf({ key: "a", range_end: "d" })))).toEqual(expected);
+});
+
+test.for([
+  ["a request", gzipSync(range.subarray(5)), "0"],
+  ["more than 2 MiB", gzipSync(Buffer.alloc(3_000_000)), "8"],
+  ["other bytes", range, "13"],
+] as const)("a gzipped message with %s gets its status", async ([, body, status]) => {
+  const { open } = await startGrpc();
+  const message = Buffer.concat([Buffer.of(1, 0, 0, body.length >> 8, body.length & 255), body]);
+  expect(await outcomeOf(open("KV/Range", message, { "grpc-encoding": "gzip" }))).toMatchObject({ status });
+});
+
 test("an invalid authority is served, also after the header table has turned over", async () => {
   const { open } = await startGrpc();
   for (let call = 0; call < 30; call++) {
@@ -62,7 +92,7 @@ test.for([
   ["is too large", frame(messageType("Range"), { key: Buffer.alloc(3_000_000) }), "8"],
   ["is cut off", range.subarray(0, 7), "13"],
   ["is not protobuf", Buffer.of(0, 0, 0, 0, 2, 10, 99), "13"],
-  ["is compressed", Buffer.of(1, 0, 0, 0, 0), "12"],
+  ["is compressed without naming gzip", Buffer.of(1, 0, 0, 0, 0), "12"],
 ] as const)("a message that %s fails only its own call", async ([, body, status]) => {
   const { open } = await startGrpc();
   expect(

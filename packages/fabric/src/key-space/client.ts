@@ -71,7 +71,7 @@ export function keySpace(catalog: Pick<Catalog, "askSpace">, owner: string, cloc
   };
 }
 
-function isStale(options: SpaceReadOptions | undefined): boolean {
+function isStale(options: Pick<SpaceReadOptions, "consistency"> | undefined): boolean {
   return options?.consistency === "stale";
 }
 
@@ -81,24 +81,29 @@ async function transact(
   options: Parameters<KeySpace["txn"]>[1],
 ): Promise<SpaceOutcome> {
   const type = checkTransaction(transaction) ? "txn" : "read";
+  const isLocal = type === "read" && isStale(options);
   for (let attempt = 1; ; attempt++) {
-    const answer = await ask("steps", { type, transaction, quotaBytes: options?.quotaBytes }, options);
+    const answer = await ask(
+      "steps",
+      { type, transaction, quotaBytes: options?.quotaBytes, isStale: isLocal },
+      options,
+    );
     const { succeeded, revision, results } = answer;
     if (areRead(results)) return { succeeded, revision, results };
-    const reader = new ResultReader((query) =>
-      ask("page", { type: "range", query, isStale: false, isResult: true }, options),
+    const fail = (cause: unknown): never => {
+      if (type === "read" || isFabricError(cause, "RAFT_OUTCOME_UNKNOWN")) throw cause;
+      // Any other error would say that nothing has changed.
+      const message = `the transaction took effect at revision ${revision}, but its results could not be read`;
+      throw new FabricError("RAFT_OUTCOME_UNKNOWN", message, { cause });
+    };
+    const reader = new ResultReader(
+      (query) => ask("page", { type: "range", query, isStale: isLocal, isResult: true }, options).catch(fail),
+      options?.inPages === true,
     );
     try {
       return { succeeded, revision, results: await reader.complete(transaction, answer) };
-    } catch (cause) {
-      // Any other error would say that nothing has changed.
-      if (type === "txn")
-        throw new FabricError(
-          "RAFT_OUTCOME_UNKNOWN",
-          `the transaction took effect at revision ${revision}, but its results could not be read`,
-          { cause },
-        );
-      if (attempt === maxAttempts || !isFabricError(cause, "CATALOG_COMPACTED")) throw cause;
+    } catch (error) {
+      if (attempt === maxAttempts || type === "txn" || !isFabricError(error, "CATALOG_COMPACTED")) fail(error);
     }
   }
 }

@@ -10,7 +10,12 @@ import { bytesOf, counterOf, int64Of, listOf, nameOf, optional } from "./fields.
 /** A request to a key space. */
 export type SpaceRequest =
   /** `read` is a transaction in which no branch writes. */
-  | { readonly type: "txn" | "read"; readonly transaction: SpaceTransaction; readonly quotaBytes?: number | undefined }
+  | {
+      readonly type: "txn" | "read";
+      readonly transaction: SpaceTransaction;
+      readonly quotaBytes?: number | undefined;
+      readonly isStale?: boolean;
+    }
   | { readonly type: "grant"; readonly id: bigint; readonly ttlMs: number }
   /** From the leader of `term`. It spares a lease of that id that was granted after the catalog's revision `seen`. */
   | { readonly type: "expire"; readonly id: bigint; readonly term: number; readonly seen: number }
@@ -150,8 +155,9 @@ export function encodeSpaceRequest(request: SpaceRequest): Uint8Array {
   const type = types.indexOf(request.type);
   switch (request.type) {
     case "txn":
-    case "read":
       return encodeCbor([type, transactionFields(request.transaction), request.quotaBytes ?? null]);
+    case "read":
+      return encodeCbor([type, transactionFields(request.transaction), null, request.isStale === true]);
     case "grant":
       return encodeCbor([type, request.id, request.ttlMs]);
     case "expire":
@@ -185,8 +191,9 @@ export function decodeSpaceRequest(bytes: Uint8Array): SpaceRequest {
   const type = nameOf(types, index, "request.type");
   switch (type) {
     case "txn":
-    case "read":
       return { type, transaction: transactionOf(first), quotaBytes: optional(counterOf, second, "quotaBytes") };
+    case "read":
+      return { type, transaction: transactionOf(first), isStale: third === true };
     case "grant":
       return { type, id: int64Of(first, "lease"), ttlMs: counterOf(second, "ttlMs") };
     case "expire":

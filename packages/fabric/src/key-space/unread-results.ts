@@ -38,9 +38,11 @@ export function areRead(results: readonly SpaceStepAnswer[]): results is readonl
 /** Completes the results of one transaction. */
 export class ResultReader {
   readonly #readPage: (query: SpaceQuery) => Promise<SpacePage>;
+  readonly #inPages: boolean;
   #bytes = 0;
 
-  constructor(readPage: (query: SpaceQuery) => Promise<SpacePage>) {
+  constructor(readPage: (query: SpaceQuery) => Promise<SpacePage>, inPages: boolean) {
+    this.#inPages = inPages;
     this.#readPage = readPage;
   }
 
@@ -56,30 +58,34 @@ export class ResultReader {
     if (answer.type === "txn" && step?.type === "txn") return { ...answer, results: await this.complete(step, answer) };
     if (answer.type === "txn" || step === undefined || step.type === "txn")
       throw new FabricError("CATALOG_INVALID_RESULT", "the results do not match the steps of the transaction");
-    if (step.type === "get") return { type: "get", ...(await this.#read(answer.parts, step)) };
-    const { entries, count } = await this.#read(answer.parts, step.previous === true ? {} : { limit: 0 });
-    if (step.type === "delete") return { type: "delete", deleted: count, previous: entries };
-    return entries[0] === undefined ? { type: "put" } : { type: "put", previous: entries[0] };
+    const { parts } = answer;
+    const query = step.type === "get" ? step : { limit: step.previous === true ? undefined : 0 };
+    const pages = (): AsyncIterable<readonly SpaceEntry[]> => this.#pages(parts, query);
+    const later = this.#inPages && step.type !== "put" && query.limit !== 0 ? { pages } : undefined;
+    const entries: SpaceEntry[] = [];
+    if (later === undefined) for await (const page of pages()) for (const one of page) entries.push(this.#held(one));
+    if (step.type === "put") return entries[0] === undefined ? { type: "put" } : { type: "put", previous: entries[0] };
+    let count = 0;
+    for (const part of parts) count += (await this.#readPage({ ...part, limit: 0 })).count;
+    if (step.type === "get") return { type: "get", entries, count, ...later };
+    return { type: "delete", deleted: count, previous: entries, ...later };
   }
 
-  async #read(
+  async *#pages(
     parts: readonly SpacePart[],
     { limit = Number.MAX_SAFE_INTEGER, keysOnly }: Pick<SpaceQuery, "limit" | "keysOnly">,
-  ): Promise<Pick<SpacePage, "entries" | "count">> {
-    const entries: SpaceEntry[] = [];
-    let count = 0;
+  ): AsyncGenerator<readonly SpaceEntry[]> {
+    let left = limit;
     for (const part of parts) {
-      let page = await this.#readPage({ ...part, keysOnly, limit: limit - entries.length });
-      count += page.count;
-      for (;;) {
-        for (const entry of page.entries) entries.push(this.#held(entry));
-        const last = page.entries.at(-1);
-        if (!page.more || last === undefined || entries.length >= limit) break;
-        const key = keyAfter(last.key);
-        page = await this.#readPage({ ...part, key, keysOnly, limit: limit - entries.length, count: false });
+      for (let { key } = part; left > 0;) {
+        const { entries, more } = await this.#readPage({ ...part, key, keysOnly, limit: left, count: false });
+        left -= entries.length;
+        yield entries;
+        const last = entries.at(-1);
+        if (!more || last === undefined) break;
+        key = keyAfter(last.key);
       }
     }
-    return { entries, count };
   }
 
   #held(entry: SpaceEntry): SpaceEntry {

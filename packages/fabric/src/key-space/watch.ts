@@ -2,7 +2,16 @@ import type { SpaceBatch, SpaceEvent, SpaceRange, SpaceWatch, SpaceWatchRequest 
 import { onAbort, unlessAborted } from "../util/abort.ts";
 import type { SpaceChanges } from "./answers.ts";
 import { counterOf } from "./fields.ts";
+import { spaceEntryBytes } from "./plan.ts";
 import type { GroupMember, WatchGroup } from "./watch-group.ts";
+
+/** The memory of an event beside its key and values. */
+const eventBytes = 512;
+
+function bytesOf(event: SpaceEvent): number {
+  const own = event.type === "put" ? spaceEntryBytes(event.entry) : event.key.length;
+  return eventBytes + own + spaceEntryBytes(event.previous);
+}
 
 /** A watch that holds its own position, and reads what follows it when its range was touched. So any replica can answer, and none buffers for it. */
 export class RangeWatch implements SpaceWatch, GroupMember {
@@ -70,6 +79,7 @@ export class RangeWatch implements SpaceWatch, GroupMember {
 
   async *#batches(): AsyncGenerator<SpaceBatch, void, undefined> {
     let open: { type: "events"; revision: number; events: SpaceEvent[] } | undefined;
+    let openBytes = 0;
     let read = 0;
     while (!this.#request.signal.aborted) {
       if (this.#failure !== undefined) throw this.#failure.error;
@@ -93,7 +103,12 @@ export class RangeWatch implements SpaceWatch, GroupMember {
       read = changes.next - 1;
       for (const [revision, event] of changes.events) {
         if (open !== undefined && open.revision !== revision) yield open;
-        if (open?.revision !== revision) open = { type: "events", revision, events: [] };
+        if (open?.revision !== revision) {
+          open = { type: "events", revision, events: [] };
+          openBytes = 0;
+        }
+        openBytes += bytesOf(event);
+        if (openBytes > (this.#request.maxBytes ?? Infinity)) return yield { type: "compacted", revision };
         open.events.push(event);
       }
       if (open !== undefined && open.revision < changes.next) {

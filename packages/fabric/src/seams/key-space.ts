@@ -88,11 +88,21 @@ export interface SpaceTransaction {
   readonly else: readonly SpaceOperation[];
 }
 
-/** The result of a {@link SpaceOperation}. `count` ignores the limit. */
+/** The result of a {@link SpaceOperation}. `count` ignores the limit. `pages` takes the place of `previous` or `entries`: see {@link KeySpace.txn}. */
 export type SpaceResult =
   | { readonly type: "put"; readonly previous?: SpaceEntry }
-  | { readonly type: "delete"; readonly deleted: number; readonly previous: readonly SpaceEntry[] }
-  | { readonly type: "get"; readonly entries: readonly SpaceEntry[]; readonly count: number }
+  | {
+      readonly type: "delete";
+      readonly deleted: number;
+      readonly previous: readonly SpaceEntry[];
+      readonly pages?: () => AsyncIterable<readonly SpaceEntry[]>;
+    }
+  | {
+      readonly type: "get";
+      readonly entries: readonly SpaceEntry[];
+      readonly count: number;
+      readonly pages?: () => AsyncIterable<readonly SpaceEntry[]>;
+    }
   | { readonly type: "txn"; readonly succeeded: boolean; readonly results: readonly SpaceResult[] };
 
 /** The result of a {@link SpaceTransaction}. */
@@ -144,6 +154,8 @@ export type SpaceBatch =
 export interface SpaceWatchRequest extends SpaceRange {
   /** The first revision to deliver: usually one more than that of a read. */
   readonly fromRevision: number;
+  /** The most memory for the events of one revision, each with 512 bytes beside its key and values. A larger one counts as compacted. */
+  readonly maxBytes?: number | undefined;
   /** Adds the previous values. */
   readonly previous?: boolean | undefined;
   readonly signal: AbortSignal;
@@ -153,7 +165,7 @@ export interface SpaceWatchRequest extends SpaceRange {
 export interface SpaceWatch extends AsyncIterable<SpaceBatch> {
   /**
    * Asks for a `progress` that is at least as new as every answer of the space so far, and as this node's replica. It follows the events up to its revision. Requests may share
-   * one, and `progress` also comes unasked.
+   * one, and `progress` also comes unasked, at most twice a minute.
    */
   requestProgress(): void;
 }
@@ -201,8 +213,15 @@ export interface KeySpace {
    * Commits all changes at one revision, or none. Rejects with `CATALOG_INVALID_TRANSACTION` if the steps that run put a key twice, or change it
    * both ways, and with `CATALOG_QUOTA_EXCEEDED` if they would grow the live entries beyond `quotaBytes`. History gives way to them. Concurrent
    * calls share a log entry.
+   *
+   * With `inPages`, a long result has an empty list, and `pages`, which reads its entries from history at each call. `consistency` applies only if no
+   * branch writes.
    */
-  txn(transaction: SpaceTransaction, options?: WaitOptions & { readonly quotaBytes?: number }): Promise<SpaceOutcome>;
+  txn(
+    transaction: SpaceTransaction,
+    options?: WaitOptions &
+      Pick<SpaceReadOptions, "consistency"> & { readonly quotaBytes?: number; readonly inPages?: boolean },
+  ): Promise<SpaceOutcome>;
   watch(request: SpaceWatchRequest): SpaceWatch;
   /**
    * Drops the history before `revision`, unless it is gone already. A watch can still start there, but gets no previous values for that revision.

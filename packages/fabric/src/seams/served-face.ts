@@ -139,6 +139,8 @@ export interface ServedFaceContext {
   readonly metrics: Metrics;
   /** Absent if the node keeps no audit log. See {@link ServedFaceManifest.auditsRequests}. */
   readonly audit?: Auditor | undefined;
+  /** The memory beyond which the face's thread is restarted. Absent if it runs in the node's own thread. */
+  readonly memoryBytes?: number | undefined;
   /** Aborts when the node stops. */
   readonly signal: AbortSignal;
 }

@@ -45,8 +45,8 @@ function unlock(store: Store, { key }: { readonly key: Uint8Array }, call: Call)
 async function campaign(store: Store, { name, lease, value }: Candidate, call: Call): Promise<Reply> {
   const queue = new Queue(store, name, call, "write");
   const session = await sessionOf(store, lease, call);
-  const { key, createRevision, revision } = await queue.acquire(session, value);
-  return { header: store.header(revision), leader: { name, key, rev: createRevision, lease: int64(session) } };
+  const { key, createRevision, joinedRevision } = await queue.acquire(session, value);
+  return { header: store.header(joinedRevision), leader: { name, key, rev: createRevision, lease: int64(session) } };
 }
 
 function placeOf({ leader }: Proclamation, call: Call): Place & { readonly lease: Int64 } {

@@ -1,4 +1,4 @@
-import { isFabricError, keySpaceLimits } from "@revoada/fabric";
+import { isFabricError } from "@revoada/fabric";
 import { checkPut, checkRange } from "../core/checks.ts";
 import { bigintOf, type Int64, numberOf } from "../core/int64.ts";
 import { allKeys, oneKey, spaceRange } from "../core/key-range.ts";
@@ -10,14 +10,11 @@ import {
   type Reply,
 } from "../core/messages.ts";
 import { errors } from "../core/status.ts";
-import { always, putOf } from "../core/transaction.ts";
+import { always, deletionOf, putOf } from "../core/transaction.ts";
 import type { Store } from "../store/store.ts";
 import type { Call, Method } from "./method.ts";
 import { Ranges } from "./ranges.ts";
 import { txn } from "./txn.ts";
-
-/** A step holds up every replica, so a deletion that cannot be atomic goes on in short ones. */
-const deletionStep = 4_096;
 
 async function put(store: Store, request: PutRequest, call: Call): Promise<Reply> {
   call.resource = oneKey(request.key);
@@ -35,44 +32,37 @@ async function put(store: Store, request: PutRequest, call: Call): Promise<Reply
   }
 }
 
-/** A range that is too large for one transaction is deleted in steps, so that a full store can be emptied. */
 export async function deleteRange(store: Store, request: DeleteRangeRequest, call: Call): Promise<Reply> {
   call.resource = request;
   checkRange(request, call.caller, "write");
-  const { prevKv: previous } = request;
-  let [limit, deleted]: [number, number] = [keySpaceLimits.changes, 0];
-  for (;;) {
-    try {
-      const step = { type: "delete", ...spaceRange(request), ...(previous ? { previous } : { limit }) } as const;
-      const { revision, results } = await store.txn(always(step));
-      const result = results.find((one) => one.type === "delete");
-      deleted += result?.deleted ?? 0;
-      if (previous || result?.deleted !== limit)
-        return { header: store.header(revision), deleted, prevKvs: result?.previous.map((entry) => keyValueOf(entry)) };
-      call.signal.throwIfAborted();
-      limit = Math.min(limit, deletionStep);
-    } catch (error) {
-      if (isFabricError(error, "CATALOG_TOO_LARGE") && !previous && limit > 1) limit = Math.ceil(limit / 8);
-      // Any other error would say that nothing has changed.
-      else throw deleted > 0 ? errors.timeout : error;
-    }
-  }
+  const { revision, results } = await store.txn(
+    always({ type: "delete", ...spaceRange(request), previous: request.prevKv }),
+  );
+  const result = results.find((one) => one.type === "delete");
+  call.hasWritten = result?.deleted !== 0;
+  return { header: store.header(revision), ...(result && deletionOf(result)) };
 }
 
-async function compact(store: Store, request: { readonly revision: Int64 }, call: Call): Promise<Reply> {
+async function compact(
+  store: Store,
+  request: { readonly revision: Int64; readonly physical: boolean },
+  call: Call,
+): Promise<Reply> {
   call.caller.require("write", allKeys);
   const { revision } = await store.status({ consistency: "linearizable" });
   if (numberOf(request.revision) > revision) throw errors.futureRevision;
   await store.compaction.raise(numberOf(request.revision), call.signal);
+  if (request.physical) await store.compaction.freed(call.signal);
   return { header: store.header(revision) };
 }
 
 export function kvMethods(store: Store): readonly Method[] {
   const ranges = new Ranges(store);
-  const range = (request: RangeRequest, call: Call): Promise<Reply> => {
+  const range = async (request: RangeRequest, call: Call): Promise<Reply> => {
     call.resource = request;
     checkRange(request, call.caller, "read");
-    return ranges.reply(request, call);
+    const { revision, selected } = await ranges.read(request, call);
+    return { header: store.header(revision), ...selected };
   };
   return [
     { name: "etcdserverpb.KV/Range", paths: ["kv/range"], types: ["Range", "RangeReply"], unary: range },

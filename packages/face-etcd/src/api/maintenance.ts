@@ -1,6 +1,7 @@
 /** The Cluster and Maintenance services. */
 import { crc32 } from "node:zlib";
 import { keySpaceLimits, type SpaceEntry, type SpaceStatus } from "@revoada/fabric";
+import { spaceHistoryLimit } from "@revoada/fabric/key-space";
 import { bigintOf, type Int64, numberOf } from "../core/int64.ts";
 import { allKeys, spaceRange } from "../core/key-range.ts";
 import { etcdVersion } from "../core/limits.ts";
@@ -13,9 +14,10 @@ import type { Call, Method } from "./method.ts";
 const [getAlarms, activateAlarm] = [0, 1];
 const [anyAlarm, noSpaceAlarm] = [0, 1];
 
-/** The store never exceeds its quota, so the alarm begins where a large request no longer fits. */
-export function isFull({ quotaBytes }: Store, { bytes }: SpaceStatus): boolean {
-  return bytes > quotaBytes - Math.min(keySpaceLimits.transactionBytes, quotaBytes / 4);
+/** The alarm begins where a large request no longer fits. History beyond its bound does not count, because it is being dropped. */
+export function isFull({ quotaBytes }: Store, { bytes, historyBytes = 0, isDiskFull = false }: SpaceStatus): boolean {
+  const keptBytes = bytes + Math.min(historyBytes, spaceHistoryLimit(quotaBytes, bytes));
+  return isDiskFull || keptBytes > quotaBytes - Math.min(keySpaceLimits.transactionBytes, quotaBytes / 4);
 }
 
 async function memberList(store: Store, members: Members, request: { readonly linearizable: boolean }): Promise<Reply> {
@@ -32,7 +34,7 @@ async function memberStatus(store: Store): Promise<Reply> {
   const status = await store.status();
   const [header, leader] = [store.header(status.revision), store.context.nodes.leader()];
   // Clients divide by it, and etcd's file is never empty.
-  const dbSize = Math.max(status.bytes, 1);
+  const dbSize = Math.max(status.bytes + (status.historyBytes ?? 0), 1);
   return {
     header,
     version: etcdVersion,
@@ -63,7 +65,9 @@ async function alarms(
   if (isRaised && action !== getAlarms)
     throw new StatusError(
       "FailedPrecondition",
-      "revoada: the alarm ends by itself; delete keys, or raise the setting quota",
+      status.isDiskFull === true
+        ? "revoada: the alarm ends by itself once the disks have room; see revoada status"
+        : "revoada: the alarm ends by itself; delete keys and compact, or raise the setting quota",
     );
   return {
     header: store.header(status.revision),
@@ -93,6 +97,12 @@ async function hashKeys(store: Store, request: { readonly revision: Int64 }, { c
   return { header: store.header(first.revision), hash, compactRevision };
 }
 
+/** Room is freed in the background, so there is only the wait for that. It takes a log entry, which a reader may not cause. */
+async function defragment(store: Store, _request: object, { caller, signal }: Call): Promise<Reply> {
+  if (caller.may("write", allKeys)) await store.compaction.freed(signal);
+  return { header: await store.currentHeader() };
+}
+
 export function maintenanceMethods(store: Store, members: Members): readonly Method[] {
   const method = (
     verb: string,
@@ -117,7 +127,6 @@ export function maintenanceMethods(store: Store, members: Members): readonly Met
     method("Alarm", ["Alarm", "AlarmReply"], alarms),
     method("Hash", ["HashKV", "HashReply"], hashKeys),
     method("HashKV", ["HashKV", "HashReply"], hashKeys),
-    // The quota counts only live keys, so there is nothing to gain. Scheduled jobs that call it keep working.
-    method("Defragment", ["Empty", "Done"], async () => ({ header: await store.currentHeader() })),
+    method("Defragment", ["Empty", "Done"], defragment),
   ];
 }

@@ -7,6 +7,8 @@ export interface Call {
   caller: Caller;
   /** What the call is about, for the audit log. */
   resource: KeyRange | string | undefined;
+  /** Set once a write has taken effect whose results have yet to be read. */
+  hasWritten?: boolean;
   /** Aborts when the call ends, for whatever reason. It is made on first use, which short calls avoid. */
   readonly signal: AbortSignal;
 }

@@ -32,7 +32,10 @@ export class Queue {
   }
 
   /** Joins the queue and waits for its head. A lease that has a place keeps it. After a failure, it leaves the queue. */
-  async acquire(lease: bigint, value: Uint8Array): Promise<Place & { readonly revision: number }> {
+  async acquire(
+    lease: bigint,
+    value: Uint8Array,
+  ): Promise<Place & { readonly joinedRevision: number; readonly revision: number }> {
     const key = concatBytes([this.#range.key, encodeUtf8(lease.toString(16))]);
     const put = { type: "put", key, value, lease } as const;
     const joined = await this.#store.txn({ ...whileAt({ key, createRevision: 0 }, put), else: [{ type: "get", key }] });
@@ -40,7 +43,7 @@ export class Queue {
     const place = { key, createRevision: existing?.createRevision ?? joined.revision };
     try {
       if (existing !== undefined && !equalBytes(existing.value, value)) await this.#store.txn(whileAt(place, put));
-      return { ...place, revision: await this.#reachHead(place) };
+      return { ...place, joinedRevision: joined.revision, revision: await this.#reachHead(place) };
     } catch (error) {
       // An older key may be a lock that is held. And when this node stops, the client may go on waiting at another.
       if (existing === undefined && !this.#store.context.signal.aborted)

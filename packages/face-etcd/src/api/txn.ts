@@ -2,18 +2,17 @@ import { isFabricError, type SpaceOperation, type SpaceOutcome } from "@revoada/
 import { checkTxn, operationsOf } from "../core/checks.ts";
 import { bigintOf, numberOf } from "../core/int64.ts";
 import { noBytes, oneKey } from "../core/key-range.ts";
-import { maxResultBytes } from "../core/limits.ts";
-import {
-  type KeyRange,
-  type RangeRequest,
-  type Reply,
-  type RequestOp,
-  sizeOf,
-  type TxnRequest,
-} from "../core/messages.ts";
-import { resultTooLarge, type Selected } from "../core/selection.ts";
+import type { KeyRange, Reply, RequestOp, TxnRequest } from "../core/messages.ts";
 import { errors, StatusError, statusOf } from "../core/status.ts";
-import { always, noOperation, type PastReads, responsesOf, transactionOf } from "../core/transaction.ts";
+import {
+  always,
+  hasWritten,
+  noOperation,
+  rangesOf,
+  type Reads,
+  responsesOf,
+  transactionOf,
+} from "../core/transaction.ts";
 import type { Store } from "../store/store.ts";
 import type { Call } from "./method.ts";
 import type { Ranges } from "./ranges.ts";
@@ -29,14 +28,9 @@ function resourceOf(request: TxnRequest, operations: readonly RequestOp[]): KeyR
   return write?.requestDeleteRange ?? operations.find((one) => one.requestRange)?.requestRange ?? request.compare[0];
 }
 
-async function readPast(
-  store: Store,
-  ranges: Ranges,
-  operations: readonly RequestOp[],
-  call: Call,
-): Promise<PastReads> {
-  const past = new Map<RangeRequest, Selected | StatusError>();
-  let bytes = 0;
+/** Reads the ranges that name a revision. The past does not change, so that can be done beforehand. */
+async function readPast(store: Store, ranges: Ranges, operations: readonly RequestOp[], call: Call): Promise<Reads> {
+  const past: Reads = new Map();
   for (const { requestRange } of operations) {
     if (!requestRange) continue;
     const revision = numberOf(requestRange.revision);
@@ -45,26 +39,20 @@ async function readPast(
     if (revision <= 0) continue;
     try {
       call.signal.throwIfAborted();
-      const selected = await ranges.whole(requestRange, call);
+      const { selected, firstPageBytes } = await ranges.read(requestRange, call);
       past.set(requestRange, selected);
-      for (const kv of selected.kvs) bytes += sizeOf(kv);
+      ranges.reserve(call)(firstPageBytes);
     } catch (error) {
       const status = statusOf(error);
       if (status.status !== "OutOfRange") throw error;
       past.set(requestRange, status);
     }
-    if (bytes > maxResultBytes) throw resultTooLarge;
   }
   return past;
 }
 
 /** A revision that cannot be read fails a transaction only if its branch runs, and then nothing may be written. */
-async function runGuarded(
-  store: Store,
-  request: TxnRequest,
-  past: PastReads,
-  failure: StatusError,
-): Promise<SpaceOutcome> {
+async function runGuarded(store: Store, request: TxnRequest, past: Reads, failure: StatusError): Promise<SpaceOutcome> {
   const guard = transactionOf(request, ({ requestRange }) =>
     requestRange && past.get(requestRange) instanceof StatusError ? abort : noOperation,
   );
@@ -79,22 +67,32 @@ async function runGuarded(
   }
 }
 
+async function run(store: Store, request: TxnRequest, past: Reads): Promise<SpaceOutcome> {
+  const failure = [...past.values()].find((read) => read instanceof StatusError);
+  const steps = request.success.concat(request.failure);
+  // Conditions alone stay linearizable, although etcd would not ask the leader: clients check with them that they hold a lock.
+  const isSerializable = steps.length > 0 && steps.every((one) => one.requestRange?.serializable);
+  try {
+    if (failure) return await runGuarded(store, request, past, failure);
+    return await (isSerializable ? store.serializableTxn(transactionOf(request)) : store.txn(transactionOf(request)));
+  } catch (error) {
+    throw isFabricError(error, "CATALOG_INVALID_TRANSACTION") ? errors.duplicateKey : error;
+  }
+}
+
 export async function txn(store: Store, ranges: Ranges, request: TxnRequest, call: Call): Promise<Reply> {
   const operations = operationsOf(request);
   call.resource = resourceOf(request, operations);
   checkTxn(request, call.caller);
   for (const lease of new Set(operations.map(({ requestPut }) => bigintOf(requestPut?.lease ?? 0))))
     await store.leaseRights.requireUse(call.caller, lease);
-  const past = await readPast(store, ranges, operations, call);
-  const failure = [...past.values()].find((read) => read instanceof StatusError);
-  try {
-    const outcome = await (failure ? runGuarded(store, request, past, failure) : store.txn(transactionOf(request)));
-    return {
-      header: store.header(outcome.revision),
-      succeeded: outcome.succeeded,
-      responses: responsesOf(request, outcome, past),
-    };
-  } catch (error) {
-    throw isFabricError(error, "CATALOG_INVALID_TRANSACTION") ? errors.duplicateKey : error;
-  }
+  const reads = await readPast(store, ranges, operations, call);
+  const outcome = await run(store, request, reads);
+  call.hasWritten = outcome.results.some(hasWritten);
+  for (const [range, result] of rangesOf(request, outcome)) reads.set(range, await ranges.select(range, result, call));
+  return {
+    header: store.header(outcome.revision),
+    succeeded: outcome.succeeded,
+    responses: responsesOf(request, outcome, reads),
+  };
 }

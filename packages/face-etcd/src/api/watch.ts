@@ -1,12 +1,14 @@
-import { compareBytes, sleep } from "@revoada/fabric/util";
+import { once } from "node:events";
+import { compareBytes } from "@revoada/fabric/util";
 import { bigintOf, type Int64, int64, numberOf } from "../core/int64.ts";
 import { isOpenEnded } from "../core/key-range.ts";
-import { maxWatches } from "../core/limits.ts";
+import { watchBytes } from "../core/limits.ts";
 import type { Reply, WatchCreateRequest } from "../core/messages.ts";
 import { errors, StatusError } from "../core/status.ts";
 import { stale, type Store } from "../store/store.ts";
 import type { Method, StreamCall } from "./method.ts";
 import { ProgressBarrier } from "./progress-barrier.ts";
+import { ProgressTimer } from "./progress-timer.ts";
 import { Watcher, type WatchOutput } from "./watcher.ts";
 
 interface WatchRequest {
@@ -17,10 +19,23 @@ interface WatchRequest {
 
 /** The id of responses that belong to no watch, or to all. */
 const noWatch = -1;
-const maxBoundBytes = 4_096;
 const emptyRange = new StatusError("Unknown", "mvcc: watcher range is empty");
 const duplicateId = new StatusError("Unknown", "mvcc: duplicate watch ID provided on the WatchStream");
-const tooManyWatches = new StatusError("ResourceExhausted", `revoada: this node serves ${maxWatches} watches already`);
+const tooManyWatches = new StatusError(
+  "ResourceExhausted",
+  "revoada: this node has no memory for more watches; raise --face-memory",
+);
+
+/** What the streams of one listener share. */
+interface AllWatches {
+  readonly progress: ProgressTimer;
+  count: number;
+  bytes: number;
+}
+
+function bytesOf({ key, rangeEnd }: WatchCreateRequest): number {
+  return watchBytes + key.length + rangeEnd.length;
+}
 
 /** The watches of one call. */
 class WatchStream implements WatchOutput {
@@ -28,25 +43,22 @@ class WatchStream implements WatchOutput {
   readonly barrier: ProgressBarrier;
   drained: Promise<true> | undefined;
   readonly #call: StreamCall<WatchRequest>;
-  readonly #ofNode: Set<Watcher>;
+  readonly #all: AllWatches;
   readonly #watchers = new Map<bigint, Watcher>();
   #nextId = 0n;
 
-  constructor(store: Store, call: StreamCall<WatchRequest>, ofNode: Set<Watcher>) {
+  constructor(store: Store, call: StreamCall<WatchRequest>, all: AllWatches) {
     this.store = store;
     this.barrier = new ProgressBarrier({ clock: store.context.clock, signal: call.signal });
     this.#call = call;
-    this.#ofNode = ofNode;
+    this.#all = all;
   }
 
   /** Watches go on after the client's last request. */
-  async run(progressIntervalMs: number): Promise<void> {
+  async run(): Promise<void> {
     const { signal } = this.#call;
     const reading = this.#readRequests().catch((error: unknown) => this.#call.fail(error));
-    while (!signal.aborted) {
-      await sleep(progressIntervalMs, { clock: this.store.context.clock, signal });
-      for (const watcher of this.#watchers.values()) watcher.tick();
-    }
+    if (!signal.aborted) await once(signal, "abort");
     await reading;
     for (const id of this.#watchers.keys()) this.#remove(id);
     signal.throwIfAborted();
@@ -82,10 +94,9 @@ class WatchStream implements WatchOutput {
   #refusal(request: WatchCreateRequest): StatusError | undefined {
     const { key, rangeEnd, watchId } = request;
     if (!this.#call.caller.may("read", request)) return errors.denied;
-    if (key.length + rangeEnd.length + request.filters.length > maxBoundBytes) return errors.tooLarge;
     if (rangeEnd.length > 0 && !isOpenEnded(request) && compareBytes(key, rangeEnd) >= 0) return emptyRange;
     if (numberOf(watchId) !== 0 && this.#watchers.has(bigintOf(watchId))) return duplicateId;
-    return this.#ofNode.size >= maxWatches ? tooManyWatches : undefined;
+    return this.#all.bytes + bytesOf(request) > this.store.capacity.watchesBytes ? tooManyWatches : undefined;
   }
 
   async #create(request: WatchCreateRequest, revision: number): Promise<void> {
@@ -93,6 +104,7 @@ class WatchStream implements WatchOutput {
     Object.assign(request, {
       key: Uint8Array.from(request.key.length === 0 ? [0] : request.key),
       rangeEnd: Uint8Array.from(request.rangeEnd),
+      filters: [0, 1].filter((type) => request.filters.includes(type)),
     });
     const start = numberOf(request.startRevision) || revision + 1;
     const compacted = start > revision ? 0 : await this.store.compaction.revision(stale);
@@ -113,13 +125,20 @@ class WatchStream implements WatchOutput {
     this.#respond(revision, { watchId, created: true });
     const watcher = new Watcher(this, watchId, request, { start, compacted });
     this.#watchers.set(id, watcher);
-    this.store.context.metrics.gauge("revoada_etcd_watches", this.#ofNode.add(watcher).size);
+    this.#count(watcher, 1);
+    if (request.progressNotify) this.#all.progress.add(watcher);
     const isCurrent = (): boolean => this.#watchers.get(id) === watcher;
     (start < compacted ? Promise.resolve(compacted) : watcher.run()).then(
       (compactRevision) =>
         isCurrent() && this.#remove(id) && this.#respond(0, { watchId, canceled: true, compactRevision }),
       (error: unknown) => isCurrent() && this.#call.fail(error),
     );
+  }
+
+  #count({ request }: Watcher, change: 1 | -1): void {
+    this.#all.bytes += change * bytesOf(request);
+    this.#all.count += change;
+    this.store.context.metrics.gauge("revoada_etcd_watches", this.#all.count);
   }
 
   #freeId(): bigint {
@@ -132,18 +151,18 @@ class WatchStream implements WatchOutput {
     if (watcher === undefined) return false;
     watcher.cancel();
     this.barrier.remove(watcher);
-    this.#ofNode.delete(watcher);
-    this.store.context.metrics.gauge("revoada_etcd_watches", this.#ofNode.size);
+    this.#all.progress.delete(watcher);
+    this.#count(watcher, -1);
     return this.#watchers.delete(id);
   }
 }
 
-export function watchMethod(store: Store, progressIntervalMs: number): Method {
-  const watchers = new Set<Watcher>();
+export function watchMethod(store: Store, progressIntervalMs: number | undefined): Method {
+  const all = { progress: new ProgressTimer(store, progressIntervalMs), count: 0, bytes: 0 };
   return {
     name: "etcdserverpb.Watch/Watch",
     paths: ["watch"],
     types: ["Watch", "WatchReply"],
-    stream: (call) => new WatchStream(store, call, watchers).run(progressIntervalMs),
+    stream: (call) => new WatchStream(store, call, all).run(),
   };
 }

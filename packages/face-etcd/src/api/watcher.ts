@@ -51,13 +51,15 @@ export class Watcher {
   /** Every event up to this revision has been sent. */
   reached: number;
   readonly startRevision: number;
+  readonly request: WatchCreateRequest;
   /** The values that this revision replaced are hidden. */
   readonly #compactedRevision: number;
   readonly #output: WatchOutput;
   readonly #watchId: Int64;
-  readonly #request: WatchCreateRequest;
   readonly #stop = new AbortController();
   #watch: SpaceWatch | undefined;
+  /** The revision of the last events or progress that the client got. */
+  #told = 0;
   #activity: "busy" | "idle" | "owes progress" = "idle";
 
   constructor(
@@ -68,7 +70,7 @@ export class Watcher {
   ) {
     this.#output = output;
     this.#watchId = watchId;
-    this.#request = request;
+    this.request = request;
     this.startRevision = start;
     this.#compactedRevision = compacted;
     this.reached = start - 1;
@@ -83,10 +85,9 @@ export class Watcher {
     this.#watch?.requestProgress();
   }
 
-  /** Called once per progress interval. */
-  tick(): void {
-    if (!this.#request.progressNotify) return;
-    this.#activity = this.#activity === "busy" ? "idle" : "owes progress";
+  /** Called once per progress interval, with the revision that the client should know. */
+  tick(revision: number): void {
+    this.#activity = this.#activity === "busy" || this.#told >= revision ? "idle" : "owes progress";
     if (this.#activity === "owes progress") this.requestProgress();
   }
 
@@ -108,11 +109,20 @@ export class Watcher {
   }
 
   async #follow(signal: AbortSignal): Promise<number | "again" | undefined> {
-    const { space, context } = this.#output.store;
+    const { space, context, capacity } = this.#output.store;
     const fromRevision = Math.max(this.reached + 1, 1);
-    this.#watch = space.watch({ ...spaceRange(this.#request), fromRevision, previous: this.#request.prevKv, signal });
+    this.#watch = space.watch({
+      ...spaceRange(this.request),
+      fromRevision,
+      previous: this.request.prevKv,
+      maxBytes: capacity.resultBytes,
+      signal,
+    });
     for await (const batch of this.#watch) {
-      if (batch.type === "compacted") return (await this.#recover(batch.revision)) ? "again" : batch.revision + 1;
+      if (batch.type === "compacted")
+        return (await this.#recover(batch.revision)) ? "again" : this.#firstWatchable(batch.revision);
+      // The watch may have been idle for long. If it stalls now, it must not begin again from there.
+      this.#reach(batch.type === "events" ? batch.revision - 1 : batch.revision);
       while (this.#output.drained !== undefined)
         if (!(await waitAtMost(stallMs, this.#output.drained, context))) return "again";
       await this.#deliver(batch);
@@ -121,12 +131,18 @@ export class Watcher {
     return undefined;
   }
 
+  /** A client's compaction keeps the events of its own revision. A restore and the bound of history do not. */
+  async #firstWatchable(compacted: number): Promise<number> {
+    const isKept = compacted > this.reached + 1 && compacted === (await this.#output.store.compaction.revision(stale));
+    return isKept ? compacted : compacted + 1;
+  }
+
   /**
-   * Clients wait for a lock by watching from the revision that they read. In a quiet store that becomes the compacted one, whose events are gone. If the
+   * Clients wait for a lock by watching from the revision that they read. That may be the compacted one, whose events are gone. If the
    * watch is of one key that existed then, no deletion is among them, and the key tells the rest.
    */
   async #recover(revision: number): Promise<boolean> {
-    const { key, rangeEnd } = this.#request;
+    const { key, rangeEnd } = this.request;
     if (revision !== this.reached + 1 || rangeEnd.length > 0) return false;
     const page = await this.#output.store.page({ key, revision }, stale).catch(() => undefined);
     const entry = page?.entries[0];
@@ -142,19 +158,17 @@ export class Watcher {
   async #deliver(batch: Exclude<SpaceBatch, { type: "compacted" }>): Promise<void> {
     const { revision } = batch;
     if (batch.type === "progress") {
-      this.#reach(revision);
       // A lower revision would make the client resume before its start.
       if (this.#activity !== "owes progress" || revision < this.reached) return;
       this.#activity = "idle";
       return this.#send(revision, [[]]);
     }
-    this.#reach(revision - 1);
     const events = batch.events
       .map((change) => eventOf(change, revision, revision > this.#compactedRevision))
-      .filter(({ type }) => !this.#request.filters.includes(type));
+      .filter(({ type }) => !this.request.filters.includes(type));
     if (events.length > 0) {
       this.#activity = "busy";
-      await this.#send(revision, this.#request.fragment ? fragmentsOf(events) : [events]);
+      await this.#send(revision, this.request.fragment ? fragmentsOf(events) : [events]);
     }
     this.#reach(revision);
   }
@@ -168,6 +182,7 @@ export class Watcher {
   #send(revision: number, fragments: readonly (readonly WatchEvent[])[]): Promise<void> {
     return this.#output.barrier.pass(revision, () => {
       if (this.#stop.signal.aborted) return;
+      this.#told = revision;
       const header = this.#output.store.header(revision);
       for (const events of fragments)
         this.#output.send({

@@ -20,8 +20,6 @@ export interface KeyValue {
 
 export interface Reply {
   readonly header?: Header;
-  /** Pages that continue `kvs`, for a range that is too large to hold. Each call reads the same ones again. */
-  readonly rest?: () => AsyncIterable<readonly KeyValue[]>;
   readonly [field: string]: unknown;
 }
 

@@ -1,9 +1,10 @@
 import type { SpaceEntry } from "@revoada/fabric";
 import { compareBytes } from "@revoada/fabric/util";
 import { type Int64, numberOf } from "./int64.ts";
-import { maxResultBytes } from "./limits.ts";
+import { heldEntryBytes, pageBytes } from "./limits.ts";
 import { type KeyValue, keyValueOf, type RangeRequest, sizeOf } from "./messages.ts";
-import { errors, StatusError } from "./status.ts";
+import { Pages } from "./pages.ts";
+import { errors } from "./status.ts";
 
 type Order = (a: SpaceEntry, b: SpaceEntry) => number;
 
@@ -18,20 +19,27 @@ const orders: readonly Order[] = [
   (a, b) => compareBytes(a.value, b.value),
 ];
 
-export const resultTooLarge: StatusError = new StatusError(
-  "ResourceExhausted",
-  `revoada: the result exceeds ${maxResultBytes} bytes; set a limit, or use a plain Range without sorting and filters`,
-);
-
 /** A `RangeResponse` without its header. */
 export interface Selected {
-  readonly kvs: readonly KeyValue[];
+  readonly kvs: readonly KeyValue[] | Pages<KeyValue>;
   readonly more: boolean;
   readonly count: number;
 }
 
 function isWithin(revision: number, min: Int64, max: Int64): boolean {
   return revision >= numberOf(min) && revision <= (numberOf(max) || Infinity);
+}
+
+function* inPages(entries: readonly SpaceEntry[]): Generator<readonly SpaceEntry[]> {
+  let start = 0;
+  let bytes = 0;
+  for (const [at, entry] of entries.entries()) {
+    bytes += sizeOf(entry);
+    if (bytes < pageBytes && at < entries.length - 1) continue;
+    yield entries.slice(start, at + 1);
+    start = at + 1;
+    bytes = 0;
+  }
 }
 
 /** Filters, sorts and limits the entries of a range. It keeps only those that can still be part of the result. */
@@ -63,6 +71,11 @@ export class Selection {
     else this.readLimit = sortOrder === unordered && !isFiltered ? this.#limit + 1 : Infinity;
   }
 
+  /** The memory that it holds. */
+  get bytes(): number {
+    return this.#bytes + heldEntryBytes * this.#entries.length;
+  }
+
   /** Takes the next entries in the order of their keys. */
   add(entries: readonly SpaceEntry[]): this {
     const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = this.#request;
@@ -78,7 +91,6 @@ export class Selection {
     }
     if (this.#entries.length > this.#limit)
       for (const dropped of this.#entries.sort(this.#order).splice(this.#limit)) this.#bytes -= sizeOf(dropped);
-    if (this.#bytes > maxResultBytes) throw resultTooLarge;
     return this;
   }
 
@@ -87,6 +99,8 @@ export class Selection {
     const { keysOnly, countOnly } = this.#request;
     if (!this.isPlain) this.#entries.sort(this.#order);
     const more = !countOnly && (this.isPlain ? count : this.#matches) > this.#limit;
-    return { kvs: this.#entries.map((entry) => keyValueOf(entry, keysOnly)), more, count };
+    const convert = (entry: SpaceEntry): KeyValue => keyValueOf(entry, keysOnly);
+    if (this.#bytes <= 4 * pageBytes) return { kvs: this.#entries.map(convert), more, count };
+    return { kvs: new Pages(() => inPages(this.#entries)).map(convert), more, count };
   }
 }

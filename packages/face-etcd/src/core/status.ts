@@ -71,6 +71,8 @@ const byCode: Readonly<Record<string, Known>> = {
   CATALOG_LEASE_EXISTS: "leaseExists",
   CATALOG_KEY_NOT_FOUND: "keyNotFound",
   CATALOG_QUOTA_EXCEEDED: "noSpace",
+  CATALOG_NO_SPACE: "noSpace",
+  CATALOG_SPACE_BUSY: "tooManyRequests",
   CATALOG_READ_ONLY: "noLeader",
   CATALOG_NO_REPLICA: "noLeader",
   CATALOG_STORE_BACKPRESSURE: "tooManyRequests",

@@ -10,11 +10,12 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "./messages.ts";
+import { Pages } from "./pages.ts";
 import { type Selected, Selection } from "./selection.ts";
 import { StatusError } from "./status.ts";
 
-/** The ranges of a transaction that name a revision. The past does not change, so they are read beforehand. */
-export type PastReads = ReadonlyMap<RangeRequest, Selected | StatusError>;
+/** The results of the ranges of a transaction. */
+export type Reads = Map<RangeRequest, Selected | StatusError>;
 
 const relations = ["=", ">", "<", "!="] as const;
 const targets = ["version", "createRevision", "modRevision", "value", "lease"] as const;
@@ -71,13 +72,31 @@ export function transactionOf(
   };
 }
 
-function hasWritten(result: SpaceResult): boolean {
+/** A `DeleteRangeResponse` without its header. */
+export function deletionOf({ deleted, previous, pages }: Extract<SpaceResult, { type: "delete" }>): object {
+  const prevKvs = pages ? new Pages(pages).map(keyValueOf) : previous.map((entry) => keyValueOf(entry));
+  return { deleted, prevKvs };
+}
+
+/** The ranges that the key space has read, at every depth. */
+export function* rangesOf(
+  request: TxnRequest,
+  { succeeded, results }: Omit<SpaceOutcome, "revision">,
+): Generator<readonly [RangeRequest, Extract<SpaceResult, { type: "get" }>]> {
+  for (const [index, result] of results.entries()) {
+    const { requestRange, requestTxn } = (succeeded ? request.success : request.failure)[index] ?? {};
+    if (requestTxn && result.type === "txn") yield* rangesOf(requestTxn, result);
+    else if (requestRange && result.type === "get") yield [requestRange, result];
+  }
+}
+
+export function hasWritten(result: SpaceResult): boolean {
   if (result.type === "txn") return result.results.some(hasWritten);
   return result.type === "put" || (result.type === "delete" && result.deleted > 0);
 }
 
 /** The `responses` of a transaction. Throws the error of the first past read that it reached and that failed. */
-export function responsesOf(request: TxnRequest, outcome: SpaceOutcome, past: PastReads): readonly object[] {
+export function responsesOf(request: TxnRequest, outcome: SpaceOutcome, reads: Reads): readonly object[] {
   // Until its first write, a transaction sees the state before its revision.
   let header = { revision: outcome.revision - Number(outcome.results.some(hasWritten)) };
   const walk = (txn: TxnRequest, { succeeded, results }: Omit<SpaceOutcome, "revision">): object[] =>
@@ -88,19 +107,8 @@ export function responsesOf(request: TxnRequest, outcome: SpaceOutcome, past: Pa
       if (hasWritten(result)) header = { revision: outcome.revision };
       if (result.type === "put")
         return { responsePut: { header, prevKv: result.previous && keyValueOf(result.previous) } };
-      if (result.type === "delete")
-        return {
-          responseDeleteRange: {
-            header,
-            deleted: result.deleted,
-            prevKvs: result.previous.map((entry) => keyValueOf(entry)),
-          },
-        };
-      const selected =
-        requestRange &&
-        (result.type === "get"
-          ? new Selection(requestRange).add(result.entries).result(result.count)
-          : past.get(requestRange));
+      if (result.type === "delete") return { responseDeleteRange: { header, ...deletionOf(result) } };
+      const selected = requestRange && reads.get(requestRange);
       if (selected instanceof StatusError) throw selected;
       return { responseRange: { header, ...selected } };
     });

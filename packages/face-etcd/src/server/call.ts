@@ -33,6 +33,7 @@ export class ServerCall implements StreamCall<never> {
   readonly route: Route;
   caller: Caller = anonymous;
   resource: KeyRange | string | undefined;
+  hasWritten = false;
   /** Why the call has ended. */
   error: StatusError | undefined;
   /** The size of the last request; undefined until one has arrived. */
@@ -98,7 +99,8 @@ export class ServerCall implements StreamCall<never> {
   fail(error: unknown): void {
     if (this.error !== undefined) return;
     if (!isFabricError(error)) this.#context.logger.error("a call failed", { method: this.route.verb, error });
-    const status = statusOf(error);
+    // Any other error would say that nothing has changed.
+    const status = this.hasWritten ? errors.timeout : statusOf(error);
     this.#protocol.end(status);
     this.#abort(status);
   }

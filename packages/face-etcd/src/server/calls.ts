@@ -1,7 +1,7 @@
 import type { ServedFaceContext } from "@revoada/fabric";
 import { whenAborted } from "@revoada/fabric/util";
 import { Caller } from "../core/caller.ts";
-import { maxAnonymousBytes, maxAnonymousCalls, maxCalls, maxReceivedBytes } from "../core/limits.ts";
+import { capacityOf, maxAnonymousBytes, maxAnonymousCalls } from "../core/limits.ts";
 import { errors, StatusError } from "../core/status.ts";
 import { timeoutMsOf } from "../wire/grpc.ts";
 import type { Budget } from "../wire/inbox.ts";
@@ -19,10 +19,15 @@ const everybody = new Caller(undefined, ["etcd:readwrite"], Infinity);
 export class Calls {
   readonly #context: ServedFaceContext;
   readonly #authenticator: Authenticator | undefined;
-  /** The calls in progress, with the time of their start. */
-  readonly #protected = new Map<ServerCall, number>();
-  readonly #public = new Map<ServerCall, number>();
-  readonly #budget: Budget = { freeBytes: maxReceivedBytes };
+  /** The calls in progress. A sweep does not visit them, because most are idle watches. */
+  readonly #protected = new Set<ServerCall>();
+  readonly #public = new Set<ServerCall>();
+  readonly #requiringLeader = new Set<ServerCall>();
+  /** The unary calls whose request may not have arrived, with the time of their start. */
+  readonly #unread = new Map<ServerCall, number>();
+  #nextExpiryMs = Infinity;
+  readonly #budget: Budget;
+  readonly #maxCalls: number;
   /** Calls by method and code since the last sweep. Counting each on its own would cost a message to the node. */
   readonly #counts = new Map<string, Map<string, number>>();
   #cancelSweep: (() => void) | undefined;
@@ -31,6 +36,9 @@ export class Calls {
 
   /** Without an authenticator, everybody may do everything. */
   constructor(context: ServedFaceContext, authenticator: Authenticator | undefined) {
+    const capacity = capacityOf(context);
+    this.#budget = { freeBytes: capacity.receivedBytes };
+    this.#maxCalls = capacity.calls;
     this.#context = context;
     this.#authenticator = authenticator;
     const unsubscribe = authenticator && context.access.onChange?.(() => void this.#authenticateAgain(authenticator));
@@ -49,14 +57,17 @@ export class Calls {
     let code = "OK";
     try {
       if (isPublic) this.#makeRoom();
-      else if (calls.size >= maxCalls) throw errors.tooManyRequests;
-      calls.set(call, clock.monotonicMs());
+      else if (calls.size >= this.#maxCalls) throw errors.tooManyRequests;
+      calls.add(call);
+      if ("unary" in call.route.method) this.#unread.set(call, clock.monotonicMs());
+      else if (call.requiresLeader) this.#requiringLeader.add(call);
       this.#scheduleSweep();
       const timeoutMs = timeoutMsOf(call.exchange.headers["grpc-timeout"]);
       if (timeoutMs !== undefined) cancelDeadline = clock.schedule(timeoutMs, () => call.fail(deadlineExceeded));
       if (!isPublic) {
         call.caller = this.#authenticator ? await this.#authenticator.authenticate(call.exchange) : everybody;
         call.caller.require("read");
+        this.#nextExpiryMs = Math.min(this.#nextExpiryMs, call.caller.expiresMs);
       }
       if (call.requiresLeader && nodes.leader() === undefined) throw errors.noLeader;
       await call.run(isPublic ? { freeBytes: maxAnonymousBytes } : this.#budget);
@@ -67,13 +78,15 @@ export class Calls {
     }
     cancelDeadline?.();
     calls.delete(call);
+    this.#unread.delete(call);
+    this.#requiringLeader.delete(call);
     const counts = this.#counts.get(call.route.verb) ?? new Map<string, number>();
     this.#counts.set(call.route.verb, counts.set(code, (counts.get(code) ?? 0) + 1));
   }
 
   /** Ends the oldest public call, so that idle ones cannot keep users from logging in. */
   #makeRoom(): void {
-    const [oldest] = this.#public.keys();
+    const [oldest] = this.#public;
     if (oldest === undefined || this.#public.size < maxAnonymousCalls) return;
     this.#public.delete(oldest);
     oldest.fail(errors.tooManyRequests);
@@ -82,7 +95,7 @@ export class Calls {
   /** One at a time, so that each credential is verified once. */
   async #authenticateAgain(authenticator: Authenticator): Promise<void> {
     authenticator.forget();
-    for (const call of Array.from(this.#protected.keys()))
+    for (const call of Array.from(this.#protected))
       await authenticator.authenticate(call.exchange).catch((error: unknown) => this.#interrupt(call, error));
   }
 
@@ -112,20 +125,30 @@ export class Calls {
 
   #sweep(): void {
     const { clock, metrics } = this.#context;
-    const calls = [...this.#protected, ...this.#public];
-    const needsLeader = calls.some(([call]) => "stream" in call.route.method && call.requiresLeader);
-    this.#sweepsWithoutLeader = needsLeader && !this.#probeLeader() ? this.#sweepsWithoutLeader + 1 : 0;
-    for (const [call, startedMs] of calls) {
-      if (call.caller.expiresMs <= clock.wallMs()) this.#interrupt(call, errors.invalidCredential);
-      else if ("stream" in call.route.method) {
-        if (this.#sweepsWithoutLeader >= leaderlessSweeps && call.requiresLeader) call.fail(errors.noLeader);
-      } else if (call.requestBytes === undefined && clock.monotonicMs() - startedMs > requestTimeoutMs)
-        call.fail(errors.timeout);
+    const isLeaderless = this.#requiringLeader.size > 0 && !this.#probeLeader();
+    this.#sweepsWithoutLeader = isLeaderless ? this.#sweepsWithoutLeader + 1 : 0;
+    if (this.#sweepsWithoutLeader >= leaderlessSweeps)
+      for (const call of this.#requiringLeader) call.fail(errors.noLeader);
+    this.#endExpired();
+    for (const [call, startedMs] of this.#unread) {
+      if (call.requestBytes !== undefined) this.#unread.delete(call);
+      else if (clock.monotonicMs() - startedMs > requestTimeoutMs) call.fail(errors.timeout);
     }
     for (const [method, counts] of this.#counts)
       for (const [code, count] of counts) metrics.count("revoada_etcd_calls_total", count, { method, code });
     this.#counts.clear();
     this.#cancelSweep = undefined;
-    if (calls.length > 0) this.#scheduleSweep();
+    if (this.#protected.size + this.#public.size > 0) this.#scheduleSweep();
+  }
+
+  #endExpired(): void {
+    const nowMs = this.#context.clock.wallMs();
+    if (nowMs < this.#nextExpiryMs) return;
+    this.#nextExpiryMs = Infinity;
+    for (const call of this.#protected) {
+      const { expiresMs } = call.caller;
+      if (expiresMs <= nowMs) this.#interrupt(call, errors.invalidCredential);
+      else this.#nextExpiryMs = Math.min(this.#nextExpiryMs, expiresMs);
+    }
   }
 }

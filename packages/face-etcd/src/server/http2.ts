@@ -1,20 +1,23 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import { performServerHandshake, type ServerHttp2Stream } from "node:http2";
+import { performServerHandshake, type ServerHttp2Stream, type ServerOptions } from "node:http2";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import { maxCalls, maxUnsentBytes } from "../core/limits.ts";
+import type { Capacity } from "../core/limits.ts";
 import { AuthorityFilter } from "../wire/authority-filter.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
 const connectionWindowBytes = 4_194_304;
-const sessionOptions = {
-  settings: { maxConcurrentStreams: maxCalls, initialWindowSize: 262_144 },
-  // In megabytes. Node refuses new streams beyond it; the outbox has the limit that counts.
-  maxSessionMemory: Math.ceil((2 * maxUnsentBytes) / 1e6),
-  // While there is no leader, a client may cancel all its calls.
-  streamResetBurst: 2 * maxCalls,
-  streamResetRate: 1_000,
-};
+
+function sessionOptions({ calls, unsentBytes }: Capacity): ServerOptions {
+  return {
+    settings: { maxConcurrentStreams: calls, initialWindowSize: 262_144 },
+    // In megabytes. Node refuses new streams beyond it; the outbox has the limit that counts.
+    maxSessionMemory: Math.ceil((2 * unsentBytes) / 1e6),
+    // While there is no leader, a client may cancel all its calls.
+    streamResetBurst: 2 * calls,
+    streamResetRate: 1_000,
+  };
+}
 
 function ignore(): void {}
 
@@ -75,8 +78,8 @@ function filtered(socket: Socket): Duplex {
 }
 
 /** Serves HTTP/2 on a connection. Clients may ping as often as they like. */
-export function serveHttp2(socket: Socket, handle: (exchange: Exchange) => void): void {
-  const session = performServerHandshake(filtered(socket), sessionOptions);
+export function serveHttp2(socket: Socket, capacity: Capacity, handle: (exchange: Exchange) => void): void {
+  const session = performServerHandshake(filtered(socket), sessionOptions(capacity));
   session.setLocalWindowSize(connectionWindowBytes);
   session.on("error", ignore).on("close", () => socket.destroy());
   session.on("stream", (stream, headers) => handle(new Http2Exchange(socket, stream, headers)));

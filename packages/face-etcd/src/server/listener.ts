@@ -1,16 +1,19 @@
 import { once } from "node:events";
+import { readFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
 import { splitAddress, whenAborted } from "@revoada/fabric/util";
-import { maxConnections } from "../core/limits.ts";
+import { capacityOf } from "../core/limits.ts";
 import { hostOf, type Settings } from "../settings.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { serveHttp2 } from "./http2.ts";
 import type { Strangers } from "./strangers.ts";
 
+/** For systems without `/proc`. */
+const assumedOpenFiles = 8_192;
 const greetingMs = 10_000;
 const http2Greeting = "PRI";
 const serverOptions = {
@@ -49,6 +52,12 @@ async function tlsServer(context: ServedFaceContext, { host, names, advertise }:
   return server;
 }
 
+/** Half of the files that the process may open. Its log and its peers need the others. */
+async function spareFiles(): Promise<number> {
+  const limits = await readFile("/proc/self/limits", "latin1").catch(() => "");
+  return Math.floor(Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? assumedOpenFiles) / 2);
+}
+
 function http1Exchange(input: IncomingMessage, output: ServerResponse): Exchange {
   const { socket, method = "", url: path = "", headers } = input;
   const respond: Exchange["respond"] = (status, fields) =>
@@ -80,12 +89,13 @@ export async function listen(
     route(exchange);
   };
   const server = settings.tls ? await tlsServer(context, settings) : createServer(serverOptions);
-  server.maxConnections = maxConnections;
+  const capacity = capacityOf(context);
+  server.maxConnections = Math.min(capacity.connections, await spareFiles());
   const event = settings.tls ? "secureConnection" : "connection";
   const http1Listeners = server.listeners(event);
   server.removeAllListeners(event).on(event, (socket: Socket) =>
     detectVersion(socket, (isHttp2) => {
-      if (isHttp2) serveHttp2(socket, handle);
+      if (isHttp2) serveHttp2(socket, capacity, handle);
       else for (const listener of http1Listeners) Reflect.apply(listener, server, [socket]);
     }),
   );

@@ -1,7 +1,7 @@
 import type { Auditor, ServedFaceContext } from "@revoada/fabric";
 import type { Health } from "../api/health.ts";
 import type { Method } from "../api/method.ts";
-import { maxUnsentBytes } from "../core/limits.ts";
+import { capacityOf } from "../core/limits.ts";
 import { StatusError, statusOf } from "../core/status.ts";
 import { hostOf, isLoopback, type Settings } from "../settings.ts";
 import type { Exchange } from "../wire/exchange.ts";
@@ -51,7 +51,7 @@ export function router(
   { methods, calls, health }: { readonly methods: readonly Method[]; readonly calls: Calls; readonly health: Health },
 ): (exchange: Exchange) => void {
   const context = settings.auth && given.audit ? { ...given, audit: markingStrangers(given.audit) } : given;
-  const outbox = new Outbox(maxUnsentBytes);
+  const outbox = new Outbox(capacityOf(context).unsentBytes);
   const [grpcRoutes, jsonRoutes] = [new Map<string, Route>(), new Map<string, Route>()];
   for (const method of methods) {
     const [request, reply] = [messageType(method.types[0]), messageType(method.types[1])];

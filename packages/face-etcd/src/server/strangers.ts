@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { maxAnonymousConnections, maxCalls } from "../core/limits.ts";
+import { maxAnonymousConnections, maxAnonymousRequests } from "../core/limits.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
 /** Bounds the connections that have shown no credential, and their open requests, by closing the oldest. Idle ones could otherwise lock all users out. */
@@ -18,7 +18,7 @@ export class Strangers {
     if (!this.#sockets.has(exchange.socket)) return;
     this.#exchanges.add(exchange);
     exchange.output.on("close", () => this.#exchanges.delete(exchange));
-    if (this.#exchanges.size <= maxCalls) return;
+    if (this.#exchanges.size <= maxAnonymousRequests) return;
     const [oldest = exchange] = this.#exchanges;
     this.#exchanges.delete(oldest);
     this.#close(oldest.socket);

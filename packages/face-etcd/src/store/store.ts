@@ -13,7 +13,7 @@ import {
 } from "@revoada/fabric";
 import { keyAfter, waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { type Int64, int64 } from "../core/int64.ts";
-import { pageBytes, pageEntries } from "../core/limits.ts";
+import { type Capacity, capacityOf, pageBytes, pageEntries } from "../core/limits.ts";
 import type { Header } from "../core/messages.ts";
 import { errors } from "../core/status.ts";
 import { Compaction } from "./compaction.ts";
@@ -39,6 +39,7 @@ export class Store {
   readonly space: KeySpace;
   readonly compaction: Compaction;
   readonly leaseRights: LeaseRights;
+  readonly capacity: Capacity;
   readonly quotaBytes: number;
   readonly memberId: Int64;
   readonly #clusterId: Int64;
@@ -54,7 +55,8 @@ export class Store {
     const { clusterId = "1", term = 1 } = log ?? {};
     this.context = context;
     this.space = space;
-    this.compaction = new Compaction(context.keys);
+    this.compaction = new Compaction(context.keys, space);
+    this.capacity = capacityOf(context);
     this.leaseRights = new LeaseRights(space, context.clock);
     this.quotaBytes = quotaBytes;
     this.memberId = shortId(context.node.id);
@@ -84,13 +86,19 @@ export class Store {
   }
 
   txn(transaction: SpaceTransaction): Promise<SpaceOutcome> {
-    return this.space.txn(transaction, { quotaBytes: this.quotaBytes });
+    return this.space.txn(transaction, { quotaBytes: this.quotaBytes, inPages: true });
+  }
+
+  /** For a transaction that only reads. */
+  serializableTxn(transaction: SpaceTransaction): Promise<SpaceOutcome> {
+    return this.#readLocally((consistency) => this.space.txn(transaction, { consistency, inPages: true }));
   }
 
   /** The first page of a range. `limit` may be infinite. */
   page(query: SpaceQuery, options?: SpaceReadOptions): Promise<SpacePage> {
     const bounded = { ...query, limit: Math.min(query.limit ?? Infinity, pageEntries), maxBytes: pageBytes };
-    return options?.consistency === "stale" ? this.#readLocally(bounded, options) : this.#read(bounded, options);
+    if (options?.consistency !== "stale") return this.#read(bounded, options);
+    return this.#readLocally((consistency) => this.#read(bounded, { ...options, consistency }), query.revision);
   }
 
   #read(query: SpaceQuery, options: SpaceReadOptions | undefined): Promise<SpacePage> {
@@ -105,15 +113,17 @@ export class Store {
    * A follower acknowledges a write before its replica has it; a member of etcd does not. So a replica that is behind this node's answers first
    * catches up, unless there is no quorum.
    */
-  async #readLocally(query: SpaceQuery, options: SpaceReadOptions): Promise<SpacePage> {
+  async #readLocally<Answer extends { readonly revision: number }>(
+    read: (consistency: "stale" | "linearizable") => Promise<Answer>,
+    revision = 0,
+  ): Promise<Answer> {
     const told = this.#revision;
-    const caughtUp = (): Promise<SpacePage> => this.#read(query, { ...options, consistency: "linearizable" });
     try {
-      const page = await this.#read(query, options);
-      if (page.revision >= told || this.context.nodes.leader() === undefined) return page;
-      return (await waitAtMost(catchUpMs, caughtUp(), this.context).catch(() => undefined)) ?? page;
+      const answer = await read("stale");
+      if (answer.revision >= told || this.context.nodes.leader() === undefined) return answer;
+      return (await waitAtMost(catchUpMs, read("linearizable"), this.context).catch(() => undefined)) ?? answer;
     } catch (error) {
-      if (isFabricError(error, "CATALOG_FUTURE_REVISION") && (query.revision ?? 0) <= told) return caughtUp();
+      if (isFabricError(error, "CATALOG_FUTURE_REVISION") && revision <= told) return read("linearizable");
       throw error;
     }
   }

@@ -5,6 +5,7 @@ import { statusCodes, type StatusError } from "../core/status.ts";
 import type { Exchange, Protocol } from "./exchange.ts";
 import { parseJson, toJson } from "./json.ts";
 import { isOpen, type Outbox, reset } from "./outbox.ts";
+import { hasPages, jsonPieces } from "./paged-message.ts";
 import type { MessageType } from "./schema.ts";
 import { checkMessageLength, JsonSplitter, type Splitter } from "./splitters.ts";
 
@@ -29,14 +30,15 @@ export class GatewayProtocol implements Protocol {
   }
 
   async reply(type: MessageType, message: Reply): Promise<void> {
-    if (message.rest === undefined) return this.answer(200, toJson(type, message));
-    const { kvs: first, ...others } = toJson(type, message);
+    if (!hasPages(type, message)) return this.answer(200, toJson(type, message));
     this.#exchange.respond(200, headers);
     this.#state = "within a message";
-    await this.#write(JSON.stringify({ ...others, kvs: first }).slice(0, -"]}".length));
-    for await (const kvs of message.rest())
-      if (kvs.length > 0) await this.#write(`,${JSON.stringify(toJson(type, { kvs })["kvs"]).slice(1, -1)}`);
-    this.#outbox.end(this.#exchange.output, Buffer.from("]}"));
+    const { output } = this.#exchange;
+    for await (const text of jsonPieces(type, message)) {
+      await this.#write(text);
+      if (!isOpen(output)) return;
+    }
+    output.end();
   }
 
   /** Some clients take each HTTP chunk for one message, so a message is one write. */

@@ -5,6 +5,7 @@ import type { Reply } from "../core/messages.ts";
 import { statusCodes, StatusError } from "../core/status.ts";
 import type { Exchange, Protocol } from "./exchange.ts";
 import { isOpen, type Outbox, reset } from "./outbox.ts";
+import { hasPages, measureProtobuf } from "./paged-message.ts";
 import type { MessageType } from "./schema.ts";
 import { GrpcSplitter, prefixBytes, type Splitter } from "./splitters.ts";
 
@@ -44,13 +45,14 @@ function trailersOf(error: StatusError | undefined): OutgoingHttpHeaders {
 
 /** A call in gRPC. */
 export class GrpcProtocol implements Protocol {
-  readonly splitter: Splitter = new GrpcSplitter();
+  readonly splitter: Splitter;
   readonly #exchange: Exchange;
   readonly #outbox: Outbox;
   #state: "new" | "between messages" | "within a message" = "new";
   #error: StatusError | undefined;
 
   constructor(exchange: Exchange, outbox: Outbox) {
+    this.splitter = new GrpcSplitter(exchange.headers["grpc-encoding"] === "gzip");
     this.#exchange = exchange;
     this.#outbox = outbox;
   }
@@ -65,7 +67,7 @@ export class GrpcProtocol implements Protocol {
   }
 
   reply(type: MessageType, message: Reply): Promise<void> | void {
-    if (message.rest !== undefined) return this.#replyInPages(type, message, message.rest);
+    if (hasPages(type, message)) return this.#replyInPages(type, message);
     const bytes = frame(type, message);
     this.#begin();
     this.#outbox.end(this.#exchange.output, bytes);
@@ -91,16 +93,19 @@ export class GrpcProtocol implements Protocol {
     this.#exchange.respond(200, headers, () => trailersOf(this.#error));
   }
 
-  /** A message begins with its length, so the pages are read twice. Protobuf appends the repeated fields of concatenated messages. */
-  async #replyInPages(type: MessageType, first: Reply, rest: NonNullable<Reply["rest"]>): Promise<void> {
+  async #replyInPages(type: MessageType, message: Reply): Promise<void> {
     const { output } = this.#exchange;
-    let restBytes = 0;
-    for await (const kvs of rest()) restBytes += type.encode({ kvs }).len;
-    const start = frame(type, first, restBytes);
+    const { length, pieces } = await measureProtobuf(type, message, () => isOpen(output));
+    const start = frame(type, {}, length);
     this.#begin();
     this.#state = "within a message";
     await this.#outbox.write(output, start);
-    for await (const kvs of rest()) await this.#outbox.write(output, type.encode({ kvs }).finish());
+    for (const piece of pieces) {
+      for await (const bytes of piece instanceof Uint8Array ? [piece] : piece()) {
+        if (!isOpen(output)) return;
+        if (bytes.length > 0) await this.#outbox.write(output, bytes);
+      }
+    }
     this.#state = "between messages";
     this.end();
   }

@@ -10,6 +10,7 @@ export interface Budget {
 /** The messages of one request, read as they are asked for. Each counts against the budget until the next is asked for, or the inbox is released. */
 export class Inbox {
   readonly #input: Readable;
+  readonly #splitter: Splitter;
   readonly #budget: Budget;
   #messages: Buffer[] = [];
   #heldBytes = 0;
@@ -19,6 +20,7 @@ export class Inbox {
 
   constructor(input: Readable, splitter: Splitter, budget: Budget) {
     this.#input = input;
+    this.#splitter = splitter;
     this.#budget = budget;
     const receive = (chunk?: Buffer): void => {
       if (this.#end !== undefined) return;
@@ -46,8 +48,11 @@ export class Inbox {
       this.#input.resume();
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
-    const message = this.#messages.shift();
-    this.#lastBytes = message?.length ?? 0;
+    const received = this.#messages.shift() as Buffer;
+    const message = this.#splitter.expand?.(received) ?? received;
+    this.#lastBytes = message.length;
+    this.#charge(message.length - received.length);
+    if (message !== received && this.#budget.freeBytes < 0) throw errors.tooManyRequests;
     return message;
   }
 

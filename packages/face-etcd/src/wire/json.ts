@@ -9,7 +9,7 @@ const maxDepth = 100;
 const jsonNames = new Map<protobuf.Field, string>();
 
 /** etcd names its fields in snake case, except in the messages that the schema marks. */
-function jsonName(field: protobuf.Field): string {
+export function jsonName(field: protobuf.Field): string {
   let name = jsonNames.get(field);
   if (name !== undefined) return name;
   const isKept = field.parent?.getOption("(camelCase)") === true;

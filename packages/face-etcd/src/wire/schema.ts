@@ -30,7 +30,7 @@ message RequestOp { Range requestRange = 1; Put requestPut = 2; DeleteRange requ
 message ResponseOp { RangeReply responseRange = 1; PutReply responsePut = 2; DeleteRangeReply responseDeleteRange = 3; TxnReply responseTxn = 4; }
 message Txn { repeated Comparison compare = 1; repeated RequestOp success = 2; repeated RequestOp failure = 3; }
 message TxnReply { Header header = 1; bool succeeded = 2; repeated ResponseOp responses = 3; }
-message Compact { int64 revision = 1; }
+message Compact { int64 revision = 1; bool physical = 2; }
 
 message Watch {
   enum Filter { NOPUT = 0; NODELETE = 1; }

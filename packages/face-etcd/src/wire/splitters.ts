@@ -1,3 +1,5 @@
+import { gunzipSync } from "node:zlib";
+import { messageOf } from "@revoada/fabric/util";
 import { maxMessageBytes } from "../core/limits.ts";
 import { errors, StatusError } from "../core/status.ts";
 
@@ -7,6 +9,8 @@ export interface Splitter {
   push(chunk: Buffer): Buffer[];
   /** What remains at the end of the body. */
   end(): Buffer[];
+  /** Decompresses a message, if it is compressed. */
+  expand?(message: Buffer): Buffer;
 }
 
 /** A gRPC message begins with a flag for compression and its length. */
@@ -40,7 +44,24 @@ class Pending {
 
 export class GrpcSplitter implements Splitter {
   readonly #pending = new Pending();
+  readonly #isGzip: boolean;
   #needed = prefixBytes;
+
+  constructor(isGzip = false) {
+    this.#isGzip = isGzip;
+  }
+
+  expand(message: Buffer): Buffer {
+    if (message[0] === 0) return message;
+    try {
+      const body = gunzipSync(message.subarray(prefixBytes), { maxOutputLength: maxMessageBytes });
+      return Buffer.concat([message.subarray(0, prefixBytes), body]);
+    } catch (error) {
+      if (error instanceof RangeError)
+        throw new StatusError("ResourceExhausted", `grpc: the decompressed message exceeds ${maxMessageBytes} bytes`);
+      throw new StatusError("Internal", `grpc: failed to decompress the message: ${messageOf(error)}`);
+    }
+  }
 
   push(chunk: Buffer): Buffer[] {
     if (this.#pending.length + chunk.length < this.#needed) {
@@ -51,7 +72,8 @@ export class GrpcSplitter implements Splitter {
     let bytes = this.#pending.take(chunk);
     while (bytes.length >= prefixBytes) {
       const length = bytes.readUInt32BE(1);
-      if (bytes[0] !== 0) throw new StatusError("Unimplemented", "grpc: compressed messages are not supported");
+      if (bytes[0] !== 0 && !this.#isGzip)
+        throw new StatusError("Unimplemented", "grpc: only gzip can be decompressed");
       checkMessageLength(length);
       this.#needed = prefixBytes + length;
       if (bytes.length < this.#needed) break;

@@ -18,7 +18,7 @@ const encode = (message: object): string =>
 const decode = (text: string): Json => JSON.parse(text, (name, value) => (byteFields.has(name) ? atob(value) : value));
 
 /** A context in virtual time, with tokens that a test can add and revoke. */
-export function testCluster() {
+export function testCluster(memoryBytes?: number) {
   const clock = virtualClock();
   const base = memoryFaceContext({
     clock,
@@ -32,6 +32,7 @@ export function testCluster() {
   const audit: AuditEvent[] = [];
   const context: ServedFaceContext = {
     ...base,
+    memoryBytes,
     audit: { record: (event) => void audit.push(event) },
     access: {
       ...base.access,

@@ -90,8 +90,9 @@ export class TaskRunner implements AsyncDisposable {
     }
     const { name, source } = plugin;
     if (source === undefined) return runTask(task, services);
+    const limit = task.kind === "face" && { memoryBytes: this.#limits.memoryMiB * 2 ** 20 };
     // Settings that cannot be sent fail here, and not in the thread of the others.
-    return this.#runInThread(`${task.kind}/${name}`, { ...task, plugin: structuredClone(source) }, services);
+    return this.#runInThread(`${task.kind}/${name}`, { ...task, ...limit, plugin: structuredClone(source) }, services);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

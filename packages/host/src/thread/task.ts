@@ -19,7 +19,13 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 /** Work whose cost users control: a served face, the controller of a face, or the built-in controllers with the scheduler. */
 export type Task<Plugin = FacePlugin> =
   /** The face gets a directory below `node.directory`. */
-  | { readonly kind: "face"; readonly plugin: Plugin; readonly node: FaceNode; readonly isAudited?: boolean }
+  | {
+      readonly kind: "face";
+      readonly plugin: Plugin;
+      readonly node: FaceNode;
+      readonly isAudited?: boolean;
+      readonly memoryBytes?: number;
+    }
   | { readonly kind: "controller"; readonly plugin: Plugin }
   | { readonly kind: "workloads"; readonly plugin?: undefined };
 
@@ -81,7 +87,7 @@ async function start(task: Task, services: TaskServices): Promise<AsyncDisposabl
   const auditing = task.isAudited === true ? await import("../audit/audited-face.ts") : undefined;
   await mkdir(node.directory, { recursive: true, mode: 0o700 });
   signal.throwIfAborted();
-  const own = { ...context, node, objects, keys, space, formats };
+  const own = { ...context, node, objects, keys, space, formats, memoryBytes: task.memoryBytes };
   const started = await (auditing?.startAudited(face, own, (entry) => auditLog?.append(entry)) ?? face.start(own));
   if (!signal.aborted) onFace?.(manifest, started.endpoints);
   return started;
