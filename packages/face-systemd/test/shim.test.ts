@@ -71,6 +71,9 @@ function machine(files: Record<string, string>) {
       step();
       return reach(unit, sub);
     },
+    /** Ends the pods, and resolves once their shims have exited. */
+    evict: () => Promise.all([...shims.values()].filter((shim) => shim.kill()).map((shim) => once(shim, "exit"))),
+    loseManager: () => stop.abort(),
     async whileDisconnected(act: () => Promise<unknown>) {
       clients.disconnect();
       await act();
@@ -83,6 +86,26 @@ function machine(files: Record<string, string>) {
 describe.skipIf(!canRun)("the shim", { timeout: 30_000 }, () => {
   test.for(Object.entries(shimEnvironment()))("%s compiles without warnings", ([, input]) => {
     expect(spawnSync("perl", ["-wc"], { input, encoding: "utf8" }).stderr).toBe("- syntax OK\n");
+  });
+
+  test.for(["before", "during"])("stops a service by its unit if the manager is lost %s the stop", async (when) => {
+    const { job, path, evict, loseManager } = machine({
+      "a.service": `[Service]\nStandardOutput=append:DIR/out\nKillSignal=SIGUSR1\nKillMode=mixed\nExecReload=true
+        ExecStart=sh -c 'trap "echo signal; exit" USR1; touch DIR/up; sleep 60 & wait'
+        ExecStop=sh -c 'echo first; until [ -e DIR/go ]; do sleep 0.05; done'
+        ExecStop=echo $MAINPID\nExecStopPost=echo post`,
+    });
+    const { mainPid } = await job("start", "a.service", "running");
+    // A round trip, after which the shim has the plan.
+    await job("reload", "a.service", "running");
+    await expect.poll(() => existsSync(path("up"))).toBe(true);
+    if (when === "before") loseManager();
+    const ended = evict();
+    await expect.poll(() => readFileSync(path("out"), "utf8")).toBe("first\n");
+    loseManager();
+    writeFileSync(path("go"), "");
+    await ended;
+    expect(readFileSync(path("out"), "utf8")).toBe(`first\n${mainPid}\nsignal\npost\n`);
   });
 
   test("prepares the environment, limits and streams of a process", async () => {

@@ -1,3 +1,4 @@
+import type { CommandKey, Settings } from "../unit-file/settings.ts";
 import { signalName } from "../unit-file/values.ts";
 import type { SocketSource } from "./shim-link.ts";
 import type { UnitTable } from "./unit-table.ts";
@@ -53,6 +54,25 @@ export function resultVariables({ state: { result, main } }: Unit): string[] {
     `EXIT_CODE=${["exited", "killed", "dumped"][main.code - 1]}`,
     `EXIT_STATUS=${status}`,
   ];
+}
+
+/** The variables that the manager sets for a command. */
+export function commandVariables(unit: Unit, key: CommandKey): string[] {
+  return [
+    ...(unit.state.activation ?? []),
+    `INVOCATION_ID=${unit.state.invocationId}`,
+    `REVOADA_REPLICA=${unit.source.replica?.index ?? 1}`,
+    ...(unit.mainPid === 0 ? [] : [`MAINPID=${unit.mainPid}`]),
+    ...(key.startsWith("ExecStop") ? resultVariables(unit) : []),
+  ];
+}
+
+const sighup = 1;
+export const sigcont = 18;
+
+/** The signals that ask a service to end. */
+export function killSignals({ SendSIGHUP }: Settings, first: number): number[] {
+  return [first, sigcont, ...(SendSIGHUP ? [sighup] : [])];
 }
 
 /** The sockets that a service inherits. */

@@ -1,10 +1,18 @@
 import type { CommandKey, Settings } from "../unit-file/settings.ts";
 import type { MachineContext, UnitMachine } from "./machine.ts";
-import { decodeWaitStatus, resultOfRun, resultVariables, shouldRestart, socketsOf } from "./service-rules.ts";
+import {
+  commandVariables,
+  decodeWaitStatus,
+  killSignals,
+  resultOfRun,
+  shouldRestart,
+  sigcont,
+  socketsOf,
+} from "./service-rules.ts";
 import type { Role, ShimEvent } from "./shim-link.ts";
 import { isDown, type Run, type Unit, type UnitState } from "./unit.ts";
 
-const [sighup, sigkill, sigcont] = [1, 9, 18];
+const sigkill = 9;
 
 /** The sub-states in which a list of commands runs. */
 const phases = {
@@ -127,13 +135,7 @@ export class Service implements UnitMachine {
     const unit = this.#unit;
     const command = this.#settings[key][index];
     if (command === undefined) return false;
-    const variables = [
-      ...(this.#state.activation ?? []),
-      `INVOCATION_ID=${this.#state.invocationId}`,
-      `REVOADA_REPLICA=${unit.source.replica?.index ?? 1}`,
-      ...(unit.mainPid === 0 ? [] : [`MAINPID=${unit.mainPid}`]),
-      ...(key.startsWith("ExecStop") ? resultVariables(unit) : []),
-    ];
+    const variables = commandVariables(unit, key);
     const isStart = key === "ExecStart";
     unit.send({
       op: "spawn",
@@ -214,7 +216,7 @@ export class Service implements UnitMachine {
       return severity === "sigkill" ? this.#endRound(round) : this.#signal(round, "sigkill");
     const first = this.#state.job?.type === "restart" ? settings.RestartKillSignal : settings.KillSignal;
     const signals = {
-      sigterm: [first, sigcont, ...(settings.SendSIGHUP ? [sighup] : [])],
+      sigterm: killSignals(settings, first),
       watchdog: [settings.WatchdogSignal, sigcont],
       sigkill: [settings.FinalKillSignal],
     }[severity];

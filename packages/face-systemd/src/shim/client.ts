@@ -1,26 +1,38 @@
+import { isDeepStrictEqual } from "node:util";
 import type { AgentStream } from "@revoada/fabric";
 import { sleep, type TaskContext } from "@revoada/workload/controller";
 import type { Manager } from "../core/manager.ts";
 import { applyShimEvent } from "../core/pod-events.ts";
-import type { ShimEvent, ShimLink } from "../core/shim-link.ts";
+import type { ShimCommand, ShimEvent, ShimLink } from "../core/shim-link.ts";
+import { stopPlanOf } from "../core/stop-plan.ts";
 import { ShimChannel } from "./channel.ts";
 import { type CommandContext, toWire } from "./commands.ts";
-import { inspectMachine } from "./machine.ts";
+import { inspectMachine, type Machine } from "./machine.ts";
 
 /** Runs the relay in a pod. */
 export type OpenRelay = (signal: AbortSignal) => Promise<AgentStream>;
 
 /** The stored state of the unit that uses a pod. Without one, the shim is told to exit. */
-type Assignment = (CommandContext & Pick<ShimLink, "acknowledged" | "outbox" | "lastEvent">) | undefined;
+interface Assignment extends CommandContext, Pick<ShimLink, "acknowledged" | "outbox" | "lastEvent"> {
+  readonly stopPlan: readonly ShimCommand[];
+}
 
 const maxQueuedEvents = 4096;
+
+async function sendStopPlan(machine: Machine, assignment: Assignment): Promise<void> {
+  for (const command of assignment.stopPlan) {
+    const step = await toWire(machine, assignment, command);
+    await machine.channel.send({ ...step, op: "step", does: step.op });
+  }
+  await machine.channel.send({ op: "plan", timeoutMs: Math.min(assignment.settings.TimeoutStopSec, 2 ** 31) });
+}
 
 /** Keeps one shim connected, delivers the commands that it has not executed yet, and collects its events. */
 class ShimClient {
   readonly events: ShimEvent[] = [];
   readonly #stop = new AbortController();
   readonly #onEvent: () => void;
-  #assignment: Assignment;
+  #assignment: Assignment | undefined;
   #wake = (): void => undefined;
 
   constructor(context: TaskContext, open: OpenRelay, onEvent: () => void) {
@@ -28,7 +40,7 @@ class ShimClient {
     void this.#run({ ...context, signal: this.#stop.signal }, open);
   }
 
-  assign(assignment: Assignment): void {
+  assign(assignment: Assignment | undefined): void {
     this.#assignment = assignment;
     this.#wake();
   }
@@ -71,6 +83,9 @@ class ShimClient {
     void channel.closed.then(() => this.#wake());
     const [executed, machine] = await Promise.all([channel.query("resume"), inspectMachine(channel)]);
     let [sent, stored] = [Number(executed), 0];
+    // The shim of an earlier release would fail its unit at a command that it does not know.
+    const takesPlan = machine.environment.includes("TAKES_STOP_PLAN=1");
+    let planned: readonly ShimCommand[] | undefined;
     while (this.#assignment !== undefined) {
       if (channel.isClosed || this.#stop.signal.aborted) return;
       const assignment = this.#assignment;
@@ -81,6 +96,9 @@ class ShimClient {
       if (command !== undefined) {
         sent += 1;
         await channel.send(await toWire(machine, assignment, command), sent);
+      } else if (takesPlan && !isDeepStrictEqual(planned, assignment.stopPlan)) {
+        planned = assignment.stopPlan;
+        await sendStopPlan(machine, assignment);
       } else if (stored < assignment.lastEvent) {
         stored = assignment.lastEvent;
         await channel.send({ op: "stored", sequence: stored });
@@ -125,6 +143,7 @@ export class ShimClients {
           link && {
             ...link,
             outbox: [...link.outbox],
+            stopPlan: stopPlanOf(unit),
             pod,
             settings: unit.settings,
             environment: manager.state.environment,

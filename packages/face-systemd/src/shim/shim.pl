@@ -24,6 +24,7 @@ my ($uid, $gid, @groups) = $switches ? split ' ', $ENV{SWITCH_IDS} : ($>, $) + 0
 
 my (%readers, %timers, $manager, $client, @events, %pid_of, $failure_pipe, @listeners, %connections);
 my ($notify, $notify_access, $pending_status, $sandbox, %failure_of);
+my (@draft, @plan, $step_ms, $awaited, $is_alone);
 my ($sequence, $acknowledged, $has_processes, $watchdog_ms, $last_connection, $is_ending) = (0) x 6;
 
 # Event loop
@@ -52,7 +53,7 @@ sub event_line {
 
 # Events are kept until the manager has stored them.
 sub emit {
-    return if $is_ending;
+    return if $is_ending || $is_alone;
     push @events, event_line(++$sequence, @_);
     syswrite $manager, $events[-1] if $manager;
 }
@@ -368,7 +369,7 @@ sub receive_notifications {
 # Commands. Each gets the last value of each key, and all values of each key.
 
 my %commands = (
-    resume   => sub { $manager = $client; syswrite $manager, $_ for @events; answer($acknowledged) },
+    resume   => sub { @draft = (); $manager = $client; syswrite $manager, $_ for @events; answer($acknowledged) },
     stored   => sub { shift @events while @events && $events[0] =~ /^(\d+)/ && $1 <= $_[0]{sequence} },
     emit     => sub { warn "$_[0]{text}\n" if $_[0]{type} eq 'failed'; emit($_[0]{type}, 0, 0, $_[0]{text}) },
     read     => sub { answer(slurp($_[0]{path})) },
@@ -389,7 +390,7 @@ my %commands = (
     adopt     => sub { find_main($_[0]{file}) },
     watchdog  => sub { $watchdog_ms = $_[0]{ms}; reset_watchdog() },
     kill      => sub {
-        my ($whom, @signals) = ($_[0]{whom}, @{ $_[1]{signals} });
+        my ($whom, @signals) = ($_[0]{whom}, @{ $_[1]{signals} // return });
         return signal_all(@signals) if $whom eq 'all';
         for my $signal (@signals) { kill $signal, map { $pid_of{$_} } grep { $whom eq 'tracked' || $whom eq $_ } keys %pid_of }
     },
@@ -423,11 +424,33 @@ my %commands = (
         watch_paths($all->{patterns} // [], { map { $_ => version_of($_) } @{ $all->{paths} } }, 1);
     },
     unwatch => sub { delete $timers{paths} },
-    drain   => sub { delete $timers{end} },
-    exit    => \&end,
+    step    => sub { push @draft, [@_] },
+    plan    => sub { ($step_ms, @plan) = ($_[0]{timeoutMs}, splice @draft) unless $is_alone },
+    drain   => \&watch_manager,
+    exit    => sub { end() unless $is_alone },
 );
 
 sub end { $is_ending = 1; signal_all(POSIX::SIGTERM(), POSIX::SIGCONT()) if $has_processes }
+
+# A manager that stores no event has lost its quorum, or its way to this machine.
+sub watch_manager {
+    emit('state');
+    my $sent = $sequence;
+    after('end', 3000, sub { @events && $events[0] =~ /^(\d+)/ && $1 <= $sent ? next_step() : watch_manager() });
+}
+
+# Stops the unit without the manager, by the plan that it has left: see src/core/stop-plan.ts.
+sub next_step {
+    $is_alone = 1;
+    undef $awaited;
+    delete $timers{end};
+    my ($one, $all) = @{ shift(@plan) // return end() };
+    eval { $commands{ $one->{does} }->($one, $all); 1 } or warn $@;
+    $awaited = $one->{whom} // 'control';
+    after('end', $step_ms, \&next_step);
+}
+
+sub is_step_done { $awaited && !($awaited eq 'all' ? $has_processes : $awaited eq 'tracked' ? %pid_of : $pid_of{$awaited}) }
 
 sub handle_line {
     my ($line, $socket) = @_;
@@ -437,7 +460,7 @@ sub handle_line {
         my ($key, $value) = split /=/, $_, 2;
         push @{ $all{$key} }, $one{$key} = $value =~ s/%(..)/chr hex $1/ger;
     }
-    return if $number && ($number != $acknowledged + 1 || $is_ending);
+    return if $number && ($number != $acknowledged + 1 || $is_ending || $is_alone);
     $acknowledged = $number if $number;
     my $before = $sequence;
     $client = $socket;
@@ -453,15 +476,16 @@ sub serve {
     });
 }
 
-# SIGTERM means that the pod is being deleted. The manager gets a second to take over and run ExecStop=.
+# SIGTERM means that the pod is being deleted, or its machine shuts down. The manager gets a second to take over.
 sub handle_signal {
     sysread $_[0], my $info, 128;
     return reap() if unpack('I', $info) == POSIX::SIGCHLD();
     emit('evicted');
-    after('end', 1000, \&end);
+    after('end', 1000, \&next_step) unless $timers{end};
 }
 
 $0 = "revoada-shim $ENV{SHIM_UNIT}";
+$ENV{TAKES_STOP_PLAN} = 1;
 $SIG{PIPE} = 'IGNORE';
 if (opendir my $inherited, '/proc/self/fd') { POSIX::close($_) for grep { $_ > 2 } readdir $inherited }
 if ($switches) {
@@ -484,5 +508,8 @@ socket my $server, AF_UNIX, SOCK_STREAM, 0;
 bind($server, shim_address($pod)) && listen($server, 64) or die "cannot bind the control socket: $!\n";
 on_readable($server, sub { my $socket; serve($socket, '') if accept($socket, $server) && is_own_user($socket) });
 
-run_once() until $is_ending && !$has_processes;
+until ($is_ending && !$has_processes) {
+    run_once();
+    next_step() while is_step_done();
+}
 exit 0;
