@@ -78,6 +78,10 @@ class ProcessWorker implements FaceWorker {
     if (this.#config.stdout.file ?? this.#config.stderr.file) await this.#copying;
   }
 
+  shutDown(): Promise<void> {
+    return this.terminate();
+  }
+
   /** Shows `Stopped`, `Fatal` or `Backoff` in `kubectl get pods`, in place of `Error` or `ContainerCreating`. */
   status(derived: PodStatus): PodStatus {
     const { state, spawnError: message } = this.#machine.report;

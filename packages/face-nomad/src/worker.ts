@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-import type { AgentFrame, RunStatus } from "@revoada/fabric";
+import type { AgentFrame, ReadOptions, RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { type FaceWorker, type FaceWorkerContext, type PodDirectory, retry } from "@revoada/workload/controller";
 import { type ContainerStatus, type Pod, type PodStatus, timestamp, withCondition } from "@revoada/workload/objects";
@@ -45,21 +45,26 @@ class AllocationWorker implements FaceWorker {
   readonly #finished: Promise<void>;
   #runner: AllocationRunner | undefined;
   #version: string | undefined;
+  #isShuttingDown = false;
 
   constructor(agent: FaceWorkerContext) {
     this.#agent = agent;
     this.#version = agent.pod().metadata.annotations?.[versionAnnotation];
     this.#finished = retry("failed to start an allocation", agent, async () => {
-      this.#runner ??= new AllocationRunner({
-        agent,
-        assignment: await readAssignment(agent),
-        directory: new AllocationDirectory(rootOf(agent, agent.uid)),
-      });
+      const runner = await this.#open();
       this.update(agent.pod());
-      await succeedPrevious(this.#runner.context, AbortSignal.any([this.#stopped.signal, agent.signal]));
+      await succeedPrevious(runner.context, AbortSignal.any([this.#stopped.signal, agent.signal]));
     })
-      .then(() => this.#runner?.run())
+      .then(() => (this.#isShuttingDown ? undefined : this.#runner?.run()))
       .catch((error: unknown) => this.#fail(error));
+  }
+
+  async #open(options?: ReadOptions): Promise<AllocationRunner> {
+    const agent = this.#agent;
+    if (this.#runner !== undefined) return this.#runner;
+    const assignment = await readAssignment(agent, options);
+    const directory = new AllocationDirectory(rootOf(agent, agent.uid));
+    return (this.#runner ??= new AllocationRunner({ agent, assignment, directory }));
   }
 
   /** An unhandled rejection would end the daemon. */
@@ -92,6 +97,14 @@ class AllocationWorker implements FaceWorker {
     await this.#finished;
   }
 
+  async shutDown(): Promise<void> {
+    this.#isShuttingDown = true;
+    this.#agent.report();
+    // The daemon may have had no quorum since its start.
+    const runner = await this.#open({ consistency: "stale" });
+    await runner.shutDown();
+  }
+
   directories(): readonly PodDirectory[] {
     if (this.#runner === undefined) return [];
     const { directory, assignment } = this.#runner.context;
@@ -110,6 +123,7 @@ class AllocationWorker implements FaceWorker {
     const status = clientStatusOf(tasks);
     const isReady =
       checksPass &&
+      !this.#isShuttingDown &&
       !this.#stopped.signal.aborted &&
       this.#runner.runners.every(({ task, isRunning }) => isRunning || task.Lifecycle?.Sidecar === false);
     const ready = { type: "Ready", status: isReady ? "True" : "False" } as const;

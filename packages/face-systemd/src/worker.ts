@@ -40,6 +40,7 @@ class BootWorker implements FaceWorker {
   /** The id of the shim that each program runs. */
   #shims: Record<string, string> = {};
   #onStopped: (() => void) | undefined;
+  #isShuttingDown = false;
 
   constructor(context: FaceWorkerContext) {
     this.#context = context;
@@ -59,6 +60,11 @@ class BootWorker implements FaceWorker {
   terminate(): Promise<void> {
     this.update();
     return new Promise((resolve) => (this.#onStopped = resolve));
+  }
+
+  shutDown(): Promise<void> {
+    this.#isShuttingDown = true;
+    return this.terminate();
   }
 
   status(derived: PodStatus): PodStatus {
@@ -108,7 +114,8 @@ class BootWorker implements FaceWorker {
     manager.table.collect();
     for (const unit of this.#ownUnits()) await this.#startShim(manager, unit);
     const snapshot: Snapshot = {
-      bootId: this.#bootId,
+      // A soft reboot, or that of a container, keeps the boot id. The units must start all the same.
+      bootId: this.#isShuttingDown ? "" : this.#bootId,
       state: manager.state,
       units: manager.table.all().map(recordOf),
       shims: this.#shims,
@@ -167,7 +174,7 @@ class BootWorker implements FaceWorker {
       if (notes.some(isIsolationNote)) unit.state.notes = notes.filter(isIsolationNote);
       this.#shims[name] = id;
     } catch (error) {
-      if (!isFabricError(error) || error.retryable) throw error;
+      if (!isFabricError(error) || (error.retryable && !this.#isShuttingDown)) throw error;
       const message = explainStartFailure(error.message);
       context.event("Warning", "Failed", `${unit.name}: ${message}`);
       applyPodEnds(manager, new Map([[unit, { cause: "refused", message }]]));

@@ -57,6 +57,29 @@ describe("a program that must not run twice", () => {
     expect(cluster.overlaps()).toEqual([]);
   });
 
+  test("has its whole grace period at a shutdown, and then moves as after a power cut", async () => {
+    await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
+    const before = await start(cluster);
+    void cluster.machine(before.node).shutDown();
+    await cluster.clock.advanceAsync(29_000);
+    expect(before.toMs).toBeUndefined();
+    expect(await replacement(cluster, before)).toBeLessThan(16_000);
+    expect(cluster.overlaps()).toEqual([]);
+  });
+
+  test("keeps its grace period if the quorum goes during a shutdown", async () => {
+    await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
+    const before = await start(cluster);
+    void cluster.machine(before.node).shutDown();
+    await cluster.clock.advanceAsync(500);
+    cluster.machine(before.node).cutOff();
+    await cluster.clock.advanceAsync(29_000);
+    expect(before.toMs).toBeUndefined();
+    await cluster.clock.advanceAsync(100_000);
+    expect(cluster.runs).toHaveLength(2);
+    expect(cluster.overlaps()).toEqual([]);
+  });
+
   test("keeps running across a crash and restart of the daemon", async () => {
     await using cluster = new VirtualMachines(nodes);
     const before = await start(cluster);

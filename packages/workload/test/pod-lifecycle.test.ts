@@ -155,6 +155,58 @@ test("a shutdown runs hooks, stops sidecars last, and neither restarts nor finis
   expect(status?.containerStatuses?.[0]?.state).toHaveProperty("running");
 });
 
+describe("a shutdown", () => {
+  const flushing = container("a", { lifecycle: { preStop: { exec: { command: ["flush"] } } } });
+  const whole = { graceMs: Infinity };
+
+  test("waits for a long grace period, and stops critical pods afterwards", async () => {
+    const pod = await run({ terminationGracePeriodSeconds: 600, containers: [flushing] });
+    await pod.fixture.create("driver", { priority: 2_000_001_000, containers: [container("driver")] });
+    while (pod.started().length < 2) await pod.after(100);
+    void pod.fixture.agent.prepareShutdown(whole);
+    await pod.after(599_000);
+    expect(pod.stopped()).toEqual(["a 600000"]);
+    await pod.after(2_000);
+    expect(pod.stopped()).toEqual(["a 600000", "driver 30000"]);
+  });
+
+  test("sends no signal into the hook of a pod that is being deleted", async () => {
+    const pod = await run({ containers: [container("a", { lifecycle: { preStop: { sleep: { seconds: 10 } } } })] });
+    await pod.remove();
+    await pod.after(1_000);
+    void pod.fixture.agent.prepareShutdown(whole);
+    await pod.after(15_000);
+    expect(pod.stopped()).toEqual(["a 20000"]);
+  });
+
+  test("runs a hook once if its pod is deleted meanwhile", async () => {
+    const pod = await run({ containers: [flushing] });
+    void pod.fixture.agent.prepareShutdown(whole);
+    await pod.remove();
+    await pod.after(1_000);
+    expect(pod.commands.seen).toEqual(["flush"]);
+  });
+
+  test.for([
+    { replica: "answers", hooks: ["flush"] },
+    { replica: "is out of reach", hooks: [] },
+  ])("stops the programs of a daemon that started without a quorum, if a replica $replica", async ({ hooks }) => {
+    const pod = await run({ terminationGracePeriodSeconds: 90, containers: [flushing] });
+    const { objects } = pod.fixture;
+    await pod.after(500);
+    vi.spyOn(objects, "list").mockRejectedValue(new Error("no quorum"));
+    await pod.fixture.restart();
+    const get = objects.get.bind(objects);
+    vi.spyOn(objects, "get").mockImplementation((ref, options) =>
+      options?.consistency === "stale" && hooks.length === 0 ? Promise.reject(new Error("no replica")) : get(ref),
+    );
+    void pod.fixture.agent.prepareShutdown(whole);
+    await pod.after(5_000);
+    expect(pod.commands.seen).toEqual(hooks);
+    expect(pod.stopped()).toEqual(["a 90000"]);
+  });
+});
+
 test("a new image starts at once, however long the back-off has grown", async () => {
   const { runtime, fixture, after, started } = await run({
     runtimeClassName: "process",

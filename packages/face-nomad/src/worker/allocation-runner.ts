@@ -64,10 +64,27 @@ export class AllocationRunner {
   async stop(skipsDelay: boolean): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    const { ShutdownDelay } = this.context.assignment.group;
-    if (ShutdownDelay && !skipsDelay && this.runners.some(({ isRunning }) => isRunning))
-      await sleep(toMs(ShutdownDelay), this.context.agent);
+    if (!skipsDelay && this.#delayMs > 0) await sleep(this.#delayMs, this.context.agent);
     await this.#killAll(skipsDelay);
+  }
+
+  /** Stops the programs in the order of `stop`. The allocation has not ended, so poststop tasks do not run. */
+  async shutDown(): Promise<void> {
+    this.#isStopping = true;
+    this.checks.stop();
+    if (this.#delayMs > 0) await sleep(this.#delayMs, this.context.agent);
+    const followers = this.runners.filter(({ task }) => !task.Leader);
+    const waves = [
+      this.runners.filter(({ task }) => task.Leader),
+      followers.filter((runner) => !isSidecar(runner)),
+      followers.filter(isSidecar),
+    ];
+    for (const wave of waves) await Promise.all(wave.map((runner) => runner.shutDown()));
+  }
+
+  get #delayMs(): number {
+    const isServing = this.runners.some(({ isRunning }) => isRunning);
+    return isServing ? toMs(this.context.assignment.group.ShutdownDelay ?? 0) : 0;
   }
 
   /** Fails all tasks at once. Poststop tasks do not run. */

@@ -1,6 +1,7 @@
 // What a worker reads from the cluster before it starts an allocation.
 import { existsSync, renameSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import type { ReadOptions } from "@revoada/fabric";
 import { type FaceWorkerContext, sleep } from "@revoada/workload/controller";
 import { findGroup } from "../job/spec.ts";
 import { objectName } from "../names.ts";
@@ -17,18 +18,19 @@ async function read<Name extends "allocations" | "versions" | "nodes">(
   agent: FaceWorkerContext,
   table: Name,
   key = "",
+  options: ReadOptions = {},
 ): Promise<Rows[Name] | undefined> {
   const { group, kind } = schemas[table];
-  const object = await agent.objects.get({ group, kind, name: objectName(key) }, { signal: agent.signal });
+  const object = await agent.objects.get({ group, kind, name: objectName(key) }, { ...options, signal: agent.signal });
   return object && decodeRow(table, object);
 }
 
 /** Reads the allocation of the worker's pod. The pod itself is not trusted to say what it may run and read. */
-export async function readAssignment(agent: FaceWorkerContext): Promise<Assignment> {
-  const allocation = await read(agent, "allocations", agent.uid);
+export async function readAssignment(agent: FaceWorkerContext, options?: ReadOptions): Promise<Assignment> {
+  const allocation = await read(agent, "allocations", agent.uid, options);
   const [job, node] = await Promise.all([
-    read(agent, "versions", allocation?.versionId),
-    read(agent, "nodes", allocation?.NodeID),
+    read(agent, "versions", allocation?.versionId, options),
+    read(agent, "nodes", allocation?.NodeID, options),
   ]);
   const group = findGroup(job, allocation?.TaskGroup ?? "");
   const { name, namespace } = agent.pod().metadata;

@@ -116,6 +116,13 @@ export class TaskRunner {
     await this.#stopProgram();
   }
 
+  /** Stops the program and leaves the task's state, from which it continues after the machine's boot. */
+  async shutDown(): Promise<void> {
+    const { ShutdownDelay } = this.task;
+    if (ShutdownDelay > 0 && this.isRunning) await sleep(toMs(ShutdownDelay), this.#agent);
+    await this.#stopProgram();
+  }
+
   async restart(reason: string, outcome: "restart" | "failure" = "restart"): Promise<void> {
     if (!this.isRunning || this.#killed.signal.aborted) return;
     this.#requested = outcome;

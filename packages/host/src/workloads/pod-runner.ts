@@ -39,7 +39,7 @@ import { version } from "../version.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
-import { isMachineShuttingDown } from "./machine-shutdown.ts";
+import { delayShutdown, isMachineShuttingDown, orderShutdown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
 import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
 import type { PodNetworkOptions } from "./options.ts";
@@ -50,8 +50,6 @@ const restartNoticeMs = 5_000;
 const agentStopMs = 3_000;
 /** The grace period of all pods when the node leaves its cluster. */
 const leaveGraceMs = 10_000;
-/** The longest grace period when the machine shuts down. The service has 60 s to stop. */
-const shutdownGraceMs = 30_000;
 /** How long a runtime may take to come up before the node's pods move. */
 const runtimeWaitMs = 60_000;
 /** A gossip value has at most 512 bytes. */
@@ -158,14 +156,9 @@ export class PodRunner implements AsyncDisposable {
 
   /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
   async prepareStop(): Promise<void> {
-    await this.#addresses.agent?.handOver(!(await isMachineShuttingDown()));
+    if (await isMachineShuttingDown()) return this.#shutDown();
+    await this.#addresses.agent?.handOver(true);
     if (!this.#hasRuntime() || this.#agent === undefined) return;
-    if (await isMachineShuttingDown()) {
-      this.#options.logger.info("the machine is shutting down; stopping its pods");
-      this.#announce("notReady", "the machine is shutting down");
-      const stopped = this.#agent.prepareShutdown({ graceMs: shutdownGraceMs });
-      return waitAtMost(shutdownGraceMs + agentStopMs, stopped, this.#context);
-    }
     const extended = this.#agent
       .prepareRestart()
       .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
@@ -199,6 +192,17 @@ export class PodRunner implements AsyncDisposable {
     await (this.#stopping ??= this.#stop());
   }
 
+  async #shutDown(): Promise<void> {
+    using _delay = delayShutdown(this.#context);
+    const handedOver = this.#addresses.agent?.handOver(false);
+    // A daemon that has just restarted must first find its programs.
+    await Promise.all([handedOver, waitAtMost(runtimeWaitMs, this.#starting, this.#context)]);
+    if (!this.#hasRuntime() || this.#agent === undefined) return;
+    this.#options.logger.info("the machine is shutting down; stopping its pods");
+    this.#announce("notReady", "the machine is shutting down");
+    await this.#agent.prepareShutdown({ graceMs: Number.POSITIVE_INFINITY });
+  }
+
   async #stop(): Promise<void> {
     this.#abort.abort();
     await this.#addresses[Symbol.asyncDispose]();
@@ -218,6 +222,7 @@ export class PodRunner implements AsyncDisposable {
       () => this.#address,
     );
     for (const plugin of this.#options.runtimes ?? []) await this.#open(plugin);
+    if (this.#hasRuntime()) void retry("failed to set systemd's order of shutdown", this.#context, orderShutdown);
     await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
     if (this.#abort.signal.aborted) return;
     this.#startAgent();

@@ -38,6 +38,7 @@ import { bootId, hostInfo } from "./host-info.ts";
 import { MemoryManager, type MemoryOptions } from "./eviction/memory-manager.ts";
 import type { NodeMetrics } from "./metrics/node-metrics.ts";
 import { NodeSession } from "./node-session.ts";
+import { shutDownPods } from "./shutdown.ts";
 import { callPod, podStatistics, textStream } from "./calls/pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts";
 import { SourceReader } from "./pods/pod-sources.ts";
@@ -157,6 +158,7 @@ class RunningAgent implements NodeAgent {
   readonly #plugins: VolumePlugins;
   readonly #freezer: PodFreezer;
   readonly #staticPods: StaticPods;
+  readonly #bound: BoundPods;
   readonly #statuses: StatusWriter;
   readonly #events: EventWriter;
   readonly #disk: DiskManager | undefined;
@@ -190,8 +192,8 @@ class RunningAgent implements NodeAgent {
     this.#workers = new PodWorkers(this.#podDependencies());
     const shared = { ...context, nodeName: node.name, objects, workers: this.#workers, plugins: this.#plugins };
     this.#staticPods = new StaticPods(shared);
-    const bound = new BoundPods({ ...shared, staticPods: this.#staticPods, session: this.#session });
-    this.#statuses = new StatusWriter(objects, bound, context);
+    this.#bound = new BoundPods({ ...shared, staticPods: this.#staticPods, session: this.#session });
+    this.#statuses = new StatusWriter(objects, this.#bound, context);
     this.#session?.lease.start();
     const unsubscribe = options.onTokenChange?.(() => this.#refreshVolumes());
     context.signal.addEventListener("abort", () => unsubscribe?.());
@@ -202,7 +204,7 @@ class RunningAgent implements NodeAgent {
     });
     this.#tasks = Promise.all([
       keepWatching("failed to register the node", context, () => this.#stayRegistered()),
-      keepWatching("failed to watch pods", context, () => bound.watch(this.#listed.resolve)),
+      keepWatching("failed to watch pods", context, () => this.#bound.watch(this.#listed.resolve)),
       this.#watchClaims(),
       this.#disk?.run(),
       options.memory &&
@@ -241,12 +243,8 @@ class RunningAgent implements NodeAgent {
 
   async prepareShutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
     this.#shutdown.abort();
-    const stops = this.#workers.all().map((worker) =>
-      worker.shutDown(Math.min(worker.graceMs, graceMs)).catch((error: unknown) => {
-        this.#context.logger.warn("failed to stop a pod", { pod: worker.pod.metadata.name, error });
-      }),
-    );
-    await Promise.all(stops);
+    const lease = this.#session?.lease;
+    await shutDownPods({ ...this.#context, workers: this.#workers, bound: this.#bound, lease, maxGraceMs: graceMs });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

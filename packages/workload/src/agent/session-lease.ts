@@ -78,6 +78,7 @@ export class SessionLease implements AsyncDisposable {
   #answeredNs: bigint | undefined;
   #isFailing = false;
   #isClosed = false;
+  #isLong = false;
   #cancel: () => void = () => undefined;
   #establishing: Promise<void> | undefined;
 
@@ -107,10 +108,21 @@ export class SessionLease implements AsyncDisposable {
     await this.#replaceLease(await this.#read(), sessionRestartTtlMs, { backByMs });
   }
 
+  /** Moves the session to a lease of two minutes, or back to one of the strategy's length. Renewals go on. */
+  async setLong(isLong: boolean): Promise<void> {
+    this.#isLong = isLong;
+    await this.#establishing?.catch(() => undefined);
+    await this.#establish();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     this.#cancel();
     await this.#establishing?.catch(() => undefined);
+  }
+
+  #ttlMs(): number {
+    return this.#isLong ? sessionRestartTtlMs : this.#options.timings().ttlMs;
   }
 
   #isOverdue(sinceNs = this.#renewedNs): boolean {
@@ -136,11 +148,11 @@ export class SessionLease implements AsyncDisposable {
   }
 
   async #renew(): Promise<void> {
-    const { keys, leases, node, hrtime, timings } = this.#options;
+    const { keys, leases, node, hrtime } = this.#options;
     const lease = this.#lease;
     if (lease === undefined) return this.#establish();
     const held = await keys.get(sessionKey(node.name), { consistency: "stale" });
-    if (held?.lease !== lease.id || lease.ttlMs !== timings().ttlMs) return this.#establish();
+    if (held?.lease !== lease.id || lease.ttlMs !== this.#ttlMs()) return this.#establish();
     const beforeNs = hrtime();
     try {
       await leases.keepAlive(lease.id, { timeoutMs: renewalTimeoutMs });
@@ -172,9 +184,9 @@ export class SessionLease implements AsyncDisposable {
 
   /** Continues the lease of the previous daemon if it fits, which needs no write before the first renewal. */
   async #takeSession(): Promise<void> {
-    const { leases, hrtime, timings } = this.#options;
+    const { leases, hrtime } = this.#options;
     const held = await this.#read();
-    const { ttlMs } = timings();
+    const ttlMs = this.#ttlMs();
     if (held?.lease === undefined) return this.#replaceLease(held, ttlMs);
     const beforeNs = hrtime();
     const inherited = await leases.keepAlive(held.lease, { timeoutMs: renewalTimeoutMs });

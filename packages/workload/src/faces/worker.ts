@@ -62,6 +62,11 @@ export interface FaceWorker {
   onRun(run: RunStatus): void;
   /** Stops the programs of a deleted pod. The agent kills the rest when this settles or `graceMs` has passed. */
   terminate(graceMs: number): Promise<void>;
+  /**
+   * Stops the programs because the machine shuts down. The pod continues after the boot, so `onRun` does not report these exits, and `start`
+   * rejects. Programs that are left when this settles, or all without this method, get SIGTERM and the rest of `graceMs`.
+   */
+  shutDown?(graceMs: number): Promise<void>;
   /** Adjusts the status derived from the runs. The phases `Succeeded` and `Failed` are final: the agent then frees the pod's ports and claim. */
   status?(derived: PodStatus): PodStatus;
   /** Annotations to write with the status. */

@@ -95,6 +95,11 @@ export class VirtualMachine implements Disposable {
     this.killNode();
   }
 
+  async shutDown(): Promise<void> {
+    await this.#agent?.prepareShutdown({ graceMs: Infinity });
+    this.powerOff();
+  }
+
   /** SIGKILL for everything on the machine. */
   powerOff(): void {
     this.killNode();

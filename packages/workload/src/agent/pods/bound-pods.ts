@@ -56,6 +56,15 @@ export class BoundPods implements StatusSource {
     }
   }
 
+  /** Gives workers to programs of a daemon that has had no quorum since its start. The pods may be outdated, so this is only good for stopping them. */
+  async adoptLastKnown(recovered: readonly RecoveredPod[]): Promise<void> {
+    const { objects, signal } = this.#options;
+    for (const { id, namespace, name } of recovered.map(({ pod }) => pod)) {
+      const object = await objects.get({ kind: "Pod", namespace, name }, { consistency: "stale", signal });
+      if (object !== undefined && objectOf(object).metadata.uid === id) this.#onPut(object, recovered);
+    }
+  }
+
   current(uid: string): CatalogObject | undefined {
     return this.#options.workers.get(uid)?.isOrphan === false ? this.#objects.get(uid) : undefined;
   }

@@ -62,10 +62,18 @@ export class FacePod extends PodWorker {
     return this.#worker.call(request, signal);
   }
 
-  /** `terminate` would end the pod for good, so the face's worker is left out. */
-  shutDown(graceMs: number): Promise<void> {
+  protected async halt(graceMs: number): Promise<void> {
+    const { clock, logger } = this.dependencies;
+    const untilMs = clock.monotonicMs() + graceMs;
+    const worker = this.runs.running().length === 0 ? this.#worker : await this.#load();
+    try {
+      if (worker?.shutDown !== undefined)
+        await waitAtMost(graceMs, worker.shutDown(graceMs), { clock, signal: this.closed });
+    } catch (error) {
+      logger.warn("face worker failed to stop its pod", { pod: this.pod.metadata.name, error });
+    }
     this.close();
-    return this.runs.stopAll(graceMs);
+    await this.runs.stopAll(Math.max(0, untilMs - clock.monotonicMs()));
   }
 
   directories(): readonly PodDirectory[] {

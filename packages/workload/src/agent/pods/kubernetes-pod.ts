@@ -108,14 +108,13 @@ export class KubernetesPod extends PodWorker {
     });
   }
 
-  async shutDown(graceMs: number): Promise<void> {
+  protected async halt(graceMs: number): Promise<void> {
     for (const container of this.#containers.values()) {
       container.stopProbes();
       container.state.setHealth({ isStarted: container.state.progress.isStarted, isReady: false });
     }
     this.dependencies.report(this.uid);
-    // A deleted pod is already terminating, and its hooks must not run twice.
-    if (!this.deleted.aborted) await this.terminate(graceMs);
+    await this.terminate(graceMs);
     await this.runs.stopAll(graceMs);
   }
 

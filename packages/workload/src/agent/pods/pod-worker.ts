@@ -19,6 +19,7 @@ import { retry } from "../../helpers/retry.ts";
 import type { RuntimeClass } from "../../types/core.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import { PodMeter } from "../metrics/pod-meter.ts";
+import { recordInterrupted, withInterruptions } from "./interrupted-runs.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
 import { PluginVolumes } from "../volumes/plugin-volumes.ts";
@@ -65,6 +66,7 @@ export abstract class PodWorker {
   /** True if the pod may have post-stop steps. */
   protected readonly startsAfterDeletion: boolean = false;
   readonly #removed = Promise.withResolvers<void>();
+  readonly #terminated = Promise.withResolvers<void>();
   readonly #closed = new AbortController();
   readonly #deleted = new AbortController();
   #pod: Pod;
@@ -72,6 +74,7 @@ export abstract class PodWorker {
   #fencingToken: number | undefined;
   #stage: "active" | "released" | "removed" = "active";
   #isOrphan = false;
+  #isHalting = false;
   /** The longest grace period that is left to the pod. */
   #maxGraceMs = Number.POSITIVE_INFINITY;
   #isBusy = false;
@@ -88,9 +91,10 @@ export abstract class PodWorker {
     this.runtime = named(runtimeOfPod(pod)) ?? (isBuiltInRuntime(runtimeOfPod(pod)) ? undefined : named("cri"));
     this.#network = recovered.find(({ runtime }) => runtime === this.runtime)?.network;
     this.meter = new PodMeter(dependencies, recovered.length === 0);
-    this.runs = new PodRuns(this.uid, recovered, dependencies.clock, this.meter, (run) => {
+    const held = recovered.map((one) => withInterruptions(this.directory, one));
+    this.runs = new PodRuns(this.uid, held, dependencies.clock, this.meter, (run) => {
       // A program that exits with 0 because of a shutdown has not finished its work.
-      if (this.closed.aborted || dependencies.shutdown.aborted) return;
+      if (this.closed.aborted || (dependencies.shutdown.aborted && !this.#isTerminating)) return;
       this.onRun(run);
       this.changed();
     });
@@ -111,7 +115,7 @@ export abstract class PodWorker {
   protected abstract terminate(graceMs: number): Promise<void>;
   protected abstract onRun(run: RunStatus): void;
   /** Stops the programs because the machine shuts down. The pod stays, and continues after the boot. */
-  abstract shutDown(graceMs: number): Promise<void>;
+  protected abstract halt(graceMs: number): Promise<void>;
   /** The current status, merged into that of the stored `pod`. */
   abstract status(pod: Pod): PodStatus;
   /** The directories that the programs write to, except for host paths. */
@@ -168,6 +172,23 @@ export abstract class PodWorker {
     return this.#stage === "removed";
   }
 
+  /** A pod that is deleted while a shutdown stops it is removed after the boot. */
+  get #isTerminating(): boolean {
+    return this.deleted.aborted && !this.#isHalting;
+  }
+
+  /** Resolves once the programs have stopped. Those of a deleted pod are stopping already, and no hook may run twice. */
+  shutDown(graceMs: number): Promise<void> {
+    if (this.#isTerminating) return this.#terminated.promise;
+    this.#isHalting = true;
+    try {
+      recordInterrupted(this.directory, this.runs.running());
+    } catch (error) {
+      this.dependencies.logger.warn("failed to record a shutdown", { pod: this.#pod.metadata.name, error });
+    }
+    return this.halt(graceMs);
+  }
+
   /** The number of a program's latest run. After a reboot only the stored status knows it. */
   latestRun(program: string): number | undefined {
     const stored = containerStatusOf(this.#pod, program);
@@ -193,7 +214,7 @@ export abstract class PodWorker {
     this.#isOrphan = true;
     if (isSingletonPod(this.#pod) || !this.dependencies.singletons.isReturning()) {
       this.#maxGraceMs = orphanGraceMs;
-      if (this.deleted.aborted) this.#stopWithin(orphanGraceMs);
+      if (this.deleted.aborted || this.#isHalting) this.#stopWithin(orphanGraceMs);
     }
     this.#onDeleted();
     this.wake();
@@ -287,6 +308,8 @@ export abstract class PodWorker {
     const assertAdmitted = (): void => {
       if (this.#stage !== "active" || this.closed.aborted)
         throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${pod.metadata.name} has finished`);
+      if (this.dependencies.shutdown.aborted && !this.#isTerminating)
+        throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the machine is shutting down");
       if (this.dependencies.wasFrozen(this.uid) && !this.deleted.aborted)
         throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the pod is frozen while its volumes are copied");
       if (admission !== undefined && !singletons.isValid(admission))
@@ -331,6 +354,7 @@ export abstract class PodWorker {
     await this.terminate(Math.min(this.graceMs, this.#maxGraceMs));
     this.#stage = "released";
     await this.runs.stopAll(0);
+    this.#terminated.resolve();
     for (const runtime of this.#usedRuntimes())
       await this.meter.operation("remove_podsandbox", runtime.remove(this.uid));
     await this.#unmount();
@@ -376,7 +400,7 @@ export abstract class PodWorker {
       this.#isDirty = false;
       this.#cancelWake();
       try {
-        if (this.deleted.aborted) await this.#remove();
+        if (this.#isTerminating) await this.#remove();
         else if (!this.dependencies.shutdown.aborted) {
           const startedMs = this.dependencies.clock.monotonicMs();
           this.#wakeIn(await this.sync());

@@ -1,0 +1,30 @@
+/** A program that exits with 0 because of a shutdown has not finished its work, but a container runtime still has that code after the boot. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import type { RunStatus } from "@revoada/fabric";
+import { readJsonFile, replaceFile } from "@revoada/fabric/node";
+import type { RecoveredPod } from "./pod-runs.ts";
+
+/** Has the number of the interrupted run, by program. Volume names have no dot. */
+const fileName = "shutdown.json";
+/** That of a program that died of SIGTERM. */
+const interruptedExitCode = 143;
+
+function read(directory: string): Readonly<Record<string, number>> {
+  return readJsonFile<Record<string, number>>(join(directory, fileName)) ?? {};
+}
+
+export function recordInterrupted(directory: string, runs: readonly RunStatus[]): void {
+  if (runs.length === 0) return;
+  const numbers = Object.fromEntries(runs.map(({ program, run }) => [program, run]));
+  mkdirSync(directory, { recursive: true });
+  replaceFile(join(directory, fileName), JSON.stringify({ ...read(directory), ...numbers }));
+}
+
+/** Gives the runs that a shutdown has ended the exit code of a failure. */
+export function withInterruptions(directory: string, pod: RecoveredPod): RecoveredPod {
+  const isInterrupted = ({ program, run, exitCode }: RunStatus): boolean =>
+    exitCode === 0 && read(directory)[program] === run;
+  const runs = pod.runs.map((run) => (isInterrupted(run) ? { ...run, exitCode: interruptedExitCode } : run));
+  return { ...pod, runs };
+}
