@@ -188,6 +188,18 @@ describe.skipIf(!isRoot)("[needs root]", () => {
     expect(await output(flag, [mount(directory("v"), "/revoada-test/a")])).toBe(inherited);
   });
 
+  test.each([false, true])("a volume's setuid and device files give nothing (read-only: %s)", async (readOnly) => {
+    const volume = directory("v");
+    const script = 'install -m 6755 "$(command -v id)" id; mknod -m 666 zero c 1 5';
+    expect(spawnSync("sh", ["-ec", script], { cwd: volume }).status).toBe(0);
+    const text = await output(
+      "cd /revoada-test; ./id -u; ./id -g; head -c 1 zero 2>&1",
+      [mount(volume, "/revoada-test", { readOnly })],
+      { user: { uid: 2000, gid: 2001, groups: [] } },
+    );
+    expect(text).toMatch(/^2000\n2001\n.*Permission denied$/);
+  });
+
   test("exec disables setuid programs, because the program may have changed its mounts", async () => {
     expect(await execOutput(flag, [mount(directory("v"), "/revoada-test")])).toBe("NoNewPrivs:\t1");
   });

@@ -88,6 +88,14 @@ async function ownDevice(
   return node;
 }
 
+/** A volume may hold files that root made elsewhere: in a container, or on the node that it was moved or restored from. */
+function flagsOf({ user }: Setup, { readOnly, isOfHost, isExternal, isDevice }: PlannedMount): readonly string[] {
+  const isUnprivileged = isRoot && user !== undefined && user.uid !== 0;
+  // The others have the options that an operator has mounted them with.
+  const isOwn = isOfHost !== true && isExternal !== true && isDevice !== true;
+  return [...(readOnly ? ["ro"] : []), ...(isUnprivileged && isOwn ? ["nosuid", "nodev"] : [])];
+}
+
 async function bindVolume(setup: Setup, volume: PlannedMount, stage: string): Promise<void> {
   const { namespace, root } = setup;
   const path = volume.isDevice === true ? await ownDevice(setup, volume, `${stage}.node`) : volume.source;
@@ -99,12 +107,13 @@ async function bindVolume(setup: Setup, volume: PlannedMount, stage: string): Pr
     throw new Error(
       isDirectory ? "it is a file, but the volume is a directory" : "it is a directory, but the volume is a file",
     );
-  if (!volume.readOnly) return await namespace.run(mount("--rbind", source.operand, target.operand));
+  const flags = flagsOf(setup, volume);
+  if (flags.length === 0) return await namespace.run(mount("--rbind", source.operand, target.operand));
   // A remount goes by name, so it happens where no program can rename anything.
   await makeMountPoint(namespace.outside(dirname(stage)), basename(stage), isDirectory);
   await namespace.run(
     mount("--rbind", source.operand, stage),
-    mount("-o", "remount,bind,ro", stage),
+    mount("-o", ["remount", "bind", ...flags].join(","), stage),
     mount("--move", stage, target.operand),
   );
 }

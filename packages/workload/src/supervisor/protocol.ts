@@ -8,7 +8,7 @@ import type { LaunchCommand } from "./launch.ts";
  * A supervisor outlives upgrades of the daemon, so both sides ignore unknown fields and no field may change its
  * meaning. Raise the version for a fix that is worth restarting the programs: the daemon warns about older supervisors.
  */
-export const protocolVersion: number = 4;
+export const protocolVersion: number = 5;
 
 const maxLineBytes: number = 4 * 1024 * 1024;
 
