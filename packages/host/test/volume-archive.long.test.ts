@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { archiveDigest } from "../src/volumes/archive-digest.ts";
 import { pack, unpack } from "../src/volumes/archive.ts";
 import { temporaryDirectory } from "./helpers.ts";
@@ -58,10 +59,17 @@ describe.skipIf(!canRun)("as root, with attr and acl", () => {
     expect((await after(change)) === before).toBe(isSame);
   });
 
-  test("an archive that ends between two files has no digest", async () => {
+  test("an archive that ends between two files is refused", async () => {
     const archive = await buffer(pack(temporaryDirectory(), signal));
     const cut = archive.subarray(0, 512 * Math.ceil(archive.findLastIndex(Boolean) / 512));
     await expect(archiveDigest([cut])).rejects.toThrow("damaged");
+    await expect(unpack([cut], temporaryDirectory(), signal)).rejects.toThrow("damaged");
+  });
+
+  test("unpacking stops at the reserve of the disk", async () => {
+    const source = temporaryDirectory();
+    sh(source, "head -c 1M /dev/urandom >file");
+    await expect(unpack(pack(source, signal), temporaryDirectory(), signal, 2 ** 60)).rejects.toThrow("is full");
   });
 
   test("a sender that fails after the last byte fails the copy", async () => {
@@ -70,5 +78,62 @@ describe.skipIf(!canRun)("as root, with attr and acl", () => {
       throw new Error("file changed");
     };
     await expect(unpack(failing(), temporaryDirectory(), signal)).rejects.toThrow("file changed");
+  });
+});
+
+/** An archive of `a`, whose size, map and blocks of data need not agree, and then `b`. Each letter of `blocks` fills one. */
+async function archiveWith(fileBytes: number, extents: readonly (readonly [number, number])[], blocks: string) {
+  const source = temporaryDirectory();
+  const dataBytes = extents.reduce((sum, [, length]) => sum + length, 0);
+  sh(source, `truncate -s 1M a; head -c ${dataBytes} /dev/urandom >>a; echo intact >b`);
+  const text = (await buffer(pack(source, signal))).toString("latin1");
+  const mapAt = text.indexOf(`2\n${2 ** 20}\n`);
+  const parts = [
+    text.slice(0, mapAt).replace(/realsize=\d{7}/, `realsize=${String(fileBytes).padStart(7, "0")}`),
+    `${[extents.length + 1, ...extents.flat(), fileBytes, 0].join("\n")}\n`.padEnd(512, "\0"),
+    blocks.replaceAll(/./g, (letter) => letter.repeat(512)),
+    text.slice(mapAt + 512 * (1 + Math.ceil(dataBytes / 512))),
+  ];
+  return Buffer.from(parts.join(""), "latin1");
+}
+
+describe.for(["tar", "tar-1.35"])("with %s, a sparse file", (program) => {
+  const isMissing = spawnSync(program, ["--version"]).status !== 0;
+
+  function useProgram(): void {
+    const folder = temporaryDirectory();
+    sh(folder, `ln -s "$(command -v ${program})" tar`);
+    vi.stubEnv("PATH", `${folder}:${process.env["PATH"]}`);
+    onTestFinished(() => void vi.unstubAllEnvs());
+  }
+
+  const appended = [
+    [4096, 600],
+    [4696, 4],
+    [4700, 4],
+  ] as const;
+  test.skipIf(isMissing).for([
+    ["grew", appended, "xyzz", "y"],
+    ["grew and then shrank", appended, "x\0", "\0"],
+    ["shrank and then grew", [[4096, 514]], "xy\0z", "y"],
+  ] as const)("that %s is unpacked with its first size", async ([, extents, blocks, last]) => {
+    useProgram();
+    const target = temporaryDirectory();
+    await unpack([await archiveWith(4610, extents, blocks)], target, signal);
+    expect(readFileSync(`${target}/a`, "latin1")).toBe("\0".repeat(4096) + "x".repeat(512) + last.repeat(2));
+    expect(readFileSync(`${target}/b`, "utf8")).toBe("intact\n");
+  });
+
+  test.skipIf(isMissing)("that is cut while tar reads it is filled up with zeros", async () => {
+    useProgram();
+    const source = temporaryDirectory();
+    const target = temporaryDirectory();
+    sh(source, "truncate -s 1M a; head -c 9M /dev/urandom >>a; echo intact >b");
+    const chunks: Uint8Array[] = [];
+    // tar waits for the pipe long before it gets that far.
+    for await (const chunk of pack(source, signal, { mayChange: true }))
+      if (chunks.push(chunk) === 1) sh(source, "truncate -s 9000001 a");
+    await unpack(chunks, target, signal);
+    expect(sh(source, `truncate -s 10M a; diff -r . ${target}`)).toBe("");
   });
 });

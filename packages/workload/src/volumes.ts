@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { measureDirectories, reserveOf } from "./agent/eviction/disk-usage.ts";
+export { archiveLimitOf } from "./contract/archive-limit.ts";
 export { externalClaimAnnotation, movedVolume } from "./contract/local-volume.ts";
 export { displacedPod } from "./core/controllers/displaced-pods.ts";
 export { readObject } from "./core/engine/indexed.ts";

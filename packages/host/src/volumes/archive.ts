@@ -1,11 +1,17 @@
 /** A directory as a stream, through GNU tar. */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
+import { statfs } from "node:fs/promises";
+import { dirname } from "node:path";
 import { Readable, type Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type ByteSource, whenAborted } from "@revoada/fabric/util";
+import { repairedArchive } from "./archive-repair.ts";
 import { VolumeError } from "./errors.ts";
 
 const maxComplaintLength = 500;
+/** Unpacked, an archive can take many times its size, so the disk is watched. */
+const roomCheckBytes = 262_144;
+const reserveInodes = 1_000;
 
 /** ACLs and file capabilities are attributes too. SELinux labels belong to the machine. */
 const commonFlags = [
@@ -92,14 +98,36 @@ export async function* pack(
   await tar.succeeded();
 }
 
-/** Fills a directory, and gives it the owner and mode of the packed one. It must be empty: only then does tar follow no link out of it. */
-export async function unpack(chunks: ByteSource, directory: string, signal: AbortSignal): Promise<void> {
+async function requireRoom(directory: string, reserveBytes: number): Promise<void> {
+  const { bsize, bavail, files, ffree } = await statfs(directory);
+  // A file system that makes inodes as needed reports none.
+  if (bavail * bsize < reserveBytes || (files > 0 && ffree < reserveInodes))
+    throw new VolumeError("VOLUME_COPY_FAILED", `the disk of ${dirname(directory)} is full`);
+}
+
+/**
+ * Fills a directory, and gives it the owner and mode of the packed one. It must be empty: only then does tar follow no link out of it.
+ * Fails once less than `reserveBytes` are free.
+ */
+export async function unpack(
+  chunks: ByteSource,
+  directory: string,
+  signal: AbortSignal,
+  reserveBytes = 0,
+): Promise<void> {
   await using tar = startTar([...unpackFlags, `--directory=${directory}`], signal);
   tar.stdout.resume();
   let failure: { readonly error: unknown } | undefined;
   const input = async function* (): AsyncGenerator<Uint8Array> {
     try {
-      for await (const chunk of chunks) yield chunk;
+      let uncheckedBytes = 0;
+      for await (const chunk of repairedArchive(chunks)) {
+        yield chunk;
+        uncheckedBytes += chunk.length;
+        if (uncheckedBytes < roomCheckBytes) continue;
+        uncheckedBytes = 0;
+        await requireRoom(directory, reserveBytes);
+      }
     } catch (error) {
       failure = { error };
     }

@@ -2,11 +2,12 @@
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { waitAtMost } from "@revoada/fabric/util";
-import { reserveOf } from "@revoada/workload/unstable/volumes";
+import { archiveLimitOf, reserveOf } from "@revoada/workload/unstable/volumes";
 import { archiveDigest } from "./archive-digest.ts";
 import { pack, unpack } from "./archive.ts";
 import { callRemote, type HeldClaim } from "./calls.ts";
-import { volumeDirectory, type VolumeNode } from "./context.ts";
+import { readClaim } from "./claims.ts";
+import { type ClaimName, isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
 import { newCopy, requireHold } from "./copies.ts";
 import { VolumeError } from "./errors.ts";
 
@@ -21,12 +22,34 @@ interface FetchProgress {
   path?: string;
 }
 
-/** What a volume may take before the node evicts pods. */
-export async function spareBytes(context: VolumeNode): Promise<number> {
+async function diskOf(context: VolumeNode): Promise<{ readonly freeBytes: number; readonly reserveBytes: number }> {
   const { bsize, blocks, bavail } = await statfs(volumeDirectory(context, "claims"))
     .catch(() => statfs(dirname(volumeDirectory(context, "claims"))))
     .catch(() => statfs(context.directory));
-  return bavail * bsize - reserveOf(blocks * bsize, context.provided.programs?.diskReserveBytes);
+  return {
+    freeBytes: bavail * bsize,
+    reserveBytes: reserveOf(blocks * bsize, context.provided.programs?.diskReserveBytes),
+  };
+}
+
+/** What a volume may take before the node evicts pods. */
+export async function spareBytes(context: VolumeNode): Promise<number> {
+  const { freeBytes, reserveBytes } = await diskOf(context);
+  return freeBytes - reserveBytes;
+}
+
+/** Returns a function that throws for more bytes than `source` may send for a claim. */
+export async function sizeCheck(
+  context: VolumeNode,
+  claim: ClaimName,
+  source: string,
+): Promise<(bytes: number) => void> {
+  const isUnlimited = context.nodes.list().some(({ id, name }) => name === source && isTrusted(context, id));
+  const { volume } = isUnlimited ? {} : await readClaim(context, claim);
+  const limit = volume && archiveLimitOf(volume.object);
+  return (bytes) => {
+    if (limit !== undefined && bytes > limit.bytes) throw new VolumeError("VOLUME_REFUSED", limit.refusal);
+  };
 }
 
 async function* tapped(
@@ -40,7 +63,12 @@ async function* tapped(
 }
 
 /** Unpacks an archive, and resolves with its digest. */
-async function unpackWithDigest(chunks: AsyncIterable<Uint8Array>, path: string, signal: AbortSignal): Promise<string> {
+async function unpackWithDigest(
+  chunks: AsyncIterable<Uint8Array>,
+  path: string,
+  signal: AbortSignal,
+  reserveBytes: number,
+): Promise<string> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const writer = writable.getWriter();
   const digest = archiveDigest(readable);
@@ -51,6 +79,7 @@ async function unpackWithDigest(chunks: AsyncIterable<Uint8Array>, path: string,
       tapped(chunks, (chunk) => writer.write(chunk).catch(() => digest)),
       path,
       signal,
+      reserveBytes,
     );
   } finally {
     writer.close().catch(() => undefined);
@@ -66,18 +95,18 @@ async function copyAndVerify(
 ): Promise<string> {
   const { node, metrics } = context;
   const { source } = await requireHold(context, claim, hold);
+  const checkSize = await sizeCheck(context, claim, source);
   await using copy = await newCopy(context, claim, hold);
   let syncedBytes = 0;
   const received = tapped(callRemote(context, source, { verb: "send", claim, hold }, signal), async ({ length }) => {
     progress.bytes += length;
+    checkSize(progress.bytes);
     metrics.count("revoada_volume_received_bytes_total", length);
     if (progress.bytes - syncedBytes < syncBytes) return;
     syncedBytes = progress.bytes;
     await copy.sync();
-    if ((await spareBytes(context)) < 0)
-      throw new VolumeError("VOLUME_COPY_FAILED", `the disk of node ${node.name} is full`);
   });
-  const sent = await unpackWithDigest(received, copy.path, signal);
+  const sent = await unpackWithDigest(received, copy.path, signal, (await diskOf(context)).reserveBytes);
   await copy.sync();
   Object.assign(progress, { step: "verifying", bytes: 0 });
   const stored = await archiveDigest(tapped(pack(copy.path, signal), ({ length }) => (progress.bytes += length)));

@@ -7,6 +7,7 @@ import { inspectNode } from "./answers.ts";
 import { allStored, claimsOf, eachStored, readClaim, usersOf } from "./claims.ts";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";
+import { sizeCheck } from "./fetch.ts";
 
 const measureMs = 60_000;
 
@@ -97,7 +98,10 @@ export async function planMove(
     const [size] = (await inspect(copy.source, copy.path)).sizes;
     if (size === "missing")
       refuse(`node ${copy.source} lacks ${copy.path}, the data of claim ${claimText(copy.claim)}`);
-    copies.push({ ...copy, bytes: typeof size === "number" ? size : 0 });
+    const bytes = typeof size === "number" ? size : 0;
+    const checkSize = await sizeCheck(context, copy.claim, copy.source);
+    checkSize(bytes);
+    copies.push({ ...copy, bytes });
   }
   const [needed, spare] = [
     copies.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 20,
