@@ -50,8 +50,8 @@ import { PutBatcher } from "./put-batcher.ts";
 import { ReadPacer } from "./read-pacer.ts";
 import { entryBytes } from "./recent-revisions.ts";
 import { errorOf, unexpected } from "./refusal.ts";
-import { restoreSnapshot } from "./restore.ts";
-import { writeSnapshot } from "./snapshot.ts";
+import { type RestoreSkip, restoreSnapshot } from "./restore.ts";
+import { type SnapshotHeader, writeSnapshot } from "./snapshot.ts";
 import { LocalSpaces } from "./spaces/local-spaces.ts";
 import { WatchHub, type WatchLimits } from "./watch-hub.ts";
 
@@ -74,6 +74,8 @@ export interface CatalogOptions {
       readonly isHinted?: boolean;
       /** True for a command of a key space, which older releases cannot apply. */
       readonly isForSpace?: boolean;
+      /** True for the commit of a restore that skips revisions by the clock, which older releases cannot apply. */
+      readonly isTimedRestore?: boolean;
     },
   ) => Promise<Uint8Array>;
   /**
@@ -93,6 +95,11 @@ export interface CatalogOptions {
   readonly mayHint?: () => boolean;
   /** Allows the first write to a key space. Like `mayBatch`, this must return false while any replica may run an older release. Default: refused. */
   readonly mayUseSpaces?: () => boolean;
+  /**
+   * Lets a restore skip all revisions that the snapshot's cluster may have used. Like `mayBatch`, this must return false while any replica may run an
+   * older release. Default: the catalog's revision rises by one, and that of each key space by a billion.
+   */
+  readonly mayTimeRestores?: () => boolean;
   /** The position of the log, which key spaces report. */
   readonly logStatus?: () => SpaceStatus["log"];
   /** Resolves once the store has every write that was acknowledged before the call. */
@@ -407,9 +414,17 @@ class LocalFront implements CatalogFront {
       this.#propose(command, signalOf(options.signal));
     const enableSpaces = (): Promise<void> =>
       this.#spaces?.enable(signalOf(options.signal)) ?? Promise.reject(new LeasesUnsupportedError());
-    const restored = await restoreSnapshot({ store, clock, maxBytes, propose, enableSpaces }, chunks, options);
+    const skipOf = (header: SnapshotHeader): RestoreSkip => this.#skipOf(header);
+    const restored = await restoreSnapshot({ store, clock, maxBytes, propose, enableSpaces, skipOf }, chunks, options);
     this.#logger.info("the catalog was restored", { ...restored });
     return restored.revision as Revision;
+  }
+
+  #skipOf({ clusterId, revision }: SnapshotHeader): RestoreSkip {
+    if (this.#options.mayTimeRestores?.() !== true) return {};
+    const isOwn = clusterId === this.#options.clusterId && revision <= this.revision();
+    const wallMs = Math.max(0, Math.floor(this.#options.clock.wallMs()));
+    return { wallMs, foreignRevision: isOwn ? undefined : revision };
   }
 
   close(): void {
@@ -448,6 +463,8 @@ class LocalFront implements CatalogFront {
     const log = this.#options;
     if (command.type === "space")
       return log.propose(encodeCommand(command), { ...options, brief: true, isForSpace: true });
+    if (command.type === "restore-commit" && command.wallMs !== undefined)
+      return log.propose(encodeCommand(command), { ...options, isTimedRestore: true });
     if (usesLeases(command)) return log.propose(encodeCommand(command), { ...options, needs: "leases" });
     if (log.mayFingerprint?.() !== true) return log.propose(encodeCommand(command), options);
     return log.propose(encodeCommand({ ...command, isFingerprinted: true }), { ...options, isFingerprinted: true });

@@ -22,6 +22,7 @@ import { entryOf, readState } from "./core/read.ts";
 import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
+import { type Skip, skipByClock, skipUnrecorded } from "./core/skipping.ts";
 import { applySpaceRequests, type SpaceEffects } from "./core/spaces/apply.ts";
 import { dropRuns, usesSpaces } from "./core/spaces/counters.ts";
 import { skipSpaceRevisions } from "./core/spaces/restoring.ts";
@@ -260,11 +261,13 @@ export function catalogMachine(): CatalogMachine {
     trees: allTrees,
     usesSpaces,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
-    skipRevisions(transaction, count) {
+    skipRevisions(transaction, count, wallMs) {
+      const skip: Skip = wallMs === undefined ? (known) => known + count : skipByClock(wallMs);
       const state = readState(transaction);
-      const revision = state.revision + count;
+      const revision = skip(state.revision);
       writeState(transaction, { ...state, revision, floor: revision });
-      skipSpaceRevisions(transaction, count);
+      skipSpaceRevisions(transaction, skip);
+      if (wallMs !== undefined) skipUnrecorded(transaction, skip);
       changed = true;
     },
     committed() {

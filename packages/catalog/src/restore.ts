@@ -6,11 +6,15 @@ import { catalogLimits } from "./core/limits.ts";
 import { firstDigest } from "./core/restoring.ts";
 import type { CommandOutcome } from "./core/result.ts";
 import { allSpaces } from "./core/spaces/layout.ts";
+import { CatalogSnapshotInvalidError } from "./errors.ts";
 import { nextDigest } from "./restore-digest.ts";
-import { SnapshotReader } from "./snapshot.ts";
+import { type SnapshotHeader, SnapshotReader } from "./snapshot.ts";
 
 /** The default limit of a snapshot that has to be held in memory. */
 const maxHeldBytes = 536_870_912;
+
+/** No cluster gets this far, and one that continued from here could run out of exact numbers. */
+const maxRevision = 2 ** 46;
 
 type Batches = AsyncIterable<readonly StagedEntry[]>;
 
@@ -22,7 +26,11 @@ export interface RestoreParts {
   readonly propose: (command: CatalogCommand) => Promise<CommandOutcome>;
   /** Called before a snapshot with key spaces is staged. */
   readonly enableSpaces: () => Promise<void>;
+  /** What the commit needs in order to skip revisions. */
+  readonly skipOf: (header: SnapshotHeader) => RestoreSkip;
 }
+
+export type RestoreSkip = Pick<Extract<CatalogCommand, { type: "restore-commit" }>, "wallMs" | "foreignRevision">;
 
 export interface Restored {
   readonly revision: number;
@@ -37,7 +45,7 @@ export interface Restored {
  * The first command announces the digest of all chunks, and a corrupt snapshot must not reach the log, so the chunks are spooled first.
  */
 export async function restoreSnapshot(
-  { store, clock, maxBytes, propose, enableSpaces }: RestoreParts,
+  { store, clock, maxBytes, propose, enableSpaces, skipOf }: RestoreParts,
   snapshot: AsyncIterable<Uint8Array>,
   { signal, rewrite, transform }: RestoreOptions,
 ): Promise<Restored> {
@@ -60,10 +68,12 @@ export async function restoreSnapshot(
   }
   // Also throws if `transform` has not read to the end.
   const header = reader.finish();
+  if (header.revision > maxRevision)
+    throw new CatalogSnapshotInvalidError(`its revision ${header.revision} is too high`);
   if (hasSpaces) await enableSpaces();
   for await (const command of commandsOf(spool, digest, entries)) {
     signal?.throwIfAborted();
-    const outcome = await propose(command);
+    const outcome = await propose(command.type === "restore-commit" ? { ...command, ...skipOf(header) } : command);
     if (outcome.type === "restored") return { revision: outcome.revision, entries, from: header.revision };
     if (outcome.type !== "staged") break;
   }

@@ -70,6 +70,7 @@ export interface CatalogParts {
       readonly isFingerprinted?: boolean;
       readonly isHinted?: boolean;
       readonly isForSpace?: boolean;
+      readonly isTimedRestore?: boolean;
     },
   ) => Promise<Uint8Array>;
   /** True while every node of the formation announces that it can apply batches of puts. */
@@ -80,6 +81,8 @@ export interface CatalogParts {
   readonly mayHint?: () => boolean;
   /** The same for commands of key spaces. */
   readonly mayUseSpaces?: () => boolean;
+  /** The same for restores that skip revisions by the clock. */
+  readonly mayTimeRestores?: () => boolean;
   readonly logStatus?: () => SpaceStatus["log"];
   /** Determines which node expires leases. */
   readonly leadership: Leadership;
@@ -159,6 +162,15 @@ export interface ClusterLayers {
   readonly freeBytes?: () => Promise<number>;
   /** Where this node has set aside a log that had forked, if it is still there. Health fails on every node until it is gone. Called every second. */
   readonly forkedLog?: () => string | undefined;
+  /** Present if the node may start from an older state than clients have seen. The cluster then skips the revisions that they may know. */
+  readonly rollback?:
+    | {
+        /** False if the files are merely a copy, which can cost writes only on a voter. */
+        readonly isCertain: boolean;
+        /** Called once the revisions are skipped, or need not be. Until then, every start must report the rollback. */
+        onSettled(): void;
+      }
+    | undefined;
   /** Enables the periodic comparison of state hashes between replicas. */
   readonly stateCheck?: StateCheckSettings;
   readonly logger?: Logger;

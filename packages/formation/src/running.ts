@@ -45,9 +45,10 @@ import { ApprovalServer } from "./operator/approval-server.ts";
 import { DepartureServer } from "./operator/departure-server.ts";
 import { OrderServer } from "./operator/order-server.ts";
 import { SuccessionServer } from "./operator/succession-server.ts";
-import type { CatalogLayer, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
+import type { CatalogLayer, CatalogParts, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
+import { RevisionSkipper } from "./revision-skipper.ts";
 import { StallDetector } from "./stall-detector.ts";
 import { StateCheck } from "./state-check.ts";
 
@@ -70,8 +71,18 @@ const openCommands: ReadonlySet<CommandKind> = new Set([
   "puts",
   "fingerprints",
   "spaces",
+  "timedRestore",
   "cosignature",
 ]);
+
+/** The kind of a catalog command: that of the newest feature which a replica needs for it. */
+function catalogKindOf(options: Parameters<CatalogParts["propose"]>[1]): CommandKind {
+  if (options.isTimedRestore === true) return "timedRestore";
+  if (options.isForSpace === true) return "spaces";
+  if (options.isHinted === true) return "hints";
+  if (options.isFingerprinted === true) return "fingerprints";
+  return options.isBatch === true ? "puts" : (options.needs ?? "catalog");
+}
 
 /** The lease of a singleton lasts for this many election timeouts, so that an election does not end it. */
 const dutyLeaseElections = 10;
@@ -131,6 +142,7 @@ export class RunningCluster {
   readonly #common: CommonParts;
   readonly #abort = new AbortController();
   #stalls: StallDetector | undefined;
+  #skipper: RevisionSkipper | undefined;
   readonly #follower: FormationFollower;
 
   static async start(
@@ -369,6 +381,7 @@ export class RunningCluster {
   /** Order: transport, membership, consensus, genesis, the loops, and the face last. */
   async #startLayers(stack: ReleaseStack): Promise<void> {
     const { transport, membership, consensus, machine, loop } = this;
+    this.#skipper = this.#createSkipper();
     await this.disk?.start();
     this.#follower.follow();
     await transport.start();
@@ -393,6 +406,7 @@ export class RunningCluster {
     );
     // Peers that wait for the renewal of a lease get this reason, and retry on the next leader.
     stack.defer(() => this.#abort.abort(refusedForNow("RAFT_NOT_LEADER", "this node is shutting down")));
+    void this.#skipper?.run();
     await this.localFace.start();
     stack.defer(() => this.localFace.shutdown());
     await this.remoteFace?.start();
@@ -413,6 +427,19 @@ export class RunningCluster {
     stack.defer(() => this.#stalls?.stop());
     this.healthWatch.start();
     stack.defer(() => this.healthWatch.stop());
+  }
+
+  #createSkipper(): RevisionSkipper | undefined {
+    const { rollback } = this.layers;
+    if (rollback === undefined) return undefined;
+    return new RevisionSkipper({
+      ...this.#common,
+      rollback,
+      consensus: this.consensus,
+      formation: () => this.formationView.formation(),
+      view: () => this.membership.view(),
+      signal: this.#abort.signal,
+    });
   }
 
   #limits(): NonNullable<ServeFaceParts["limits"]> {
@@ -552,18 +579,23 @@ export class RunningCluster {
       store: this.store,
       propose: (command, options) => {
         if (this.#isRestricted()) return Promise.reject(new NodeRestrictedError("change resources"));
-        const { isHinted = false, isFingerprinted = false, isBatch = false, needs = "catalog" } = options;
-        const kind = isHinted ? "hints" : isFingerprinted ? "fingerprints" : isBatch ? "puts" : needs;
-        const sealed = sealEnvelope(options.isForSpace === true ? "spaces" : kind, command);
-        return consensus.propose(sealed, options).then(({ result }) => result);
+        const sealed = sealEnvelope(catalogKindOf(options), command);
+        const proposal = this.#skipper?.holdsBack
+          ? this.#skipper.beforeWrite(options).then(() => consensus.propose(sealed, options))
+          : consensus.propose(sealed, options);
+        return proposal.then(({ result }) => result);
       },
       mayBatch: isSupported("puts"),
       mayFingerprint: isSupported("fingerprints"),
       mayHint: () => knowsHints() && !this.#isLimited(transport.localId),
       mayUseSpaces: isSupported("spaces"),
+      mayTimeRestores: isSupported("timedRestore"),
       logStatus: () => ({ ...consensus.status(), clusterId: this.formationView.clusterId }),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
-      readBarrier: (options) => consensus.readBarrier(options).then(() => undefined),
+      readBarrier: (options) =>
+        consensus
+          .readBarrier(options)
+          .then(() => (this.#skipper?.holdsBack ? this.#skipper.beforeRead(options) : undefined)),
       ageMs: () => this.#ageMs(),
     });
     stack.defer(() => catalog[Symbol.dispose]());

@@ -7,6 +7,7 @@ export { auditOffline } from "./audit/offline.ts";
 export { startFormingControl } from "./control/forming-control.ts";
 export { DataDirectory, readFormerIds, readNodeFile, refuseForeignDirectory } from "./data-directory/data-directory.ts";
 export { loadPeers } from "./data-directory/peers-file.ts";
+export { markRolledBack } from "./data-directory/stamp.ts";
 export type {
   LogParts,
   NodeConsensusParts,

@@ -1,6 +1,7 @@
 import { planRecovery, type RecoveryPlan } from "@revoada/formation";
 import type { NodeId } from "@revoada/fabric";
-import { auditOffline } from "@revoada/host";
+import { auditOffline, DataDirectory, markRolledBack, readNodeFile } from "@revoada/host";
+import { dataPaths, NotInitialisedError } from "@revoada/host/client";
 import { couldAgree, livingAmong } from "./living.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
@@ -42,6 +43,16 @@ export async function recoverNode(
   await node.log.append(plan.batch);
   await auditOffline(node.data.paths, "recover");
   return { ...facts, outcome: "done", done: true };
+}
+
+/** Makes the next start of a stopped node skip revisions. Rejects with `NODE_NOT_INITIALISED` or `DISK_LOCKED`. */
+export async function recoverFromRollback(directory: string, options: { readonly dryRun: boolean }): Promise<void> {
+  // Check first, because locking would create a missing directory.
+  if ((await readNodeFile(dataPaths(directory))) === undefined) throw new NotInitialisedError(directory);
+  await using data = await DataDirectory.open(directory);
+  if (options.dryRun) return;
+  await markRolledBack(data.paths);
+  await auditOffline(data.paths, "recover", "rolled-back");
 }
 
 function factsOf(plan: RecoveryPlan, living: readonly NodeId[]): Omit<RecoveryReport, "outcome" | "done"> {

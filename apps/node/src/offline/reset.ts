@@ -72,6 +72,7 @@ const nodeState: readonly ResetEntry[] = [
   { path: "pods/containers", holds: "logs and records of containers" },
   { path: "pods/network", holds: "records of the pod network" },
   { path: "peers", holds: "addresses of other nodes" },
+  { path: "stamp", holds: "what tells this directory from a copy" },
   { path: foundedMark, holds: "the mark of a new cluster" },
   { path: "join-token", holds: "the first join token" },
   { path: "expect.rvd", holds: "the agreed genesis" },

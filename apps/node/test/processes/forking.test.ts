@@ -1,5 +1,6 @@
 import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import type { Revision } from "@revoada/fabric";
 import { expect, test } from "vitest";
 import { Daemon, formedCluster, revoada, until, workspace, write, written } from "./revoada.ts";
 
@@ -19,7 +20,7 @@ test("a voter whose committed write the others lack sets it aside and follows, a
   cpSync(two.directory, copy, { recursive: true, filter: (path) => !path.endsWith(".sock") && !path.includes("lock") });
   two.signal("SIGCONT");
   await write(one, "lost");
-  await written(one);
+  const lost = await one.ask((node) => node.face.list({}));
   await kill(two);
   await one.stop();
   rmSync(two.directory, { recursive: true });
@@ -28,10 +29,17 @@ test("a voter whose committed write the others lack sets it aside and follows, a
   const others = [new Daemon(two.directory), new Daemon(three.directory)] as const;
   await others[0].until(({ consensus }) => consensus.quorum);
   await write(others[0], "other");
+  // The copy was recognized, so a watcher of the lost write is told before its voter returns.
+  const resumed = await others[0].ask(async ({ face }) => {
+    const options = { fromRevision: (lost.revision + 1) as Revision, signal: AbortSignal.timeout(10_000) };
+    return face.watch({}, options)[Symbol.asyncIterator]().next();
+  });
+  expect(resumed.value).toMatchObject({ type: "reset" });
   const back = new Daemon(one.directory);
   await back.said(/were set aside/);
   await back.until(({ consensus }) => consensus.quorum && consensus.storage === "ok");
   expect(await written(back)).toEqual(["first", "other"]);
+  await back.said(/skipped revisions/);
   const forks = join(one.directory, "forks");
   expect(readdirSync(join(forks, readdirSync(forks)[0]!))).toEqual(["store", "wal"]);
 

@@ -24,7 +24,14 @@ type CommandBody =
     }
   /** `chunk` is a CBOR list of [key, value]. Keys ascend within and across chunks. */
   | { readonly type: "restore-chunk"; readonly id: Uint8Array; readonly sequence: number; readonly chunk: Uint8Array }
-  | { readonly type: "restore-commit"; readonly id: Uint8Array }
+  | {
+      readonly type: "restore-commit";
+      readonly id: Uint8Array;
+      /** The time by which revisions are skipped. Earlier releases know neither this field nor the next. */
+      readonly wallMs?: number;
+      /** The snapshot's revision, if this catalog does not continue the history that it is from. */
+      readonly foreignRevision?: number | undefined;
+    }
   | { readonly type: "grant"; readonly ttlMs: number; readonly duty?: string; readonly holder?: string }
   | { readonly type: "revoke"; readonly lease: LeaseId }
   /** Proposed by the leader of `term` for leases that expired by its clock. */
@@ -103,7 +110,9 @@ function commandFields(command: CatalogCommand): readonly unknown[] {
     case "restore-chunk":
       return [command.id, command.sequence, command.chunk];
     case "restore-commit":
-      return [command.id];
+      return command.wallMs === undefined
+        ? [command.id]
+        : [command.id, command.wallMs, command.foreignRevision ?? null];
     case "grant":
       return [command.ttlMs, command.duty ?? null, command.holder ?? null];
     case "revoke":
@@ -243,6 +252,14 @@ function isBytesOf(value: unknown, length: number): value is Uint8Array {
   return isBytes(value) && value.length === length;
 }
 
+function decodeRestoreCommit(fields: readonly unknown[]): CommandBody | undefined {
+  const [id, wallMs, revision] = fields;
+  if (!isBytesOf(id, stageIdBytes)) return undefined;
+  if (fields.length === 1) return { type: "restore-commit", id };
+  if (fields.length !== 3 || !isCounter(wallMs) || (revision !== null && !isCounter(revision))) return undefined;
+  return { type: "restore-commit", id, wallMs, foreignRevision: revision ?? undefined };
+}
+
 /** Returns undefined for malformed or unknown commands. Does not check the limits of a `txn`. Keys and values are views into `bytes`. */
 export function decodeCommand(bytes: Uint8Array): CatalogCommand | undefined {
   const all = decodeCanonical(bytes, decodeCborInPlace);
@@ -274,7 +291,7 @@ function decodeBody(kind: unknown, fields: readonly unknown[]): CommandBody | un
         ? { type: "restore-chunk", id: first, sequence: second, chunk: third }
         : undefined;
     case kinds["restore-commit"]:
-      return count === 1 && isBytesOf(first, stageIdBytes) ? { type: "restore-commit", id: first } : undefined;
+      return decodeRestoreCommit(fields);
     default:
       return decodeLeaseCommand(kind, fields);
   }

@@ -13,6 +13,7 @@ import {
   type StageRecord,
 } from "./records.ts";
 import type { CommandOutcome, Refusal } from "./result.ts";
+import { skipBlindly, skipByClock, skipUnrecorded } from "./skipping.ts";
 import { stagedCounters, usesSpaces } from "./spaces/counters.ts";
 import { valueLimitOf } from "./spaces/layout.ts";
 import { commitSpaces, stageSpaces } from "./spaces/restoring.ts";
@@ -126,7 +127,7 @@ export function stageChunk(
 export function commitStage(
   transaction: StoreTransaction,
   state: CatalogState,
-  command: { readonly id: Uint8Array },
+  command: Extract<CatalogCommand, { type: "restore-commit" }>,
 ): { readonly outcome: CommandOutcome; readonly state: CatalogState } {
   const stage = openStage(transaction, command.id);
   if (stage === undefined) {
@@ -138,10 +139,13 @@ export function commitStage(
       state,
     };
   }
-  const revision = state.revision + 1;
+  const { wallMs, foreignRevision } = command;
+  const skip = wallMs === undefined ? skipBlindly : skipByClock(wallMs);
+  const revision = foreignRevision === undefined ? state.revision + 1 : skip(Math.max(state.revision, foreignRevision));
   clearSlot(transaction, slotTrees[state.slot]);
   transaction.delete(metaTree, stageKey);
-  commitSpaces(transaction);
+  commitSpaces(transaction, skip);
+  if (foreignRevision !== undefined) skipUnrecorded(transaction, skip);
   return {
     outcome: { type: "restored", revision },
     state: { slot: spare(state), revision, floor: revision, base: revision, keys: stage.entries, swept: revision },

@@ -126,8 +126,11 @@ export interface SubMachine {
     commands: readonly SubCommand[],
     detail: ResultDetail,
   ): readonly (Uint8Array | undefined)[];
-  /** Advances the revision by `count` and gives up all history, so that revisions of lost entries are never used again. Called for a recovery. */
-  skipRevisions?(transaction: StoreTransaction, count: number): void;
+  /**
+   * Advances the revision by `count` and gives up all history, so that revisions of lost entries are never used again. With `wallMs`, the time of the
+   * recovery or repair, it should instead go beyond all that was used since any earlier return to the same state.
+   */
+  skipRevisions?(transaction: StoreTransaction, count: number, wallMs?: number): void;
   /** True once a command of a key space was applied. Nodes of releases without key spaces then get no replica. */
   usesSpaces?(store: StoreReader): boolean;
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */

@@ -2,7 +2,13 @@ import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
 import { changedRef, sleep } from "@revoada/workload/controller";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
-import { endOfRevision, parseVersion, positionOf, type ResourceVersion } from "../api/resource-version.ts";
+import {
+  endOfRevision,
+  parseVersion,
+  positionOf,
+  roundedPosition,
+  type ResourceVersion,
+} from "../api/resource-version.ts";
 import { StatusError, statusBody, statusOf } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
@@ -126,7 +132,8 @@ export class Watcher {
     position: number | undefined,
   ): readonly ObjectChange[] {
     const distance = (change: ObjectChange): number =>
-      revisionOf(change) - revision || (position === undefined ? 0 : positionOf(changedRef(change)) - position);
+      revisionOf(change) - revision ||
+      (position === undefined ? 0 : roundedPosition(revision, positionOf(changedRef(change))) - position);
     const same = changes.filter((change) => distance(change) === 0);
     const isAmbiguous = same.length > 1 && same.filter((change) => this.#event(kind, selection, change)).length > 1;
     return changes.filter((change) => distance(change) >= (isAmbiguous ? 0 : 1));

@@ -18,15 +18,17 @@ const maxWait = 10 * minute;
 function attempt(request: Request, read: Read, after: number): { readonly value: unknown } | Query {
   const { store } = request.api;
   const query = withKubernetes(store.query(), store.state);
+  // A client that is ahead of what it reads may have seen a change that a repair or recovery has undone since.
+  const index = (): number => (query.index() < after && after < store.listedAt ? store.listedAt : query.index());
   try {
     const value = read(request, query);
-    return query.index() > after ? { value } : query;
+    return index() > after ? { value } : query;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404 && query.index() <= after) return query;
+    if (error instanceof ApiError && error.status === 404 && index() <= after) return query;
     throw error;
   } finally {
     request.response
-      .setHeader("X-Nomad-Index", query.index())
+      .setHeader("X-Nomad-Index", index())
       .setHeader("X-Nomad-KnownLeader", "true")
       .setHeader("X-Nomad-LastContact", "0");
   }

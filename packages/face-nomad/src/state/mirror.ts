@@ -61,6 +61,11 @@ export class Mirror {
     return this.#informer.revision;
   }
 
+  /** The revision of the first list. The mirror has seen nothing of what happened before. */
+  get listedAt(): number {
+    return this.#listedAt ?? 0;
+  }
+
   /** The revision of a mirrored object; 0 if it does not exist. */
   revisionOf(ref: ResourceRef): number {
     return this.#informer.get(ref)?.revision ?? 0;

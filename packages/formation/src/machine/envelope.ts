@@ -30,11 +30,15 @@ export const commandKinds = {
   rights: 16,
   /** A catalog command for a key space. Versions without key spaces stop at it. */
   spaces: 17,
+  /** Like `skip`, with the time that decides how far. Versions that skip a fixed count stop at it. */
+  timedSkip: 19,
+  /** A catalog command that commits a restore, and skips revisions like `timedSkip`. */
+  timedRestore: 20,
 } as const;
 export type CommandKind = keyof typeof commandKinds;
 
 /** The kinds that the catalog applies. They differ in which releases know them, and in who may propose them. */
-const catalogKinds = ["catalog", "leases", "puts", "fingerprints", "hints", "spaces"] as const;
+const catalogKinds = ["catalog", "leases", "puts", "fingerprints", "hints", "spaces", "timedRestore"] as const;
 export type CatalogKind = (typeof catalogKinds)[number];
 
 export function isCatalogKind(kind: CommandKind): kind is CatalogKind {

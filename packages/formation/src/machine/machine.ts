@@ -20,14 +20,12 @@ import {
 import { textKey } from "../codec.ts";
 import { type CatalogKind, isCatalogKind, type CommandKind, isHashMarker, openEnvelope } from "./envelope.ts";
 import { FormationMachine } from "./formation-machine.ts";
-import { MachineRefusal, settle } from "./result.ts";
+import { MachineRefusal } from "./result.ts";
+import { applySkip } from "./skip.ts";
 import { hashTrees, SnapshotReader, writeSnapshot } from "./snapshot.ts";
 import { decodePosition, encodePosition } from "./state-codec.ts";
 import { TokenMachine } from "./token-machine.ts";
 import { trees } from "./trees.ts";
-
-/** More than a survivor can have missed. The number is part of the command `skip`. */
-const skippedRevisions = 1_000_000_000;
 
 const positionKey = textKey("position");
 const origin: MachinePosition = { index: 0 as LogIndex, term: 0 as Term };
@@ -264,10 +262,9 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
       case "token":
         return this.#tokens.apply(transaction, body, context);
       case "skip":
-        return settle(() => ({
-          result: { ok: true, generation: 0, height: 0 },
-          write: () => this.#catalog.skipRevisions?.(transaction, skippedRevisions),
-        }));
+        return applySkip(transaction, this.#catalog);
+      case "timedSkip":
+        return applySkip(transaction, this.#catalog, body);
     }
   }
 

@@ -7,6 +7,7 @@ import {
   shortId,
 } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
+import { encodeTimedSkip } from "../machine/skip.ts";
 import { isAlone, OfflineLog, refusal, type OfflineOptions } from "./offline-log.ts";
 
 /** The effect that a recovery would have. */
@@ -58,7 +59,7 @@ export async function planRecovery(options: OfflineOptions): Promise<RecoveryPla
   const reason = `an operator recovers from a lost majority: ${shortId(node)} goes on without ${lost.length} others`;
   offline.addDecision({ transitions, reason, lost });
   // Clients may hold revisions that only the lost nodes had.
-  offline.addCommand("skip", new Uint8Array(0));
+  offline.addCommand("timedSkip", encodeTimedSkip(options.nowMs));
   const { lastIndex, hardState } = recovered;
   const commitIndex = Math.min(hardState.commitIndex, lastIndex);
   return { node, formation, configuration, voters, lost, lastIndex, commitIndex, batch: offline.batch(node) };

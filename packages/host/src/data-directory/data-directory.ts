@@ -19,6 +19,7 @@ const ownNames = new Set([
   "join-token",
   "expect.rvd",
   "peers",
+  "stamp",
   "wal",
   "store",
   "control.sock",

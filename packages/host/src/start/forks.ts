@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { copyFile, mkdir, open, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import type { DataPaths } from "../data-directory/paths.ts";
+import { markRolledBack } from "../data-directory/stamp.ts";
 import type { LogParts, NodeLayers } from "../layers.ts";
 
 async function sync(path: string): Promise<void> {
@@ -39,6 +40,7 @@ export class Forks {
     const { directory, walName, store } = this.#paths;
     const aside = join(this.#folder, new Date(options.clock.wallMs()).toISOString().replaceAll(":", "-"));
     const [wal, copy] = [join(directory, walName), join(aside, walName)];
+    await markRolledBack(this.#paths);
     await mkdir(copy, { recursive: true, mode: 0o700 });
     for (const name of await readdir(wal)) {
       await copyFile(join(wal, name), join(copy, name));

@@ -5,6 +5,7 @@ import { ReleaseStack } from "@revoada/fabric/util";
 import { ClusterMember, type ClusterDeclaration } from "@revoada/formation";
 import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";
 import { dataPaths } from "../data-directory/paths.ts";
+import { Stamp } from "../data-directory/stamp.ts";
 import { defaultStateCheckSeconds } from "../defaults.ts";
 import { NotInitialisedError } from "../errors.ts";
 import type { NodeLayers } from "../layers.ts";
@@ -82,6 +83,10 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
   // These run after the member has closed log and store.
   taken.defer(() => forks.isFound && forks.setAside(layers, { disk, clock, random, logger, metrics }));
   taken.defer(() => hasDiverged && layers.discardStore(data.paths.store));
+  const stamp = new Stamp(data.paths, logger);
+  await stamp.check(node.origin.founding);
+  // Released before a fork is set aside, whose mark it would replace.
+  taken.use(stamp);
   const onDiverged = (error: FabricError): void => {
     logger.error("state diverged; discarding the store", { error });
     hasDiverged = true;
@@ -89,6 +94,7 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
   };
   const cluster = new ClusterMember(node.declaration, {
     ...memberLayers({ ...parts, forks, onDamage }),
+    rollback: stamp.rollback,
     stateCheck: { intervalMs: config.stateCheckMs ?? 1000 * defaultStateCheckSeconds, onDiverged },
     onDeclared: (declaration) => running.declared(declaration),
   });

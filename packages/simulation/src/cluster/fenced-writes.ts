@@ -8,6 +8,9 @@ export interface FencedWrite {
   readonly number: number;
 }
 
+/** The tokens after a recovery come from the clock, and are no positions in the log. */
+const firstSkippedToken = 1_000_000_000;
+
 const pattern = /fenced=(\d+)=(\d+);/;
 
 /** The value of a fenced write. */
@@ -40,6 +43,7 @@ export function checkFencedWrites(
     const { grantedAt, number } = write;
     require(grantedAt >= newest, "tokens-rise", () => `${node} has ${value} at ${revision}, ${newest} wrote before`);
     newest = grantedAt;
+    if (grantedAt >= firstSkippedToken) continue;
     const at = indexOf(number);
     require(at !== undefined && at > grantedAt, "fenced-in-log", () =>
       `${node} has ${value} at ${revision}, which stands at ${at} in the log`);

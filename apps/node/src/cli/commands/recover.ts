@@ -6,8 +6,21 @@ import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clientFlags, directoryOf, show } from "./common.ts";
 
+async function recoverRolledBack(invocation: Invocation): Promise<number> {
+  const other = ["lost-majority", "accept-data-loss", "even-if-a-majority-lives"].find((flag) => invocation.has(flag));
+  if (other !== undefined) throw new CliUsageError("CLI_INVALID_VALUE", `--rolled-back does not go with --${other}`);
+  const { recoverFromRollback } = await import("../../offline/recovery.ts");
+  const dryRun = invocation.has("dry-run");
+  await recoverFromRollback(directoryOf(invocation), { dryRun });
+  const effect = "the next start skips revisions, unless this node joined as a worker or observer\n";
+  show(invocation, { done: !dryRun }, () => (dryRun ? `nothing was changed; without --dry-run, ${effect}` : effect));
+  return exitCodes.ok;
+}
+
 async function recover(invocation: Invocation): Promise<number> {
-  if (!invocation.has("lost-majority")) throw new CliUsageError("CLI_MISSING_FLAG", "recover needs --lost-majority");
+  if (invocation.has("rolled-back")) return recoverRolledBack(invocation);
+  if (!invocation.has("lost-majority"))
+    throw new CliUsageError("CLI_MISSING_FLAG", "recover needs --lost-majority or --rolled-back");
   // Imported lazily to keep other commands fast.
   const { recoverNode } = await import("../../offline/recovery.ts");
   const report = await recoverNode(directoryOf(invocation), {
@@ -63,9 +76,9 @@ function sentences(report: RecoveryReport): readonly string[] {
 /** `revoada recover`. */
 export const recoverCommand: CommandSpec = {
   path: ["recover"],
-  summary: "make a stopped node the only voter after a permanent loss of quorum",
+  summary: "make a stopped node the only voter after a permanent loss of quorum, or tell it of a rollback",
   details: [
-    "A last resort. Run it on ONE survivor, the one with the longest log. Acknowledged writes may be lost, and if the lost",
+    "--lost-majority is a last resort. Run it on ONE survivor, the one with the longest log. Acknowledged writes may be lost, and if the lost",
     "nodes return with their disks there may be two clusters. All other nodes are removed permanently: run revoada reset on",
     "them and join them with a new token. The recovery is signed and recorded in the chain. Nothing changes without --accept-data-loss.",
   ],
@@ -73,6 +86,10 @@ export const recoverCommand: CommandSpec = {
     {
       name: "lost-majority",
       summary: "confirm that a majority of the voters and their disks are lost",
+    },
+    {
+      name: "rolled-back",
+      summary: "the disk or virtual machine was put back to a snapshot: only skip the revisions used since",
     },
     { name: "dry-run", summary: "show what would be done, and change nothing" },
     { name: "accept-data-loss", summary: "do it" },
@@ -88,6 +105,7 @@ export const recoverCommand: CommandSpec = {
       meaning: "show reachable voters, the nodes to be removed and the last log index",
     },
     { command: "revoada recover --lost-majority --accept-data-loss", meaning: "perform the recovery" },
+    { command: "revoada recover --rolled-back", meaning: "on each master, after its disk was rolled back" },
   ],
   run: recover,
 };

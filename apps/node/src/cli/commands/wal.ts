@@ -10,7 +10,7 @@ import {
 import type { Disk, NodeId } from "@revoada/fabric";
 import { lockDirectory, nodeDisk, systemClock, systemRandom } from "@revoada/fabric/node";
 import { toHex } from "@revoada/fabric/util";
-import { auditOffline, readNodeFile } from "@revoada/host";
+import { auditOffline, markRolledBack, readNodeFile } from "@revoada/host";
 import { dataPaths, NotInitialisedError } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -112,6 +112,7 @@ const repairCommand: CommandSpec = {
       const judgement = judge(plan, log.id);
       const does = judgement === "may be repaired" && invocation.has("accept-data-loss") && !invocation.has("dry-run");
       const aside = `wal.before-repair-${Math.floor(systemClock().wallMs())}`;
+      if (does) await markRolledBack(dataPaths(log.directory));
       const repair = does ? await repairWal(log.disk, { random: systemRandom(), aside }) : plan;
       if (does) await auditOffline(dataPaths(log.directory), "wal.repair");
       const groups = plan.groups.map((group) => ({ ...group, groupId: toHex(group.groupId) }));
@@ -168,7 +169,11 @@ const undone = [
 ];
 
 function done(repair: WalRepair): readonly string[] {
-  return ["the log continues from there", `the files as they were are in ${repair.aside}`];
+  return [
+    "the log continues from there",
+    "the next start skips the lost revisions, so that watchers start anew",
+    `the files as they were are in ${repair.aside}`,
+  ];
 }
 
 /** The commands of `revoada wal`. */

@@ -2,6 +2,7 @@
  * What the meta tree holds of key spaces:
  *
  *   "spaces"                      present once the log has held a command for a space
+ *   "space-first"                 the revision at which a new space begins, if that is not 1
  *   "space/" owner                its counters
  *   "space-staged/" owner         the same for the restore in progress
  *   "space-run/" owner 0 revision the catalog's revision at that revision of the space
@@ -26,8 +27,7 @@ export interface SpaceCounters {
   readonly replacedBytes: number;
 }
 
-const newSpace: SpaceCounters = { revision: 1, base: 1, changedAt: 0, bytes: 0, leases: 0, replacedBytes: 0 };
-
+const firstRevisionKey = encodeUtf8("space-first");
 const inUseKey = encodeUtf8("spaces");
 const recordVersion = 1;
 
@@ -37,6 +37,18 @@ export function usesSpaces(reader: StoreReader): boolean {
 
 export function markSpacesUsed(transaction: StoreTransaction): void {
   if (!usesSpaces(transaction)) transaction.put(metaTree, inUseKey, Uint8Array.of(recordVersion));
+}
+
+function newSpace(reader: StoreReader): SpaceCounters {
+  const stored = reader.get(metaTree, firstRevisionKey);
+  const revision = stored === undefined ? 1 : readCounter(stored, 0);
+  if (revision === undefined) throw new InvariantError("catalog: the first revision of key spaces cannot be read");
+  return { revision, base: revision, changedAt: 0, bytes: 0, leases: 0, replacedBytes: 0 };
+}
+
+/** A space that has no counters here may have had revisions in a history that was lost. */
+export function skipFirstSpaceRevision(transaction: StoreTransaction, skip: (known: number) => number): void {
+  transaction.put(metaTree, firstRevisionKey, counterBytes(skip(newSpace(transaction).revision)));
 }
 
 /** Counters by owner. */
@@ -54,7 +66,7 @@ class CounterTable {
 
   read(reader: StoreReader, owner: string): SpaceCounters {
     const stored = reader.get(metaTree, this.#key(owner));
-    if (stored === undefined) return newSpace;
+    if (stored === undefined) return newSpace(reader);
     const fields = decodeCanonical(stored);
     if (!Array.isArray(fields) || fields.length !== 7 || !fields.every(isCounter) || fields[0] !== recordVersion)
       throw new InvariantError(`catalog: the stored counters of the key space ${owner} cannot be read`);

@@ -1,10 +1,8 @@
 import type { RestoredEntry, StoreTransaction } from "@revoada/fabric";
 import { spaceEntryBytes } from "@revoada/fabric/key-space";
+import type { Skip } from "../skipping.ts";
 import { liveCounters, stagedCounters } from "./counters.ts";
 import { decodeEntry, ownerOf, SpaceLayout } from "./layout.ts";
-
-/** Clients may remember revisions from after the snapshot. Their watches would miss changes if those were used again. */
-const skippedAtRestore = 1_000_000_000;
 
 /** Adds a chunk of a restore to the counters that its spaces will have. */
 export function stageSpaces(transaction: StoreTransaction, entries: readonly RestoredEntry[]): void {
@@ -24,21 +22,21 @@ export function stageSpaces(transaction: StoreTransaction, entries: readonly Res
 }
 
 /** Completes a restore. A space that the snapshot lacks is empty from now on. */
-export function commitSpaces(transaction: StoreTransaction): void {
+export function commitSpaces(transaction: StoreTransaction, skip: Skip): void {
   for (const owner of new Set([...liveCounters.owners(transaction), ...stagedCounters.owners(transaction)])) {
     const staged = stagedCounters.read(transaction, owner);
     const live = liveCounters.read(transaction, owner);
-    const revision = Math.max(staged.revision, live.revision) + skippedAtRestore;
+    const revision = skip(Math.max(staged.revision, live.revision));
     liveCounters.write(transaction, owner, { ...staged, revision, base: revision, replacedBytes: live.replacedBytes });
   }
   stagedCounters.clear(transaction);
 }
 
 /** Gives up the history of every space, and skips the revisions that lost entries may have had. */
-export function skipSpaceRevisions(transaction: StoreTransaction, count: number): void {
+export function skipSpaceRevisions(transaction: StoreTransaction, skip: Skip): void {
   for (const owner of liveCounters.owners(transaction)) {
     const counters = liveCounters.read(transaction, owner);
-    const revision = counters.revision + count;
+    const revision = skip(counters.revision);
     liveCounters.write(transaction, owner, { ...counters, revision, base: revision, changedAt: 0 });
   }
 }

@@ -1,0 +1,117 @@
+import type { Clock, Consensus, Formation, Logger, MembershipView, NodeId, WaitOptions } from "@revoada/fabric";
+import { sleep, waitAtMost } from "@revoada/fabric/util";
+import { commandsKey } from "./command-support.ts";
+import { refusedForNow } from "./errors.ts";
+import { commandKinds, sealEnvelope } from "./machine/envelope.ts";
+import { openResult } from "./machine/result.ts";
+import { encodeTimedSkip } from "./machine/skip.ts";
+import type { ClusterLayers } from "./parts.ts";
+
+export interface RevisionSkipperOptions {
+  readonly rollback: NonNullable<ClusterLayers["rollback"]>;
+  readonly self: NodeId;
+  readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "propose" | "readBarrier" | "status">;
+  readonly formation: () => Formation;
+  readonly view: () => MembershipView;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+const retryMs = 200;
+/** How long after a quorum has formed gossip may take to tell the releases of the running members. */
+const gossipMs = 1_000;
+const upgradeCheckMs = 5_000;
+const holdBackMs = 3_000;
+
+/** After a start from an older state, commits the command that skips revisions, and holds this node's clients back until then. */
+export class RevisionSkipper {
+  /** While true, reads and writes must pass {@link beforeRead} and {@link beforeWrite}. */
+  holdsBack = true;
+  readonly #options: RevisionSkipperOptions;
+  readonly #opened = Promise.withResolvers<void>();
+  #hasFailed = false;
+
+  constructor(options: RevisionSkipperOptions) {
+    this.#options = options;
+  }
+
+  /** Call once the log has started. Never rejects. */
+  async run(): Promise<void> {
+    const { rollback, logger, signal } = this.#options;
+    while (!signal.aborted) {
+      try {
+        if (this.#isConcerned()) await this.#skip();
+        rollback.onSettled();
+        return this.#open();
+      } catch (error) {
+        logger.debug("revisions are not skipped yet", { error: String(error) });
+        await sleep(retryMs, this.#options);
+      }
+    }
+  }
+
+  /** A read uses no revision, so it goes on if the log takes no command, as on a full disk. */
+  async beforeRead({ signal }: WaitOptions): Promise<void> {
+    if (!this.#hasFailed) await this.#wait(signal);
+  }
+
+  /** Rejects with `RAFT_NO_QUORUM` unless the write may go on. */
+  async beforeWrite({ signal }: WaitOptions): Promise<void> {
+    await this.#wait(signal);
+    if (this.holdsBack) throw refusedForNow("RAFT_NO_QUORUM", "no quorum has committed this node's rollback yet");
+  }
+
+  async #wait(signal: AbortSignal | undefined): Promise<void> {
+    await waitAtMost(holdBackMs, this.#opened.promise, { clock: this.#options.clock, signal });
+    signal?.throwIfAborted();
+  }
+
+  #open(): void {
+    this.holdsBack = false;
+    this.#opened.resolve();
+  }
+
+  #isConcerned(): boolean {
+    const { rollback, self, consensus, formation } = this.#options;
+    // The leader would refuse its command.
+    if (formation().nodes.get(self)?.limitedTo !== undefined) return false;
+    const { voters, outgoing = [] } = consensus.status().configuration;
+    return rollback.isCertain || [...voters, ...outgoing].some(({ id }) => id === self);
+  }
+
+  async #skip(): Promise<void> {
+    const { consensus, clock, logger, signal } = this.#options;
+    await consensus.readBarrier({ signal });
+    await this.#untilUpgraded();
+    try {
+      const command = sealEnvelope("timedSkip", encodeTimedSkip(clock.wallMs()));
+      openResult((await consensus.propose(command, { signal })).result);
+    } catch (error) {
+      this.#hasFailed = true;
+      throw error;
+    }
+    logger.warn("skipped revisions, because this node's data was repaired or copied; watchers start anew");
+  }
+
+  /** An older replica would stop at the command. Members that are down are not waited for: they may be the reason for the rollback. */
+  async #untilUpgraded(): Promise<void> {
+    const { logger, signal } = this.#options;
+    if (this.#knownKinds().includes(undefined)) await sleep(gossipMs, this.#options);
+    while (this.#knownKinds().some((kind) => kind !== undefined && kind < commandKinds.timedSkip)) {
+      if (this.holdsBack) logger.warn("revisions may be used twice until all members run this release");
+      this.#open();
+      await sleep(upgradeCheckMs, this.#options);
+      signal.throwIfAborted();
+    }
+  }
+
+  /** The highest kind of command that each member can apply; undefined if gossip has not heard of the member. */
+  #knownKinds(): readonly (number | undefined)[] {
+    const { members } = this.#options.view();
+    return [...this.#options.formation().nodes.keys()].map((id) => {
+      const keys = members.get(id)?.keys;
+      return keys === undefined || keys.size === 0 ? undefined : Number(keys.get(commandsKey) ?? 0);
+    });
+  }
+}
