@@ -194,6 +194,8 @@ test("watchers are told of a recovery, and of a second one from another survivor
   await clients.work(founder);
   for (const other of others) await other.cluster.catalog().get(Buffer.from("any"));
   await expect.poll(() => survivors.every((one) => readdirSync(one).includes("encryption.key")), eventually).toBe(true);
+  await others[0]!.stop();
+  await clients.work(founder);
   await Promise.all([founder, ...others].map((node) => node.stop()));
   for (const survivor of survivors) {
     await run(survivor, "recover", "--lost-majority", "--accept-data-loss");

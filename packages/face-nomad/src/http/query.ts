@@ -18,7 +18,7 @@ const maxWait = 10 * minute;
 function attempt(request: Request, read: Read, after: number): { readonly value: unknown } | Query {
   const { store } = request.api;
   const query = withKubernetes(store.query(), store.state);
-  // A client that is ahead of what it reads may have seen a change that a repair or recovery has undone since.
+  // A client that is ahead of what it reads may have seen a change that a repair or restore has undone since.
   const index = (): number => (query.index() < after && after < store.listedAt ? store.listedAt : query.index());
   try {
     const value = read(request, query);

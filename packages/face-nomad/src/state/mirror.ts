@@ -49,7 +49,8 @@ export class Mirror {
         return table === undefined ? [] : this.#apply(table, change, revision);
       });
       this.#prepared.clear();
-      for (const scope of scopes) for (const wake of this.#waiters.get(scope) ?? []) wake();
+      const woken = revision === this.listedAt ? [...this.#waiters.keys()] : scopes;
+      for (const scope of woken) for (const wake of this.#waiters.get(scope) ?? []) wake();
     });
   }
 
@@ -61,9 +62,9 @@ export class Mirror {
     return this.#informer.revision;
   }
 
-  /** The revision of the first list. The mirror has seen nothing of what happened before. */
+  /** The revision of the last list, as after a start or a restore. */
   get listedAt(): number {
-    return this.#listedAt ?? 0;
+    return this.#informer.listedAt;
   }
 
   /** The revision of a mirrored object; 0 if it does not exist. */

@@ -72,6 +72,7 @@ export class Informer {
   /** The revisions of the objects that were not accepted, by `refText`. */
   readonly #skipped = new Map<string, Revision>();
   #revision = -1;
+  #listedAt = 0;
 
   /**
    * Listeners get a whole list in one call. `prepare` is called before that for each of its changed objects, in time slices, so that decoding a large
@@ -103,6 +104,11 @@ export class Informer {
   /** The revision of the cache; -1 before the first list. */
   get revision(): number {
     return this.#revision;
+  }
+
+  /** The revision of the last list. The cache has seen every change since, and maybe not those before. */
+  get listedAt(): number {
+    return this.#listedAt;
   }
 
   get(ref: ResourceRef): CatalogObject | undefined {
@@ -178,6 +184,7 @@ export class Informer {
       await slice.pause();
       this.#context.signal.throwIfAborted();
     }
+    this.#listedAt = revision;
     this.#apply(changes, revision);
     return revision;
   }
