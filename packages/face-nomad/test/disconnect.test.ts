@@ -114,6 +114,7 @@ describe("without a disconnect block", () => {
   test("a batch allocation without reschedule attempts is not run again after its node is removed, until it is stopped", async () => {
     const { nomad, ID } = await onA({ Type: "batch" }, once);
     await lose(nomad);
+    expect((await nomad.get(`allocation/${ID}`)).ClientDescription).toContain("revoada node remove a --gone");
     await removeNode(nomad);
     expect([await states(nomad), (await nomad.get("job/web")).Status]).toEqual([["a run lost"], "dead"]);
     await nomad.put(`allocation/${ID}/stop`);

@@ -6,12 +6,16 @@ import type { Condition, Summary } from "../src/protocol.ts";
 import { reasonOf, request } from "./client.ts";
 import { day, exactTime, sentence, timeOfDay, timeZone } from "./format.ts";
 import { useAttempts } from "./hooks.ts";
-import { type ClusterProps, Empty, Heading, State, usePaged, Why } from "./parts.tsx";
+import { Advice, type ClusterProps, Empty, Heading, State, usePaged, Why } from "./parts.tsx";
 
 type Proof = Condition & Pick<IncidentVerdict, "proven">;
 
 const startOf = ({ lostMs, noticedMs, blocks }: Incident): number =>
   lostMs ?? noticedMs ?? blocks[0]?.timeMs ?? Date.now();
+
+function conditionOf({ state, needs }: Incident): Condition {
+  return needs ? { state: "needs you", tone: "bad" } : { state, tone: state === "over" ? "idle" : "warning" };
+}
 
 function proofOf({ state, message, proven }: IncidentVerdict): Proof {
   if (state === "verified") return { proven, tone: "good", state: `${message} in this browser` };
@@ -80,8 +84,13 @@ function Entry({
     <details class="incident panel" open={isOpen}>
       <summary>
         <span class="story">{text.summary}</span>
+        {incident.needs?.map((need) => (
+          <span key={need} class="muted">
+            <Advice text={need} />
+          </span>
+        ))}
         <span class="chips">
-          <State of={{ state: incident.state, tone: incident.state === "over" ? "idle" : "warning" }} />
+          <State of={conditionOf(incident)} />
           <State of={proof} />
           <small>{day(startOf(incident))}</small>
         </span>
@@ -96,12 +105,12 @@ function Entry({
 interface ListProps {
   readonly incidents: readonly Incident[];
   readonly summary: Summary;
-  /** Only one, and closed: the latest that is not over, else the latest. */
+  /** Only one, and closed: the latest that needs a person, else that is not over, else the latest. */
   readonly isBrief?: boolean;
 }
 
 export function IncidentList({ incidents, summary, isBrief = false }: ListProps) {
-  const rank = ({ state }: Incident): number => Number(isBrief && state === "over");
+  const rank = ({ state, needs }: Incident): number => (isBrief ? Number(!needs) + Number(state === "over") : 0);
   const [shown, more] = usePaged(
     incidents.toSorted((one, other) => rank(one) - rank(other) || startOf(other) - startOf(one)),
     isBrief ? 1 : 10,

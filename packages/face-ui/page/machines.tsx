@@ -23,14 +23,28 @@ interface Shown extends Machine {
   readonly load: Load | undefined;
   readonly instances: readonly Instance[];
   readonly floating: readonly string[];
+  readonly volumes: ClusterTables["volumes"];
+  /** If it is lost: its pods, and those that wait for its volumes. */
+  readonly stuck: readonly Instance[];
 }
 
-function joined({ machines, loads, instances, addresses }: ClusterTables): readonly Shown[] {
+const isLost = ({ tone }: Machine): boolean => tone === "bad";
+
+function joined({ machines, loads, instances, addresses, volumes }: ClusterTables): readonly Shown[] {
   const [loadOf, instancesOf] = [Map.groupBy(loads, ({ id }) => id), Map.groupBy(instances, ({ node }) => node)];
+  const volumesOf = Map.groupBy(volumes, ({ node }) => node);
+  const stuckOn = (name: string): readonly Instance[] => {
+    const waiting = new Set(
+      volumesOf.get(name)?.flatMap(({ namespace, users }) => users.map((pod) => `${namespace}/${pod}`)),
+    );
+    return instances.filter(({ id, node, isFinished }) => !isFinished && (node === name || waiting.has(id)));
+  };
   return machines.map((machine) => ({
     ...machine,
     load: machine.isAlive ? loadOf.get(machine.id)?.[0] : undefined,
     instances: instancesOf.get(machine.name) ?? [],
+    volumes: volumesOf.get(machine.name) ?? [],
+    stuck: isLost(machine) ? stuckOn(machine.name) : [],
     floating: addresses.filter(({ holder }) => holder === machine.name).map(({ address }) => address),
   }));
 }
@@ -82,6 +96,31 @@ function ProgramChips({ of: { instances, isAlive } }: { readonly of: Shown }) {
   );
 }
 
+function Stuck({ on: { stuck, volumes } }: { readonly on: Shown }) {
+  const programs = new Map(stuck.map(({ program }) => [program.id, program.name]));
+  const groups = {
+    "Stuck here": [...programs].map(([id, name]) => ({ id, name, href: linkTo("programs", id) })),
+    "Data here": volumes.map(({ id }) => ({ id, name: id, href: linkTo("volumes") })),
+  };
+  return (
+    <>
+      {Object.entries(groups)
+        .filter(([, items]) => items.length > 0)
+        .map(([title, items]) => (
+          <div key={title} class="chips">
+            <small>{title}</small>
+            {items.slice(0, maxChips).map(({ id, name, href }) => (
+              <a key={id} class="chip dot bad" href={href}>
+                {name}
+              </a>
+            ))}
+            {items.length > maxChips && <span class="chip">+{items.length - maxChips}</span>}
+          </div>
+        ))}
+    </>
+  );
+}
+
 function Card({ machine }: { readonly machine: Shown }) {
   return (
     <article class={`machine panel ${machine.tone}`} aria-label={machine.name}>
@@ -97,9 +136,10 @@ function Card({ machine }: { readonly machine: Shown }) {
           {[...machine.addresses, ...machine.floating.map((one) => `${one} (floating)`)].join(", ")}
         </code>
       </div>
+      {isLost(machine) && <Stuck on={machine} />}
       <Why text={machine.why} />
       {machine.isAlive && <Meters load={machine.load} />}
-      <ProgramChips of={machine} />
+      {!isLost(machine) && <ProgramChips of={machine} />}
     </article>
   );
 }
@@ -198,6 +238,7 @@ export function MachineDetails({ cluster, summary, id }: ClusterProps & { readon
         <State of={machine} />
         <Roles of={machine} />
       </Heading>
+      {isLost(machine) && <Stuck on={machine} />}
       <Why text={machine.why} />
       <Facts
         of={{

@@ -1,7 +1,7 @@
 import type { ClusterTables } from "../src/protocol.ts";
 import { sentence, when } from "./format.ts";
 import type { Outage } from "./hooks.ts";
-import { type ClusterProps, Notice } from "./parts.tsx";
+import { Advice, type ClusterProps, Notice } from "./parts.tsx";
 
 const maxListed = 3;
 
@@ -33,6 +33,18 @@ export function OutageNotice({
   );
 }
 
+function Problems({ of }: { readonly of: readonly string[] }) {
+  return (
+    <>
+      {of.map((problem) => (
+        <p key={problem}>
+          <Advice text={sentence(problem)} />
+        </p>
+      ))}
+    </>
+  );
+}
+
 export function ClusterNotices({ summary: { node, stale, health, unread } }: ClusterProps) {
   const problems = health?.problems ?? [];
   return (
@@ -51,13 +63,12 @@ export function ClusterNotices({ summary: { node, stale, health, unread } }: Clu
         </Notice>
       )}
       {!stale && problems.length > 0 && (
-        <Notice tone="warning" title={sentence(problems.slice(0, maxListed).join("; "))}>
+        <Notice tone="warning" title={sentence(problems[0] ?? "")}>
+          <Problems of={problems.slice(1, maxListed)} />
           {problems.length > maxListed && (
             <details>
               <summary>{problems.length - maxListed} more</summary>
-              {problems.slice(maxListed).map((problem) => (
-                <p key={problem}>{sentence(problem)}</p>
-              ))}
+              <Problems of={problems.slice(maxListed)} />
             </details>
           )}
         </Notice>

@@ -18,8 +18,25 @@ export function State({ of: { state, tone } }: { readonly of: Condition }) {
   return <span class={`state ${tone}`}>{state}</span>;
 }
 
+/** Sets off the command that ends a message, so that one click selects it. */
+export function Advice({ text }: { readonly text: string }) {
+  const [, before, command] = /^(.*\brun: )(revoada .*?)\.?$/.exec(text) ?? [];
+  return command === undefined ? (
+    <>{text}</>
+  ) : (
+    <>
+      {before}
+      <code class="command">{command}</code>
+    </>
+  );
+}
+
 export function Why({ text }: { readonly text: string | undefined }) {
-  return text ? <p class="why">{text}</p> : null;
+  return text ? (
+    <p class="why">
+      <Advice text={text} />
+    </p>
+  ) : null;
 }
 
 export function Empty({ children }: Parent) {
@@ -29,7 +46,9 @@ export function Empty({ children }: Parent) {
 export function Notice({ tone, title, children }: Parent & { readonly tone: Tone; readonly title: string }) {
   return (
     <div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
-      <strong>{title}</strong>
+      <strong>
+        <Advice text={title} />
+      </strong>
       {children}
     </div>
   );

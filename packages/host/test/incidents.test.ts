@@ -11,10 +11,11 @@ import { describeIncident } from "@revoada/fabric/formation";
 import { memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { type Pod, valueOf } from "@revoada/workload/objects";
+import { ifGone, type Pod, timestamp, toRestore, valueOf } from "@revoada/workload/objects";
 import { expect, test, vi } from "vitest";
 import { type Sighting, withBlocks, withVote } from "../src/incidents/core/blocks.ts";
 import { bounded, type Entry, incidentOf } from "../src/incidents/core/entry.ts";
+import { withNeeds } from "../src/incidents/core/needs.ts";
 import { type SeenPod, withLostPods, withPods } from "../src/incidents/core/programs.ts";
 import { RevisionTimes } from "../src/incidents/core/revision-times.ts";
 import type { IncidentContext, Observer } from "../src/incidents/observer.ts";
@@ -98,6 +99,53 @@ test("only the present absence of a voter that nobody replaced is under repair",
   const formation = { nodes: new Map([["a", { state: "failed", replica: "voter" }]]) } as unknown as Formation;
   const entries = fold([evict("a"), [{ verb: "admit", node: "a" }], evict("a")]);
   expect(entries.map((entry) => incidentOf(withVote(entry, formation)).state)).toEqual(["over", "repairing"]);
+});
+
+const needsOf = (entry: Entry, now: object) =>
+  incidentOf(
+    withNeeds(entry, { formation: { nodes: new Map() }, nodes: [], pods: [], wallMs: 0, ...now }),
+  ).needs?.join() ?? "nobody";
+
+test.for([
+  ["a standby can take it", "standby", [{ id: "a", name: "a" }], "nobody"],
+  ["no node can take it", "failed", [{ id: "a", name: "a" }], "revoada node remove a --gone"],
+  ["its node is removed", "failed", [], "Join another machine"],
+] as const)("who must act on a lost vote if %s", ([, state, nodes, need]) => {
+  const records = { a: { state: "failed", replica: "voter" }, d: { state, replica: "learner", flags: [] } };
+  const formation = { nodes: new Map(Object.entries(records)) } as unknown as Formation;
+  expect(needsOf(withVote(fold([evict("a")])[0]!, formation), { formation, nodes })).toContain(need);
+});
+
+test.for([
+  ["a", "node a does not answer; the pod tolerates that for 900 s", 600, "nobody"],
+  ["a", `waiting for node a. ${ifGone("a")}`, 0, "revoada node remove a --gone"],
+  ["", `no data. ${toRestore({ namespace: "shop", name: "db" })}`, 0, "--claim db --namespace shop"],
+  ["", "0/2 nodes are available", 0, "revoada describe pod one"],
+  ["b", `a tenant's words. ${ifGone("b")}`, 0, "nobody"],
+  ["b", "containers are not ready", 600, "revoada describe pod one"],
+] as const)("a pod on node '%s' that says '%s' for %i s needs %s", ([node, message, seconds, need]) => {
+  const condition = {
+    type: node ? "Ready" : "PodScheduled",
+    status: "False",
+    message,
+    lastTransitionTime: timestamp(0),
+  };
+  const pods = [{ pod: { ...pod("one", node), status: { conditions: [condition] } } }];
+  const now = { pods, nodes: [{ name: "b", isAlive: true }], wallMs: seconds * 1000 };
+  expect(needsOf(losing(pod("one", "a"))[0]!, now)).toContain(need);
+});
+
+test("a pod that a shutdown has stopped is followed, unlike one that was broken before a crash", () => {
+  const conditions = [{ type: "Ready", status: "False", lastTransitionTime: timestamp(0) }] as const;
+  const { metadata, ...rest } = pod("one", "a");
+  const stopped = {
+    ...rest,
+    metadata: { ...metadata, creationTimestamp: timestamp(-600_000) },
+    status: { conditions },
+  };
+  const followed = (isPlanned: boolean) =>
+    withLostPods(fold([evict("a")], { isPlanned })[0]!, [stopped], []).pods.length;
+  expect([followed(true), followed(false)]).toEqual([1, 0]);
 });
 
 test("a new pod replaces one lost pod, and an older sibling none", () => {

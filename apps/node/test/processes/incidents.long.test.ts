@@ -45,6 +45,7 @@ test("the loss of the leader's machine is told live, with observed times, and is
     .toMatchObject([
       {
         ...{ state: "repairing", cause: "closed", proof: { state: "verified" } },
+        needs: [expect.stringContaining(`revoada node remove ${victim.name} --gone`)],
         nodes: [{ name: victim.name, role: "master", replica: "voter" }],
         programs: [web, { name: "pinned", state: "waiting", reason: expect.stringMatching(/node/) }],
         summary: expect.stringContaining(`${heir.name} became master and voter after`),

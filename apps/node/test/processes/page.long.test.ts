@@ -218,7 +218,9 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
     const { founder } = shop.fleet;
     await Promise.all((await shop.otherVoters()).map((daemon) => daemon.cutPower()));
     const page = await visit(await shop.run("ui"), /net::ERR_/);
-    for (const text of ["node-1 reaches no quorum", "Stale:", "revoada recover"]) await see(page, text);
+    for (const text of ["node-1 reaches no quorum", "Stale:", "revoada recover", "needs you"]) await see(page, text);
+    const stuck = page.getByRole("article").filter({ hasText: "Stuck here" });
+    for (const text of ["web", /revoada node remove node-\d --gone/]) await see(stuck, text);
     await follow(page, "Programs");
     await see(row(page, "web"), /node-\d does not answer/);
     await follow(page, "database");

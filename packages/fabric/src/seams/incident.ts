@@ -45,6 +45,8 @@ export interface Incident {
   readonly kind: "node" | "quorum";
   /** `repairing` while a vote, a program or the quorum is missing. */
   readonly state: "repairing" | "over";
+  /** What a person must do, each a sentence that ends in a command. Absent while the cluster repairs it alone. */
+  readonly needs?: readonly string[] | undefined;
   /** True for what this node has seen and the cluster has not stored, as without a quorum. It may be this node that is cut off. */
   readonly isLocal?: boolean | undefined;
   /** The lost node as it was then, or the voters that the quorum lacked. */

@@ -82,7 +82,8 @@ export function statusFromPod({ status }: Process, pod: Pod | undefined): Proces
   if (!node) return { report: status.report, waiting: obstacle ?? "waiting for a node" };
   const report = reportOf(pod);
   const placed = { report: report ?? status.report, placement: { node, pod: pod.metadata.name } };
-  const [reason, silent] = [condition("Ready")?.reason, { ...placed, waiting: `node ${node} does not answer` }];
+  const { reason, message = `node ${node} does not answer` } = condition("Ready") ?? {};
+  const silent = { ...placed, waiting: message };
   if (reason === "NodeLost") return { ...silent, isUnknown: true };
   if (reason === "WaitingForSessionEnd") return silent;
   if (pod.metadata.deletionTimestamp !== undefined) return { ...placed, waiting: `moving away from node ${node}` };

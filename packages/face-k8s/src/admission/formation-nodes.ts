@@ -1,5 +1,6 @@
 import { isFabricError, type ClusterAccess, type ClusterNodes, type NodeId } from "@revoada/fabric";
 import { providerPrefix } from "@revoada/workload/internal";
+import { ifGone } from "@revoada/workload/objects";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";
 import type { AdmissionPlugin } from "./admission.ts";
@@ -36,8 +37,7 @@ export function formationRule(
         const warning = await access.removalWarning?.(member);
         await order(isDryRun, "remove", member, { signal });
         if (warning !== undefined) target.warn(warning);
-        if (isSilent)
-          target.warn("the node does not answer and may still run pods: switch it off, or run revoada reset on it");
+        if (isSilent) target.warn(`the node may still run pods. ${ifGone(textAt(previous, "metadata", "name"))}`);
       } else if (isCordoned(object) !== isCordoned(previous))
         await order(isDryRun, isCordoned(object) ? "cordon" : "restore", member, { signal });
     },

@@ -1,11 +1,12 @@
 // What becomes of an allocation whose node is lost. Its pod tolerates the loss, so the decision is made here.
-import { conditionOf, type Pod } from "@revoada/workload/objects";
+import { conditionOf, ifGone, type Pod } from "@revoada/workload/objects";
 import { disconnectOf } from "../job/disconnect.ts";
 import { isBatch } from "../job/spec.ts";
 import { scoped } from "../names.ts";
 import { type Allocation, clientDescriptions, hasEnded, stopReasons } from "../state/records.ts";
 import { groupOf, type State } from "../state/state.ts";
 import type { Transaction } from "../state/transaction.ts";
+import { lostAtMs } from "./lost-after.ts";
 import { isSingleton, podOf } from "./pods.ts";
 import { hasAttemptsLeft } from "./reschedule.ts";
 
@@ -41,10 +42,18 @@ export function mayReplace(tx: Transaction, allocation: Allocation): boolean {
   );
 }
 
+/** True if neither a deadline nor a replacement ends the wait for the allocation's node. */
+function waitsForOperator(tx: Transaction, allocation: Allocation): boolean {
+  const group = groupOf(tx, allocation);
+  if (group?.PreventRescheduleOnLost === true) return true;
+  return lostAtMs(tx, allocation) === undefined && (!disconnectOf(group).Replace || mustNotRunAgain(tx, allocation));
+}
+
 export function markUnknown(tx: Transaction, allocation: Allocation): Allocation {
+  const remedy = waitsForOperator(tx, allocation) ? `. ${ifGone(allocation.NodeName)}` : "";
   return tx.patch("allocations", allocation, {
     ClientStatus: "unknown",
-    ClientDescription: clientDescriptions.unknown,
+    ClientDescription: clientDescriptions.unknown + remedy,
     unknownSinceMs: allocation.unknownSinceMs ?? tx.nowMs,
   });
 }

@@ -1,12 +1,12 @@
-import type { ClusterNode, ClusterNodes, MemberStatus, NodeRecord } from "@revoada/fabric";
-import { nodeProblemKeys } from "@revoada/workload/objects";
+import { type ClusterNode, type ClusterNodes, type MemberStatus, type NodeRecord, shortId } from "@revoada/fabric";
+import { ifGone, nodeProblemKeys } from "@revoada/workload/objects";
 import type { Condition, Machine } from "../protocol.ts";
 import type { Cache } from "./faces/face-reader.ts";
 import { labelsOf } from "./fields.ts";
 
 function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: MemberStatus | undefined): Condition {
   if (node.silence === "restarting") return { state: "restarting", tone: "warning", why: "its programs keep running" };
-  if (!node.isAlive) return { state: status === "left" ? "stopped" : "lost", tone: "bad" };
+  if (!node.isAlive) return { state: status === "left" ? "stopped" : "lost", tone: "bad", why: ifGone(node.name) };
   if (status === "suspect") return { state: status, tone: "warning", why: "its heartbeats are late" };
   const why = Object.values(nodeProblemKeys)
     .flatMap((key) => node.facts.get(key) || [])
@@ -15,14 +15,32 @@ function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: 
   return { state, tone: state === "healthy" ? "good" : "warning", why };
 }
 
+const removed: Condition = { state: "removed", tone: "bad", why: "Join another machine to take its vote." };
+
+/** Removed voters are no members, but count towards the quorum until their seats have moved. */
+function removedVoters(nodes: ClusterNodes): readonly ClusterNode[] {
+  const listed = nodes.list();
+  return [...nodes.formation().nodes].flatMap(([id, { replica, flags, zone }]) => {
+    if (replica !== "voter" || !flags.includes("quarantined") || listed.some((one) => one.id === id)) return [];
+    const former = nodes.membership().members.get(id)?.keys.get("name");
+    const name = former === undefined || listed.some((one) => one.name === former) ? shortId(id) : former;
+    return { id, name, addresses: [], isAlive: false, facts: new Map([["zone", zone]]) };
+  });
+}
+
 /** Liveness comes from gossip, so it is current without a quorum. */
 export function readMachines(nodes: ClusterNodes, cache: Cache): readonly Machine[] {
   const [formation, { members }, leader] = [nodes.formation(), nodes.membership(), nodes.leader()];
-  return nodes.list().map((node) => {
+  const former = removedVoters(nodes);
+  return [...nodes.list(), ...former].map((node) => {
     const { id, name, addresses, isAlive, facts } = node;
     const record = formation.nodes.get(id);
     return {
-      ...{ id, name, addresses, isAlive, ...conditionOf(node, record, members.get(id)?.status) },
+      id,
+      name,
+      addresses,
+      isAlive,
+      ...(former.includes(node) ? removed : conditionOf(node, record, members.get(id)?.status)),
       zone: facts.get("zone") ?? "",
       role: record?.state === "failed" ? "evicted" : (record?.role ?? record?.state ?? "joining"),
       replica: record?.replica ?? "none",

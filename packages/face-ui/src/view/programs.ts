@@ -1,6 +1,7 @@
 import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
 import { usableObject } from "@revoada/workload/controller";
 import { faceOfPod } from "@revoada/workload/internal";
+import { splitRemedy } from "@revoada/workload/objects";
 import type { Condition, Instance } from "../protocol.ts";
 import { type Cache, programName, type StoredProgram } from "./faces/face-reader.ts";
 import { kubernetes } from "./faces/kubernetes.ts";
@@ -110,7 +111,8 @@ export function readPrograms(cache: Cache, lost: ReadonlySet<string>): Programs 
     // The status of a CronJob says nothing of a run that is stuck.
     if (row.program.kind === "CronJob" && (row.tone === "bad" || row.node === "")) doubted.add(row.program.id);
     if (!lost.has(row.node)) return { ...plain, row };
-    const why = `${row.node} does not answer`;
+    const { remedy } = splitRemedy(textAt(conditionIn(pod.value, "Ready", "False"), "message"));
+    const why = `${row.node} does not answer${remedy === undefined ? "" : `. ${remedy}`}`;
     if (row.tone !== "good") return { ...plain, row: { ...row, why } };
     doubted.add(row.program.id);
     return { ...plain, row: { ...row, state: "Unknown", tone: "warning", why } };

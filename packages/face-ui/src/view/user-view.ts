@@ -123,7 +123,9 @@ export class UserView {
     const programs = incident.programs.filter(({ namespace, pod, replacement = pod }) =>
       pods.has(`${namespace}/${replacement}`),
     );
-    return { ...incident, programs, omittedPrograms: undefined };
+    // They name pods and claims of any namespace.
+    const needs = incident.needs && ["Tell the cluster's administrator."];
+    return { ...incident, needs, programs, omittedPrograms: undefined };
   }
 
   #programs(): readonly StoredProgram[] {

@@ -25,10 +25,11 @@ export class IncidentReader {
     if (stored.some((one) => one.id === id)) return stored;
     const facts = { id, kind: "quorum", isLocal: true, nodes, lostMs, blocks: [], programs: [] } as const;
     const awaits = "this node reaches no majority of the voters";
+    const needs = ["Bring the voters back. If their data is lost for good, run: revoada recover --help"];
     const own: Incident =
       outage === ended
         ? { ...facts, state: "over", restoredMs: ended.restoredMs }
-        : { ...facts, state: "repairing", awaits };
+        : { ...facts, state: "repairing", awaits, needs };
     return [own, ...stored];
   }
 

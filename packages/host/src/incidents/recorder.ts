@@ -4,6 +4,7 @@ import { FabricError, isFabricError, type NodeId } from "@revoada/fabric";
 import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
 import { withBlocks, withSeal, withVote } from "./core/blocks.ts";
 import { appended, bounded, type Entry, isWaiting } from "./core/entry.ts";
+import { withNeeds } from "./core/needs.ts";
 import { withLostPods, withPods } from "./core/programs.ts";
 import { incidentOwner, incidentProtocol, type Testimony } from "./names.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
@@ -109,7 +110,8 @@ export class Recorder {
     const members = nodes
       .list()
       .map((one) => ({ ...one, isAlive: one.isAlive && formation.nodes.get(one.id)?.state !== "failed" }));
-    const entries = withPods(listed, { pods, nodes: members, wallMs: clock.wallMs() });
+    const now = { formation, pods, nodes: members, wallMs: clock.wallMs() };
+    const entries = withPods(listed, now).map((entry) => withNeeds(entry, now));
     const restMs = Math.min(maxRestMs, restFactor * (clock.monotonicMs() - startedMs));
     if (!(await this.#write(before, { ...after, entries }, runs))) return this.#wake();
     if (entries.some((entry) => entry.pods.some(isWaiting)) && !signal.aborted)

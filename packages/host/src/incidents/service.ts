@@ -36,6 +36,7 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
     // Most changes in gossip concern no incident.
     const now = [
       nodes.formation().generation,
+      cluster.names().revision,
       isRecorder(context),
       observer.outage?.id,
       observer.outages.length,

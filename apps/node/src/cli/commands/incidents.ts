@@ -18,8 +18,9 @@ const proofStyles: Readonly<Record<IncidentVerdict["state"], Style>> = {
 
 const toSecond = (timeMs: number): string => new Date(timeMs).toISOString().replace(/\.\d+/, "");
 
-function stateOf({ state, isLocal }: Incident): Cell {
-  if (isLocal === true) return { text: "seen here", style: "red" };
+function stateOf({ state, isLocal, needs }: Incident): Cell {
+  const marks = [...(needs ? ["needs you"] : []), ...(isLocal === true ? ["seen here"] : [])];
+  if (marks.length > 0) return { text: marks.join(", "), style: "red" };
   return state === "repairing" ? { text: state, style: "yellow" } : state;
 }
 
@@ -29,12 +30,13 @@ function renderAll(lines: readonly Line[], paint: Paint): string {
     const { state } = line.proof;
     return [line.id, stateOf(line), { text: state, style: proofStyles[state] }, line.summary];
   });
+  const advice = lines.flatMap(({ id, needs = [] }) => needs.map((need) => `${id}: ${need}\n`)).join("");
   const hint = "revoada incidents ID shows each step, whether a block proves it, and why a program waits";
-  return `${renderTable(["ID", "STATE", "BLOCKS", "WHAT HAPPENED"], rows, paint)}\n${paint("dim", hint)}\n`;
+  return `${renderTable(["ID", "STATE", "BLOCKS", "WHAT HAPPENED"], rows, paint)}\n${advice}${paint("dim", hint)}\n`;
 }
 
 function renderOne(line: Line, paint: Paint): string {
-  const { summary, proof } = line;
+  const { summary, proof, needs = [] } = line;
   const rows = describeIncident(line, toSecond).steps.map(({ text, atMs, block }) => {
     const source = block && `block ${block.height}, ${proof.proven.includes(block.height) ? "verified" : "not proven"}`;
     return [atMs === undefined ? "-" : new Date(atMs).toISOString(), source ?? "observed", text];
@@ -42,6 +44,7 @@ function renderOne(line: Line, paint: Paint): string {
   const facts = [
     ["incident", summary],
     ["state", stateOf(line)],
+    ...needs.map((need) => ["to do", need] as const),
     ["blocks", { text: proof.message, style: proofStyles[proof.state] }],
   ] as const;
   return `${renderFacts(facts, paint)}\n${renderTable(["TIME", "SOURCE", "STEP"], rows, paint)}`;

@@ -120,5 +120,5 @@ export function withVote(entry: Entry, { nodes }: Pick<Formation, "nodes">): Ent
   const node = absentNode(entry);
   const record = node && nodes.get(node);
   const hasVote = record?.state === "failed" && record.replica === "voter";
-  return { ...entry, awaits: hasVote ? "no node has taken its vote; bring it back, or join another" : undefined };
+  return { ...entry, awaits: hasVote ? "no node has taken its vote" : undefined };
 }

@@ -32,9 +32,16 @@ function isRepairing({ awaits, pods }: Entry): boolean {
 }
 
 export function incidentOf(entry: Entry): Incident {
-  const { id, sequence: _sequence, revision: _revision, isRoleVacant: _isVacant, pods, ...facts } = entry;
+  const { id, sequence: _sequence, revision: _revision, isRoleVacant: _isVacant, pods, needs, ...facts } = entry;
   const state = isRepairing(entry) ? "repairing" : "over";
-  return { id, state, ...facts, programs: pods.map(({ program }) => program) };
+  // A recorder of an earlier release carries `needs` along unchanged.
+  return {
+    id,
+    state,
+    ...(state === "repairing" && needs && { needs }),
+    ...facts,
+    programs: pods.map(({ program }) => program),
+  };
 }
 
 export function appended(entries: readonly Entry[], entry: Omit<Entry, "sequence">): readonly Entry[] {

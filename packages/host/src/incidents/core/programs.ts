@@ -7,6 +7,7 @@ import {
   isPodReady,
   mirrorAnnotation,
   type Pod,
+  splitRemedy,
   timeOf,
 } from "@revoada/workload/objects";
 import { type Entry, isWaiting, type TrackedPod } from "./entry.ts";
@@ -15,6 +16,7 @@ import { type Entry, isWaiting, type TrackedPod } from "./entry.ts";
 const [maxListedBytes, maxReasonLength] = [12_000, 240];
 const replacementWaitMinutes = 5;
 const startMs = 60_000;
+const shutdownMs = 5 * 60_000;
 
 /** A pod as it is now. */
 export interface SeenPod {
@@ -45,9 +47,14 @@ export function withLostPods(entry: Entry, all: readonly Pod[], earlier: readonl
     awaited.some((one) => one.namespace === namespace && (one.replacement ?? one.pod) === name);
   const isStarting = ({ metadata }: Pod): boolean =>
     (timeOf(metadata.creationTimestamp) ?? 0) + startMs > (entry.blocks[0]?.timeMs ?? 0);
+  // A machine that shuts down stops its pods before it goes.
+  const wasShutDown = ({ status }: Pod): boolean =>
+    entry.cause === "stopped" &&
+    (timeOf(conditionOf(status?.conditions, "Ready")?.lastTransitionTime) ?? 0) + shutdownMs >
+      (entry.blocks[0]?.timeMs ?? 0);
   const lost = all
     .filter((pod) => pod.spec.nodeName === entry.nodes[0]?.name && isPodActive(pod) && !isAwaited(pod))
-    .filter((pod) => isPodReady(pod) || isStarting(pod))
+    .filter((pod) => isPodReady(pod) || isStarting(pod) || wasShutDown(pod))
     .filter((pod) => controllerOf(pod)?.kind !== "DaemonSet" && !pod.metadata.annotations?.[mirrorAnnotation])
     .map((pod): TrackedPod => {
       const [{ namespace = "default", uid = "" }, { name, family }] = [pod.metadata, programOf(pod)];
@@ -64,7 +71,7 @@ function whyNotReady({ spec, status }: Pod): string {
   const why = spec.nodeName
     ? waiting?.message || waiting?.reason || conditionOf(conditions, "Ready")?.message || `starting on ${spec.nodeName}`
     : conditionOf(conditions, "PodScheduled")?.message || "not scheduled yet";
-  return why.slice(0, maxReasonLength).toWellFormed();
+  return splitRemedy(why).cause.slice(0, maxReasonLength).toWellFormed();
 }
 
 type Outcome = Omit<IncidentProgram, "namespace" | "name" | "pod">;
@@ -120,6 +127,7 @@ export function withPods(
       taken.add(metadata.uid ?? "");
       return isWaiting(replaced) ? replaced : { ...replaced, replacementUid: metadata.uid };
     }
+    if (family.split("/")[1] === "Pod") return next({ state: "ended", reason: "it has no controller" });
     return now.wallMs - missingSinceMs < replacementWaitMinutes * 60_000
       ? { ...next({ state: "waiting", reason: "its controller has created no other pod" }), missingSinceMs }
       : next({ state: "ended", reason: `no pod replaced it within ${replacementWaitMinutes} min` });
