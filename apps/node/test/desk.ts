@@ -4,7 +4,7 @@ import { onTestFinished } from "vitest";
 import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";
-import { startNode } from "../src/daemon/daemon.ts";
+import { type RunningNode, startNode } from "../src/daemon/daemon.ts";
 import { captureIo, temporaryDirectory, type CaptureOptions } from "./helpers.ts";
 
 export interface Done {
@@ -15,6 +15,7 @@ export interface Done {
 
 export interface Desk {
   readonly folder: string;
+  readonly node: RunningNode;
   run(line: string | readonly string[], options?: CaptureOptions): Promise<Done>;
 }
 
@@ -51,5 +52,5 @@ export async function desk(
   };
   // A cluster of one is formed within its first tick.
   while (node.status().mode !== "read-write") await run("status");
-  return { folder, run };
+  return { folder, node, run };
 }

@@ -15,6 +15,8 @@ export interface CapturedIo extends CliIo {
 export interface CaptureOptions {
   readonly flushed?: () => Promise<void>;
   readonly isTerminal?: boolean;
+  /** Standard input is a terminal too. */
+  readonly isInteractive?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
   readonly stdin?: readonly Uint8Array[];
   readonly workingDirectory?: string;
@@ -45,6 +47,7 @@ export function captureIo(options: CaptureOptions = {}): CapturedIo {
       yield* options.stdin ?? [];
     })(),
     closeStdin: () => undefined,
+    ...(options.isInteractive === true && { terminal: { setRaw: () => undefined, onResize: () => () => undefined } }),
     environment: options.environment ?? {},
     workingDirectory: options.workingDirectory ?? tmpdir(),
     signal: options.signal ?? new AbortController().signal,

@@ -142,9 +142,15 @@ export class NameKeeper {
   async #refused(refusal: FabricError): Promise<void> {
     const { cluster, data, id, name, signal, logger, onRefused } = this.#options;
     if (signal.aborted) return;
-    const isDisplaced = refusal.code === "CLUSTER_NAME_LOST";
     const names = cluster.names();
     await names.refresh().catch(() => undefined);
+    // A leader of an earlier release takes the removal for a change of name.
+    if (names.isRemoved(id)) {
+      const message =
+        "this node was removed while it was dead: run revoada reset, which keeps the volumes, and join again";
+      return onRefused(new NodeFailedError("CLUSTER_NAME_LOST", message));
+    }
+    const isDisplaced = refusal.code === "CLUSTER_NAME_LOST";
     const committed = isDisplaced ? undefined : names.of(id);
     if (committed !== undefined && committed !== name.value) {
       await data.writeName(committed).catch((cause: unknown) => logger.warn("failed to store the name", { cause }));
@@ -152,7 +158,7 @@ export class NameKeeper {
     }
     const advice =
       isDisplaced || name.isStored
-        ? "run revoada reset, which keeps the volumes, and join with another --name"
+        ? "run revoada reset, which keeps the volumes, and join with a --name that is free"
         : "start this node with another --name";
     onRefused(new NodeFailedError(refusal.code, `${refusal.message}: ${advice}`));
   }

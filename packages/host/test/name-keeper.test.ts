@@ -15,7 +15,7 @@ function keeper(answer: "confirms" | "silent" | "displaced") {
     if (leader.answer === "confirms") return clock.monotonicMs();
     throw leader.answer === "silent" ? new Error("no leader") : new NameLostError("db");
   };
-  const names = { claim, of: () => "db", refresh: async () => undefined };
+  const names = { claim, of: () => "db", isRemoved: () => false, refresh: async () => undefined };
   const cluster = { names: () => names, gossip: () => ({ set: () => undefined }) } as unknown as ClusterMember;
   const catalog = new NameKeeper({
     ...{ cluster, clock, logger: silentLogger, signal: stop.signal },

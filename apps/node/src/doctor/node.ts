@@ -26,7 +26,7 @@ export function checkNode({ status, isRunning, isRoot }: Subject): readonly Find
     problems.push(
       warning(
         `${name} does not answer at ${addresses.join(", ")}`,
-        `run revoada doctor there; if it is gone for good: revoada node remove ${name}`,
+        `run revoada doctor there; if it is gone for good: revoada node remove ${name} --gone`,
       ),
     );
   return orOk(problems, condition);

@@ -24,7 +24,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not answer scrapes."
-          description: "`revoada incidents` tells what was replaced."
+          description: "`revoada incidents` tells what waits. If the machine is gone for good, run `revoada node remove NAME --gone`."
       - alert: RevoadaLogCorrupt
         expr: revoada_raft_log_corrupt == 1
         labels: { severity: critical }

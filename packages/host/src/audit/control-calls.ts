@@ -36,6 +36,7 @@ const rules = new Map<string, Rule>(
     "credential.revoke": { input: named("user", "ids") },
     "credential.rotate": { input: named("key") },
     "node.remove": { input: named("node") },
+    "node.removeGone": { input: named("name", "id") },
     "node.restrict": { input: named("nodes") },
     "formation.propose": { input: verbOf("formation", named("node", "role")) },
     "formation.switch": { input: named("topology") },

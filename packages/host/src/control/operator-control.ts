@@ -1,4 +1,4 @@
-import { shiftRoles, shiftVerbs, type ClusterMember } from "@revoada/formation";
+import { shiftRoles, shiftVerbs, type ClusterMember, type ClusterOperations } from "@revoada/formation";
 import {
   type ClusterNode,
   FabricError,
@@ -85,9 +85,13 @@ function lineOf(record: TokenRecord, nowMs: number): TokenLine {
 }
 
 /** The leader refuses these requests from a node with a role limit in any case. This says why. */
-export function requireUnlimited(cluster: ClusterMember, action: string): void {
+export function requireUnlimited(cluster: ClusterOperations, action: string): void {
   if (cluster.formation().nodes.get(cluster.gossip().view().self)?.limitedTo !== undefined)
     throw new NodeRestrictedError(action);
+}
+
+export function removalTimeoutOf(fields: FieldReader): number {
+  return wholeNumber(fields, "timeoutMs", defaultRemoveTimeoutMs, maxTimeoutMs);
 }
 
 /** Registers the control methods for tokens and membership. `wallMs` is used for display only. */
@@ -112,7 +116,7 @@ export function registerOperatorControl(answer: Answer, cluster: ClusterMember, 
   answer("node.remove", async (parameters) => {
     const fields = new FieldReader(parameters ?? {}, "node");
     const given = fields.take("node");
-    const timeoutMs = wholeNumber(fields, "timeoutMs", defaultRemoveTimeoutMs, maxTimeoutMs);
+    const timeoutMs = removalTimeoutOf(fields);
     fields.finish();
     const { nodes, tombstones } = cluster.formation();
     const removed = resolveNode(given, new Set([...nodes.keys(), ...tombstones]), membersOf(cluster));

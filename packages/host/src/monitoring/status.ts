@@ -211,7 +211,7 @@ function describeMembers(
     return {
       id,
       status: member?.status ?? "unknown",
-      state: record?.state ?? (formation.tombstones.has(id) ? "removed" : "joining"),
+      state: formation.tombstones.has(id) || names.isRemoved(id) ? "removed" : (record?.state ?? "joining"),
       ...(record?.role === undefined ? {} : { role: record.role }),
       replica: record?.replica ?? "none",
       zone: record?.zone ?? member?.keys.get("zone") ?? "",

@@ -19,7 +19,7 @@ import type { ServiceContext } from "../service.ts";
 const readTimeoutMs = 10_000;
 
 /** A catalog all of whose reads have these options. */
-function reading(catalog: PrivateCatalog, options: ReadOptions): PrivateCatalog {
+export function reading(catalog: PrivateCatalog, options: ReadOptions): PrivateCatalog {
   return {
     revision: () => catalog.revision(),
     get: (key) => catalog.get(key, options),
@@ -29,7 +29,8 @@ function reading(catalog: PrivateCatalog, options: ReadOptions): PrivateCatalog 
   };
 }
 
-function stalenessOf({ cluster, nodes }: ServiceContext, observer: Observer): OverviewHealth["stale"] {
+/** What to do while this node reaches no quorum. Undefined if it reaches one. */
+export function quorumRemedy({ cluster, nodes }: ServiceContext): string | undefined {
   const { members } = nodes.membership();
   const voters = replicasOf(nodes.formation(), "voter");
   const missing = voters.filter((id) => members.get(id)?.status !== "alive");
@@ -37,13 +38,16 @@ function stalenessOf({ cluster, nodes }: ServiceContext, observer: Observer): Ov
   const { quorum } = cluster.replica().consensus.status();
   // A node without a replica has only gossip to go by.
   if (cluster.replica().holdsReplica() ? quorum : needed <= 0) return undefined;
-  const names = missing.map((id) => observer.nameOf(id)).toSorted();
-  const remedy =
-    needed <= 0
-      ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
-      : `Check this node's network, then start ${needed} of these voters: ${names.join(", ")}. ` +
+  const names = nodes.list().flatMap(({ id, name }) => (missing.includes(id) ? name : []));
+  return needed <= 0
+    ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
+    : `Check this node's network, then start ${needed} of these voters: ${names.join(", ")}. ` +
         "If their data is lost for good, see revoada recover --help.";
-  return { sinceMs: observer.outage?.lostMs, remedy };
+}
+
+function stalenessOf(context: ServiceContext, observer: Observer): OverviewHealth["stale"] {
+  const remedy = quorumRemedy(context);
+  return remedy === undefined ? undefined : { sinceMs: observer.outage?.lostMs, remedy };
 }
 
 function healthOf(context: ServiceContext, observer: Observer, reported: readonly string[]): OverviewHealth {

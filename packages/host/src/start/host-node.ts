@@ -13,6 +13,7 @@ import { AdminEndpoint } from "../monitoring/admin-endpoint.ts";
 import { createMetrics } from "../monitoring/metrics.ts";
 import { NodeProcess, rootOf, type HostedNode, type NodeParts } from "../node-process.ts";
 import { checkOptions, type NodeOptions } from "../options.ts";
+import { removalService } from "../removal/service.ts";
 import { NodeServices } from "../services.ts";
 import { withWayBack } from "../snapshots/way-back.ts";
 import { snapshotService } from "../snapshots/service.ts";
@@ -39,7 +40,7 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
   const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
     const { faces = [] } = config;
-    const services = [...(config.services ?? []), snapshotService(config.snapshots)];
+    const services = [...(config.services ?? []), snapshotService(config.snapshots), removalService()];
     const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
       ? undefined
       : await declaredFace?.(face);

@@ -1,71 +1,142 @@
-import type { FormationCommand } from "@revoada/fabric";
+import { type FormationCommand, isFabricError, shortId } from "@revoada/fabric";
+import { type LostVolume, type RemovalPlan, toPlain } from "@revoada/host/client";
+import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
-import type { CommandSpec } from "../command.ts";
+import type { CommandSpec, Invocation } from "../command.ts";
 import { orderSigned } from "../../operator/sign-off.ts";
+import { confirm, lossFlags, planText, restoreText, volumesText } from "../losses.ts";
 import { clientFlags, durationFlag, onNode, show, withNode } from "./common.ts";
 import { removalWarning } from "./credentials.ts";
 import { keyFlag, signerOf } from "./operator-key.ts";
-import { volumeWarning } from "./volume.ts";
+
+const defaultTimeoutMs = 60_000;
+/** How much longer than the daemon the command waits. */
+const marginMs = 15_000;
+
+/** Undefined if the daemon cannot tell, which must not keep a node in its cluster. */
+async function askPlan<Plan>(
+  invocation: Invocation,
+  node: NodeClient,
+  method: string,
+  order: object,
+): Promise<Plan | undefined> {
+  const { signal, stderr } = invocation.io;
+  try {
+    return (await node.control.call(method, toPlain(order), { signal, timeoutMs: marginMs })) as Plan;
+  } catch (error) {
+    if (!isFabricError(error)) throw error;
+    const isOld = error.code === "CONTROL_UNKNOWN_METHOD";
+    if (!isOld && !error.retryable) throw error;
+    const why = isOld ? "the daemon runs an earlier release" : error.message;
+    if (invocation.has("dry-run") || invocation.has("gone"))
+      throw isOld ? new CliValueError(`${why}: restart it first`) : error;
+    stderr.write(`warning: cannot tell which volumes are lost: ${why}\n`);
+    return undefined;
+  }
+}
 
 /** `revoada leave`. */
 export const leaveCommand: CommandSpec = {
   path: ["leave"],
   summary: "leave the cluster and stop the daemon",
   details: [
-    "Local volumes stay on the machine: first give them to other nodes with revoada volume move.",
+    "Local volumes stay on the machine: first give them to other nodes with revoada volume move. The command lists",
+    "those that are left, with the age of their last backup, and asks before it goes on.",
     "To stop a node temporarily, send its daemon SIGTERM instead.",
   ],
   flags: [
+    ...lossFlags,
     { name: "timeout", value: "DURATION", summary: "how long to wait for the cluster (default: 60s)" },
     ...clientFlags,
   ],
   examples: [{ command: "revoada leave", meaning: "returns once the node is no longer a member" }],
   run: onNode(async (invocation, node) => {
     const timeoutMs = durationFlag(invocation, "timeout");
-    const warning = (await removalWarning(invocation, node)) + (await volumeWarning(invocation, node));
+    const plan = await askPlan<{ readonly volumes: readonly LostVolume[] }>(invocation, node, "node.planLeave", {});
+    const volumes = plan?.volumes ?? [];
+    const losses = volumesText("this machine", volumes, true);
+    if (invocation.has("dry-run")) return show(invocation, { volumes }, () => losses);
+    if (volumes.length > 0) invocation.io.stderr.write(losses);
+    if (plan === undefined || volumes.length > 0) await confirm(invocation, "Leave anyway?");
+    const warning = await removalWarning(invocation, node);
     await node.leave(timeoutMs === undefined ? {} : { timeoutMs });
     show(invocation, { left: true }, () => "the node has left its cluster and stops\n");
     invocation.io.stderr.write(warning);
   }),
 };
 
+async function removeNode(
+  invocation: Invocation,
+  node: NodeClient,
+  timeoutMs: number,
+  signer: Awaited<ReturnType<typeof signerOf>>,
+): Promise<void> {
+  const [given = ""] = invocation.arguments;
+  const { stderr, signal } = invocation.io;
+  const isGone = invocation.has("gone");
+  const plan = await askPlan<RemovalPlan>(invocation, node, "node.planRemoval", { node: given, gone: isGone });
+  const id = plan?.id ?? (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
+  const label = plan?.name ?? given;
+  const losses = plan === undefined ? "" : planText(`node ${label}`, plan, isGone);
+  if (invocation.has("dry-run")) return show(invocation, { ...plan }, () => losses || "no volume is lost\n");
+  stderr.write(losses);
+  if (isGone) await confirm(invocation, "A machine that still runs can corrupt data. Is it switched off for good?");
+  else if (plan?.volumes.length !== 0) await confirm(invocation, "Remove it anyway?");
+  const warning = await removalWarning(invocation, node, id);
+  const order = async (): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }> => {
+    // A signed order is repeated after its approval, when the name is free already.
+    if (!isGone) return node.removeNode(signer === undefined ? given : id, { timeoutMs });
+    const target = toPlain({ id: plan?.id, name: plan?.name, timeoutMs });
+    await node.control.call("node.removeGone", target, { signal, timeoutMs: timeoutMs + marginMs });
+    return { removed: id };
+  };
+  const isPart = ({ transitions }: Pick<FormationCommand, "transitions">): boolean =>
+    transitions.every((step) => (step.verb === "quarantine" || step.verb === "remove") && step.node.startsWith(id));
+  const { removed, mayStillRun } = await (signer === undefined ? order() : orderSigned(node, signer, order, isPart));
+  const keepsSeat = (await node.status()).members.some((one) => one.id === removed && one.replica === "voter");
+  show(
+    invocation,
+    { removed, ...(keepsSeat && { keepsSeat }) },
+    () => `node ${isGone ? label : removed} was removed permanently\n`,
+  );
+  if (keepsSeat)
+    stderr.write(
+      `warning: no node can take its vote, and its key ${shortId(removed)} is banned only once one has: join another machine\n`,
+    );
+  stderr.write(warning);
+  if (mayStillRun === true)
+    stderr.write(
+      `warning: it may still run programs, so some may wait. Once its machine is off, run: revoada node remove ${label} --gone\n`,
+    );
+  if (plan?.isAlive === false) stderr.write(restoreText(plan.volumes));
+}
+
 /** `revoada node remove`. */
 export const nodeRemoveCommand: CommandSpec = {
   path: ["node", "remove"],
   summary: "remove a node permanently and ban its key",
   details: [
-    "Its vote moves to another node first. If the node is still reachable, prefer revoada leave on that node.",
+    "First lists the volumes that are lost with it, and the age of their last backup. If the node is still reachable,",
+    "prefer revoada leave on that node. Its vote moves to another node; that of a dead one waits for the next to join.",
     "Run this on a master. If operator signatures are required, --key approves both the transfer of the vote",
     "and the removal.",
   ],
   arguments: [{ name: "NODE", required: true, completes: "node" }],
   flags: [
+    { name: "gone", summary: "its machine is off for good: also free all its programs and attached volumes" },
+    ...lossFlags,
     { name: "timeout", value: "DURATION", summary: "how long to wait for its vote to move (default: 60s)" },
     keyFlag,
     ...clientFlags,
   ],
-  examples: [{ command: "revoada node remove 4f1c9a20", meaning: "by name, id or unique id prefix" }],
+  examples: [
+    { command: "revoada node remove attic --gone", meaning: "a machine has died" },
+    { command: "revoada node remove 4f1c9a20", meaning: "by name, id or unique id prefix" },
+  ],
   run: async (invocation) => {
-    const [given = ""] = invocation.arguments;
-    const timeoutMs = durationFlag(invocation, "timeout");
+    const timeoutMs = durationFlag(invocation, "timeout") ?? defaultTimeoutMs;
     const signer = await signerOf(invocation);
-    return withNode(invocation, async (node) => {
-      const id = (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
-      const warning = await removalWarning(invocation, node, id);
-      const order = (): Promise<{ readonly removed: string; readonly mayStillRun?: boolean }> =>
-        node.removeNode(given, timeoutMs === undefined ? {} : { timeoutMs });
-      const isPart = ({ transitions }: Pick<FormationCommand, "transitions">): boolean =>
-        transitions.every((step) => (step.verb === "quarantine" || step.verb === "remove") && step.node.startsWith(id));
-      const { removed, mayStillRun } = await (signer === undefined
-        ? order()
-        : orderSigned(node, signer, order, isPart));
-      show(invocation, { removed }, () => `node ${removed} was removed permanently\n`);
-      invocation.io.stderr.write(warning);
-      if (mayStillRun === true)
-        invocation.io.stderr.write(
-          "warning: it does not answer and may still run programs: switch it off, or run revoada reset on it\n",
-        );
-    });
+    return withNode(invocation, (node) => removeNode(invocation, node, timeoutMs, signer));
   },
 };
 

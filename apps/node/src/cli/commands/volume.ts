@@ -1,5 +1,4 @@
 import type { MoveProgress, VolumeLine } from "@revoada/host/client";
-import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { type Cell, renderTable } from "../output.ts";
@@ -107,17 +106,6 @@ const moveCommand: CommandSpec = {
     });
   },
 };
-
-/** Names the claims that a node takes with it when it leaves. Empty if it has none, or cannot tell. */
-export async function volumeWarning({ io: { signal } }: Invocation, node: NodeClient): Promise<string> {
-  const answer = await node.control.call("volume.own", {}, { signal, timeoutMs: 5_000 }).catch(() => ({ claims: [] }));
-  const { claims } = answer as { readonly claims: readonly string[] };
-  if (claims.length === 0) return "";
-  return (
-    "warning: this machine keeps the only copy of local volumes, and their pods wait for it. To retire it, run revoada reset, " +
-    `join again, and before it leaves run on a master: revoada volume move ${claims.join(" ")} --to NODE\n`
-  );
-}
 
 /** The commands of `revoada volume`. */
 export const volumeCommands: readonly CommandSpec[] = [listCommand, moveCommand];

@@ -1,0 +1,30 @@
+/** The newest backup that holds a volume. `unknown` if no node could tell. */
+export type LastBackup = { readonly id: string; readonly startedMs: number } | "none" | "unknown";
+
+/** A local volume that the cluster loses with its node. */
+export interface LostVolume {
+  /** The name of the PersistentVolume. */
+  readonly volume: string;
+  /** Absent if the volume was kept after the deletion of its claim. */
+  readonly claim?: { readonly namespace: string; readonly name: string } | undefined;
+  readonly backup: LastBackup;
+}
+
+/** A present or former member. It has at least one of the two. */
+export interface RemovalTarget {
+  readonly id?: string | undefined;
+  /** Absent if another machine has it now. */
+  readonly name?: string | undefined;
+}
+
+/** What the removal of a node costs. */
+export interface RemovalPlan extends RemovalTarget {
+  readonly isAlive: boolean;
+  readonly volumes: readonly LostVolume[];
+  /** The CSI and NFS volumes that it holds. */
+  readonly attached: readonly string[];
+  /** Its pods that no controller replaces, as `namespace/name`. */
+  readonly barePods: readonly string[];
+  /** What to do first, if this node reaches no quorum. */
+  readonly noQuorum?: string | undefined;
+}
