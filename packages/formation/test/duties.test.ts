@@ -90,6 +90,22 @@ test("a holder that was paused cannot write afterwards", async () => {
   expect(world.written).toEqual([]);
 });
 
+test("a sole voter keeps its duty through a pause, and loses it only with its lease", async () => {
+  const world = new DutyWorld("a");
+  const { host } = world.start("a", [world.duty()("a")]);
+  await world.pass(5_000);
+  const { context } = world.runs[0]!;
+  // The leader that times the lease is paused too.
+  for (const held of world.leases.held.values()) held.deadlineMs += 60_000;
+  host.stall(60_000);
+  await world.pass(90_000);
+  expect([world.runs.length, context.isHeld()]).toEqual([1, true]);
+
+  host.stall(60_000);
+  await world.pass(30_000);
+  expect(context.isHeld()).toBe(false);
+});
+
 test("a holder keeps its duty through short outages and clock jumps", async () => {
   const { world, order } = masters();
   await world.pass(5_000);

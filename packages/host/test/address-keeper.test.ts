@@ -108,3 +108,38 @@ test("a holder that ranks last may take its lapsed claim again, which the others
   expect(ranks(false)).toEqual([0, 1, undefined, 2]);
   expect(ranks(true)).toEqual([0, 1, undefined, undefined]);
 });
+
+async function settledAlone() {
+  const { segment, holder } = await settled([]);
+  segment.soleVoter = holder;
+  await segment.clock.advanceAsync(1_000);
+  return { segment, holder };
+}
+
+test("a sole voter's address stays without a gap through a stall, and ends ten minutes after its daemon", async () => {
+  const { segment, holder } = await settledAlone();
+  holder.daemon?.clock.stall(60_000);
+  await segment.clock.advanceAsync(70_000);
+  expect([segment.answering().length, segment.takeovers]).toEqual([1, 1]);
+  for (const machine of segment.machines) segment.crash(machine);
+  await segment.clock.advanceAsync(600_000);
+  expect(segment.answering()).toEqual([]);
+});
+
+test("a sole voter that has got fellows is replaced as fast as any holder", async () => {
+  const { segment, holder } = await settledAlone();
+  segment.soleVoter = undefined;
+  await segment.clock.advanceAsync(500);
+  holder.side = 1;
+  await segment.clock.advanceAsync(7_000);
+  expect([segment.answering().map(({ side }) => side), segment.overlaps]).toEqual([[0], 0]);
+});
+
+test("a sole voter that stops keeps its address only for the time of a restart", async () => {
+  const { segment, holder } = await settledAlone();
+  expect(await segment.clock.run(holder.daemon!.keeper.park())).toBe(true);
+  await segment.clock.advanceAsync(25_000);
+  expect(segment.answering()).toHaveLength(1);
+  await segment.clock.advanceAsync(5_000);
+  expect(segment.answering()).toEqual([]);
+});

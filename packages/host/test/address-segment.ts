@@ -40,6 +40,8 @@ export class Segment {
   /** How often a machine began to answer while another did, on whatever side: a cut may heal at any moment. */
   overlaps = 0;
   takeovers = 0;
+  /** The catalog needs only this machine. */
+  soleVoter: SimulatedMachine | undefined;
   readonly #plant: (ports: KeeperPorts) => KeeperPorts;
   readonly #leases = new Map<LeaseId, { readonly ttlMs: number; untilMs: number }>();
   #stored: Stored = { claim: undefined, revision: 0 };
@@ -120,7 +122,7 @@ export class Segment {
   }
 
   #portsOf(machine: SimulatedMachine, clock: VirtualHost): KeeperPorts {
-    const hasQuorum = (): boolean => this.#peersOf(machine).length > 1;
+    const hasQuorum = (): boolean => this.soleVoter === undefined ? this.#peersOf(machine).length > 1 : machine === this.soleVoter;
     const travel = async (): Promise<void> => {
       await sleep(hasQuorum() ? this.random.below(20) : 1_500, { clock });
       if (!hasQuorum()) throw new Error("no quorum");
@@ -157,6 +159,7 @@ export class Segment {
           ...{ isUsed: known !== undefined, device: "eth0", rank: machine.wantsToYield ? 1 : 0 },
           hasBetter: machine.wantsToYield,
           isHolderSuspect: !this.#peersOf(machine).some(({ name }) => name === known?.claim?.holder),
+          isSoleVoter: machine === this.soleVoter,
           ignoresWitnesses: false,
         };
       },

@@ -2,7 +2,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { FabricError } from "@revoada/fabric";
 import { commandEnvironment } from "./command.ts";
 
-const timeoutMs = 5_000;
+/** Counted in ticks, so that a pause of this process is not taken for a command that hangs. */
+const timeoutSeconds = 5;
 /** `ip` prints nothing for a change, and exits at an error. So the output of a query after the change confirms it. */
 const query = "link show dev lo";
 
@@ -32,10 +33,14 @@ export class IpSession implements AsyncDisposable {
 
   #send(line: string): Promise<void> {
     const child = (this.#child ??= this.#start());
-    const timer = setTimeout(() => child.kill("SIGKILL"), timeoutMs);
+    let seconds = 0;
+    const timer = setInterval(() => {
+      seconds += 1;
+      if (seconds >= timeoutSeconds) child.kill("SIGKILL");
+    }, 1_000);
     this.#pending = Promise.withResolvers();
     child.stdin.write(`${line}\n${query}\n`);
-    return this.#pending.promise.finally(() => clearTimeout(timer));
+    return this.#pending.promise.finally(() => clearInterval(timer));
   }
 
   #start(): ChildProcessWithoutNullStreams {

@@ -11,6 +11,8 @@ const program = [process.execPath, "--conditions=@revoada/source", join(import.m
 const names = ["a", "b", "c"] as const;
 type Name = (typeof names)[number] | "d";
 const [api, web, local, taken] = ["192.0.2.100", "192.0.2.101", "192.0.2.102", "192.0.2.103"];
+const front = "198.51.100.100";
+const frontWitness = "198.51.100.1";
 const addressOf = (name: Name) => `192.0.2.${11 + "abcd".indexOf(name)}`;
 const soon = <T>(look: () => T) => expect.poll(look, { timeout: 40_000, interval: 200 });
 
@@ -32,6 +34,11 @@ const list = async (name?: Name) =>
   (await ask((node) => node.control.call("address.list", null), name)) as unknown as AddressReport;
 const lineOf = async (address: string, name?: Name) =>
   (await list(name)).addresses.find((one) => one.address === address);
+
+async function healthOf(name: Name): Promise<string> {
+  const { ok, problems = [] } = await ask((node) => node.health(), name);
+  return [ok, ...problems.filter(({ subject }) => subject === "address").map(({ message }) => message)].join(" ");
+}
 
 function apply(kind: string, name: string, spec: object): Promise<unknown> {
   const object = { apiVersion: "v1", kind, metadata: { name, namespace: "default", labels: { app: name } }, spec };
@@ -274,6 +281,38 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       await untilExited("d");
       expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
       expect(carriers(local)).not.toEqual([]);
+    });
+
+    test("a pool on a network that no node has fails health on every node", async () => {
+      running.delete("d");
+      for (const name of ["web", "local"])
+        await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name }));
+      await set({ pool: [front], witness: frontWitness });
+      for (const name of names) await soon(() => healthOf(name)).toMatch(/^false no node can hold .*no link is in the subnet/);
+    });
+
+    test("on a second network, a dead witness moves no address, and a cut that keeps the carrier does", async () => {
+      await desk("ip link add front up type bridge");
+      for (const [at, name] of names.entries()) {
+        const cable = `ip link add front-${name} master front up type veth peer eth1 netns ${machines[name].pid}`;
+        execFileSync("nsenter", [`--target=${machines.desk.pid}`, "--net", ...cable.split(" ")]);
+        await machines[name].run("sh", "-ec", `ip link set eth1 up; ip address add 198.51.100.${11 + at}/24 dev eth1`);
+      }
+      const witness = (verb: string) => desk(`ip address ${verb} ${frontWitness}/24 dev front`);
+      await witness("add");
+      await soon(async () => (await lineOf(front))?.witnesses).toEqual([frontWitness]);
+      await soon(() => healthOf("a")).toBe("true");
+      const holder = carriers(front)[0] as Name;
+
+      await witness("delete");
+      await soon(() => healthOf("a")).toMatch(/^true .*the witness .* does not answer on eth1/);
+      expect(carriers(front)).toEqual([holder]);
+      await witness("add");
+      await soon(() => healthOf("a")).toBe("true");
+
+      await desk(`ip link set front-${holder} nomaster`);
+      await soon(() => desk(`curl -ksS -m 1 https://${front}:6443/livez`)).toBe("ok");
+      await soon(() => carriers(front)).not.toContain(holder);
     });
   },
 );

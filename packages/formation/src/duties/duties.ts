@@ -14,6 +14,7 @@ import {
   type Metrics,
   type NodeId,
 } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import type { ChainArchiver } from "../chain/archiver.ts";
 import { publishDuties, publishedDuties } from "../gossip-keys.ts";
 import { DutyRunner, type DutyState } from "./duty-runner.ts";
@@ -76,6 +77,7 @@ export class Duties {
           leaseTtlMs: duty.revokeOnEviction === true ? (options.revocableLeaseTtlMs ?? leaseTtlMs) : leaseTtlMs,
           standing: () => (options.holdsReplica() ? dutyStanding(options.formation(), node) : "none"),
           rank: () => dutyRank(options.formation(), duty.name, node),
+          isSoleVoter: () => replicasOf(options.formation(), "voter").join() === node,
           isEvicted: (holder) => options.formation().nodes.get(holder)?.state === "failed",
           onChange: () => this.#announce(),
         }),

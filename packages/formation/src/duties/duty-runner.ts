@@ -30,6 +30,7 @@ export interface DutyRunnerOptions {
   readonly standing: () => DutyStanding;
   /** This node's rank among the candidates for a free singleton; 0 tries first. */
   readonly rank: () => number;
+  readonly isSoleVoter: () => boolean;
   readonly isEvicted: (node: NodeId) => boolean;
   /** Called after the state changed. */
   readonly onChange: () => void;
@@ -115,7 +116,7 @@ export class DutyRunner {
 
   /** Waits until the duty is free and it is this node's turn; undefined if this node may no longer hold it. */
   async #acquire(): Promise<HeldLease | undefined> {
-    const { catalog, clock, logger, leaseTtlMs, node } = this.#options;
+    const { catalog, clock, logger, leaseTtlMs, node, isSoleVoter } = this.#options;
     const { name } = this.duty;
     this.#become("waiting");
     let freeSinceMs: number | undefined;
@@ -134,7 +135,7 @@ export class DutyRunner {
       const signal = this.#closing.signal;
       const { leases } = catalog;
       try {
-        return await HeldLease.acquire({ duty: name, holder: node, ttlMs: leaseTtlMs, leases, clock, logger, signal });
+        return await HeldLease.acquire({ duty: name, holder: node, ttlMs: leaseTtlMs, leases, isSoleVoter, clock, logger, signal });
       } catch (error) {
         logger.debug("duty lease not granted", { duty: name, error: String(error) });
         await this.#changeWithin(askAgainMs);

@@ -6,6 +6,8 @@ export interface HeldLeaseOptions {
   readonly holder: string;
   readonly ttlMs: number;
   readonly leases: Leases;
+  /** True if this node is the only voter, so that the lease cannot end without its knowledge. */
+  readonly isSoleVoter: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal;
@@ -26,7 +28,8 @@ const releaseTimeoutMs = 2_000;
  * A singleton's lease as its holder sees it.
  *
  * It is renewed well before it expires. Validity is counted on this node's monotonic clock from *before* each request, and ends a margin before
- * another node may take the lease. If no renewal succeeds in time, the holder considers the lease lost without hearing so.
+ * another node may take the lease. If no renewal succeeds in time, the holder considers the lease lost without hearing so. Only a sole voter
+ * goes by its own state instead, and so keeps its duties through a stall.
  */
 export class HeldLease {
   readonly token: FencingToken;
@@ -101,9 +104,14 @@ export class HeldLease {
 
   #isInTime(): boolean {
     if (this.#lost.signal.aborted) return false;
-    if (this.#options.clock.monotonicMs() < this.#validUntilMs) return true;
+    if (this.#options.clock.monotonicMs() < this.#validUntilMs || this.#isUncontested()) return true;
     this.#lose("the lease was not renewed in time");
     return false;
+  }
+
+  #isUncontested(): boolean {
+    const { isSoleVoter, leases } = this.#options;
+    return isSoleVoter() && leases.duties().some(({ lease }) => lease === this.#lease.id);
   }
 
   /**
@@ -139,7 +147,8 @@ export class HeldLease {
     const [sentMs, wallOffsetMs] = [clock.monotonicMs(), clock.wallMs() - clock.monotonicMs()];
     let nextMs = ttlMs * renewShare;
     try {
-      const timeoutMs = Math.max(1, Math.floor(Math.min(ttlMs * renewShare, this.#validUntilMs - sentMs)));
+      const leftMs = this.#isUncontested() ? ttlMs : this.#validUntilMs - sentMs;
+      const timeoutMs = Math.max(1, Math.floor(Math.min(ttlMs * renewShare, leftMs)));
       await leases.keepAlive(this.#lease.id, { timeoutMs, signal: this.#lost.signal });
       this.#validUntilMs = this.#goodUntil(sentMs);
       this.#wallOffsetMs = wallOffsetMs;

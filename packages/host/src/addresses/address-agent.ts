@@ -1,4 +1,5 @@
 import type { ClusterNode } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
 import { waitAtMost } from "@revoada/fabric/util";
 import type { Service } from "@revoada/pod-network";
 import { type Informer, retry, sleep } from "@revoada/workload/controller";
@@ -13,6 +14,10 @@ import {
   encodeProblems,
   fullScore,
   hasState,
+  linksKey,
+  type Outlook,
+  outlooks,
+  outlooksKey,
   problemsKey,
   rankNodes,
   scoreOf,
@@ -22,11 +27,14 @@ import {
   successorRank,
 } from "./core/offers.ts";
 import { maxPoolSize } from "./core/pool.ts";
+import { reachCheckMs, reachPenalty, YieldDelay } from "./core/reach.ts";
 import type { Situation } from "./keeper-ports.ts";
 import type { AddressOptions } from "./options.ts";
 
 const refreshMs = 1_000;
 const handoverMs = 5_000;
+/** As many as fit into a gossiped value. */
+const maxLinks = 32;
 
 /** The Services that the node's rules were last made for. */
 export interface Forwarding {
@@ -58,6 +66,7 @@ export class AddressAgent implements AsyncDisposable {
   readonly #gossiped = new Map<string, string>();
   /** The addresses that stay on their link while the node restarts. */
   readonly #parked = new Set<string>();
+  readonly #yieldDelay = new YieldDelay();
   readonly #stop = new AbortController();
   readonly #unsubscribe: () => void;
   #members: readonly ClusterNode[] = [];
@@ -65,6 +74,7 @@ export class AddressAgent implements AsyncDisposable {
   #services: ReadonlyMap<string | undefined, readonly Service[]> = new Map();
   /** Defined while the node stops: the addresses that it gives up. */
   #yielded: ReadonlySet<string> | undefined;
+  #isSoleVoter = false;
   #isChecked = false;
   #isQueued = false;
 
@@ -83,6 +93,9 @@ export class AddressAgent implements AsyncDisposable {
         this.refresh();
       }
     });
+    void retry("failed to ask the witnesses of floating addresses", task, async () => {
+      while (!task.signal.aborted) await Promise.all([this.#checkLinks(), sleep(reachCheckMs, task)]);
+    });
   }
 
   refresh(): void {
@@ -94,8 +107,12 @@ export class AddressAgent implements AsyncDisposable {
     });
   }
 
+  used(): readonly string[] {
+    return this.#sources.pool().addresses.filter((address) => this.#isUsed(address));
+  }
+
   report(): RuntimeReport {
-    const used = this.#used();
+    const used = this.used();
     const places = used.map((address) => `${address} on ${this.#holderOf(address)?.name ?? "no node"}`);
     const problems = used.map((address) => {
       const isConcerned = (this.#holderOf(address) ?? this.#context.node).id === this.#context.node.id;
@@ -148,21 +165,34 @@ export class AddressAgent implements AsyncDisposable {
     this.#log[Symbol.dispose]();
   }
 
+  async #checkLinks(): Promise<void> {
+    const { witness } = this.#sources.pool();
+    const wanted = this.used().filter((address) => this.#score(address) > 0);
+    const held = wanted.filter((address) => this.#log.stateOf(address) === "held");
+    const devices = new Set(wanted.flatMap((address) => this.#host.deviceOf(address) ?? []));
+    const own = [...devices].flatMap((device) => this.#host.addressOn(device) ?? []);
+    this.#gossip(linksKey, own.slice(0, maxLinks).join(" "));
+    await Promise.all([this.#host.checkLinks(wanted, witness), this.#host.checkRoutes(held, witness)]);
+    this.refresh();
+  }
+
   #update(): void {
-    const { nodes, metrics } = this.#context;
+    const { node, nodes, metrics } = this.#context;
     const [pool, forwarding] = [this.#sources.pool(), this.#sources.forwarding()];
     const balancers = (forwarding?.services ?? []).filter(({ isLoadBalancer }) => isLoadBalancer && pool.loadBalancer);
     this.#services = Map.groupBy(balancers, ({ loadBalancerIps }) => loadBalancerIps[0]);
     metrics.gauge("revoada_address_pending_services", this.#services.get(undefined)?.length ?? 0);
     const addresses = pool.addresses.slice(0, maxPoolSize);
-    const problems = this.#used().map((one) => [this.#positionOf(one), this.#problemOf(one)] as const);
+    const problems = this.used().map((one) => [this.#positionOf(one), this.#problemOf(one)] as const);
     this.#members = nodes.list();
+    this.#isSoleVoter = replicasOf(nodes.formation(), "voter").join() === node.id;
     this.#gossip(scoresKey, addresses.map((one) => (this.#yielded ? 0 : this.#score(one))).join(""));
     this.#gossip(statesKey, addresses.map((one) => states[this.#log.stateOf(one)]).join(""));
-    this.#gossip(problemsKey, encodeProblems(this.#host.problem, problems));
+    this.#gossip(problemsKey, encodeProblems(this.#host.whyNone(addresses), problems));
+    this.#gossip(outlooksKey, addresses.map((one) => outlooks.indexOf(this.#outlookOf(one))).join(""));
     const { members } = nodes.membership();
     this.#suspects = new Set(this.#members.map(({ id }) => id).filter((id) => members.get(id)?.status !== "alive"));
-    for (const address of this.#used())
+    for (const address of this.used())
       if (!this.#keepers.has(address) && this.#score(address) > 0) this.#keepers.set(address, this.#keeperOf(address));
     for (const [address, keeper] of this.#keepers) {
       keeper.poke();
@@ -199,13 +229,16 @@ export class AddressAgent implements AsyncDisposable {
     const { id } = this.#context.node;
     const claim = readClaim(informer.get(claimRef(address))?.value["spec"]);
     const [candidates, score, fitness] = [this.#candidates(address), this.#score(address), this.#fitness(address)];
+    const isOutranked = candidates.some((one) => one.id !== id && this.#fitness(address, one) > fitness);
+    const { reach } = this.#host.linkStateOf(address);
     return {
       claim,
       revision: informer.revisionOf(claimRef(address)),
       isUsed: this.#isUsed(address),
       device: score === 0 || this.#yielded?.has(address) ? undefined : this.#host.deviceOf(address),
       rank: this.#yielded === undefined ? successorRank(candidates, id, claim) : undefined,
-      hasBetter: candidates.some((one) => one.id !== id && this.#fitness(address, one) > fitness),
+      hasBetter: this.#yieldDelay.mayYield(address, isOutranked, reach, this.#context.clock.monotonicMs()),
+ isSoleVoter: this.#isSoleVoter,
       isHolderSuspect: claim !== undefined && this.#suspects.has(claim.nodeId),
       ignoresWitnesses: this.#sources.pool().witness === "none",
     };
@@ -219,10 +252,6 @@ export class AddressAgent implements AsyncDisposable {
     return (
       address === this.#sources.pool().apiAddress || (this.#services.has(address) && this.#positionOf(address) >= 0)
     );
-  }
-
-  #used(): readonly string[] {
-    return this.#sources.pool().addresses.filter((address) => this.#isUsed(address));
   }
 
   #holderOf(address: string): ClusterNode | undefined {
@@ -245,7 +274,17 @@ export class AddressAgent implements AsyncDisposable {
     const isAble = this.#host.deviceOf(address) !== undefined && this.#mayHold(this.#context.node, address);
     if (!isAble || this.#log.stateOf(address) === "failed") return 0;
     // An API counts double: its users can repair the rest.
-    return Math.max(1, fullScore - 2 * this.#apiFaults(address).length - this.#forwardingFaults(address).length);
+    const faults = 2 * this.#apiFaults(address).length + this.#forwardingFaults(address).length;
+    return Math.max(1, fullScore - faults - reachPenalty[this.#host.linkStateOf(address).reach]);
+  }
+
+  #outlookOf(address: string): Outlook {
+    const { reach } = this.#host.linkStateOf(address);
+    if (reach === "cut" || this.#host.whyUnrouted(address) !== undefined) return "unreachable";
+    if (this.#services.has(address) && this.#forwardingFaults(address).length > 0) return "unreachable";
+    const { wanted, missing } = this.#apiPorts(address);
+    if (wanted.length > 0 && missing.length === wanted.length) return "unreachable";
+    return reach === "whole" ? "served" : "doubtful";
   }
 
   /** By default this node's. Pods are counted from one view for all nodes: by gossip, the first to notice a loss would seem the worst. */
@@ -258,22 +297,28 @@ export class AddressAgent implements AsyncDisposable {
     if (this.#host.deviceOf(address) === undefined) return this.#host.whyNoDevice(address);
     return (
       this.#log.problemOf(address) ??
+      this.#host.linkStateOf(address).problem ??
+ this.#host.whyUnrouted(address) ??
       this.#apiFaults(address)[0] ??
       this.#forwardingFaults(address)[0] ??
       this.#podFaults(address, this.#context.node.name)[0]
     );
   }
 
-  #apiFaults(address: string): readonly string[] {
-    const { node, cluster } = this.#context;
-    if (address !== this.#sources.pool().apiAddress) return [];
+  /** The ports of the APIs that belong on an address, and those of them that would not answer here. */
+  #apiPorts(address: string): { readonly wanted: readonly number[]; readonly missing: readonly number[] } {
+    if (address !== this.#sources.pool().apiAddress) return { wanted: [], missing: [] };
     const portsOf = (members: readonly ClusterNode[]): readonly number[] =>
       members.flatMap(({ facts }) => apiPortsOf(facts));
-    const own = portsOf(this.#members.filter(({ id }) => id === node.id));
-    const missing = [...new Set(portsOf(this.#members.filter((one) => this.#mayHold(one, address))))].filter(
-      (port) => !own.includes(port) || !this.#host.wildcardPorts.includes(port),
-    );
-    const stalled = cluster.replica().isStalled() ? ["the replica is stalled"] : [];
+    const own = portsOf(this.#members.filter(({ id }) => id === this.#context.node.id));
+    const wanted = [...new Set(portsOf(this.#members.filter((one) => this.#mayHold(one, address))))];
+    return { wanted, missing: wanted.filter((port) => !own.includes(port) || !this.#host.wildcardPorts.includes(port)) };
+  }
+
+  #apiFaults(address: string): readonly string[] {
+    if (address !== this.#sources.pool().apiAddress) return [];
+    const { missing } = this.#apiPorts(address);
+    const stalled = this.#context.cluster.replica().isStalled() ? ["the replica is stalled"] : [];
     return [...missing.map((port) => `no API listens on 0.0.0.0:${port}`), ...stalled];
   }
 

@@ -2,17 +2,20 @@ import { execFile } from "node:child_process";
 import { access, constants } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
 import { FloatingLinks } from "@revoada/pod-network";
-import { hostOf } from "../peers/addresses.ts";
+import { hostOf, ownInterfaces } from "../peers/addresses.ts";
 import type { ServiceContext } from "../service.ts";
 import { maxWitnesses } from "./core/claim.ts";
+import { linksKey } from "./core/offers.ts";
 import { routedDevice } from "./keeper-ports.ts";
 import { knock } from "./knock.ts";
+import { checkLink, type LinkState, wholeLink } from "./link-check.ts";
 import type { AddressOptions } from "./options.ts";
 
 const hookTimeoutMs = 20_000;
 /** The discard service: a refusal is as good an answer as any. */
 const knockPort = 9;
 const recheckMs = 5_000;
+const gatewayMs = 30_000;
 
 /** What this machine offers to floating addresses: links, listeners, witnesses and the hook. */
 export class AddressHost {
@@ -23,6 +26,10 @@ export class AddressHost {
   readonly #witnesses = new Map<string, { readonly chosen: Promise<readonly string[]>; readonly untilMs: number }>();
   /** Whether each witness answered TCP when it was first chosen. Some gateways drop it. */
   readonly #answersTcp = new Map<string, boolean>();
+  readonly #gateways = new Map<string, { readonly host: string | undefined; readonly untilMs: number }>();
+  /** By floating address. */
+  #linkStates: ReadonlyMap<string, LinkState> = new Map();
+  #unrouted: ReadonlySet<string> = new Set();
   #unusable: string | undefined;
   #checkAtMs = -Infinity;
 
@@ -64,6 +71,52 @@ export class AddressHost {
     return `no link is in the subnet of ${address}`;
   }
 
+  /** Why it can hold none of a pool. A node without a network does not know which of them are in use. */
+  whyNone(pool: readonly string[]): string | undefined {
+    const [first] = pool;
+    return first === undefined || pool.some((one) => this.deviceOf(one)) ? this.problem : this.whyNoDevice(first);
+  }
+
+  /** The machine's own address on a link. */
+  addressOn(device: string): string | undefined {
+    return ownInterfaces().find(({ address }) => this.links.deviceOf(address) === device)?.address;
+  }
+
+  /** As of the last {@link checkLinks}. */
+  linkStateOf(address: string): LinkState {
+    return this.#linkStates.get(address) ?? wholeLink;
+  }
+
+  /** Asks the witness and the other nodes on the link of each address. */
+  async checkLinks(addresses: readonly string[], setting: string): Promise<void> {
+    const states = new Map<string, LinkState>();
+    const checks = [...Map.groupBy(addresses, (one) => this.deviceOf(one))].map(async ([device, onLink]) => {
+      if (device === undefined || device === routedDevice) return;
+      const state = await this.#checkLink(device, await this.#witnessOn(device, setting));
+      for (const address of onLink) states.set(address, state);
+    });
+    await Promise.all(checks);
+    this.#linkStates = states;
+  }
+
+  /** As of the last {@link checkRoutes}. */
+  whyUnrouted(address: string): string | undefined {
+    return this.#unrouted.has(address) ? `${address} is outside the link's subnet, and not routed to it` : undefined;
+  }
+
+  /** A named link takes any address, also one that the network does not deliver there. */
+  async checkRoutes(held: readonly string[], setting: string): Promise<void> {
+    const unrouted = new Set<string>();
+    const checks = held.map(async (address) => {
+      const device = this.deviceOf(address);
+      if (device === undefined || device === routedDevice || this.links.deviceOf(address) === device) return;
+      const witness = await this.#witnessOn(device, setting);
+      if (witness !== undefined && !(await this.isRoutedBy([witness], address))) unrouted.add(address);
+    });
+    await Promise.all(checks);
+    this.#unrouted = unrouted;
+  }
+
   /** The named witness or the gateway while it answers, else the voters on the segment. */
   witnesses(device: string, setting: string): Promise<readonly string[]> {
     const [key, nowMs] = [`${device} ${setting}`, this.#context.clock.monotonicMs()];
@@ -95,9 +148,51 @@ export class AddressHost {
     });
   }
 
+  #checkLink(device: string, witness: string | undefined): Promise<LinkState> {
+    const { nodes, node } = this.#context;
+    const localAddress = this.addressOn(device);
+    return checkLink({
+      device,
+      witness,
+      peers: nodes
+        .list()
+        .filter(({ id, isAlive }) => isAlive && id !== node.id)
+        .flatMap(({ facts }) => facts.get(linksKey)?.split(" ").find((host) => this.links.deviceOf(host) === device) ?? []),
+      witnessAnswersIp: async () =>
+        witness !== undefined && localAddress !== undefined && this.#answersTcp.get(witness) === true
+          ? this.isRoutedBy([witness], localAddress)
+          : undefined,
+      answersArp: (host) => (host === witness ? this.#answers(host, device) : this.#answersArp(host, device)),
+    });
+  }
+
+  /** The named witness or the gateway, whether or not it answers. */
+  async #witnessOn(device: string, setting: string): Promise<string | undefined> {
+    if (setting === "none") return undefined;
+    const host = setting === "auto" ? await this.#gatewayOf(device) : setting;
+    // A node that is its own witness could never be replaced.
+    if (host === undefined || this.links.isOwn(host)) return undefined;
+    // A pool may span two networks, and the witness is on one of them.
+    const isElsewhere = this.addressOn(device) !== undefined && (this.links.deviceOf(host) ?? device) !== device;
+    return isElsewhere ? undefined : host;
+  }
+
+  async #gatewayOf(device: string): Promise<string | undefined> {
+    const nowMs = this.#context.clock.monotonicMs();
+    const known = this.#gateways.get(device);
+    if (known !== undefined && nowMs < known.untilMs) return known.host;
+    const host = await this.links.gatewayOf(device).catch(() => undefined);
+    // A route may come a moment after its link.
+    this.#gateways.set(device, { host, untilMs: nowMs + (host === undefined ? recheckMs : gatewayMs) });
+    return host;
+  }
+
+  #answersArp(host: string, device: string): Promise<boolean> {
+    return this.links.reaches(host, device).catch(() => false);
+  }
+
   async #answers(host: string, device: string): Promise<boolean> {
-    const ask = (): Promise<boolean> => this.links.reaches(host, device).catch(() => false);
-    if (!(await ask()) && !(await ask())) return false;
+    if (!(await this.#answersArp(host, device)) && !(await this.#answersArp(host, device))) return false;
     if (!this.#answersTcp.has(host)) this.#answersTcp.set(host, (await knock({ host, port: knockPort })) !== undefined);
     return true;
   }
@@ -117,9 +212,8 @@ export class AddressHost {
     if (setting === "none" || device === routedDevice) return [];
     const { nodes } = this.#context;
     const members = nodes.list().map((one) => ({ ...one, hosts: one.addresses.map(hostOf) }));
-    const named = setting === "auto" ? await this.links.gatewayOf(device).catch(() => undefined) : setting;
-    // A node that is its own witness could never be replaced.
-    if (named !== undefined && !this.links.isOwn(named) && (await this.#answers(named, device))) return [named];
+    const named = await this.#witnessOn(device, setting);
+    if (named !== undefined && (await this.#answers(named, device))) return [named];
     const voters = members
       .filter(({ id, isAlive }) => isAlive && nodes.formation().nodes.get(id)?.replica === "voter")
       .flatMap(({ hosts }) => hosts.find((host) => this.links.deviceOf(host) === device) ?? []);

@@ -58,6 +58,7 @@ export class AddressKeeper {
     if (!this.#isOwn(claim) || holding?.isOnLink !== true) return false;
     await this.#claim(claim.witnesses, revision, restartMs);
     if (this.#ports.situation().claim?.lease !== this.#granted) return false;
+    await holding.endAlone();
     await holding.renewByLease(askedMs, restartMs);
     return true;
   }
@@ -105,6 +106,7 @@ export class AddressKeeper {
     }
     if (!isTick && this.#holding !== undefined) return;
     const holding = (this.#holding ??= new Holding(this.#ports, device));
+    (situation.isSoleVoter ? holding.renewAlone() : holding.endAlone()).catch((error: unknown) => this.#fail(error));
     this.#renew(holding, claim, situation.revision).catch((error: unknown) => this.#fail(error));
   }
 

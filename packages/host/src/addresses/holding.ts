@@ -1,4 +1,4 @@
-import { beaconOf, goneMs, lifetimeSeconds, witnessesNeeded } from "./core/tenure.ts";
+import { aloneMs, beaconOf, goneMs, lifetimeSeconds, witnessesNeeded } from "./core/tenure.ts";
 import { type KeeperPorts, reachesWitnesses, routedDevice } from "./keeper-ports.ts";
 
 /** The pauses between announcements. The first ones may be lost, and switches forget. */
@@ -16,6 +16,7 @@ export class Holding {
   #announceAtMs = -Infinity;
   #unmuted: Promise<unknown> | undefined;
   #acquired: Promise<void> | undefined;
+  #isAlone = false;
   #isEnded = false;
 
   constructor(ports: KeeperPorts, device: string) {
@@ -29,7 +30,28 @@ export class Holding {
 
   /** Call when a lease of `validMs` was renewed on a request from `askedMs`. Resolves once clients can reach the address. */
   async renewByLease(askedMs: number, validMs: number = goneMs): Promise<void> {
-    if (await this.#put(askedMs, validMs, () => !this.#isEnded)) await this.#publish();
+    const isPut = await this.#put(askedMs, validMs, () => !this.#isEnded);
+    if (isPut || (this.#isAlone && this.isOnLink)) await this.#publish();
+  }
+
+  /** The only voter needs no proof, and takes a lifetime that outlasts a stall. */
+  async renewAlone(): Promise<void> {
+    this.#isAlone = true;
+    await this.#put(this.#ports.clock.monotonicMs(), aloneMs, () => this.#isAlone && this.isOnLink);
+  }
+
+  /** Returns to the short lifetime on which successors rely. */
+  async endAlone(): Promise<void> {
+    if (!this.#isAlone) return;
+    this.#isAlone = false;
+    if (!this.isOnLink) return;
+    const { address, links, clock } = this.#ports;
+    await links.put(address, this.device, () => {
+      const nowMs = clock.monotonicMs();
+      const seconds = this.#isEnded ? 0 : lifetimeSeconds(nowMs, nowMs);
+      this.#expiresMs = nowMs + seconds * 1000;
+      return seconds;
+    });
   }
 
   /** Needs most of each set of witnesses. Never puts back an address that has expired: a successor may have counted that silence. */

@@ -18,6 +18,8 @@ export interface Situation {
   readonly rank: number | undefined;
   /** Another node could serve more of the address's users. */
   readonly hasBetter: boolean;
+  /** No claim can change without this node. */
+  readonly isSoleVoter: boolean;
   readonly isHolderSuspect: boolean;
   readonly ignoresWitnesses: boolean;
 }

@@ -1,10 +1,17 @@
 import { silentLogger } from "@revoada/fabric";
-import { retry } from "@revoada/fabric/util";
+import { retry, sleep } from "@revoada/fabric/util";
 import { Informer, isDecodable } from "@revoada/workload/controller";
 import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/internal";
-import type { RuntimeReport, ServiceContext } from "../service.ts";
+import type { RuntimeReport, ServiceContext, ServiceProblem } from "../service.ts";
 import type { AddressAgent, Forwarding } from "./address-agent.ts";
+import { AddressHealth } from "./address-health.ts";
+import { claimRef } from "./catalog-ports.ts";
+import { readClaim } from "./core/claim.ts";
 import type { AddressOptions } from "./options.ts";
+
+const sampleMs = 1_000;
+/** A node that forwards no Services has to list them, and does so only at every tenth sample. */
+const samplesPerList = 10;
 
 /** Follows the cluster's pool of floating addresses, and loads the rest once there is one. */
 export class NodeAddresses implements AsyncDisposable {
@@ -14,6 +21,8 @@ export class NodeAddresses implements AsyncDisposable {
   agent: AddressAgent | undefined;
   readonly #stop = new AbortController();
   readonly #onChange: () => void;
+  readonly #health: AddressHealth;
+  #sampling: Promise<void> | undefined;
   #forwarding: Forwarding | undefined;
   #loading: Promise<void> | undefined;
 
@@ -21,6 +30,7 @@ export class NodeAddresses implements AsyncDisposable {
   constructor(context: ServiceContext, options: AddressOptions | undefined, onChange: () => void) {
     const { signal } = this.#stop;
     this.#onChange = onChange;
+    this.#health = new AddressHealth(context.metrics);
     // It fails without a quorum, which others report, and on a restricted node whose replicas are too old to have a pool.
     const quiet = { ...context, signal, logger: silentLogger };
     const informer = new Informer(quiet, [{ group: addressPoolRef.group }], undefined, isDecodable);
@@ -36,6 +46,8 @@ export class NodeAddresses implements AsyncDisposable {
         this.#loading ??= this.#load(context, options, informer).catch((error: unknown) =>
           context.logger.error("failed to start floating addresses", { error }),
         );
+      if (this.pool.addresses.length > 0)
+        this.#sampling ??= retry("failed to check the floating addresses", quiet, () => this.#sample(quiet, informer));
       onChange();
     };
     informer.onChange(follow);
@@ -59,11 +71,33 @@ export class NodeAddresses implements AsyncDisposable {
     return this.agent === undefined || this.pool.addresses.length === 0 ? [] : [this.agent.report()];
   }
 
+  problems(): readonly ServiceProblem[] {
+    return this.#health.problems;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
     await this.#loading;
     await this.agent?.[Symbol.asyncDispose]();
     this.agent = undefined;
+  }
+
+  async #sample(context: ServiceContext, informer: Informer): Promise<void> {
+    const { listAddresses } = await import("./orders.ts");
+    let listed: readonly string[] = [];
+    for (let count = 0; !context.signal.aborted; count += 1) {
+      const known = this.#forwarding && this.agent?.used();
+      if (known === undefined && count % samplesPerList === 0)
+        listed = (await listAddresses(context, this.pool)).addresses.map(({ address }) => address);
+      const { addresses: pool, apiAddress } = this.pool;
+      const used = known ?? pool.filter((one) => one === apiAddress || listed.includes(one));
+      this.#health.sample({
+        pool,
+        used: new Map(used.map((one) => [one, readClaim(informer.get(claimRef(one))?.value["spec"])])),
+        alive: context.nodes.list().filter(({ isAlive }) => isAlive),
+      });
+      await sleep(sampleMs, context);
+    }
   }
 
   async #load(context: ServiceContext, options: AddressOptions, informer: Informer): Promise<void> {

@@ -1,5 +1,5 @@
 /** `revoada address set` and `list`. */
-import { type CatalogObject, type ClusterNode, InvalidValueError } from "@revoada/fabric";
+import { type CatalogObject, InvalidValueError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { FieldReader } from "@revoada/fabric/util";
 import { isDecodable } from "@revoada/workload/controller";
@@ -8,13 +8,11 @@ import { type Node, objectOf, type Service } from "@revoada/workload/objects";
 import { hostOf, ownInterfaces } from "../peers/addresses.ts";
 import type { ServiceContext } from "../service.ts";
 import { claimKind, readClaim } from "./core/claim.ts";
-import { hasState, problemOf, scoreOf } from "./core/offers.ts";
+import { holderAt, problemAt } from "./core/offers.ts";
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
 type Context = Pick<ServiceContext, "objects" | "nodes" | "provided" | "signal">;
-
-const maxNamedNodes = 3;
 
 function readOrder(value: unknown): AddressOrder {
   const fields = new FieldReader(value ?? {}, "address");
@@ -87,19 +85,6 @@ export async function setAddresses(context: Context, given: unknown): Promise<Ad
   return listAddresses(context, next);
 }
 
-function problemAt(
-  position: number,
-  holder: ClusterNode | undefined,
-  alive: readonly ClusterNode[],
-): string | undefined {
-  const told = (node: ClusterNode): string => `${node.name}: ${problemOf(node, position) ?? "see its status"}`;
-  if (holder !== undefined) return problemOf(holder, position) && told(holder);
-  const hindered = alive.find((one) => hasState(one, position, "conflict", "unwitnessed", "failed"));
-  if (hindered !== undefined) return told(hindered);
-  if (alive.some((one) => scoreOf(one, position) > 0)) return "waiting for a node to take it, which needs a quorum";
-  return alive.slice(0, maxNamedNodes).map(told).join("; ");
-}
-
 /** Needs no quorum. */
 export async function listAddresses(context: Context, known?: AddressPool): Promise<AddressReport> {
   const { group, kind, name } = addressPoolRef;
@@ -120,7 +105,7 @@ export async function listAddresses(context: Context, known?: AddressPool): Prom
     const users = address === pool.apiAddress ? ["api", ...services] : services;
     if (users.length === 0) return [];
     const claim = readClaim(claims.find(({ ref }) => ref.name === address)?.value["spec"]);
-    const holder = alive.find((one) => one.name === claim?.holder && hasState(one, position, "held", "unleased"));
+    const holder = holderAt(position, claim, alive);
     return {
       address,
       users,

@@ -8,10 +8,17 @@ export const scoresKey = "addresses.scores";
 export const statesKey = "addresses.states";
 /** Why the node cannot hold or serve addresses: lines of a position in the pool and a text. */
 export const problemsKey = "addresses.problems";
+/** A digit for each address of the pool: the index in {@link outlooks} of what visitors would find on the node. */
+export const outlooksKey = "addresses.outlooks";
+export const outlooks = ["served", "doubtful", "unreachable"] as const;
+export type Outlook = (typeof outlooks)[number];
+/** The node's own addresses on the links of the pool, separated by spaces. */
+export const linksKey = "addresses.links";
 const maxValueBytes = 512;
 export const fullScore = 9;
 /** How many nodes watch each holder. */
 const maxSuccessors = 2;
+const maxNamedNodes = 3;
 
 export const states = { idle: "-", held: "h", unleased: "u", conflict: "c", unwitnessed: "w", failed: "f" } as const;
 export type AddressState = keyof typeof states;
@@ -20,6 +27,10 @@ type Gossiper = Pick<ClusterNode, "facts">;
 
 export function scoreOf({ facts }: Gossiper, position: number): number {
   return Number(facts.get(scoresKey)?.[position]) || 0;
+}
+
+export function outlookOf({ facts }: Gossiper, position: number): Outlook {
+  return outlooks[Number(facts.get(outlooksKey)?.[position])] ?? "served";
 }
 
 export function hasState({ facts }: Gossiper, position: number, ...wanted: readonly AddressState[]): boolean {
@@ -38,10 +49,31 @@ export function encodeProblems(
     .slice(0, maxValueBytes);
 }
 
-export function problemOf({ facts }: Gossiper, position: number): string | undefined {
+function problemOf({ facts }: Gossiper, position: number): string | undefined {
   const find = (at: string): string | undefined =>
     new RegExp(`^${at} ([ -~]+)`, "m").exec(facts.get(problemsKey) ?? "")?.[1];
   return find(String(position)) ?? find("[*]");
+}
+
+/** The node that has the claim and says that it has the address. */
+export function holderAt(position: number, claim: Claim | undefined, alive: readonly ClusterNode[]): ClusterNode | undefined {
+  return alive.find((one) => one.name === claim?.holder && hasState(one, position, "held", "unleased"));
+}
+
+/** What is wrong on the holder, or why there is none. */
+export function problemAt(
+  position: number,
+  holder: ClusterNode | undefined,
+  alive: readonly ClusterNode[],
+): string | undefined {
+  const textOf = (node: ClusterNode): string => problemOf(node, position) ?? "see its status";
+  const told = (node: ClusterNode): string => `${node.name}: ${textOf(node)}`;
+  if (holder !== undefined) return problemOf(holder, position) && told(holder);
+  const hindered = alive.find((one) => hasState(one, position, "conflict", "unwitnessed", "failed"));
+  if (hindered !== undefined) return told(hindered);
+  if (alive.some((one) => scoreOf(one, position) > 0)) return "waiting for a node to take it, which needs a quorum";
+  const byProblem = Map.groupBy(alive.slice(0, maxNamedNodes), textOf);
+  return [...byProblem].map(([text, nodes]) => `${nodes.map(({ name }) => name).join(", ")}: ${text}`).join("; ");
 }
 
 /** The nodes that can hold an address, the best first. Among equals each address starts at another node, which spreads the load. */

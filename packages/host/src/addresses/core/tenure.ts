@@ -10,6 +10,8 @@ export const tickMs = 400;
 export const goneMs = 3_800;
 /** The TTL of the lease under which an address stays while the only node that can serve it restarts. */
 export const restartMs = 30_000;
+/** How long an address outlasts a stall of the only voter, without which no successor can be chosen. It ends, in case the daemon is gone for good. */
+export const aloneMs = 600_000;
 /** Linux looks for expired addresses at most once a second (`check_lifetime` in `devinet.c`), and the command takes a moment. */
 const lateMs = 1_100;
 /** How long a probe waits for an answer. */

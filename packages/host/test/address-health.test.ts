@@ -1,0 +1,70 @@
+import type { ClusterNode, LeaseId, Metrics } from "@revoada/fabric";
+import { expect, test, vi } from "vitest";
+import { AddressHealth } from "../src/addresses/address-health.ts";
+import { YieldDelay } from "../src/addresses/core/reach.ts";
+import { checkLink } from "../src/addresses/link-check.ts";
+
+const address = "192.0.2.100";
+const claim = { holder: "a", nodeId: "a", lease: 1 as LeaseId, witnesses: [], released: false };
+
+function node(name: string, gossip: Record<string, string>): ClusterNode {
+  const facts = new Map(Object.entries(gossip).map(([key, value]) => [`addresses.${key}`, value]));
+  return { name, facts } as unknown as ClusterNode;
+}
+
+function sampled(seconds: number, ...alive: readonly ClusterNode[]) {
+  const gauge = vi.fn<Metrics["gauge"]>();
+  const health = new AddressHealth({ gauge });
+  for (let second = 0; second < seconds; second += 1)
+    health.sample({ pool: [address], used: new Map([[address, claim]]), alive });
+  return { health, gauge };
+}
+
+test("a pool that no node can hold fails health and sets the gauge, until it is replaced", () => {
+  const unable = { scores: "0", problems: "* no link" };
+  const { health, gauge } = sampled(4, node("a", unable), node("b", unable));
+  expect(health.problems).toMatchObject([{ failsHealth: true }]);
+  expect(health.problems[0]?.message).toMatch(/^no node can hold 192.0.2.100 \(a, b: no link\).*--pool/);
+  expect(gauge).toHaveBeenLastCalledWith("revoada_address_unreachable", 1, { address });
+  health.sample({ pool: [], used: new Map(), alive: [] });
+  expect(health.problems).toEqual([]);
+  expect(gauge).toHaveBeenLastCalledWith("revoada_address_unreachable", 0, { address });
+});
+
+test.for([
+  ["is held by an earlier release", node("a", { scores: "9", states: "h" }), []],
+  ["another host has", node("a", { scores: "9", states: "c" }), [true]],
+  ["a node holds without its claim", node("b", { scores: "9", states: "h" }), [true]],
+  ["has a holder that is cut off", node("a", { scores: "4", states: "h", outlooks: "2" }), [true]],
+  ["has only lost its witness", node("a", { scores: "6", states: "h", outlooks: "1" }), [false]],
+] as const)("an address that %s is judged after the time of a move", ([, alive, fails]) => {
+  expect(sampled(10, alive).health.problems).toEqual([]);
+  expect(sampled(20, alive).health.problems.map(({ failsHealth }) => failsHealth)).toEqual(fails);
+});
+
+test.for([
+  ["whole", "there is nobody to ask", undefined, [], undefined, []],
+  ["whole", "a witness that drops IP packets answers ARP", "gateway", ["b"], undefined, ["gateway"]],
+  ["whole", "the witness has begun to drop IP packets", "gateway", ["b"], false, ["gateway", "b"]],
+  ["whole", "it has no witness and one node answers", undefined, ["b", "c"], undefined, ["c"]],
+  ["no-witness", "only a node answers", "gateway", ["b"], false, ["b"]],
+  ["cut", "nothing but the witness's ARP gets through", "gateway", ["b"], false, ["gateway"]],
+  ["cut", "it has no witness and no node answers", undefined, ["b"], undefined, []],
+] as const)("a link is %s if %s", async ([reach, , witness, peers, answersIp, answering]) => {
+  const state = await checkLink({
+    device: "eth1",
+    witness,
+    peers,
+    witnessAnswersIp: async () => answersIp,
+    answersArp: async (host) => answering.some((one) => one === host),
+  });
+  expect(state.reach).toBe(reach);
+});
+
+test("a holder without its witness yields only to a node that stays better, and any other holder at once", () => {
+  const delay = new YieldDelay();
+  const at = (seconds: number, isOutranked: boolean) => delay.mayYield(address, isOutranked, "no-witness", seconds * 1000);
+  expect([at(0, true), at(5, true), at(6, false), at(8, true), at(13, true)]).not.toContain(true);
+  expect(at(16, true)).toBe(true);
+  expect(new YieldDelay().mayYield(address, true, "whole", 0)).toBe(true);
+});
