@@ -63,7 +63,8 @@ test.for([
 
 test("a holder without its witness yields only to a node that stays better, and any other holder at once", () => {
   const delay = new YieldDelay();
-  const at = (seconds: number, isOutranked: boolean) => delay.mayYield(address, isOutranked, "no-witness", seconds * 1000);
+  const at = (seconds: number, isOutranked: boolean) =>
+    delay.mayYield(address, isOutranked, "no-witness", seconds * 1000);
   expect([at(0, true), at(5, true), at(6, false), at(8, true), at(13, true)]).not.toContain(true);
   expect(at(16, true)).toBe(true);
   expect(new YieldDelay().mayYield(address, true, "whole", 0)).toBe(true);

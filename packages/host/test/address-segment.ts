@@ -122,7 +122,8 @@ export class Segment {
   }
 
   #portsOf(machine: SimulatedMachine, clock: VirtualHost): KeeperPorts {
-    const hasQuorum = (): boolean => this.soleVoter === undefined ? this.#peersOf(machine).length > 1 : machine === this.soleVoter;
+    const hasQuorum = (): boolean =>
+      this.soleVoter === undefined ? this.#peersOf(machine).length > 1 : machine === this.soleVoter;
     const travel = async (): Promise<void> => {
       await sleep(hasQuorum() ? this.random.below(20) : 1_500, { clock });
       if (!hasQuorum()) throw new Error("no quorum");

@@ -288,7 +288,8 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       for (const name of ["web", "local"])
         await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name }));
       await set({ pool: [front], witness: frontWitness });
-      for (const name of names) await soon(() => healthOf(name)).toMatch(/^false no node can hold .*no link is in the subnet/);
+      for (const name of names)
+        await soon(() => healthOf(name)).toMatch(/^false no node can hold .*no link is in the subnet/);
     });
 
     test("on a second network, a dead witness moves no address, and a cut that keeps the carrier does", async () => {

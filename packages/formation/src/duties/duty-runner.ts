@@ -135,7 +135,16 @@ export class DutyRunner {
       const signal = this.#closing.signal;
       const { leases } = catalog;
       try {
-        return await HeldLease.acquire({ duty: name, holder: node, ttlMs: leaseTtlMs, leases, isSoleVoter, clock, logger, signal });
+        return await HeldLease.acquire({
+          duty: name,
+          holder: node,
+          ttlMs: leaseTtlMs,
+          leases,
+          isSoleVoter,
+          clock,
+          logger,
+          signal,
+        });
       } catch (error) {
         logger.debug("duty lease not granted", { duty: name, error: String(error) });
         await this.#changeWithin(askAgainMs);

@@ -238,7 +238,7 @@ export class AddressAgent implements AsyncDisposable {
       device: score === 0 || this.#yielded?.has(address) ? undefined : this.#host.deviceOf(address),
       rank: this.#yielded === undefined ? successorRank(candidates, id, claim) : undefined,
       hasBetter: this.#yieldDelay.mayYield(address, isOutranked, reach, this.#context.clock.monotonicMs()),
- isSoleVoter: this.#isSoleVoter,
+      isSoleVoter: this.#isSoleVoter,
       isHolderSuspect: claim !== undefined && this.#suspects.has(claim.nodeId),
       ignoresWitnesses: this.#sources.pool().witness === "none",
     };
@@ -298,7 +298,7 @@ export class AddressAgent implements AsyncDisposable {
     return (
       this.#log.problemOf(address) ??
       this.#host.linkStateOf(address).problem ??
- this.#host.whyUnrouted(address) ??
+      this.#host.whyUnrouted(address) ??
       this.#apiFaults(address)[0] ??
       this.#forwardingFaults(address)[0] ??
       this.#podFaults(address, this.#context.node.name)[0]
@@ -312,7 +312,10 @@ export class AddressAgent implements AsyncDisposable {
       members.flatMap(({ facts }) => apiPortsOf(facts));
     const own = portsOf(this.#members.filter(({ id }) => id === this.#context.node.id));
     const wanted = [...new Set(portsOf(this.#members.filter((one) => this.#mayHold(one, address))))];
-    return { wanted, missing: wanted.filter((port) => !own.includes(port) || !this.#host.wildcardPorts.includes(port)) };
+    return {
+      wanted,
+      missing: wanted.filter((port) => !own.includes(port) || !this.#host.wildcardPorts.includes(port)),
+    };
   }
 
   #apiFaults(address: string): readonly string[] {

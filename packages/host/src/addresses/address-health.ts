@@ -31,7 +31,8 @@ export class AddressHealth {
       const count = finding === undefined ? 0 : (this.#samples.get(address) ?? 0) + 1;
       samples.set(address, count);
       const hasLasted = finding !== undefined && count > finding.afterSeconds;
-      if (hasLasted) problems.push({ subject: "address", message: finding.message, failsHealth: finding.isUnreachable });
+      if (hasLasted)
+        problems.push({ subject: "address", message: finding.message, failsHealth: finding.isUnreachable });
       this.#measure(address, hasLasted && finding.isUnreachable);
     }
     for (const address of this.#samples.keys()) if (!used.has(address)) this.#measure(address, false);

@@ -157,7 +157,13 @@ export class AddressHost {
       peers: nodes
         .list()
         .filter(({ id, isAlive }) => isAlive && id !== node.id)
-        .flatMap(({ facts }) => facts.get(linksKey)?.split(" ").find((host) => this.links.deviceOf(host) === device) ?? []),
+        .flatMap(
+          ({ facts }) =>
+            facts
+              .get(linksKey)
+              ?.split(" ")
+              .find((host) => this.links.deviceOf(host) === device) ?? [],
+        ),
       witnessAnswersIp: async () =>
         witness !== undefined && localAddress !== undefined && this.#answersTcp.get(witness) === true
           ? this.isRoutedBy([witness], localAddress)

@@ -34,5 +34,7 @@ export async function checkLink(link: CheckedLink): Promise<LinkState> {
     return answers.includes(true) ? wholeLink : { reach: "cut", problem: `no other node answers on ${device}` };
   if (!answers.includes(true))
     return { reach: "cut", problem: `neither the witness ${witness} nor another node answers on ${device}` };
-  return answersArp ? wholeLink : { reach: "no-witness", problem: `the witness ${witness} does not answer on ${device}` };
+  return answersArp
+    ? wholeLink
+    : { reach: "no-witness", problem: `the witness ${witness} does not answer on ${device}` };
 }

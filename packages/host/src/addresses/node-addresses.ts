@@ -22,7 +22,7 @@ export class NodeAddresses implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #onChange: () => void;
   readonly #health: AddressHealth;
-  #sampling: Promise<void> | undefined;
+  #isSampling = false;
   #forwarding: Forwarding | undefined;
   #loading: Promise<void> | undefined;
 
@@ -46,8 +46,10 @@ export class NodeAddresses implements AsyncDisposable {
         this.#loading ??= this.#load(context, options, informer).catch((error: unknown) =>
           context.logger.error("failed to start floating addresses", { error }),
         );
-      if (this.pool.addresses.length > 0)
-        this.#sampling ??= retry("failed to check the floating addresses", quiet, () => this.#sample(quiet, informer));
+      if (this.pool.addresses.length > 0 && !this.#isSampling) {
+        this.#isSampling = true;
+        void retry("failed to check the floating addresses", quiet, () => this.#sample(quiet, informer));
+      }
       onChange();
     };
     informer.onChange(follow);

@@ -56,7 +56,11 @@ function problemOf({ facts }: Gossiper, position: number): string | undefined {
 }
 
 /** The node that has the claim and says that it has the address. */
-export function holderAt(position: number, claim: Claim | undefined, alive: readonly ClusterNode[]): ClusterNode | undefined {
+export function holderAt(
+  position: number,
+  claim: Claim | undefined,
+  alive: readonly ClusterNode[],
+): ClusterNode | undefined {
   return alive.find((one) => one.name === claim?.holder && hasState(one, position, "held", "unleased"));
 }
 
