@@ -51,6 +51,7 @@ const faults: Record<string, Series> = {
   RevoadaChainAwaitsOperator: { revoada_chain_operator_signed_height: "8x1500" },
   RevoadaLeaderClockWrong: { revoada_cluster_clock_trusted: "0x30" },
   RevoadaFaceMemoryHigh: { revoada_face_thread_memory_bytes: "90x30" },
+  RevoadaAddressUnreachable: { 'revoada_address_unreachable{address="192.0.2.100"}': "1x30" },
   RevoadaPodNetworkUnreachable: { revoada_pod_network_unreachable_nodes: "1x30" },
   ...Object.fromEntries(Object.entries(counters).map(([alert, name]) => [alert, { [name]: "1+5x30" }])),
 };

@@ -148,6 +148,13 @@ groups:
         annotations:
           summary: "The faces of {{ $labels.instance }} are near their memory limit."
           description: "They are restarted at the limit. Raise --face-memory."
+      - alert: RevoadaAddressUnreachable
+        expr: max by (job, address) (revoada_address_unreachable) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The floating address {{ $labels.address }} has no holder that visitors can reach."
+          description: "`revoada health` gives the reason."
       - alert: RevoadaPodNetworkUnreachable
         expr: revoada_pod_network_unreachable_nodes > 0
         for: 1m
