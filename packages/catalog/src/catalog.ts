@@ -74,6 +74,8 @@ export interface CatalogOptions {
       readonly isHinted?: boolean;
       /** True for a command of a key space, which older releases cannot apply. */
       readonly isForSpace?: boolean;
+      /** True if it also needs a release that stores key spaces in trees of their own. */
+      readonly isForSpaceTrees?: boolean;
       /** True for the commit of a restore that skips revisions by the clock, which older releases cannot apply. */
       readonly isTimedRestore?: boolean;
     },
@@ -95,6 +97,11 @@ export interface CatalogOptions {
   readonly mayHint?: () => boolean;
   /** Allows the first write to a key space. Like `mayBatch`, this must return false while any replica may run an older release. Default: refused. */
   readonly mayUseSpaces?: () => boolean;
+  /**
+   * Moves key spaces into trees of their own, for good. Like `mayBatch`, this must return false while any replica may run an older release. Default:
+   * they keep the limits of `firstSpaceRules`, and share the catalog's history.
+   */
+  readonly mayUseSpaceTrees?: () => boolean;
   /**
    * Lets a restore skip all revisions that the snapshot's cluster may have used. Like `mayBatch`, this must return false while any replica may run an
    * older release. Default: the catalog's revision rises by one, and that of each key space by a billion.
@@ -254,6 +261,7 @@ class LocalFront implements CatalogFront {
       pacer: this.#readPacer,
       state: () => this.#hub.state,
       isSupported: () => mayUseSpaces?.() === true,
+      areTreesSupported: () => this.#options.mayUseSpaceTrees?.() === true,
       log: () => logStatus?.(),
       countAtLeader: (...input) => leases.count(...input),
     });
@@ -412,8 +420,8 @@ class LocalFront implements CatalogFront {
     const { store, clock, maxSnapshotBytes: maxBytes } = this.#options;
     const propose = (command: CatalogCommand): Promise<CommandOutcome> =>
       this.#propose(command, signalOf(options.signal));
-    const enableSpaces = (): Promise<void> =>
-      this.#spaces?.enable(signalOf(options.signal)) ?? Promise.reject(new LeasesUnsupportedError());
+    const enableSpaces = (hasTrees: boolean): Promise<void> =>
+      this.#spaces?.enable(hasTrees, signalOf(options.signal)) ?? Promise.reject(new LeasesUnsupportedError());
     const skipOf = (header: SnapshotHeader): RestoreSkip => this.#skipOf(header);
     const restored = await restoreSnapshot({ store, clock, maxBytes, propose, enableSpaces, skipOf }, chunks, options);
     this.#logger.info("the catalog was restored", { ...restored });
@@ -462,7 +470,12 @@ class LocalFront implements CatalogFront {
   #submit(command: CatalogCommand, options: Parameters<CatalogOptions["propose"]>[1]): Promise<Uint8Array> {
     const log = this.#options;
     if (command.type === "space")
-      return log.propose(encodeCommand(command), { ...options, brief: true, isForSpace: true });
+      return log.propose(encodeCommand(command), {
+        ...options,
+        brief: true,
+        isForSpace: true,
+        isForSpaceTrees: command.allowsTrees === true,
+      });
     if (command.type === "restore-commit" && command.wallMs !== undefined)
       return log.propose(encodeCommand(command), { ...options, isTimedRestore: true });
     if (usesLeases(command)) return log.propose(encodeCommand(command), { ...options, needs: "leases" });

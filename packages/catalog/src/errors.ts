@@ -195,7 +195,16 @@ export class CatalogInternalError extends FabricError {
 export class SpacesUnsupportedError extends FabricError {
   constructor(options: { readonly cause?: unknown } = {}) {
     const message =
-      "not every member is known to run a release with key spaces: upgrade all nodes, and start or remove those that are down";
+      "not every member is known to run a release with these key spaces: upgrade all nodes, and start or remove those that are down";
     super("CATALOG_SPACES_UNSUPPORTED", message, { ...options, retryable: true });
+  }
+}
+
+/** A write to a key space waited too long for earlier work, and has changed nothing. Retryable. */
+export class SpaceBusyError extends FabricError {
+  constructor() {
+    super("CATALOG_SPACE_BUSY", "the key space is busy with earlier deletions or an upgrade: try again", {
+      retryable: true,
+    });
   }
 }

@@ -16,6 +16,8 @@ export interface LessorOptions<Id> {
   readonly leadership: Leadership;
   /** Reads all leases from the store. */
   readonly leases: () => Iterable<TimedLease<Id>>;
+  /** Reads one lease. Needed if `leases` gives only the first ones, and the others follow through `changed`. */
+  readonly find?: (id: Id) => TimedLease<Id> | undefined;
   /** Prepares an expiry that is valid only in this term. The returned function proposes it, and is called again if it fails. */
   readonly expiry: (term: Term, leases: readonly Id[]) => () => Promise<void>;
   readonly onCount: (leases: number) => void;
@@ -86,6 +88,8 @@ export class Lessor<Id extends number | string> {
       if (this.#ending.has(id) && this.#term === term) throw new LeaseUndecidedError(id);
     }
     if (this.#term !== term || leadership.term() !== term) throw new LeaseNotLeaderError();
+    const untimed = this.#countdowns.has(id) ? undefined : this.#options.find?.(id);
+    if (untimed !== undefined) this.changed([untimed], []);
     const countdown = this.#countdowns.get(id);
     if (countdown === undefined) throw new CatalogLeaseNotFoundError(`lease ${id} does not exist, or has ended`);
     const nowMs = clock.monotonicMs();
@@ -194,7 +198,7 @@ export class Lessor<Id extends number | string> {
     let nextMs = Number.POSITIVE_INFINITY;
     const over: Id[] = [];
     for (const [id, { deadlineMs }] of this.#countdowns) {
-      if (this.#ending.has(id)) continue;
+      if (deadlineMs <= nowMs && this.#ending.has(id)) continue;
       if (deadlineMs <= nowMs && over.length < catalogLimits.expiries) over.push(id);
       else nextMs = Math.min(nextMs, deadlineMs);
     }

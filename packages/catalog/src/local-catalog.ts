@@ -54,6 +54,7 @@ export function localCatalog(options: LocalCatalogOptions = {}): CatalogFront {
     readBarrier: async () => {},
     mayBatch: () => true,
     mayUseSpaces: () => true,
+    mayUseSpaceTrees: () => true,
     propose: async (command, { signal }) => {
       signal?.throwIfAborted();
       const context: ApplyContext = {

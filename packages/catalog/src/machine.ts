@@ -23,10 +23,11 @@ import { encodeState, type CatalogState } from "./core/records.ts";
 import { beginStage, commitStage, stageChunk } from "./core/restoring.ts";
 import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.ts";
 import { type Skip, skipByClock, skipUnrecorded } from "./core/skipping.ts";
+import { applyInTrees } from "./core/space-trees/apply.ts";
 import { applySpaceRequests, type SpaceEffects } from "./core/spaces/apply.ts";
-import { dropRuns, usesSpaces } from "./core/spaces/counters.ts";
+import { allowSpaceTrees, dropRuns, spaceFormat, usesSpaces, usesSpaceTrees } from "./core/spaces/counters.ts";
 import { skipSpaceRevisions } from "./core/spaces/restoring.ts";
-import { allTrees, metaTree, stateKey } from "./core/store-keys.ts";
+import { addedTrees, allTrees, metaTree, stateKey } from "./core/store-keys.ts";
 import { UnindexedRevisions } from "./core/unindexed-revisions.ts";
 import { writeChanges, writeLinkedPut } from "./core/write.ts";
 import type { RevisionEvents } from "./recent-revisions.ts";
@@ -56,7 +57,7 @@ export interface CatalogMachine extends SubMachine {
 }
 
 function writeState(transaction: StoreTransaction, state: CatalogState): void {
-  transaction.put(metaTree, stateKey, encodeState(state, usesSpaces(transaction)));
+  transaction.put(metaTree, stateKey, encodeState(state, spaceFormat(transaction)));
 }
 
 function refused(refusal: Refusal): CommandOutcome {
@@ -142,7 +143,10 @@ function applySpace(run: Run, command: Extract<CatalogCommand, { type: "space" }
     return run.state;
   };
   const around = { transaction, state, term, write, needsAnswers: run.detail !== "none" };
-  const { answers, effects } = applySpaceRequests(around, command.owner, command.requests);
+  if (command.allowsTrees === true) allowSpaceTrees(transaction);
+  // A command without requests only records the format.
+  const apply = command.requests.length > 0 && usesSpaceTrees(transaction) ? applyInTrees : applySpaceRequests;
+  const { answers, effects } = apply(around, command.owner, command.requests);
   run.effects.spaces.push(effects);
   return { type: "space", answers };
 }
@@ -259,7 +263,9 @@ export function catalogMachine(): CatalogMachine {
   const machine: CatalogMachine = {
     name: "catalog",
     trees: allTrees,
+    addedTrees,
     usesSpaces,
+    usesSpaceTrees,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
     skipRevisions(transaction, count, wallMs) {
       const skip: Skip = wallMs === undefined ? (known) => known + count : skipByClock(wallMs);

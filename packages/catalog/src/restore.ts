@@ -5,7 +5,7 @@ import { encodeChunk, stageIdBytes, type CatalogCommand, type StagedEntry } from
 import { catalogLimits } from "./core/limits.ts";
 import { firstDigest } from "./core/restoring.ts";
 import type { CommandOutcome } from "./core/result.ts";
-import { allSpaces } from "./core/spaces/layout.ts";
+import { allSpaces, needsTrees } from "./core/spaces/layout.ts";
 import { CatalogSnapshotInvalidError } from "./errors.ts";
 import { nextDigest } from "./restore-digest.ts";
 import { type SnapshotHeader, SnapshotReader } from "./snapshot.ts";
@@ -25,7 +25,7 @@ export interface RestoreParts {
   /** Commits a command. Rejects if it is refused. */
   readonly propose: (command: CatalogCommand) => Promise<CommandOutcome>;
   /** Called before a snapshot with key spaces is staged. */
-  readonly enableSpaces: () => Promise<void>;
+  readonly enableSpaces: (hasTrees: boolean) => Promise<void>;
   /** What the commit needs in order to skip revisions. */
   readonly skipOf: (header: SnapshotHeader) => RestoreSkip;
 }
@@ -57,6 +57,7 @@ export async function restoreSnapshot(
   let digest = firstDigest();
   let entries = 0;
   let hasSpaces = false;
+  let hasTrees = false;
   for await (const batch of inChunks(transform?.(batches) ?? batches)) {
     if (entries > 0) await new Promise<void>((resolve) => clock.nextTurn(resolve));
     signal?.throwIfAborted();
@@ -64,13 +65,14 @@ export async function restoreSnapshot(
     digest = nextDigest(digest, chunk);
     entries += batch.length;
     hasSpaces ||= batch.some(({ key }) => allSpaces.has(key));
+    hasTrees ||= batch.some(({ key }) => needsTrees(key));
     await spool.append(chunk);
   }
   // Also throws if `transform` has not read to the end.
   const header = reader.finish();
   if (header.revision > maxRevision)
     throw new CatalogSnapshotInvalidError(`its revision ${header.revision} is too high`);
-  if (hasSpaces) await enableSpaces();
+  if (hasSpaces) await enableSpaces(hasTrees);
   for await (const command of commandsOf(spool, digest, entries)) {
     signal?.throwIfAborted();
     const outcome = await propose(command.type === "restore-commit" ? { ...command, ...skipOf(header) } : command);

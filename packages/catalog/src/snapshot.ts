@@ -5,6 +5,7 @@ import { decodeCanonical, encodeCanonical, isBytes, isCounter } from "./core/cbo
 import type { StagedEntry } from "./core/command.ts";
 import { keyFault } from "./core/limits.ts";
 import { currentKeys, readEntries, readState } from "./core/read.ts";
+import { treeSpaces, withSpaceEntries } from "./core/space-trees/snapshots.ts";
 import { allSpaces, maxStoredValueBytes, valueLimitOf } from "./core/spaces/layout.ts";
 import { CatalogNewerFormatError, CatalogSnapshotInvalidError, CatalogTooLargeError, noSnapshot } from "./errors.ts";
 
@@ -16,8 +17,8 @@ import { CatalogNewerFormatError, CatalogSnapshotInvalidError, CatalogTooLargeEr
  *   end      [number of entries, SHA-256 of everything before this frame]
  */
 const magic = new TextEncoder().encode("RVDCATLG");
-/** Format 2 has keys of key spaces, which older releases would restore without their counters. Other snapshots keep format 1. */
-const formatVersion = 2;
+/** Format 2 has key spaces, and format 3 spaces with trees. A snapshot gets the oldest format that holds it, for the sake of older releases. */
+const formatVersion = 3;
 const preambleBytes = magic.length + 2;
 const frameHeadBytes = 5;
 const kinds = { header: 1, entries: 2, end: 3 } as const;
@@ -47,8 +48,9 @@ function preamble(version: number): Uint8Array {
   return bytes;
 }
 
-function entrySize(entry: CatalogEntry): number {
-  return entry.key.length + entry.value.length + 32;
+/** A skipped key counts too, because the writer yields only between frames. */
+function entrySize(entry: CatalogEntry | undefined): number {
+  return 32 + (entry === undefined ? 0 : entry.key.length + entry.value.length);
 }
 
 /** All live entries of a view that does not change, as a checked stream. */
@@ -64,7 +66,9 @@ export function* writeSnapshot(
   };
   const header = { revision: state.revision, ...(clusterId === undefined ? {} : { clusterId }) };
   const [spaceKey] = currentKeys(view, state, allSpaces);
-  yield hashed(concatBytes([preamble(spaceKey === undefined ? 1 : 2), frame(kinds.header, encodeCanonical(header))]));
+  const spaces = treeSpaces(view, state);
+  const format = spaces.size > 0 ? 3 : spaceKey === undefined ? 1 : 2;
+  yield hashed(concatBytes([preamble(format), frame(kinds.header, encodeCanonical(header))]));
   let pending: CatalogEntry[] = [];
   let size = 0;
   let count = 0;
@@ -80,10 +84,11 @@ export function* writeSnapshot(
     size = 0;
     return hashed(frame(kinds.entries, encodeCanonical(rows)));
   };
-  for (const entry of readEntries(view, state)) {
-    if (pending.length > 0 && size + entrySize(entry) > frameTargetBytes) yield flush();
-    pending.push(entry);
+  for (const entry of withSpaceEntries(readEntries(view, state), spaces)) {
+    if (size > 0 && size + entrySize(entry) > frameTargetBytes) yield flush();
     size += entrySize(entry);
+    if (entry === undefined) continue;
+    pending.push(entry);
     count++;
   }
   if (pending.length > 0) yield flush();

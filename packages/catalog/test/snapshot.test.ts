@@ -154,11 +154,11 @@ describe("a snapshot", () => {
   test("of a newer format is refused as such", async () => {
     using source = await filled();
     const bytes = await bytesOf(source);
-    bytes[9] = 3;
+    bytes[9] = 4;
     await expect(source.restore(pieces(bytes, 64))).rejects.toMatchObject({
       code: "CATALOG_NEWER_FORMAT",
-      found: 3,
-      known: 2,
+      found: 4,
+      known: 3,
     });
   });
 

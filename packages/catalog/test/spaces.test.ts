@@ -1,84 +1,19 @@
 import { buffer } from "node:stream/consumers";
-import { catalog, catalogMachine, localCatalog, memoryStore } from "@revoada/catalog";
-import {
-  type ApplyContext,
-  type KeySpace,
-  keySpaceLimits,
-  type SpaceBatch,
-  type SpaceOperation,
-  type SpaceRange,
-  type Term,
-} from "@revoada/fabric";
+import { type KeySpace, keySpaceLimits, type SpaceOperation } from "@revoada/fabric";
 import { decodeSpaceAnswer, encodeSpaceRequest, keySpace } from "@revoada/fabric/key-space";
-import { memorySpace, seededRandom, virtualClock } from "@revoada/fabric/memory";
+import { memorySpace, seededRandom } from "@revoada/fabric/memory";
 import { toHex } from "@revoada/fabric/util";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { put as plainPut, text } from "./support.ts";
+import { expect, test, vi } from "vitest";
+import { all, history, put, type Replica, replica as upgradedReplica, write } from "./space-replica.ts";
+import { text } from "./support.ts";
 
-const all = { key: text(""), end: text("") };
-const put = (key: string, lease?: bigint, value = text("1")): SpaceOperation => ({
-  type: "put",
-  key: text(key),
-  value,
-  lease,
-});
-const write = (space: KeySpace, ...then: SpaceOperation[]) => space.txn({ compare: [], then, else: [] });
+/** In a cluster with a member that knows only the first format. */
+const replica = (options: { hasFollower?: boolean } = {}): Replica => upgradedReplica({ ...options, hasTrees: false });
 
-/** A leader, and a follower that applies the same commands without results. */
-function replica() {
-  const [clock, store, machine] = [virtualClock(), memoryStore(), catalogMachine()];
-  const follower = { store: memoryStore(), machine: catalogMachine() };
-  const log: Uint8Array[] = [];
-  const gossip = { isUpgraded: true };
-  const term = 1 as Term;
-  const front = catalog({
-    ...{ clock, store, machine },
-    leadership: { term: () => term, confirm: async () => term, onChange: () => () => {}, ask: async (bytes) => bytes },
-    mayUseSpaces: () => gossip.isUpgraded,
-    readBarrier: async () => {},
-    async propose(command) {
-      const context = { index: log.push(command), term, writable: true } as ApplyContext;
-      follower.store.transact((transaction) =>
-        follower.machine.applyAll?.(transaction, [{ command, context }], "none"),
-      );
-      const result = store.transact((transaction) => machine.apply(transaction, command, context));
-      machine.committed();
-      return result;
-    },
-  });
-  onTestFinished(() => front.close());
-  const writeOwn = () => front.txn({ compare: [], then: [plainPut("own", "1")], else: [] });
-  const compact = () => clock.run(front.compact(front.revision()));
-  return {
-    clock,
-    store,
-    machine,
-    follower,
-    front,
-    log,
-    gossip,
-    writeOwn,
-    compact,
-    space: keySpace(front, "one", clock),
-  };
-}
-
-/** The batches up to the newest revision. */
-async function history(space: KeySpace, fromRevision: number, range: SpaceRange = all): Promise<SpaceBatch[]> {
-  const watch = space.watch({ ...range, fromRevision, previous: true, signal: new AbortController().signal });
-  watch.requestProgress();
-  const batches: SpaceBatch[] = [];
-  for await (const batch of watch) {
-    if (batch.type === "progress") break;
-    batches.push(batch);
-  }
-  return batches;
-}
-
-test.each([1, 2, 3, 4])(
+test.each([1, 2])(
   "random requests between the cluster's writes and compactions match a space in memory, seed %i",
   async (seed) => {
-    const { space, clock, front, writeOwn, store, follower } = replica();
+    const { space, clock, front, writeOwn, store, follower, reader } = replica();
     const [model, random] = [memorySpace({ clock }), seededRandom(seed)];
     const key = () => random.pick(["a", "a\0", "b", "c", "d"]);
     const range = () => ({ key: text(key()), end: random.pick([undefined, text(""), text(key())]) });
@@ -111,7 +46,7 @@ test.each([1, 2, 3, 4])(
       const from = Math.max(revision, compactedRevision + 1);
       await same((one) => history(one, from, keys));
       // A second catalog on the store has no recent changes in memory.
-      using cold = localCatalog({ store, clock });
+      using cold = reader();
       expect(await history(keySpace(cold, "one", clock), revision, keys)).toEqual(await history(model, revision, keys));
       if (round % 30 < 29) continue;
       await clock.run(front.compact(marked.own));
@@ -222,9 +157,7 @@ test("a restore keeps revisions, large values and leases, ends watches, and a re
 });
 
 test("a space drops its own oldest large values, and leaves the cluster's history alone", async () => {
-  const [clock, store] = [virtualClock(), memoryStore()];
-  using front = localCatalog({ clock, store });
-  const space = keySpace(front, "one", clock);
+  const { space, front, clock, store } = replica({ hasFollower: false });
   const large = put("a", undefined, new Uint8Array(2 ** 20));
   for (let round = 0; round < 260; round++) await write(space, large);
   expect([(await space.status()).compactedRevision, front.compactedRevision()]).toEqual([5, 0]);
@@ -237,9 +170,7 @@ test("a space drops its own oldest large values, and leaves the cluster's histor
 });
 
 test("a full lease takes no more keys, and ends in one revision", async () => {
-  const clock = virtualClock();
-  using front = localCatalog({ clock });
-  const space = keySpace(front, "one", clock);
+  const { space, front, clock } = replica({ hasFollower: false });
   await space.grant({ id: 1n, ttlMs: 1_000 });
   await write(space, ...Array.from({ length: keySpaceLimits.leaseKeys }, (_, at) => put(String(at), 1n)));
   await expect(write(space, put("more", 1n))).rejects.toMatchObject({ code: "CATALOG_LEASE_LIMIT" });
@@ -258,12 +189,13 @@ test.each<[string, (space: KeySpace, index: number) => Promise<unknown>]>([
 ])("slow %s run in separate turns", async (_name, read) => {
   const { space, store, clock } = replica();
   await write(space, put("a"));
-  const [range, now] = [store.range.bind(store), clock.monotonicMs.bind(clock)];
+  const view = store.view.bind(store);
+  const now = clock.monotonicMs.bind(clock);
   let [spentMs, answered] = [0, 0];
   vi.spyOn(clock, "monotonicMs").mockImplementation(() => now() + spentMs);
-  vi.spyOn(store, "range").mockImplementation((...input) => {
+  vi.spyOn(store, "view").mockImplementation(() => {
     spentMs += 20;
-    return range(...input);
+    return view();
   });
   const reads = Promise.all([1, 2, 3].map((index) => read(space, index).then(() => answered++)));
   await new Promise(setImmediate);

@@ -70,6 +70,7 @@ export interface CatalogParts {
       readonly isFingerprinted?: boolean;
       readonly isHinted?: boolean;
       readonly isForSpace?: boolean;
+      readonly isForSpaceTrees?: boolean;
       readonly isTimedRestore?: boolean;
     },
   ) => Promise<Uint8Array>;
@@ -81,6 +82,8 @@ export interface CatalogParts {
   readonly mayHint?: () => boolean;
   /** The same for commands of key spaces. */
   readonly mayUseSpaces?: () => boolean;
+  /** The same for key spaces in trees of their own. */
+  readonly mayUseSpaceTrees?: () => boolean;
   /** The same for restores that skip revisions by the clock. */
   readonly mayTimeRestores?: () => boolean;
   readonly logStatus?: () => SpaceStatus["log"];

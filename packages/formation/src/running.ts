@@ -71,6 +71,7 @@ const openCommands: ReadonlySet<CommandKind> = new Set([
   "puts",
   "fingerprints",
   "spaces",
+  "spaceTrees",
   "timedRestore",
   "cosignature",
 ]);
@@ -78,6 +79,7 @@ const openCommands: ReadonlySet<CommandKind> = new Set([
 /** The kind of a catalog command: that of the newest feature which a replica needs for it. */
 function catalogKindOf(options: Parameters<CatalogParts["propose"]>[1]): CommandKind {
   if (options.isTimedRestore === true) return "timedRestore";
+  if (options.isForSpaceTrees === true) return "spaceTrees";
   if (options.isForSpace === true) return "spaces";
   if (options.isHinted === true) return "hints";
   if (options.isFingerprinted === true) return "fingerprints";
@@ -589,6 +591,7 @@ export class RunningCluster {
       mayFingerprint: isSupported("fingerprints"),
       mayHint: () => knowsHints() && !this.#isLimited(transport.localId),
       mayUseSpaces: isSupported("spaces"),
+      mayUseSpaceTrees: isSupported("spaceTrees"),
       mayTimeRestores: isSupported("timedRestore"),
       logStatus: () => ({ ...consensus.status(), clusterId: this.formationView.clusterId }),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),

@@ -38,8 +38,13 @@ type CommandBody =
   | { readonly type: "expire"; readonly term: number; readonly leases: readonly LeaseId[] }
   /** Independent transactions of different callers. Each that succeeds gets its own revision. */
   | { readonly type: "puts"; readonly puts: readonly ConditionalPut[]; readonly hints?: PutHints }
-  /** Independent writes to one key space. */
-  | { readonly type: "space"; readonly owner: string; readonly requests: readonly Uint8Array[] };
+  /** Independent writes to one key space. From the first command with `allowsTrees` on, spaces move into trees of their own. */
+  | {
+      readonly type: "space";
+      readonly owner: string;
+      readonly requests: readonly Uint8Array[];
+      readonly allowsTrees?: boolean;
+    };
 
 /** The numbers are the wire format and never change their meaning. */
 const commandVersion = 1;
@@ -120,7 +125,7 @@ function commandFields(command: CatalogCommand): readonly unknown[] {
     case "expire":
       return [command.term, command.leases];
     case "space":
-      return [command.owner, command.requests];
+      return [command.owner, command.requests, ...(command.allowsTrees === true ? [true] : [])];
     case "puts":
       return command.hints === undefined
         ? [putFields(command.puts)]
@@ -277,8 +282,8 @@ function decodeBody(kind: unknown, fields: readonly unknown[]): CommandBody | un
     case kinds.puts:
       return decodePuts(fields, count);
     case kinds.space:
-      return count === 2 && isOwner(first) && Array.isArray(second) && second.every(isBytes)
-        ? { type: "space", owner: first, requests: second }
+      return count === (third === true ? 3 : 2) && isOwner(first) && Array.isArray(second) && second.every(isBytes)
+        ? { type: "space", owner: first, requests: second, allowsTrees: third === true }
         : undefined;
     case kinds.compact:
       return decodeCompaction([first, second, third], count);

@@ -10,8 +10,8 @@ const leaseBytes = 8;
 /** Record version of batched puts, which have no lease. It adds a link to a history record, and marks a current record as not indexed. */
 const linkedVersion = 3;
 const linkBytes = 12;
-/** Version of the state once key spaces are in use. Older releases refuse it: they would compact and restore differently, and expire no lease of a space. */
-const spacesVersion = 2;
+/** The state's version is 1 above the format of key spaces. Older releases refuse it: they would compact and restore differently. */
+const stateVersions: readonly unknown[] = [1, 2, 3];
 
 /** The catalog's counters, stored under one key. */
 export interface CatalogState {
@@ -33,8 +33,8 @@ function corrupt(what: string): InvariantError {
   return new InvariantError(`catalog: the stored ${what} cannot be read`);
 }
 
-export function encodeState(state: CatalogState, hasSpaces: boolean): Uint8Array {
-  const version = hasSpaces ? spacesVersion : recordVersion;
+export function encodeState(state: CatalogState, spaceFormat: number): Uint8Array {
+  const version = recordVersion + spaceFormat;
   return encodeCanonical([version, state.slot, state.revision, state.floor, state.base, state.keys, state.swept]);
 }
 
@@ -42,7 +42,7 @@ export function decodeState(bytes: Uint8Array | undefined): CatalogState {
   if (bytes === undefined) return emptyState;
   const fields = decodeCanonical(bytes);
   if (!Array.isArray(fields) || fields.length !== 7 || !fields.every(isCounter)) throw corrupt("state");
-  if (fields[0] !== recordVersion && fields[0] !== spacesVersion) throw corrupt("state");
+  if (!stateVersions.includes(fields[0])) throw corrupt("state");
   const [, slot, revision, floor, base, keys, swept] = fields as [
     number,
     number,

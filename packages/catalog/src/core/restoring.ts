@@ -14,10 +14,11 @@ import {
 } from "./records.ts";
 import type { CommandOutcome, Refusal } from "./result.ts";
 import { skipBlindly, skipByClock, skipUnrecorded } from "./skipping.ts";
-import { stagedCounters, usesSpaces } from "./spaces/counters.ts";
-import { valueLimitOf } from "./spaces/layout.ts";
+import { isUnreadableExport, stagedInTrees, stageTrees } from "./space-trees/snapshots.ts";
+import { stagedCounters, usesSpaces, usesSpaceTrees } from "./spaces/counters.ts";
+import { isExported, valueLimitOf } from "./spaces/layout.ts";
 import { commitSpaces, stageSpaces } from "./spaces/restoring.ts";
-import { historyKey, metaTree, slotTrees, stageKey, versionKey, type Slot, type SlotTrees } from "./store-keys.ts";
+import { historyKey, metaTree, slotTrees, spaceTrees, stageKey, versionKey, type Slot } from "./store-keys.ts";
 
 const noKey = new Uint8Array(0);
 
@@ -30,10 +31,12 @@ export function firstDigest(): Uint8Array {
   return new Uint8Array(digestBytes);
 }
 
-function clearSlot(transaction: StoreTransaction, trees: SlotTrees): void {
+function clearSlot(transaction: StoreTransaction, slot: Slot): void {
+  const trees = slotTrees[slot];
   transaction.clear(trees.current);
   transaction.clear(trees.history);
   transaction.clear(trees.versions);
+  if (usesSpaceTrees(transaction)) for (const tree of Object.values(spaceTrees[slot])) transaction.clear(tree);
 }
 
 function spare(state: CatalogState): Slot {
@@ -46,7 +49,7 @@ export function beginStage(
   state: CatalogState,
   command: { readonly id: Uint8Array; readonly digest: Uint8Array; readonly entries: number },
 ): CommandOutcome {
-  clearSlot(transaction, slotTrees[spare(state)]);
+  clearSlot(transaction, spare(state));
   stagedCounters.clear(transaction);
   const stage: StageRecord = {
     id: command.id,
@@ -67,12 +70,19 @@ function openStage(transaction: StoreTransaction, id: Uint8Array): StageRecord |
   return stage !== undefined && equalBytes(stage.id, id) ? stage : undefined;
 }
 
-function checkEntries(entries: readonly StagedEntry[], lastKey: Uint8Array, hasSpaces: boolean): string | undefined {
+function checkEntries(
+  entries: readonly StagedEntry[],
+  lastKey: Uint8Array,
+  hasSpaces: boolean,
+  hasTrees: boolean,
+): string | undefined {
   let before = lastKey;
   for (const { key, value } of entries) {
     if (keyFault(key) !== undefined) return "a staged key is empty or too long";
-    if (value.length > (hasSpaces ? valueLimitOf(key) : catalogLimits.valueBytes)) return "a staged value is too large";
+    if (value.length > (hasSpaces ? valueLimitOf(key, hasTrees) : catalogLimits.valueBytes))
+      return "a staged value is too large";
     if (compareBytes(before, key) >= 0) return "staged keys are out of order";
+    if (hasTrees && isUnreadableExport({ key, value })) return "a staged entry of a key space cannot be read";
     before = key;
   }
   return undefined;
@@ -92,12 +102,15 @@ export function stageChunk(
   if (entries === undefined) return refused("CATALOG_INVALID_COMMAND", "a staged chunk cannot be read");
   // Until spaces are in use, a replica may run an older release, and all must apply the chunk alike.
   const hasSpaces = usesSpaces(transaction);
-  const fault = checkEntries(entries, stage.lastKey, hasSpaces);
+  const hasTrees = usesSpaceTrees(transaction);
+  const fault = checkEntries(entries, stage.lastKey, hasSpaces, hasTrees);
   if (fault !== undefined) return refused("CATALOG_INVALID_COMMAND", fault);
   if (hasSpaces) stageSpaces(transaction, entries);
+  if (hasTrees) stageTrees(transaction, { ...state, slot: spare(state) }, entries);
   const trees = slotTrees[spare(state)];
   let place = stage.entries;
   for (const { key, value } of entries) {
+    if (hasTrees && isExported(key)) continue;
     transaction.put(
       trees.history,
       historyKey(0, place),
@@ -115,7 +128,7 @@ export function stageChunk(
   const next: StageRecord = {
     ...stage,
     next: stage.next + 1,
-    entries: place,
+    entries: stage.entries + entries.length,
     digest: nextDigest(stage.digest, command.chunk),
     lastKey: entries.at(-1)?.key ?? stage.lastKey,
   };
@@ -142,12 +155,13 @@ export function commitStage(
   const { wallMs, foreignRevision } = command;
   const skip = wallMs === undefined ? skipBlindly : skipByClock(wallMs);
   const revision = foreignRevision === undefined ? state.revision + 1 : skip(Math.max(state.revision, foreignRevision));
-  clearSlot(transaction, slotTrees[state.slot]);
+  clearSlot(transaction, state.slot);
+  const keys = stage.entries - stagedInTrees(transaction, spare(state));
   transaction.delete(metaTree, stageKey);
   commitSpaces(transaction, skip);
   if (foreignRevision !== undefined) skipUnrecorded(transaction, skip);
   return {
     outcome: { type: "restored", revision },
-    state: { slot: spare(state), revision, floor: revision, base: revision, keys: stage.entries, swept: revision },
+    state: { slot: spare(state), revision, floor: revision, base: revision, keys, swept: revision },
   };
 }

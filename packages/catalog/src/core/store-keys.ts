@@ -24,6 +24,15 @@ export const slotTrees: Readonly<Record<Slot, SlotTrees>> = {
   1: { current: "catalog/1/current", history: "catalog/1/history", versions: "catalog/1/versions" },
 };
 
+/** See `space-trees/layout.ts`. */
+export const spaceTrees: Readonly<Record<Slot, Readonly<Record<"spaceIndex" | "spaceEvents", string>>>> = {
+  0: { spaceIndex: "catalog/0/space-index", spaceEvents: "catalog/0/space-events" },
+  1: { spaceIndex: "catalog/1/space-index", spaceEvents: "catalog/1/space-events" },
+};
+
+/** Earlier releases lack these. */
+export const addedTrees: readonly string[] = [...Object.values(spaceTrees[0]), ...Object.values(spaceTrees[1])];
+
 /** Lease id → record. */
 export const leasesTree = "catalog/leases";
 /** (lease id, key) → nothing, for the keys of the slot in use. */
@@ -38,6 +47,7 @@ export const allTrees: readonly string[] = [
   leasesTree,
   leaseKeysTree,
   dutiesTree,
+  ...addedTrees,
 ];
 
 export const stateKey: Uint8Array = new TextEncoder().encode("state");

@@ -1,13 +1,14 @@
 import type { Clock } from "@revoada/fabric";
 import type { SpaceChanges } from "@revoada/fabric/key-space";
 import { waitAtMost } from "@revoada/fabric/util";
+import { readEvents } from "../core/space-trees/read-events.ts";
 import type { SpaceEffects } from "../core/spaces/apply.ts";
 import { type ChangesRequest, readChanges } from "../core/spaces/history.ts";
 import { RecentChanges } from "../core/spaces/recent-changes.ts";
-import type { StoredSpace } from "../core/spaces/stored-space.ts";
 import { TouchedRanges } from "../core/spaces/touched-ranges.ts";
 import type { ReadPacer } from "../read-pacer.ts";
 import type { ReadQueue } from "./read-queue.ts";
+import type { ReplicaSpace } from "./replica-space.ts";
 
 /** The longest wait of the one request that a client's watches share. If this replica has stopped, the next one goes to another. */
 const maxWaitMs = 5_000;
@@ -21,7 +22,7 @@ interface ChangeFeedOptions {
   readonly clock: Clock;
   readonly pacer: ReadPacer;
   readonly reads: ReadQueue;
-  readonly space: () => StoredSpace;
+  readonly space: ReplicaSpace;
 }
 
 /** Answers the watches of one space: from memory if they keep up, else from history. */
@@ -39,18 +40,19 @@ export class ChangeFeed {
     // The first change has revision 2.
     const from = Math.max(2, request.from);
     const until = Math.min(from, request.until ?? Infinity);
-    if (this.#options.space().revision < until) await this.#wait(until, signal);
+    if (this.#options.space.stored().revision < until) await this.#wait(until, signal);
     const changes = await this.#read({ ...request, from }, signal);
     if (request.touchedAfter === undefined) return changes;
     return { ...changes, touched: this.#touched.after(request.touchedAfter) };
   }
 
   committed(effects: SpaceEffects): void {
-    const { before, revisions } = effects;
-    if (revisions.length === 0) return;
+    const { before, revisions, ranges } = effects;
     const revision = before + revisions.length;
-    this.#recent.add(effects);
-    this.#touched.add(before, revision, revisions.flat());
+    if (revisions.length > 0) {
+      if (ranges === undefined) this.#recent.add(effects);
+      this.#touched.add(before, revision, [...revisions.flat(), ...(ranges ?? [])]);
+    }
     for (const { until, wake } of this.#waiters) if (until <= revision) wake();
   }
 
@@ -71,12 +73,20 @@ export class ChangeFeed {
   }
 
   async #read(request: ChangesRequest, signal: AbortSignal | undefined): Promise<SpaceChanges> {
-    const { revision } = this.#options.space();
+    const { revision } = this.#options.space.stored();
     if (request.from > revision) return { events: [], next: request.from, place: request.place, revision };
-    const changes = await this.#options.reads.run(() => {
-      const space = this.#options.space();
-      return this.#recent.read(request, space.revision) ?? readChanges(space, request);
+    const { space, reads } = this.#options;
+    let read = space.stored();
+    const changes = await reads.run((): ReturnType<typeof readEvents> => {
+      read = space.stored();
+      const trees = space.trees();
+      if (trees === undefined) return this.#recent.read(request, read.revision) ?? readChanges(read, request);
+      const recent = request.from > trees.status.eventsKeptAt ? this.#recent.read(request, read.revision) : undefined;
+      return recent ?? readEvents(trees, request);
     }, signal);
+    // Any command may write out the next events. Until then, the watch would only ask again.
+    if (changes.isBlocked === true && changes.events.length === 0 && read === space.stored())
+      await this.#wait(0, signal);
     await this.#options.pacer.admit(changes.readBytes);
     return changes;
   }

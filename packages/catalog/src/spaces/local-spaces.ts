@@ -1,11 +1,9 @@
 import {
   type Clock,
   InvalidValueError,
-  isFabricError,
   type MachineStore,
   type Metrics,
   type SpaceStatus,
-  type Term,
   type WaitOptions,
 } from "@revoada/fabric";
 import {
@@ -16,24 +14,28 @@ import {
   encodeSpaceRequest,
   isSpaceWrite,
   missingLease,
-  planTransaction,
   type SpaceRequest,
 } from "@revoada/fabric/key-space";
 import { sleep } from "@revoada/fabric/util";
 import type { CatalogCommand } from "../core/command.ts";
 import type { CatalogState } from "../core/records.ts";
 import type { CommandOutcome } from "../core/result.ts";
+import { leaseKeySteps, Turns } from "../core/space-trees/read-range.ts";
 import type { SpaceEffects } from "../core/spaces/apply.ts";
-import { liveCounters, usesSpaces } from "../core/spaces/counters.ts";
-import { SpaceLayout } from "../core/spaces/layout.ts";
-import { StoredSpace } from "../core/spaces/stored-space.ts";
+import { liveCounters, usesSpaces, usesSpaceTrees } from "../core/spaces/counters.ts";
+import type { StoredSpace } from "../core/spaces/stored-space.ts";
 import { CatalogStoreClosedError, SpacesUnsupportedError } from "../errors.ts";
-import { type LeaseAct, Lessor, type LessorOptions, type TimedLease } from "../lessor.ts";
+import type { LeaseAct, LessorOptions } from "../lessor.ts";
 import type { ReadPacer } from "../read-pacer.ts";
 import { unexpected } from "../refusal.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { readPage } from "./read-page.ts";
 import { ReadQueue } from "./read-queue.ts";
+import { readTransaction } from "./read-transaction.ts";
+import { ReplicaSpace } from "./replica-space.ts";
+import { SpaceLessor } from "./space-lessor.ts";
+import { SpaceWrites } from "./space-writes.ts";
+import { Tidier } from "./tidier.ts";
 import { WriteQueue } from "./write-queue.ts";
 
 interface LocalSpacesOptions extends Pick<LessorOptions<string>, "leadership" | "logger"> {
@@ -44,6 +46,8 @@ interface LocalSpacesOptions extends Pick<LessorOptions<string>, "leadership" | 
   /** Another object after each commit. */
   readonly state: () => CatalogState;
   readonly isSupported: () => boolean;
+  readonly areTreesSupported: () => boolean;
+  readonly isDiskFull?: () => boolean;
   readonly log: () => SpaceStatus["log"];
   readonly propose: (command: CatalogCommand, options: WaitOptions) => Promise<CommandOutcome>;
   readonly readBarrier: (options: WaitOptions) => Promise<unknown>;
@@ -52,79 +56,123 @@ interface LocalSpacesOptions extends Pick<LessorOptions<string>, "leadership" | 
 }
 
 interface OpenSpace {
-  readonly writes: WriteQueue;
-  stored: StoredSpace;
+  readonly space: ReplicaSpace;
+  readonly writes: SpaceWrites;
+  readonly tidier: Tidier;
   feed?: ChangeFeed;
 }
 
 /** Gossip takes a moment to bring the release of a node that has just joined or started. */
 const [supportLooks, supportLookMs] = [30, 100];
 
-/** The key spaces of one replica. The leader knows a lease as `owner/id`. */
+/** Less history than this is not worth the watches that its end would cancel. */
+const littleHistoryBytes = 1_048_576;
+
+function* leaseIdSteps(stored: StoredSpace): Generator<void, bigint[], undefined> {
+  const ids: bigint[] = [];
+  const turns = new Turns();
+  for (const id of stored.leaseIds()) {
+    ids.push(id);
+    if (turns.isOverAfter(1)) yield;
+  }
+  return ids;
+}
+
+/** The key spaces of one replica. */
 export class LocalSpaces {
   readonly #options: LocalSpacesOptions;
   readonly #spaces = new Map<string, OpenSpace>();
   readonly #reads: ReadQueue;
-  /** Present once the cluster uses spaces. It is not the catalog's, whose expiries must not queue behind these. */
-  #lessor: Lessor<string> | undefined;
-  #isClosed = false;
+  readonly #life = new AbortController();
+  readonly #unsubscribe: () => void;
+  /** Present once the cluster uses spaces. */
+  #lessor: SpaceLessor | undefined;
 
   constructor(options: LocalSpacesOptions) {
     this.#options = options;
     this.#reads = new ReadQueue(options.clock);
+    this.#unsubscribe = options.leadership.onChange(() => this.#tidyAll());
     this.#startLessor();
+    // The caller is still being assembled.
+    if (this.#lessor !== undefined) options.clock.nextTurn(() => this.#tidyAll());
   }
 
   async ask(owner: string, bytes: Uint8Array, options: WaitOptions = {}): Promise<Uint8Array> {
     const open = this.#open(owner);
-    if (isSpaceWrite(bytes)) return await open.writes.add(bytes, options);
+    if (isSpaceWrite(bytes)) return await open.writes.write(bytes, options);
     const { signal } = options;
     signal?.throwIfAborted();
     const request = decodeSpaceRequest(bytes);
     if (request.type === "changes") {
-      open.feed ??= new ChangeFeed({ ...this.#options, reads: this.#reads, space: () => this.#stored(owner) });
+      open.feed ??= new ChangeFeed({ ...this.#options, reads: this.#reads, space: open.space });
       return encodeSpaceAnswer("changes", await open.feed.answer(request, signal));
     }
     if (request.type === "keepAlive" || request.type === "timeToLive")
       return this.#time(owner, request.id, request.type === "keepAlive" ? "renew" : "look", options);
     if (!("isStale" in request && request.isStale)) await this.#options.readBarrier(options);
-    if (request.type === "range")
-      return encodeSpaceAnswer("page", await readPage(this.#options, this.#stored(owner), request.query, signal));
-    if (request.type === "status") return this.#read(owner, request);
-    return this.#reads.run(() => this.#read(owner, request), signal);
+    return await this.#read(this.#open(owner).space, request, signal);
   }
 
-  #read(owner: string, request: SpaceRequest): Uint8Array {
-    const space = this.#stored(owner);
+  async #read(space: ReplicaSpace, request: SpaceRequest, signal: AbortSignal | undefined): Promise<Uint8Array> {
     switch (request.type) {
-      case "read": {
-        const plan = planTransaction(space, request);
-        if (plan.changes.length === 0) return encodeSpaceAnswer("outcome", plan);
-        throw new InvalidValueError("transaction", request.transaction, "one that only reads");
+      case "range":
+        return encodeSpaceAnswer("page", await readPage(space, this.#options.pacer, request, signal));
+      case "read":
+        return readTransaction(space, this.#reads, request, signal);
+      case "status":
+        return encodeSpaceAnswer("status", this.#status(space));
+      case "leaseKeys": {
+        const read = (): Promise<Uint8Array[]> =>
+          space.inTurns(function* (stored, trees) {
+            return trees === undefined
+              ? stored.leaseKeys(request.id)
+              : yield* leaseKeySteps(trees, request.id, request.from);
+          }, signal);
+        return encodeSpaceAnswer("keys", await this.#reads.run(read, signal));
       }
-      case "status": {
-        const log = this.#options.log();
-        return encodeSpaceAnswer("status", {
-          ...space.counters,
-          compactedRevision: space.compactedRevision(),
-          ...(log && { log }),
-        });
-      }
-      case "leaseKeys":
-        return encodeSpaceAnswer("keys", space.leaseKeys(request.id));
       case "leases":
-        return encodeSpaceAnswer("ids", space.leaseIds());
+        return encodeSpaceAnswer("ids", await this.#reads.run(() => space.inTurns(leaseIdSteps, signal), signal));
       default:
         throw new InvalidValueError("request.type", request.type, "a read");
     }
   }
 
-  /** Records in the log that the cluster uses spaces. Replicas restore them only after that. */
-  async enable(options: WaitOptions): Promise<void> {
-    await this.#commit("restore", [], options);
+  #status(space: ReplicaSpace): SpaceStatus {
+    const stored = space.stored();
+    const trees = space.trees();
+    const log = this.#options.log();
+    // A new space gets its trees with its first command.
+    const hasTrees =
+      trees !== undefined || (stored.counters.changedAt === 0 && stored.bytes === 0 && this.#mayUseTrees());
+    return {
+      ...stored.counters,
+      compactedRevision: (trees ?? stored).compactedRevision(),
+      ...(hasTrees && { historyBytes: trees?.status.historyBytes ?? 0 }),
+      ...(log && { log }),
+      ...(this.#options.isDiskFull?.() === true && { isDiskFull: true }),
+    };
   }
 
-  /** See {@link Lessor.count}. */
+  /** Records in the log that the cluster uses spaces. Replicas restore them only after that. */
+  async enable(hasTrees: boolean, options: WaitOptions): Promise<void> {
+    await this.#commit("restore", [], options, hasTrees);
+  }
+
+  /** Frees the history of all spaces, to make room on a full disk. */
+  async dropHistory(options: WaitOptions): Promise<void> {
+    for (const owner of liveCounters.owners(this.#options.store)) {
+      const trees = this.#open(owner).space.trees();
+      if (trees === undefined || trees.status.historyBytes < littleHistoryBytes) continue;
+      const { revision, counters, status } = trees;
+      if (counters.base === revision && status.sweptRevision > revision) continue;
+      decodeSpaceAnswer(
+        "revision",
+        await this.ask(owner, encodeSpaceRequest({ type: "compact", revision, isPhysical: true }), options),
+      );
+    }
+  }
+
+  /** See `Lessor.count`. */
   async count(lease: string, act: LeaseAct, options: WaitOptions): Promise<number> {
     // A new leader may not have applied the first grant yet.
     if (this.#lessor === undefined) await this.#options.leadership.confirm(options);
@@ -136,12 +184,11 @@ export class LocalSpaces {
     if (commands.length > 0) this.#startLessor();
     for (const effects of commands) {
       const { owner, leases } = effects;
-      this.#spaces.get(owner)?.feed?.committed(effects);
-      if (leases.length > 0)
-        this.#lessor?.changed(
-          this.#timed(owner, leases),
-          leases.map((id) => `${owner}/${id}`),
-        );
+      const { space, feed, tidier } = this.#open(owner);
+      feed?.committed(effects);
+      if (leases.length > 0) this.#lessor?.changed(owner, leases);
+      space.changed();
+      tidier.wake();
     }
   }
 
@@ -149,42 +196,67 @@ export class LocalSpaces {
   replaced(): void {
     this.#startLessor();
     this.#lessor?.startAnew();
-    for (const { feed } of this.#spaces.values()) feed?.reset();
+    for (const { feed, space } of this.#spaces.values()) {
+      feed?.reset();
+      space.changed();
+    }
+    this.#tidyAll();
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#life.abort(new CatalogStoreClosedError("store"));
+    this.#unsubscribe();
     this.#lessor?.close();
     for (const { feed } of this.#spaces.values()) feed?.reset();
   }
 
   #open(owner: string): OpenSpace {
-    if (this.#isClosed) throw new CatalogStoreClosedError("store");
+    const { signal } = this.#life;
+    signal.throwIfAborted();
     let open = this.#spaces.get(owner);
     if (open !== undefined) return open;
     checkSpaceOwner(owner);
-    open = {
-      writes: new WriteQueue((requests, options) => this.#commit(owner, requests, options)),
-      stored: new StoredSpace(this.#options.store, this.#options.state(), new SpaceLayout(owner)),
-    };
+    const shared = { ...this.#options, signal, space: new ReplicaSpace({ ...this.#options, signal }, owner) };
+    const queue = new WriteQueue((requests, options) => this.#commit(owner, requests, options));
+    const tidier = new Tidier({
+      ...shared,
+      // A move needs room for a second copy.
+      mayMove: () => this.#mayUseTrees() && this.#options.isDiskFull?.() !== true,
+      tidy: (released) => queue.add(encodeSpaceRequest({ type: "tidy", released }), {}),
+    });
+    const writes = new SpaceWrites({ ...shared, queue, mayUseTrees: () => this.#mayUseTrees() });
+    open = { space: shared.space, writes, tidier };
     this.#spaces.set(owner, open);
     return open;
   }
 
   #stored(owner: string): StoredSpace {
-    const [open, state] = [this.#open(owner), this.#options.state()];
-    if (open.stored.state !== state) open.stored = new StoredSpace(this.#options.store, state, open.stored.layout);
-    return open.stored;
+    return this.#open(owner).space.stored();
   }
 
-  async #commit(owner: string, requests: readonly Uint8Array[], options: WaitOptions): Promise<readonly Uint8Array[]> {
+  #mayUseTrees(): boolean {
+    return usesSpaceTrees(this.#options.store) || this.#options.areTreesSupported();
+  }
+
+  #tidyAll(): void {
+    const { store, leadership } = this.#options;
+    if (this.#lessor === undefined || this.#life.signal.aborted || leadership.term() === undefined) return;
+    for (const owner of liveCounters.owners(store)) this.#open(owner).tidier.wake();
+  }
+
+  async #commit(
+    owner: string,
+    requests: readonly Uint8Array[],
+    options: WaitOptions,
+    needsTrees = false,
+  ): Promise<readonly Uint8Array[]> {
     const { isSupported, clock, propose } = this.#options;
     // Only the first command depends on gossip, which knows nothing of a member that has been down since the others started.
-    for (let looks = 0; this.#lessor === undefined && !isSupported(); looks++) {
-      if (looks === supportLooks || this.#isClosed) throw new SpacesUnsupportedError();
+    for (let looks = 0; needsTrees ? !this.#mayUseTrees() : this.#lessor === undefined && !isSupported(); looks++) {
+      if (looks === supportLooks || this.#life.signal.aborted) throw new SpacesUnsupportedError();
       await sleep(supportLookMs, { clock });
     }
-    const outcome = await propose({ type: "space", owner, requests }, options);
+    const outcome = await propose({ type: "space", owner, requests, allowsTrees: this.#mayUseTrees() }, options);
     if (outcome.type !== "space" || (outcome.answers.length === 0 && requests.length > 0)) throw unexpected(outcome);
     return outcome.answers;
   }
@@ -198,38 +270,14 @@ export class LocalSpaces {
     return encodeSpaceAnswer("ttl", { ttlMs: act === "renew" ? remainingMs : lease.ttlMs, remainingMs });
   }
 
-  /** Those of the leases that exist. */
-  #timed(owner: string, ids: readonly bigint[] = this.#stored(owner).leaseIds()): TimedLease<string>[] {
-    const space = this.#stored(owner);
-    return ids.flatMap((id) => {
-      const lease = space.lease(id);
-      return lease === undefined ? [] : [{ id: `${owner}/${id}`, ttlMs: lease.ttlMs }];
-    });
-  }
-
   #startLessor(): void {
-    const { store, state, metrics } = this.#options;
+    const { store } = this.#options;
     if (this.#lessor !== undefined || !usesSpaces(store)) return;
-    this.#lessor = new Lessor({
+    this.#lessor = new SpaceLessor({
       ...this.#options,
-      leases: () => liveCounters.owners(store).flatMap((owner) => this.#timed(owner)),
-      onCount: (count) => metrics.gauge("revoada_catalog_space_leases", count),
-      expiry: (term, leases) => {
-        const seen = state().revision;
-        return async () => void (await Promise.all(leases.map((lease) => this.#expire(lease, term, seen))));
-      },
+      owners: () => liveCounters.owners(store),
+      stored: (owner) => this.#stored(owner),
+      ask: (owner, request) => this.ask(owner, request),
     });
-  }
-
-  async #expire(lease: string, term: Term, seen: number): Promise<void> {
-    const [owner, id] = lease.split("/") as [string, string];
-    try {
-      decodeSpaceAnswer(
-        "revision",
-        await this.ask(owner, encodeSpaceRequest({ type: "expire", id: BigInt(id), term, seen })),
-      );
-    } catch (error) {
-      if (!isFabricError(error, "CATALOG_LEASE_NOT_FOUND", "CATALOG_EXPIRY_REFUSED")) throw error;
-    }
   }
 }

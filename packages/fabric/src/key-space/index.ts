@@ -21,4 +21,11 @@ export {
   type SpaceAnswers,
   type SpaceChanges,
 } from "./answers.ts";
-export { decodeSpaceRequest, encodeSpaceRequest, isSpaceWrite, type SpaceRequest } from "./requests.ts";
+export {
+  decodeSpaceRequest,
+  encodeSpaceRequest,
+  isSpaceCompaction,
+  isSpaceWrite,
+  type SpaceRequest,
+  type SpaceTallies,
+} from "./requests.ts";

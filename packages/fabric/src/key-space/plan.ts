@@ -54,8 +54,12 @@ export function missingLease(id: bigint): FabricError {
 }
 
 /** Throws if the space must refuse a grant. */
-export function checkSpaceGrant(view: SpaceView, { id, ttlMs }: { readonly id: bigint; readonly ttlMs: number }): void {
-  const { leases, leaseTtlMinMs: minMs, leaseTtlMaxMs: maxMs } = keySpaceLimits;
+export function checkSpaceGrant(
+  view: Pick<SpaceView, "leases" | "lease">,
+  { id, ttlMs }: { readonly id: bigint; readonly ttlMs: number },
+  { leases }: Pick<SpaceRules, "leases"> = firstSpaceRules,
+): void {
+  const { leaseTtlMinMs: minMs, leaseTtlMaxMs: maxMs } = keySpaceLimits;
   if (id === 0n) throw new InvalidValueError("lease", id, "an id other than 0");
   if (ttlMs < minMs || ttlMs > maxMs)
     throw new FabricError("CATALOG_LEASE_LIMIT", `a lease of ${ttlMs} ms is not within ${minMs} and ${maxMs} ms`);

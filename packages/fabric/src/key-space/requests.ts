@@ -7,6 +7,12 @@ import { InvalidValueError } from "../errors.ts";
 import type { SpaceCompare, SpaceOperation, SpaceQuery, SpaceRange, SpaceTransaction } from "../seams/key-space.ts";
 import { bytesOf, counterOf, int64Of, listOf, nameOf, optional } from "./fields.ts";
 
+/** For each condition on a range: how many keys the range had at `revision`, and how many of them failed it. */
+export interface SpaceTallies {
+  readonly revision: number;
+  readonly counts: readonly { readonly keys: number; readonly failing: number }[];
+}
+
 /** A request to a key space. */
 export type SpaceRequest =
   /** `read` is a transaction in which no branch writes. */
@@ -15,6 +21,8 @@ export type SpaceRequest =
       readonly transaction: SpaceTransaction;
       readonly quotaBytes?: number | undefined;
       readonly isStale?: boolean;
+      /** From the proposer, if the ranges are too long for replicas to compare. */
+      readonly tallies?: SpaceTallies | undefined;
     }
   | { readonly type: "grant"; readonly id: bigint; readonly ttlMs: number }
   /** From the leader of `term`. It spares a lease of that id that was granted after the catalog's revision `seen`. */
@@ -70,6 +78,27 @@ export const operationTypes = ["put", "delete", "get", "txn"] as const;
 /** True if an encoded request has to go through the log. */
 export function isSpaceWrite(request: Uint8Array): boolean {
   return writes.has(types[request[1] ?? types.length]);
+}
+
+/** True if an encoded request drops history. */
+export function isSpaceCompaction(request: Uint8Array): boolean {
+  return types[request[1] ?? 0] === "compact";
+}
+
+function tallyFields(tallies: SpaceTallies | undefined): unknown[] {
+  return tallies === undefined
+    ? []
+    : [[tallies.revision, ...tallies.counts.flatMap(({ keys, failing }) => [keys, failing])]];
+}
+
+/** Ignores a malformed field, as the replicas of earlier releases do. */
+function talliesOf(fields: unknown): SpaceTallies | undefined {
+  if (!Array.isArray(fields) || fields.length % 2 !== 1 || !fields.every((one) => Number.isSafeInteger(one)))
+    return undefined;
+  const counts = [];
+  for (let at = 1; at < fields.length; at += 2)
+    counts.push({ keys: fields[at] as number, failing: fields[at + 1] as number });
+  return { revision: fields[0] as number, counts };
 }
 
 function compareFields({ key, end, target, is, value }: SpaceCompare): unknown[] {
@@ -155,7 +184,12 @@ export function encodeSpaceRequest(request: SpaceRequest): Uint8Array {
   const type = types.indexOf(request.type);
   switch (request.type) {
     case "txn":
-      return encodeCbor([type, transactionFields(request.transaction), request.quotaBytes ?? null]);
+      return encodeCbor([
+        type,
+        transactionFields(request.transaction),
+        request.quotaBytes ?? null,
+        ...tallyFields(request.tallies),
+      ]);
     case "read":
       return encodeCbor([type, transactionFields(request.transaction), null, request.isStale === true]);
     case "grant":
@@ -191,7 +225,12 @@ export function decodeSpaceRequest(bytes: Uint8Array): SpaceRequest {
   const type = nameOf(types, index, "request.type");
   switch (type) {
     case "txn":
-      return { type, transaction: transactionOf(first), quotaBytes: optional(counterOf, second, "quotaBytes") };
+      return {
+        type,
+        transaction: transactionOf(first),
+        quotaBytes: optional(counterOf, second, "quotaBytes"),
+        tallies: talliesOf(third),
+      };
     case "read":
       return { type, transaction: transactionOf(first), isStale: third === true };
     case "grant":

@@ -9,6 +9,7 @@ export interface SpaceRules {
   readonly visits: number;
   readonly readBytes: number;
   readonly resultBytes: number;
+  readonly leases: number;
   readonly leaseKeys: number;
 }
 
@@ -20,6 +21,7 @@ export const firstSpaceRules: SpaceRules = {
   visits: 65_536,
   readBytes: 134_217_728,
   resultBytes: 6_291_456,
+  leases: 65_536,
   leaseKeys: 16_384,
 };
 
@@ -30,6 +32,7 @@ export const openRules: SpaceRules = {
   visits: Infinity,
   readBytes: Infinity,
   resultBytes: Infinity,
+  leases: keySpaceLimits.leases,
   leaseKeys: Infinity,
 };
 

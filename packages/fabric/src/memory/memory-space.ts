@@ -152,7 +152,7 @@ class SpaceInMemory implements SpaceView {
         });
       }
       case "grant": {
-        checkSpaceGrant(this, request);
+        checkSpaceGrant(this, request, openRules);
         const { id, ttlMs } = request;
         this.#leases.set(id, { ttlMs, keys: 0, bytes: 0, deadlineMs: this.#clock.monotonicMs() + ttlMs });
         this.#expireWhenDue(id);

@@ -15,15 +15,17 @@ export const keySpaceLimits = {
   depth: 128,
   /** Keys that one transaction may change until all members are upgraded. Afterwards there is no limit. */
   changes: 16_384,
-  /** Keys that a transaction that writes may compare, or delete with a `limit`. */
+  /** Keys that one transaction may delete with a `limit`. */
   visits: 131_072,
-  /** Entries that a transaction that writes may compare by value, or replace. */
+  /** Values of single keys that one transaction may compare. */
   readBytes: 134_217_728,
   /** Entries that one transaction may return. Here each counts 512 bytes beside its key and value. */
   resultBytes: 2_147_483_648,
   /** The history of a space that was never given a quota. */
   historyBytes: 268_435_456,
-  leases: 65_536,
+  /** Ranges of more than 16 keys that one transaction may delete. */
+  longDeletions: 1_024,
+  leases: 1_048_576,
   /** Keys that may be attached to one lease until all members are upgraded. Afterwards there is no limit. */
   leaseKeys: 16_384,
   leaseTtlMinMs: 1_000,

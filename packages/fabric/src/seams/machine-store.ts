@@ -119,6 +119,8 @@ export interface SubCommand {
 export interface SubMachine {
   readonly name: string;
   readonly trees: readonly string[];
+  /** The last ones of `trees`, if earlier releases lack them. Snapshots leave them out while they are empty, so that those releases can read them. */
+  readonly addedTrees?: readonly string[];
   apply(transaction: StoreTransaction, command: Uint8Array, context: ApplyContext): Uint8Array;
   /** Applies consecutive commands with the same effect as `apply`, at a lower cost. May leave out what `detail` does not need. */
   applyAll?(
@@ -133,6 +135,8 @@ export interface SubMachine {
   skipRevisions?(transaction: StoreTransaction, count: number, wallMs?: number): void;
   /** True once a command of a key space was applied. Nodes of releases without key spaces then get no replica. */
   usesSpaces?(store: StoreReader): boolean;
+  /** The same for key spaces in trees of their own. */
+  usesSpaceTrees?(store: StoreReader): boolean;
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */
   committed(): void;
   /** Called after a snapshot replaced the store, and once before the first apply. Must rebuild caches. */

@@ -382,9 +382,12 @@ export class FormationLoop {
   #findOutdated(): readonly NodeId[] {
     const { machine, membership, logger } = this.#options;
     const known = this.#outdated;
-    this.#outdated = machine.usesSpaces() ? membersWithout("spaces", membership.view()) : [];
+    const needed = machine.usesSpaceTrees() ? "spaceTrees" : "spaces";
+    this.#outdated = machine.usesSpaces() ? membersWithout(needed, membership.view()) : [];
     for (const id of this.#outdated.filter((one) => !known.includes(one)))
-      logger.warn("a node's release has no key spaces, so it cannot vote; upgrade it", { node: shortId(id) });
+      logger.warn("a node's release cannot read this cluster's key spaces, so it cannot vote; upgrade it", {
+        node: shortId(id),
+      });
     return this.#outdated;
   }
 

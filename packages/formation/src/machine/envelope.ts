@@ -30,6 +30,8 @@ export const commandKinds = {
   rights: 16,
   /** A catalog command for a key space. Versions without key spaces stop at it. */
   spaces: 17,
+  /** Like `spaces`, and lets key spaces move into trees of their own. Versions without those stop at it. */
+  spaceTrees: 18,
   /** Like `skip`, with the time that decides how far. Versions that skip a fixed count stop at it. */
   timedSkip: 19,
   /** A catalog command that commits a restore, and skips revisions like `timedSkip`. */
@@ -38,7 +40,16 @@ export const commandKinds = {
 export type CommandKind = keyof typeof commandKinds;
 
 /** The kinds that the catalog applies. They differ in which releases know them, and in who may propose them. */
-const catalogKinds = ["catalog", "leases", "puts", "fingerprints", "hints", "spaces", "timedRestore"] as const;
+const catalogKinds = [
+  "catalog",
+  "leases",
+  "puts",
+  "fingerprints",
+  "hints",
+  "spaces",
+  "spaceTrees",
+  "timedRestore",
+] as const;
 export type CatalogKind = (typeof catalogKinds)[number];
 
 export function isCatalogKind(kind: CommandKind): kind is CatalogKind {

@@ -93,6 +93,11 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     return this.#catalog.usesSpaces?.(this.#store) === true;
   }
 
+  /** True once key spaces may have trees of their own. */
+  usesSpaceTrees(): boolean {
+    return this.#catalog.usesSpaceTrees?.(this.#store) === true;
+  }
+
   flushedIndex(): LogIndex {
     return this.#flushed;
   }
@@ -144,9 +149,10 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
 
   async snapshot(): Promise<MachineSnapshot> {
     const view = this.#store.view();
+    const usesAdded = this.#catalog.addedTrees?.some((tree) => [...view.range(tree, { limit: 1 })].length > 0) === true;
     return {
       position: storedPosition(view),
-      chunks: () => writeSnapshot(view, this.#clusterId, this.#replicated()),
+      chunks: () => writeSnapshot(view, this.#clusterId, usesAdded ? this.#replicated() : this.#earlierTrees()),
       dispose: () => view.dispose(),
     };
   }
@@ -154,7 +160,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
   async restore(position: MachinePosition, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const replacement = await this.#store.replace();
     try {
-      const reader = new SnapshotReader(replacement, this.#clusterId, this.#replicated());
+      const reader = new SnapshotReader(replacement, this.#clusterId, this.#replicated(), this.#earlierTrees());
       for await (const chunk of chunks) {
         reader.push(chunk);
         await replacement.drained();
@@ -214,7 +220,7 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
         results.push(this.#route(transaction, kind, { command: body, context }, configuration));
       }
       // A few bytes from a client of a key space can cover a long range.
-      if (kind !== "spaces" || isOverdue === undefined) continue;
+      if ((kind !== "spaces" && kind !== "spaceTrees") || isOverdue === undefined) continue;
       endRun();
       if (isOverdue()) break;
     }
@@ -274,6 +280,11 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
 
   #replicated(): readonly string[] {
     return this.#machines().flatMap((machine) => machine.trees);
+  }
+
+  /** The trees that every release has. The catalog's come last, so each keeps its number. */
+  #earlierTrees(): readonly string[] {
+    return this.#replicated().filter((tree) => this.#catalog.addedTrees?.includes(tree) !== true);
   }
 
   #reload(): void {

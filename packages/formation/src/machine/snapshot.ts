@@ -109,7 +109,8 @@ const fixedHeaderBytes = 42;
 export class SnapshotReader {
   readonly #into: Pick<StoreReplacement, "put">;
   readonly #clusterId: ClusterId;
-  readonly #trees: readonly string[];
+  #trees: readonly string[];
+  readonly #earlierTrees: readonly string[];
   readonly #hash = createHash("sha256");
   #next: "header" | "records" | "hash" | "nothing" = "header";
   /** Buffered input. Parsing resumes once there are `#needed` bytes. */
@@ -120,7 +121,14 @@ export class SnapshotReader {
   #lastTree = 0;
   #lastKey: Uint8Array = new Uint8Array(0);
 
-  constructor(into: Pick<StoreReplacement, "put">, clusterId: ClusterId, trees: readonly string[]) {
+  /** The snapshot must have either `trees` or `earlierTrees`. */
+  constructor(
+    into: Pick<StoreReplacement, "put">,
+    clusterId: ClusterId,
+    trees: readonly string[],
+    earlierTrees: readonly string[] = trees,
+  ) {
+    this.#earlierTrees = earlierTrees;
     this.#into = into;
     this.#clusterId = clusterId;
     this.#trees = trees;
@@ -178,10 +186,11 @@ export class SnapshotReader {
     if (!bytes.subarray(0, 8).equals(magic)) throw new SnapshotInvalidError("not a snapshot of a supported version");
     const id = bytes.subarray(8, 40).toString("hex");
     if (id !== this.#clusterId) throw new SnapshotInvalidError(`the snapshot is of cluster ${id}`);
+    const length = fixedHeaderBytes + bytes.readUInt16BE(40);
+    if (length === header(this.#clusterId, this.#earlierTrees).length) this.#trees = this.#earlierTrees;
     const expected = header(this.#clusterId, this.#trees);
     // Told before it is waited for: a length that is wrong must not be.
-    if (fixedHeaderBytes + bytes.readUInt16BE(40) !== expected.length)
-      throw new SnapshotInvalidError("the snapshot has other trees than this version");
+    if (length !== expected.length) throw new SnapshotInvalidError("the snapshot has other trees than this version");
     if (this.#lacks(bytes, expected.length)) return 0;
     if (!bytes.subarray(0, expected.length).equals(expected))
       throw new SnapshotInvalidError("the snapshot has other trees than this version");

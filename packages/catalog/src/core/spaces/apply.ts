@@ -1,4 +1,11 @@
-import { FabricError, InvalidValueError, isFabricError, type SpaceEntry, type StoreTransaction } from "@revoada/fabric";
+import {
+  FabricError,
+  InvalidValueError,
+  isFabricError,
+  type SpaceEntry,
+  type SpaceRange,
+  type StoreTransaction,
+} from "@revoada/fabric";
 import {
   checkSpaceGrant,
   decodeSpaceRequest,
@@ -26,11 +33,13 @@ export interface SpaceEffects {
   readonly before: number;
   /** The changes of each revision after it. */
   readonly revisions: (readonly SpaceChange[])[];
+  /** Present if `revisions` lacks changes, which lie in these ranges. */
+  readonly ranges?: readonly SpaceRange[];
   /** The leases that were granted or have ended. */
   readonly leases: bigint[];
 }
 
-interface Surroundings {
+export interface Surroundings {
   readonly transaction: StoreTransaction;
   readonly state: CatalogState;
   readonly term: number;
@@ -43,7 +52,7 @@ interface Surroundings {
 const budget: SpaceWork = { visits: 4_096, readBytes: 16_777_216, resultBytes: 1_048_576 };
 
 /** Any other error is one of the store, and must stop the replica. */
-const refusals = [
+export const refusals: readonly string[] = [
   ...["FABRIC_INVALID_VALUE", "CATALOG_INVALID_TRANSACTION", "CATALOG_TOO_LARGE", "CATALOG_QUOTA_EXCEEDED"],
   ...["CATALOG_KEY_NOT_FOUND", "CATALOG_LEASE_NOT_FOUND", "CATALOG_LEASE_EXISTS", "CATALOG_LEASE_LIMIT"],
   "CATALOG_EXPIRY_REFUSED",
@@ -51,7 +60,13 @@ const refusals = [
 
 const nothing = new Uint8Array(0);
 
-/** Applies independent requests in order. One that is refused changes nothing. */
+/** A later leader may have renewed the lease, and a later lease may have its id. */
+export function checkExpiry(space: StoredSpace, expiry: Extract<SpaceRequest, { type: "expire" }>, term: number): void {
+  if (expiry.term !== term || (space.lease(expiry.id)?.grantedAt ?? 0) > expiry.seen)
+    throw new FabricError("CATALOG_EXPIRY_REFUSED", `the expiry of lease ${expiry.id} is out of date`);
+}
+
+/** Applies independent requests to a space in the first format, in order. One that is refused changes nothing. */
 export function applySpaceRequests(
   around: Surroundings,
   owner: string,
@@ -122,10 +137,8 @@ class SpaceWriter {
     }
     if (request.type === "revoke") return this.#end(request.id, work);
     if (request.type !== "expire") throw new InvalidValueError("request.type", request.type, "a write");
-    // A later leader may have renewed the lease, and a later lease may have its id.
-    if (request.term === term && (space.lease(request.id)?.grantedAt ?? 0) <= request.seen)
-      return this.#end(request.id, work);
-    throw new FabricError("CATALOG_EXPIRY_REFUSED", `the expiry of lease ${request.id} is out of date`);
+    checkExpiry(space, request, term);
+    return this.#end(request.id, work);
   }
 
   #end(id: bigint, work: SpaceWork): Decision {

@@ -1,7 +1,7 @@
 /*
  * What the meta tree holds of key spaces:
  *
- *   "spaces"                      present once the log has held a command for a space
+ *   "spaces"                      the newest format that a command for a space has had
  *   "space-first"                 the revision at which a new space begins, if that is not 1
  *   "space/" owner                its counters
  *   "space-staged/" owner         the same for the restore in progress
@@ -30,9 +30,23 @@ export interface SpaceCounters {
 const firstRevisionKey = encodeUtf8("space-first");
 const inUseKey = encodeUtf8("spaces");
 const recordVersion = 1;
+const treeFormat = 2;
 
 export function usesSpaces(reader: StoreReader): boolean {
   return reader.get(metaTree, inUseKey) !== undefined;
+}
+
+/** 0 without spaces, 1 while they are stored in ordinary keys, and 2 once they may have trees of their own. */
+export function spaceFormat(reader: StoreReader): number {
+  return reader.get(metaTree, inUseKey)?.[0] ?? 0;
+}
+
+export function usesSpaceTrees(reader: StoreReader): boolean {
+  return spaceFormat(reader) === treeFormat;
+}
+
+export function allowSpaceTrees(transaction: StoreTransaction): void {
+  if (!usesSpaceTrees(transaction)) transaction.put(metaTree, inUseKey, Uint8Array.of(treeFormat));
 }
 
 export function markSpacesUsed(transaction: StoreTransaction): void {

@@ -1,9 +1,14 @@
 /*
- * A key space is stored as ordinary keys of the catalog, so history, compaction and snapshots need not know it:
+ * In the first format, a key space is stored as ordinary keys of the catalog:
  *
  *   mark owner 0 "k" key        createRevision, modRevision, version, lease (8 bytes each), value
  *   mark owner 0 "l" id         ttlMs, number and size of its keys (8 bytes each)
  *   mark owner 0 "a" id key     nothing: the key is attached to the lease
+ *
+ * A space with trees of its own keeps only its leases here, without the counts, and adds:
+ *
+ *   mark owner 0 "m"            its revision
+ *   mark owner 0 "n" serial     only in snapshots: an entry with its key
  *
  * Ids are 16 hex digits. A plain transaction or a snapshot can put anything under these keys, so no reader here throws.
  */
@@ -27,9 +32,10 @@ const mark = Uint8Array.of(255, 255, ...encodeUtf8("ks/"));
 const headBytes = 32;
 const idDigits = 16;
 
-export const maxStoredValueBytes: number = headBytes + keySpaceLimits.valueBytes;
+const maxEntryBytes = headBytes + keySpaceLimits.valueBytes;
+export const maxStoredValueBytes: number = 4 + keySpaceLimits.keyBytes + maxEntryBytes;
 
-function join(first: Uint8Array, second: Uint8Array): Uint8Array {
+export function join(first: Uint8Array, second: Uint8Array): Uint8Array {
   const bytes = allocateBytes(first.length + second.length);
   bytes.set(first);
   bytes.set(second, first.length);
@@ -70,8 +76,23 @@ export class Section {
 export const allSpaces: Section = new Section(mark);
 
 /** The longest value that a snapshot may have under a key. */
-export function valueLimitOf(key: Uint8Array): number {
-  return allSpaces.has(key) ? maxStoredValueBytes : catalogLimits.valueBytes;
+export function valueLimitOf(key: Uint8Array, hasTrees = true): number {
+  if (!allSpaces.has(key)) return catalogLimits.valueBytes;
+  return hasTrees && isExported(key) ? maxStoredValueBytes : maxEntryBytes;
+}
+
+function sectionOf(stored: Uint8Array): string | undefined {
+  return ownerOf(stored) === undefined ? undefined : String.fromCharCode(stored[stored.indexOf(0) + 1] ?? 0);
+}
+
+/** True for the key of a snapshot that holds an entry of a space with trees. */
+export function isExported(stored: Uint8Array): boolean {
+  return sectionOf(stored) === "n";
+}
+
+/** True for the keys of a snapshot that only a space with trees has. */
+export function needsTrees(stored: Uint8Array): boolean {
+  return isExported(stored) || sectionOf(stored) === "m";
 }
 
 /** The owner of a stored key, if it belongs to a space. */
@@ -84,7 +105,7 @@ export function isOwner(value: unknown): value is string {
   return typeof value === "string" && /^[a-z0-9.-]{1,63}$/.test(value);
 }
 
-function hexOf(id: bigint): string {
+export function hexOf(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(idDigits, "0");
 }
 
@@ -98,6 +119,19 @@ export class SpaceLayout {
     this.owner = owner;
     this.keys = this.#section("k");
     this.leases = this.#section("l");
+  }
+
+  get marker(): Uint8Array {
+    return this.#section("m").start;
+  }
+
+  get exported(): Section {
+    return this.#section("n");
+  }
+
+  /** What a space leaves behind when it moves into trees. */
+  get movedKeys(): { readonly start: Uint8Array; readonly end: Uint8Array } {
+    return { start: this.#section("a").start, end: this.keys.end };
   }
 
   leaseKey(id: bigint): Uint8Array {
@@ -118,16 +152,17 @@ export class SpaceLayout {
   }
 }
 
-export function encodeEntry({ value, createRevision, modRevision, version, lease }: SpaceEntry): Uint8Array {
-  const bytes = allocateBytes(headBytes + value.length);
-  writeCounter(bytes, 0, createRevision);
-  writeCounter(bytes, 8, modRevision);
-  writeCounter(bytes, 16, version);
+/** Leaves `at` bytes free before it. */
+export function encodeEntry({ value, createRevision, modRevision, version, lease }: SpaceEntry, at = 0): Uint8Array {
+  const bytes = allocateBytes(at + headBytes + value.length);
+  writeCounter(bytes, at, createRevision);
+  writeCounter(bytes, at + 8, modRevision);
+  writeCounter(bytes, at + 16, version);
   if (lease !== undefined) {
-    writeUint32(bytes, 24, Number(lease >> 32n));
-    writeUint32(bytes, 28, Number(BigInt.asUintN(32, lease)));
+    writeUint32(bytes, at + 24, Number(lease >> 32n));
+    writeUint32(bytes, at + 28, Number(BigInt.asUintN(32, lease)));
   }
-  bytes.set(value, headBytes);
+  bytes.set(value, at + headBytes);
   return bytes;
 }
 

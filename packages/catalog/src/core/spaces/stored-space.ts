@@ -1,11 +1,12 @@
 import type { SpaceEntry, SpaceRange, StoreReader } from "@revoada/fabric";
 import { missingLease, type SpaceView } from "@revoada/fabric/key-space";
+import { keyAfter } from "@revoada/fabric/util";
 import { currentKeys, readEntry } from "../read.ts";
 import type { CatalogState } from "../records.ts";
 import { catalogRevisionOf, liveCounters, type SpaceCounters } from "./counters.ts";
 import { decodeEntry, decodeLease, type LeaseRecord, type SpaceLayout } from "./layout.ts";
 
-/** Reads one key space. Whoever changes the store must update `state` and `counters`. */
+/** Reads the counters and leases of a key space, and in the first format its keys. Whoever changes the store must update `state` and `counters`. */
 export class StoredSpace implements SpaceView {
   readonly reader: StoreReader;
   readonly layout: SpaceLayout;
@@ -47,9 +48,13 @@ export class StoredSpace implements SpaceView {
     return stored && { ...decodeLease(stored.value), grantedAt: stored.createRevision };
   }
 
-  leaseIds(): bigint[] {
+  *leaseIds(after?: bigint): Generator<bigint, void, undefined> {
     const { reader, state, layout } = this;
-    return [...currentKeys(reader, state, layout.leases)].flatMap(({ key }) => layout.leaseIdOf(key) ?? []);
+    const start = after === undefined ? layout.leases.start : keyAfter(layout.leaseKey(after));
+    for (const { key } of currentKeys(reader, state, { start, end: layout.leases.end })) {
+      const id = layout.leaseIdOf(key);
+      if (id !== undefined) yield id;
+    }
   }
 
   leaseKeys(id: bigint): Uint8Array[] {
