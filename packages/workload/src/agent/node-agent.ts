@@ -121,6 +121,8 @@ export interface NodeAgent extends AsyncDisposable {
    * rejects, if the signal aborts or one is deleted. They are also thawed if this process dies or hangs.
    */
   whileFrozen(selects: (pod: Pod) => boolean, work: () => Promise<void>, signal: AbortSignal): Promise<void>;
+  /** Rejects with `RUNTIME_UNSUPPORTED` if one of the selected pods could not be frozen. Freezes none. */
+  checkFreezer?(selects: (pod: Pod) => boolean): Promise<void>;
   /** Extends the node's session to two minutes, so that its pods stay in place during a planned restart. */
   prepareRestart(): Promise<void>;
   /** Stops all programs, and starts no more, because the machine shuts down. Grace periods are capped at `graceMs`. */
@@ -235,6 +237,10 @@ class RunningAgent implements NodeAgent {
   async whileFrozen(selects: (pod: Pod) => boolean, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     await unlessAborted(this.#listed.promise, signal);
     await this.#freezer.whileFrozen(selects, work, AbortSignal.any([signal, this.#shutdown.signal]));
+  }
+
+  checkFreezer(selects: (pod: Pod) => boolean): Promise<void> {
+    return this.#freezer.check(selects);
   }
 
   async prepareRestart(): Promise<void> {

@@ -1,6 +1,6 @@
 /** Freezes programs with the freezer of cgroup v2. Unlike that of v1 it lets SIGKILL through, so a frozen singleton still ends with its session. */
 import { spawn } from "node:child_process";
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { access, constants, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, PodRuntimeError, type RunStatus } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
@@ -29,6 +29,19 @@ async function groupsOf(run: RunStatus): Promise<readonly string[]> {
   throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `cannot freeze ${program}: it has no cgroup v2 of its own`);
 }
 
+/** Rejects with `RUNTIME_UNSUPPORTED` unless this process can freeze all of the runs. */
+export async function freezableGroups(runs: readonly RunStatus[]): Promise<readonly string[]> {
+  const groups = (await Promise.all(runs.map(groupsOf))).flat();
+  for (const group of groups) {
+    const file = join(group, "cgroup.freeze");
+    await access(file, constants.W_OK).catch(async () => {
+      const isGone = (await read(join(group, "cgroup.events"))) === undefined;
+      if (!isGone) throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `cannot freeze a pod: ${file} cannot be written`);
+    });
+  }
+  return groups;
+}
+
 async function areFrozen(groups: readonly string[]): Promise<boolean> {
   const events = await Promise.all(groups.map((group) => read(join(group, "cgroup.events"))));
   return events.every((text) => text === undefined || /^(frozen 1|populated 0)$/m.test(text));
@@ -54,7 +67,7 @@ export async function whileGroupsFrozen(
   { record, clock, signal }: FreezeContext,
   work: () => Promise<void>,
 ): Promise<void> {
-  const groups = (await Promise.all(runs.map(groupsOf))).flat();
+  const groups = await freezableGroups(runs);
   if (groups.length === 0) return work();
   await writeFile(record, groups.join("\n"));
   const guard = spawn("/bin/sh", ["-c", guardScript, "revoada-freezer", ...groups], {

@@ -33,6 +33,11 @@ export class PodFreezer {
     return this.#selects?.(worker.pod) === true || (this.#thawedMs.get(worker) ?? -Infinity) >= sinceMs;
   }
 
+  async check(selects: (pod: Pod) => boolean): Promise<void> {
+    const workers = this.#workers().filter(({ pod }) => selects(pod));
+    await (await load()).freezableGroups(workers.flatMap(({ runs }) => runs.running()));
+  }
+
   whileFrozen(selects: (pod: Pod) => boolean, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     const done = this.#turn.then(() => this.#freeze(selects, work, signal));
     this.#turn = done.catch(() => undefined);
