@@ -126,3 +126,48 @@ test("no restore may delete a staged volume after a pod has used it, or a reset 
   await keepVolumes(node.directory);
   expect(existsSync(marks)).toBe(false);
 });
+
+/** A volume that an operator has made for the claim. */
+function ownVolume(path: string): PersistentVolume {
+  return { ...localVolume(claim("1"), undefined, { node: "a", path }), metadata: { name: "disk", uid: "d" } };
+}
+
+const claimWith = (spec: object) => ({ ...claim("1"), spec });
+const problem = (text: string) => ({ problem: expect.stringContaining(text) });
+
+test("a pod waits for the missing path of an operator's local volume", async () => {
+  const node = nodeA();
+  const path = join(temporaryDirectory(), "db");
+  for (const object of [claimWith({ volumeName: "disk" }), ownVolume(path)]) await node.put(object);
+  expect(await claimDirectory(node, "default", "data")).toEqual(problem(`${path} does not exist`));
+  mkdirSync(path);
+  expect(await claimDirectory(node, "default", "data")).toBe(path);
+});
+
+test.each([
+  [{ volumeName: "pvc-1" }, "which does not exist"],
+  [{ storageClassName: "nas" }, 'needs storageclass "nas"'],
+  [{ dataSource: { kind: "PersistentVolumeClaim", name: "old" } }, "has a data source"],
+])("the claim %j gets no empty directory", async (spec, reason) => {
+  const node = nodeA();
+  await node.put(claimWith(spec));
+  expect(await claimDirectory(node, "default", "data")).toEqual(problem(reason));
+  expect(existsSync(node.directory)).toBe(false);
+});
+
+test("the volume that was made for another scheduler gets its directory with the first pod", async () => {
+  const node = nodeA();
+  const { spec: { local: _, ...spec } = {}, ...volume } = localVolume(claim("1"), undefined, { node: "a", path: "" });
+  for (const object of [claimWith({ volumeName: "pvc-1" }), { ...volume, spec }]) await node.put(object);
+  const path = await claimDirectory(node, "default", "data");
+  expect((await node.objects.get(refOf(volume)))?.value).toMatchObject({ spec: { local: { path } } });
+});
+
+test("a released volume keeps its data if another volume names the directory", async () => {
+  const node = nodeA();
+  const { path, volume } = released(node, "1");
+  for (const object of [volume, ownVolume(path)]) await node.put(object);
+  void reclaimVolumes(node);
+  await expect.poll(() => node.objects.get(refOf(volume))).toBeUndefined();
+  expect(existsSync(path)).toBe(true);
+});

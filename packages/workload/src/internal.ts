@@ -10,8 +10,9 @@ export {
   fencingAnnotation, fencingModes, grantedAnnotation, isVolumeGranted, isVolumeInUse, uniqueVolumeName,
 } from "./contract/external-volume.ts";
 export {
-  isReclaimable, localClass, localProvisioner, localVolume, localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume,
-  type PersistentVolume, selectedNodeAnnotation, type StorageClass, storageClassRef,
+  choosesVolume, isDefaultClass, isLocalClass, isPlaceholder, isReclaimable, localClass, localProvisioner, localVolume,
+  localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume, selectedNodeAnnotation,
+  statedClassOf, type StorageClass, storageClassRef, whyNoDirectory,
 } from "./contract/local-volume.ts";
 export { identityOfPod, type PodIdentity, policyModeKey } from "./contract/network-policies.ts";
 export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";

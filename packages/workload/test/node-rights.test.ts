@@ -49,6 +49,13 @@ const claim = (name: string, node: string) =>
   object("PersistentVolumeClaim", name, { annotations: { "volume.kubernetes.io/selected-node": node } });
 const volume = (name: string, node: string, path = `/data/shop_${name}_uid-${name}`): any =>
   localVolume(claim(name, node), undefined, { node, path });
+const placeholder = (name: string, node: string) => {
+  const {
+    spec: { local: _, ...spec },
+    ...rest
+  } = volume(name, node);
+  return { ...rest, spec };
+};
 const released = (name: string, node: string) => ({ ...volume(name, node), status: { phase: "Released" } });
 const event = (host: string, reason = "Started") =>
   countedEvent(undefined, { about: pod("mine", "w"), type: "Normal", reason, message: "", component: "a", host }, 0);
@@ -66,6 +73,9 @@ function stored(): readonly any[] {
       ["Secret", "ConfigMap"].map((kind) => object(kind, name, {}, { data: { a: "Yg==" } })),
     ),
     ...[claim("here", "w"), claim("there", "m"), released("old", "w"), released("other", "m"), volume("used", "w")],
+    ...["awaited", "elsewhere", "used"].map((name) => claim(name, "w")),
+    placeholder("awaited", "w"),
+    placeholder("elsewhere", "m"),
     event("m"),
     object("ServiceAccount", "default"),
   ];
@@ -173,6 +183,7 @@ describe("a restricted node may", () => {
     ["delete its pod", ({ remove }) => remove(find("Pod", "mine"))],
     ["mirror a static pod", ({ write }) => write(mirror({ labels: { app: "web" } }))],
     ["record an event", ({ write }) => write(event("w"))],
+    ["give its placeholder a directory", ({ write }) => write(volume("awaited", "w"))],
     ["publish the volume of its claim", ({ write }) => write(volume("here", "w"))],
     ["delete its released volume", ({ remove }) => remove(released("old", "w"))],
     ["hold its session", (scene) => session(scene, "session/w", "w")],
@@ -227,6 +238,8 @@ describe("a restricted node may not", () => {
     ["mirror a pod of a face", ({ write }) => write(mirror({ labels: { "systemd.revoada.dev/unit": "a" } }))],
     ["record another node's event", ({ write }) => write(event("m", "Other"))],
     ["publish the volume of another claim", ({ write }) => write(volume("there", "w"))],
+    ["take another node's placeholder", ({ write }) => write(volume("elsewhere", "w"))],
+    ["change the directory of a volume", ({ write }) => write(volume("used", "w", "/other/shop_used_uid-used"))],
     ["publish any directory", ({ write }) => write(volume("here", "w", "/etc"))],
     ["delete a bound volume", ({ remove }) => remove(volume("used", "w"))],
     ["delete another node's volume", ({ remove }) => remove(released("other", "m"))],

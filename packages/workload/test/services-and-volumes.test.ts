@@ -91,7 +91,7 @@ test("a claim binds to the smallest volume that fits, and its pod goes to that n
   await using cluster = await started();
   for (const [storage, node] of [
     ["1Gi", "a"],
-    ["9Gi", "a"],
+    ["9Gi", "b"],
     ["3Gi", "b"],
   ] as const) {
     const { spec: { claimRef: _, ...spec } = {}, ...volume } = localVolume(
@@ -101,10 +101,14 @@ test("a claim binds to the smallest volume that fits, and its pod goes to that n
     );
     await apply(cluster, { ...volume, metadata: { name: storage.toLowerCase() }, spec } as PersistentVolume);
   }
-  expect((await apply<PersistentVolumeClaim>(cluster, claim())).spec?.volumeName).toBe("3gi");
+  const boundVolume = async () => (await cluster.get<PersistentVolumeClaim>(refOf(claim())))?.spec?.volumeName;
+  await apply(cluster, claim());
+  expect(await boundVolume()).toBeUndefined();
   expect((await apply<Pod>(cluster, consumer)).spec.nodeName).toBe("b");
-  await remove(cluster, claim());
-  expect((await apply<PersistentVolumeClaim>(cluster, claim())).spec?.volumeName).toBe("9gi");
+  expect(await boundVolume()).toBe("3gi");
+  for (const one of [consumer, claim()]) await remove(cluster, one);
+  for (const one of [claim(), consumer]) await apply(cluster, one);
+  expect(await boundVolume()).toBe("9gi");
   expect((await cluster.list<PersistentVolume>("PersistentVolume")).map(({ status }) => status?.phase)).toEqual([
     "Available",
     "Released",

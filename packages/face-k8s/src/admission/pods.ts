@@ -1,10 +1,14 @@
 import { admissionGate } from "@revoada/workload/controller";
 import {
+  choosesVolume,
   completePod,
   defaultAccount,
+  isDefaultClass,
   limitRangeRefusal,
+  localClass,
   type RuntimeChoice,
   serviceAccountNameOf,
+  statedClassOf,
 } from "@revoada/workload/internal";
 import { isBuiltInRuntime, type Pod } from "@revoada/workload/objects";
 import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
@@ -85,14 +89,20 @@ export function defaultClassRule(cluster: Cluster): AdmissionPlugin {
       const spec = mapAt(object, "spec");
       if (spec[field] !== undefined || object.metadata.annotations?.["kubernetes.io/ingress.class"] !== undefined)
         return;
+      const isClaim = kind === "StorageClass";
+      if (isClaim && statedClassOf(typed(object)) !== undefined) return;
       const { objects } = await cluster.store.list(builtinKind(group, kind), target.signal);
       const createdAt = (candidate: KubeObject): string => candidate.metadata.creationTimestamp ?? "";
       const [newest] = objects
         .map((found) => found.object)
-        .filter(
-          ({ metadata }) => metadata.annotations?.[`${kind.toLowerCase()}.kubernetes.io/is-default-class`] === "true",
+        .filter((one) =>
+          isClaim
+            ? isDefaultClass(typed(one))
+            : one.metadata.annotations?.[`${kind.toLowerCase()}.kubernetes.io/is-default-class`] === "true",
         )
         .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)));
+      // The built-in class appears with its first claim, which must not change what the others may bind to.
+      if (isClaim && newest?.metadata.name === localClass && choosesVolume(typed(object))) return;
       if (newest !== undefined) spec[field] = newest.metadata.name;
     },
   };

@@ -1,5 +1,6 @@
 /** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
-import { at, isMap, type KubeObject } from "../api/object.ts";
+import { isLocalClass } from "@revoada/workload/internal";
+import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
 const kinds = /^(flowcontrol\.|resource\.)/;
@@ -26,7 +27,7 @@ const foreignVolumes = [
 ];
 
 /** Another provisioner may act on these fields. */
-const isLocalClass: Field["when"] = (_, object) => object["provisioner"] === "revoada.dev/local-path";
+const isOfLocalClass: NonNullable<Field["when"]> = (_, object) => isLocalClass(typed(object));
 
 const appArmorPrefix = "container.apparmor.security.beta.kubernetes.io/";
 
@@ -58,7 +59,17 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
       why: "only csi, nfs, local and hostPath volumes are mounted",
     })),
     { path: "spec.local.fsType" },
-    { path: "spec.mountOptions", when: (_, volume) => isNotCsi(_, volume) && !isMap(at(volume, "spec", "nfs")) },
+    {
+      path: "spec.mountOptions",
+      when: (options, volume) =>
+        String(options) !== "ro" && isNotCsi(options, volume) && !isMap(at(volume, "spec", "nfs")),
+      why: "only ro applies to a directory of a node",
+    },
+    {
+      path: "metadata.annotations",
+      when: (annotations) => Object.hasOwn(annotations as object, "pv.beta.kubernetes.io/gid"),
+      why: "the key pv.beta.kubernetes.io/gid; use the pod's supplementalGroups",
+    },
     { path: "spec.persistentVolumeReclaimPolicy", when: is("Recycle"), why: "the volume is retained" },
   ],
   "core.v1.PersistentVolumeClaim": [
@@ -77,12 +88,16 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
     },
   ],
   "storage.v1.CSIDriver": [{ path: "spec.seLinuxMount" }, { path: "spec.nodeAllocatableUpdatePeriodSeconds" }],
-  "storage.v1.StorageClass": ["allowVolumeExpansion", "allowedTopologies", "mountOptions", "parameters"].map(
-    (path) => ({
-      path,
-      when: isLocalClass,
-    }),
-  ),
+  "storage.v1.StorageClass": [
+    { path: "allowVolumeExpansion", when: isOfLocalClass, why: "the size of a local volume is not enforced" },
+    { path: "mountOptions", when: isOfLocalClass, why: "no local volume is created for a class that has any" },
+    { path: "parameters", when: isOfLocalClass, why: "no local volume is created for a class that has any" },
+    {
+      path: "volumeBindingMode",
+      when: (mode, object) => mode === "Immediate" && isOfLocalClass(mode, object),
+      why: "a local volume is created for its first pod, as with WaitForFirstConsumer",
+    },
+  ],
 };
 
 function isSet(value: unknown): boolean {

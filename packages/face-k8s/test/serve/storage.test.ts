@@ -93,3 +93,14 @@ test.each(["dataSource", "dataSourceRef"])("a claim with a %s gets both fields",
   });
   expect(spec).toMatchObject({ dataSource: source, dataSourceRef: source });
 });
+
+test("a claim gets a class that the beta annotation makes the default, unless its own annotation names one", async () => {
+  const metadata = { name: "common", annotations: { "storageclass.beta.kubernetes.io/is-default-class": "true" } };
+  await ask(`${storage}/storageclasses`, { method: "POST", body: { metadata, provisioner: driver } });
+  const classFor = async (annotations: object) => {
+    const body = { metadata: { name: "new", annotations }, spec: { accessModes, ...sized("1Gi") } };
+    return at((await ask(`${claims}?dryRun=All`, { method: "POST", body })).json, "spec", "storageClassName");
+  };
+  expect(await classFor({})).toBe("common");
+  expect(await classFor({ "volume.beta.kubernetes.io/storage-class": "other" })).toBeUndefined();
+});

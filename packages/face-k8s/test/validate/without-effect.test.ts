@@ -13,6 +13,8 @@ test.each([
     ["spec.iscsi"],
   ],
   ["core.v1.PersistentVolume", { spec: { csi: { driver: "a" }, mountOptions: ["ro"], volumeMode: "Block" } }, []],
+  ["storage.v1.StorageClass", { provisioner: "rancher.io/local-path", parameters: { nodePath: "/" } }, ["parameters"]],
+  ["storage.v1.StorageClass", { provisioner: local, volumeBindingMode: "Immediate" }, ["volumeBindingMode"]],
   ["storage.v1.StorageClass", { provisioner: local, allowVolumeExpansion: true }, ["allowVolumeExpansion"]],
   ["storage.v1.StorageClass", { provisioner: "example.org/disk", allowVolumeExpansion: true }, []],
   ["autoscaling.v2.HorizontalPodAutoscaler", { spec: { metrics: [{ type: "Resource" }, { type: "Pods" }] } }, []],

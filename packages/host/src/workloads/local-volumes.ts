@@ -8,6 +8,7 @@ import { keepWatching, storedFault, type TaskContext, usableObject, uuidOf } fro
 import {
   holdAnnotation,
   holdRef,
+  isPlaceholder,
   isReclaimable,
   localVolume,
   localVolumeName,
@@ -18,8 +19,10 @@ import {
   type StorageClass,
   storageClassRef,
   whyHeld,
+  whyNoDirectory,
 } from "@revoada/workload/internal";
-import { objectOf, type PersistentVolumeClaim, timestamp, valueOf } from "@revoada/workload/objects";
+import { objectOf, type PersistentVolumeClaim, timestamp, toRestore, valueOf } from "@revoada/workload/objects";
+import { whyDiskMissing } from "./volume-disk.ts";
 
 export interface LocalVolumeOptions extends TaskContext {
   readonly node: string;
@@ -60,50 +63,84 @@ export async function claimDirectory(
   namespace: string,
   name: string,
   create: (path: string) => Promise<unknown> = (path) => mkdir(path, { recursive: true }),
+  onVolume?: (volume: PersistentVolume) => void,
 ): Promise<string | { readonly problem: string } | undefined> {
-  const { node, objects, directory, clock, random } = options;
+  const { node, objects, directory } = options;
   const stored = await objects.get({ kind: "PersistentVolumeClaim", namespace, name });
   if (stored === undefined) return undefined;
   const claim = objectOf<PersistentVolumeClaim>(stored);
   const { uid } = claim.metadata;
   const refuse = (reason: string): { problem: string } => ({ problem: `persistentvolumeclaim "${name}" ${reason}` });
   const home = nodeOfClaim(claim);
-  if (uid === undefined || home === undefined)
-    return refuse("has no node yet; only the scheduler assigns one, so use nodeSelector instead of nodeName");
+  if (uid === undefined || home === undefined) return refuse("is not bound to a volume that this node can use");
   if (home !== node) return refuse(`has its data on node ${home}`);
   const hold =
     claim.metadata.annotations?.[holdAnnotation] === undefined ? undefined : await objects.get(holdRef(stored.ref));
   const held = whyHeld(hold?.lease === undefined ? undefined : objectOf(hold));
   if (held !== undefined) return refuse(held);
 
-  const ref = { kind: "PersistentVolume", name: claim.spec?.volumeName ?? localVolumeName(claim) };
+  const ref = { kind: "PersistentVolume", name: claim.spec?.volumeName || localVolumeName(claim) };
   const existing = await objects.get(ref);
-  if (existing !== undefined) {
-    const volume = objectOf<PersistentVolume>(existing);
+  const volume = existing && objectOf<PersistentVolume>(existing);
+  const isAwaited =
+    volume && isPlaceholder(volume) && ref.name === localVolumeName(claim) && nodeOfVolume(volume) === node;
+  if (volume !== undefined && !isAwaited) {
     const path = volume.spec?.claimRef?.uid === uid ? pathOfVolume(volume) : undefined;
     if (path === undefined) return refuse(`is not bound to persistentvolume "${ref.name}"`);
     // A move may have ended since the claim was read.
     if ((nodeOfVolume(volume) ?? node) !== node) return refuse(`has its data on node ${nodeOfVolume(volume)}`);
     const isOwn = dirname(resolve(path)) === resolve(directory);
     if ((isOwn || ref.name === localVolumeName(claim)) && !existsSync(path))
-      return refuse(`has lost its directory on node ${node}: restore it, or start empty with mkdir -p -m 777 ${path}`);
+      return refuse(
+        `has lost its directory on node ${node}. To start empty, run mkdir -p -m 777 ${path} there. ${toRestore(claim.metadata)}`,
+      );
+    const absence = isOwn ? undefined : await whyDiskMissing(volume, path, join(dirname(directory), "disks"));
+    if (absence !== undefined) return refuse(`has no data on node ${node}: ${absence}`);
+    onVolume?.(volume);
     if (isOwn) await rm(keptMark(resolve(path)), { force: true });
     if (isOwn) await rm(join(stagedMarks(directory), basename(resolve(path))), { force: true });
     return path;
   }
-  if (ref.name !== localVolumeName(claim)) return refuse(`needs persistentvolume "${ref.name}", which does not exist`);
+  // A move or a restore may have put the data of a deleted volume into any directory.
+  if (existing === undefined && claim.spec?.volumeName)
+    return refuse(`needs persistentvolume "${ref.name}", which does not exist`);
   const path = join(resolve(directory), directoryName({ namespace, name }, uid));
+  const storedClass = await objects.get(storageClassRef(claim));
+  const storageClass = storedClass && objectOf<StorageClass>(storedClass);
+  // The node of a claim is only an annotation, which a copied manifest has too.
+  const obstacle = isAwaited || existsSync(path) ? undefined : whyNoDirectory(claim, storageClass);
+  if (obstacle !== undefined) return refuse(obstacle);
   // Once the volume is published, a missing directory means lost data.
   await create(path);
   for (const parent of [directory, dirname(directory)]) await syncDirectory(parent);
-  const storageClass = await objects.get(storageClassRef(claim));
-  const volume = localVolume(claim, storageClass && objectOf<StorageClass>(storageClass), { node, path });
-  const metadata = { ...volume.metadata, uid: uuidOf(random.bytes(16)), creationTimestamp: timestamp(clock.wallMs()) };
-  await objects.write({
-    expect: [{ ref, revision: 0 }],
+  const made = localVolume(claim, storageClass, { node, path });
+  if (!(await publish(options, made, existing))) return claimDirectory(options, namespace, name, create, onVolume);
+  onVolume?.(made);
+  return path;
+}
+
+/** Resolves with false if somebody else has written the volume meanwhile. */
+async function publish(
+  { objects, clock, random }: LocalVolumeOptions,
+  volume: PersistentVolume,
+  placeholder: CatalogObject | undefined,
+): Promise<boolean> {
+  const ref = { kind: "PersistentVolume", name: volume.metadata.name };
+  const uid = (placeholder && objectOf(placeholder).metadata.uid) ?? uuidOf(random.bytes(16));
+  const metadata = { ...volume.metadata, uid, creationTimestamp: timestamp(clock.wallMs()) };
+  const { succeeded } = await objects.write({
+    expect: [{ ref, revision: placeholder?.revision ?? 0 }],
     writes: [{ type: "put", ref, value: valueOf({ ...volume, metadata }) }],
   });
-  return path;
+  return succeeded;
+}
+
+/** True if an operator has made another volume for the directory or a part of it, as to give the data to a new claim. */
+function isNamedByAnother(volumes: readonly CatalogObject[], path: string): boolean {
+  return volumes
+    .filter((one) => storedFault(one) === undefined)
+    .map((one) => usableObject<PersistentVolume>(one))
+    .some((one) => !isReclaimable(one) && pathOfVolume(one)?.split("/").includes(basename(path)));
 }
 
 /** A restore gives all objects one revision. A volume that has not changed since was released in the snapshot, and may have been rescued after it. */
@@ -119,7 +156,11 @@ async function reclaim(options: LocalVolumeOptions, stored: CatalogObject): Prom
   const path = resolve(pathOfVolume(volume) ?? "/");
   // The path comes from the catalog: delete only what this node can have provisioned.
   if (dirname(path) !== resolve(directory)) return;
-  if (!existsSync(keptMark(path)) && !(await isRestored(options, stored))) await removeTree(path);
+  const { items } = await objects.list({ group: "", kind: "PersistentVolume" });
+  // The volume may have been rescued while this node was away, or deleted others.
+  if (!items.some(({ ref, revision }) => ref.name === stored.ref.name && revision === stored.revision)) return;
+  if (isNamedByAnother(items, path)) logger.info("keeping a directory that another volume names", { path });
+  else if (!existsSync(keptMark(path)) && !(await isRestored(options, stored))) await removeTree(path);
   else if (existsSync(path))
     logger.warn("keeping the data of a volume that was released before a reset or restore", { path });
   await objects.write({

@@ -2,6 +2,7 @@ import type { ResourceRef } from "@revoada/fabric";
 import { referenceTo } from "../helpers/objects.ts";
 import type { PersistentVolume, StorageClass } from "../types/storage.ts";
 import type { PersistentVolumeClaim } from "../types/volume.ts";
+import { uniqueVolumeName } from "./external-volume.ts";
 
 export type { PersistentVolume, StorageClass };
 
@@ -14,6 +15,10 @@ export const selectedNodeAnnotation: string = "volume.kubernetes.io/selected-nod
 /** On a claim whose data is not a directory of a node. Its selected node only tells a provisioner where the volume is needed first. */
 export const externalClaimAnnotation = "revoada.dev/external-volume";
 
+export const blockNeedsCsi = "needs a block device, which only CSI drivers provide";
+
+/** Includes those of k3s, kind and minikube. */
+const localProvisioners = new Set([localProvisioner, "rancher.io/local-path", "k8s.io/minikube-hostpath"]);
 const provisionerAnnotation = "pv.kubernetes.io/provisioned-by";
 const hostnameLabel = "kubernetes.io/hostname";
 
@@ -23,12 +28,13 @@ export function nodeOfClaim({ metadata }: PersistentVolumeClaim): string | undef
   return annotations?.[externalClaimAnnotation] === undefined ? annotations?.[selectedNodeAnnotation] : undefined;
 }
 
-/** The first host name in a volume's node affinity. */
+/** The only host name that a volume's node affinity allows. If it allows more, the claim's first pod decides. */
 export function nodeOfVolume({ spec }: PersistentVolume): string | undefined {
-  const requirements = (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap(
-    (term) => term.matchExpressions ?? [],
+  const names = (spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []).flatMap<string | undefined>(
+    ({ matchExpressions = [] }) =>
+      matchExpressions.find(({ key, operator }) => key === hostnameLabel && operator === "In")?.values,
   );
-  return requirements.find(({ key, operator }) => key === hostnameLabel && operator === "In")?.values?.[0];
+  return new Set(names).size === 1 ? names[0] : undefined;
 }
 
 /** A volume's directory; undefined for sources such as CSI or NFS. */
@@ -36,10 +42,58 @@ export function pathOfVolume({ spec }: PersistentVolume): string | undefined {
   return (spec?.local ?? spec?.hostPath)?.path;
 }
 
+/** The class that a claim or a volume names. The empty name stands for no class. */
+export function statedClassOf({ metadata, spec }: PersistentVolumeClaim | PersistentVolume): string | undefined {
+  return metadata.annotations?.["volume.beta.kubernetes.io/storage-class"] ?? spec?.storageClassName;
+}
+
 /** The class that a claim requests. */
-export function storageClassRef({ metadata, spec }: PersistentVolumeClaim): ResourceRef {
-  const name = metadata.annotations?.["volume.beta.kubernetes.io/storage-class"] ?? spec?.storageClassName;
-  return { group: "storage.k8s.io", kind: "StorageClass", name: name ?? localClass };
+export function storageClassRef(claim: PersistentVolumeClaim): ResourceRef {
+  return { group: "storage.k8s.io", kind: "StorageClass", name: statedClassOf(claim) ?? localClass };
+}
+
+/** True if claims that name no class may get this one. */
+export function isDefaultClass({ metadata: { annotations = {} } }: StorageClass): boolean {
+  return ["storageclass", "storageclass.beta"].some(
+    (prefix) => annotations[`${prefix}.kubernetes.io/is-default-class`] === "true",
+  );
+}
+
+/** True if nodes provision the volumes of a class as directories. */
+export function isLocalClass({ provisioner = "" }: StorageClass): boolean {
+  return localProvisioners.has(provisioner);
+}
+
+/** True for a claim that asks for an existing volume, by name or by labels. */
+export function choosesVolume({ spec }: PersistentVolumeClaim): boolean {
+  return Boolean(spec?.volumeName || spec?.selector);
+}
+
+/** The mount options of a volume. As in kubelet, the older annotation comes first. */
+export function mountOptionsOf({ metadata, spec }: PersistentVolume): readonly string[] {
+  return metadata.annotations?.["volume.beta.kubernetes.io/mount-options"]?.split(",") ?? spec?.mountOptions ?? [];
+}
+
+/** Why an empty directory is not what a claim or its class asks for; undefined if it is. */
+export function whyNoDirectory(
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass | undefined,
+): string | undefined {
+  const { spec = {} } = claim;
+  const { name } = storageClassRef(claim);
+  if (name === "" || choosesVolume(claim)) return "matches no available persistentvolume";
+  if (spec.dataSource || spec.dataSourceRef) return "has a data source, which only CSI drivers support";
+  if (spec.volumeMode === "Block") return blockNeedsCsi;
+  if (storageClass === undefined)
+    return name === localClass
+      ? undefined
+      : `needs storageclass "${name}": create it with the provisioner ${localProvisioner}`;
+  if (!isLocalClass(storageClass))
+    return `matches no available persistentvolume, and the provisioner ${storageClass.provisioner} creates none`;
+  const unsupported = Object.keys(storageClass.parameters ?? {}).map((key) => `parameters.${key}`);
+  if (storageClass.mountOptions?.length) unsupported.push("mountOptions");
+  if (unsupported.length === 0) return undefined;
+  return `has storageclass "${name}" with ${unsupported.join(", ")}, which local volumes do not support`;
 }
 
 /** The name of the volume that is provisioned for a claim. */
@@ -84,8 +138,29 @@ export function localVolume(
   };
 }
 
+/** kube-scheduler binds a pod only once its claims have volumes, but only the node knows the path. It replaces this volume when it starts the pod. */
+export function placeholderVolume(
+  claim: PersistentVolumeClaim,
+  storageClass: StorageClass | undefined,
+  node: string,
+): PersistentVolume {
+  const volume = localVolume(claim, storageClass, { node, path: "" });
+  const { local: _, ...spec } = volume.spec ?? {};
+  return { ...volume, spec };
+}
+
+/** True for a volume that a node made, rather than an operator. */
+export function isProvisioned({ metadata }: PersistentVolume): boolean {
+  return metadata.annotations?.[provisionerAnnotation] === localProvisioner;
+}
+
+/** True for a provisioned volume that has no directory yet. */
+export function isPlaceholder(volume: PersistentVolume): boolean {
+  return isProvisioned(volume) && (pathOfVolume(volume) ?? uniqueVolumeName(volume)) === undefined;
+}
+
 /** True for a provisioned volume whose claim is gone and whose data is to be deleted. */
-export function isReclaimable({ metadata, spec, status }: PersistentVolume): boolean {
-  const isProvisioned = metadata.annotations?.[provisionerAnnotation] === localProvisioner;
-  return isProvisioned && status?.phase === "Released" && spec?.persistentVolumeReclaimPolicy === "Delete";
+export function isReclaimable(volume: PersistentVolume): boolean {
+  const { spec, status } = volume;
+  return isProvisioned(volume) && status?.phase === "Released" && spec?.persistentVolumeReclaimPolicy === "Delete";
 }

@@ -1,5 +1,6 @@
 import type { ResourceRef } from "@revoada/fabric";
 import {
+  isPlaceholder,
   isReclaimable,
   localVolume,
   nodeOfClaim,
@@ -57,7 +58,8 @@ async function volumeRule(
       ? undefined
       : "it is not a released volume of this node";
   const { name, namespace } = after.spec?.claimRef ?? {};
-  if (before !== undefined || name === undefined || namespace === undefined) return "a node changes no volume";
+  const isNew = before === undefined || (isPlaceholder(before) && nodeOfVolume(before) === node.name);
+  if (!isNew || name === undefined || namespace === undefined) return "a node changes no volume";
   const stored = await objects.get({ kind: "PersistentVolumeClaim", namespace, name });
   const claim = stored && objectOf<PersistentVolumeClaim>(stored);
   if (claim === undefined || nodeOfClaim(claim) !== node.name) return "its claim was not placed on this node";

@@ -42,7 +42,7 @@ export interface PersistentVolume extends KubernetesObject {
     readonly capacity?: Readonly<Record<string, Quantity>>;
     readonly claimRef?: ObjectReference;
     readonly csi?: CsiPersistentVolume;
-    readonly hostPath?: { readonly path: string };
+    readonly hostPath?: { readonly path: string; readonly type?: string };
     readonly local?: { readonly path: string };
     readonly nfs?: NfsVolume;
     readonly mountOptions?: readonly string[];

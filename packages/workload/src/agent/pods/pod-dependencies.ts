@@ -39,6 +39,7 @@ export interface Neighbour {
   readonly deleted: AbortSignal;
   readonly isFinished: boolean;
   readonly isRemoved: boolean;
+  hasMounted(namespace: string | undefined, claim: string): boolean;
 }
 
 /** The node agent's services, shared by all pod workers. */

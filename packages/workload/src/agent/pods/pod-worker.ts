@@ -12,6 +12,7 @@ import {
 import { sandboxOf } from "../../core/agent/container-spec.ts";
 import type { Verdict } from "../../core/agent/pod-status.ts";
 import { portsOfPod } from "../../core/agent/run-spec.ts";
+import { claimRefsOf } from "../../core/engine/pod-claims.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
 import { objectOf } from "../../helpers/objects.ts";
 import { containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
@@ -105,7 +106,9 @@ export abstract class PodWorker {
       signal: () =>
         this.deleted.aborted && this.startsAfterDeletion ? this.closed : AbortSignal.any([this.closed, this.deleted]),
     });
-    const users = { runtime: this.runtime, isRunning, external: this.external };
+    const isShared = (claim: string): boolean =>
+      dependencies.workers().some((other) => other !== this && other.hasMounted(pod.metadata.namespace, claim));
+    const users = { runtime: this.runtime, isRunning, isShared, external: this.external };
     this.volumes = new PodVolumes(this.directory, this.runtime?.manifest.images === true, volumes, users);
   }
 
@@ -197,6 +200,13 @@ export abstract class PodWorker {
 
   claims(): readonly MountedClaim[] {
     return this.volumes.claimsOf(this.#pod);
+  }
+
+  hasMounted(namespace: string | undefined, claim: string): boolean {
+    if (this.#stage !== "active" || this.#pod.metadata.namespace !== namespace) return false;
+    // A restarted daemon has not set the volumes of running programs up yet.
+    const claims = this.runs.running().length > 0 ? claimRefsOf(this.#pod) : this.claims();
+    return claims.some(({ name }) => name === claim);
   }
 
   update(pod: Pod): void {

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { ObjectCatalog, ObjectValue, RunMount, VolumePlugin, VolumeRequest } from "@revoada/fabric";
 import { KeyedMutex } from "@revoada/fabric/util";
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
+import { mountOptionsOf } from "../../contract/local-volume.ts";
 import { workerAnnotation } from "../../contract/pod-marks.ts";
 import { claimNameOf } from "../../core/engine/pod-claims.ts";
 import { objectOf } from "../../helpers/objects.ts";
@@ -66,6 +67,11 @@ export class PluginVolumes {
   subPath({ metadata: { uid = "" } }: Pod, key: string, root: string, subPath: string): Promise<string> {
     const directory = join(this.#dependencies.plugins.subPathDirectory(uid), encodeURIComponent(key));
     return this.#inTurn((signal) => bindSubPath(root, subPath, directory, signal));
+  }
+
+  /** Applies the pod's `fsGroup` to a local volume, as it is applied to those of plugins. */
+  applyGroup(pod: Pod, name: string, root: string): Promise<void> {
+    return this.#inTurn((signal) => this.#own(pod, name, root, signal));
   }
 
   /** Unmounts for good. The pod's programs must have ended. */
@@ -163,7 +169,7 @@ export class PluginVolumes {
       throw new Error(`persistentvolumeclaim "${claimName}" is not bound to persistentvolume "${name}"`);
     const persistent = {
       ...{ name: stored.ref.name, claimName, isBlock: spec.volumeMode === "Block" },
-      ...{ accessModes: spec.accessModes ?? [], mountOptions: spec.mountOptions ?? [] },
+      ...{ accessModes: spec.accessModes ?? [], mountOptions: mountOptionsOf(bound) },
     };
     this.#resolved.set(volume.name, found && { ...found, persistent, uniqueName: uniqueVolumeName(bound) });
   }

@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
-import { chmodSync, mkdirSync, realpathSync, statSync, type Stats, writeFileSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { chmod, chown, mkdir } from "node:fs/promises";
-import { dirname, join, normalize } from "node:path";
+import { join, normalize } from "node:path";
 import type { PodRuntime, RunMount } from "@revoada/fabric";
 import { isMemoryMount, removeTree } from "@revoada/fabric/runtime";
 import { messageOf } from "@revoada/fabric/util";
+import { isProvisioned, mountOptionsOf, type PersistentVolume } from "../../contract/local-volume.ts";
 import type { PodSources } from "../../core/agent/environment.ts";
-import { expand } from "../../core/agent/expand.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
 import { belongsInMemory, memoryVolumeBytes, soleUserOf } from "../../core/agent/memory-volumes.ts";
 import { type VolumeFile, volumeFiles } from "../../core/agent/volume-files.ts";
@@ -17,16 +17,18 @@ import type { Container } from "../../types/container.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { Volume } from "../../types/volume.ts";
 import { writeFilesAtomically } from "./atomic-files.ts";
+import { hostPathSource, statOrUndefined } from "./host-path.ts";
 import type { PluginVolumes, TokenIssuer } from "./plugin-volumes.ts";
-import { resolveSubPath } from "./sub-path.ts";
+import { resolveSubPath, subPathOf } from "./sub-path.ts";
 
 export interface VolumeDependencies {
   readonly directory: string;
-  /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. `create` makes a directory that the pod can write to. */
+  /** Resolves with the directory of a PersistentVolumeClaim, or undefined if the claim does not exist. `create` makes a directory that the pod can write to. `onVolume` takes the PersistentVolume that the claim already has. */
   readonly claimDirectory: (
     namespace: string,
     name: string,
     create?: (path: string) => Promise<unknown>,
+    onVolume?: (volume: PersistentVolume) => void,
   ) => Promise<string | Unresolved | undefined>;
   readonly issueToken: TokenIssuer | undefined;
 }
@@ -49,56 +51,12 @@ function setUpFailure(volume: string, { problem }: Unresolved): Unresolved {
   return { problem: `MountVolume.SetUp failed for volume "${volume}" : ${problem}` };
 }
 
-function statOrUndefined(path: string): Stats | undefined {
-  try {
-    return statSync(path);
-  } catch {
-    return undefined;
-  }
-}
-
-/** The check for each `hostPath` type, and how to create a missing path. */
-const hostPathKinds: Readonly<
-  Record<
-    string,
-    { readonly what: string; readonly is: (stats: Stats) => boolean; readonly make?: (path: string) => void }
-  >
-> = {
-  Directory: { what: "a directory", is: (stats) => stats.isDirectory() },
-  DirectoryOrCreate: { what: "a directory", is: (stats) => stats.isDirectory(), make: (path) => mkdirSync(path) },
-  File: { what: "a file", is: (stats) => stats.isFile() },
-  FileOrCreate: {
-    what: "a file",
-    is: (stats) => stats.isFile(),
-    make: (path) => writeFileSync(path, "", { flag: "wx" }),
-  },
-  Socket: { what: "a socket", is: (stats) => stats.isSocket() },
-  CharDevice: { what: "a character device", is: (stats) => stats.isCharacterDevice() },
-  BlockDevice: { what: "a block device", is: (stats) => stats.isBlockDevice() },
-};
-
-/** Validates a host path, creating it if its type allows. */
-function hostPathSource({ path, type = "" }: NonNullable<Volume["hostPath"]>, mayCreate: boolean): string | Unresolved {
-  const isMissing = statOrUndefined(path) === undefined;
-  const kind = hostPathKinds[type === "" && isMissing && mayCreate ? "DirectoryOrCreate" : type];
-  if (isMissing && kind?.make !== undefined) {
-    if (!mayCreate)
-      return { problem: `hostPath ${path} does not exist: create it on the node, for the user of the pod` };
-    mkdirSync(dirname(path), { recursive: true });
-    kind.make(path);
-    chmodSync(path, type === "FileOrCreate" ? 0o644 : 0o755);
-  }
-  const stats = statOrUndefined(path);
-  if (stats === undefined) return { problem: `hostPath type check failed: ${path} does not exist` };
-  if (kind !== undefined && !kind.is(stats))
-    return { problem: `hostPath type check failed: ${path} is not ${kind.what}` };
-  return realpathSync(path);
-}
-
 /** The programs that use a pod's volumes. */
 export interface VolumeUsers {
   readonly runtime: PodRuntime | undefined;
   readonly isRunning: () => boolean;
+  /** True if another pod of this node has the claim mounted. */
+  readonly isShared?: (claim: string) => boolean;
   readonly external?: PluginVolumes;
 }
 
@@ -138,17 +96,24 @@ export class PodVolumes {
     const external = this.#users?.external;
     const mounted: Volume[] = [];
     for (const volume of facts.pod.spec.volumes ?? []) {
-      const { name, hostPath, emptyDir, ephemeral, persistentVolumeClaim: claim } = volume;
+      const { name, hostPath, emptyDir } = volume;
       if (this.#isSkipped(facts.pod, name)) continue;
-      const isExternal = volumeName.test(name) && (await external?.has(facts.pod, volume).catch(unresolved));
+      if (!volumeName.test(name)) return setUpFailure(name, { problem: "the name must be a DNS label" });
+      const isExternal = await external?.has(facts.pod, volume).catch(unresolved);
       if (typeof isExternal === "object") return setUpFailure(name, isExternal);
       if (isExternal === true) {
         mounted.push(volume);
         continue;
       }
+      const claimName = claimNameOf(facts.pod, volume);
+      if (claimName !== undefined) {
+        const failure = await this.#setUpClaim(facts.pod, volume, claimName);
+        if (failure !== undefined) return setUpFailure(name, failure);
+        continue;
+      }
       const source = await this.#sourceOf(volume, facts, sources);
       if (isUnresolved(source)) return setUpFailure(name, source);
-      const readOnly = claim?.readOnly === true || (hostPath ?? emptyDir ?? ephemeral ?? claim) === undefined;
+      const readOnly = (hostPath ?? emptyDir) === undefined;
       this.#sources.set(name, { source, readOnly, isOfHost: hostPath !== undefined });
     }
     // These come last, so that a failing driver does not keep tokens and files from being renewed.
@@ -192,7 +157,8 @@ export class PodVolumes {
       if (this.#isSkipped(pod, mount.name)) continue;
       const volume = this.#sources.get(mount.name);
       if (volume === undefined) return { problem: `volume "${mount.name}" is not one of the pod's volumes` };
-      const subPath = mount.subPathExpr === undefined ? (mount.subPath ?? "") : expand(mount.subPathExpr, environment);
+      const subPath = subPathOf(mount, environment);
+      if (isUnresolved(subPath)) return subPath;
       if (volume.isDevice === true)
         return {
           problem: `volume "${mount.name}" has volumeMode Block: list it in volumeDevices, not in volumeMounts`,
@@ -229,19 +195,34 @@ export class PodVolumes {
     return !this.#isIsolated && volume.startsWith("kube-api-access-") && spec.automountServiceAccountToken !== true;
   }
 
+  async #setUpClaim(pod: Pod, volume: Volume, claimName: string): Promise<Unresolved | undefined> {
+    const { namespace = "default" } = pod.metadata;
+    const create = (path: string): Promise<string> => openDirectory(path, pod.spec.securityContext?.fsGroup);
+    let bound: PersistentVolume | undefined;
+    const path = await this.#dependencies.claimDirectory(namespace, claimName, create, (found) => (bound = found));
+    if (path === undefined) return { problem: `persistentvolumeclaim "${claimName}" not found` };
+    if (isUnresolved(path)) return path;
+    const { hostPath, local, accessModes = [] } = bound?.spec ?? {};
+    if (local === undefined && ["", "DirectoryOrCreate"].includes(hostPath?.type ?? "")) await create(path);
+    const checked = hostPath && hostPathSource(hostPath, this.#isIsolated);
+    if (isUnresolved(checked)) return checked;
+
+    const isStarting = this.#users?.isRunning() !== true;
+    const isShared = this.#users?.isShared?.(claimName) === true;
+    // A pod with a `nodeName` has not been through the scheduler.
+    if (isStarting && isShared && accessModes.includes("ReadWriteOncePod"))
+      return { problem: `persistentvolumeclaim "${claimName}" is ReadWriteOncePod and used by another pod` };
+    const options = bound === undefined ? [] : mountOptionsOf(bound).flatMap((one) => one.split(","));
+    const readOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes("ro");
+    this.#sources.set(volume.name, { source: path, readOnly, isOfHost: false });
+    if (bound !== undefined && isStarting && !isShared && !readOnly && needsGroup(pod, bound))
+      await this.#users?.external?.applyGroup(pod, volume.name, path);
+    return undefined;
+  }
+
   async #sourceOf(volume: Volume, facts: PodFacts, sources: PodSources): Promise<string | Unresolved> {
-    if (!volumeName.test(volume.name)) return { problem: "the name must be a DNS label" };
     const group = facts.pod.spec.securityContext?.fsGroup;
     if (volume.hostPath !== undefined) return hostPathSource(volume.hostPath, this.#isIsolated);
-    const claimName = claimNameOf(facts.pod, volume);
-    if (claimName !== undefined) {
-      const namespace = facts.pod.metadata.namespace ?? "default";
-      const claim = await this.#dependencies.claimDirectory(namespace, claimName, (path) => openDirectory(path, group));
-      if (isUnresolved(claim)) return claim;
-      return claim === undefined
-        ? { problem: `persistentvolumeclaim "${claimName}" not found` }
-        : openDirectory(claim, group);
-    }
     const directory = join(this.#directory, volume.name);
     if (volume.emptyDir !== undefined) {
       await openDirectory(directory, group);
@@ -288,6 +269,14 @@ export class PodVolumes {
     }
     return tokens;
   }
+}
+
+/** As in kubelet, an `fsGroup` applies to `local` volumes and not to host paths. The files of a volume that was created with it inherit it. */
+function needsGroup(pod: Pod, volume: PersistentVolume): boolean {
+  const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
+  const path = volume.spec?.local?.path;
+  if (fsGroup === undefined || path === undefined) return false;
+  return fsGroupChangePolicy === "Always" || !isProvisioned(volume) || statSync(path).gid !== fsGroup;
 }
 
 /** Deletes a pod's directory. Most pods have none, which is checked without a round trip to the thread pool. */

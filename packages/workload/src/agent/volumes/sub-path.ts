@@ -10,9 +10,23 @@ import {
   statSync,
 } from "node:fs";
 import { join } from "node:path";
+import { expand } from "../../core/agent/expand.ts";
 import type { Unresolved } from "../../core/agent/fields.ts";
+import type { VolumeMount } from "../../types/container.ts";
 
 const outside: Unresolved = { problem: "leads out of the volume" };
+
+/** Each variable of a `subPathExpr` needs a value. Pods would otherwise share a directory, or get the whole volume. */
+export function subPathOf(
+  { name, subPath = "", subPathExpr }: VolumeMount,
+  environment: Readonly<Record<string, string>>,
+): string | Unresolved {
+  if (!subPathExpr) return subPath;
+  for (const [, variable] of subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g))
+    if (variable !== undefined && !(Object.hasOwn(environment, variable) && environment[variable]))
+      return { problem: `subPathExpr of volume "${name}": missing value for ${variable}` };
+  return expand(subPathExpr, environment);
+}
 
 /** An open directory, with a path that no later rename or link can redirect. */
 function pin(path: string): Disposable & { readonly descriptor: number; readonly path: string } {

@@ -1,9 +1,12 @@
+import { nodeOfClaim, selectedNodeAnnotation } from "../../contract/local-volume.ts";
 import { withDefaults } from "../../defaults/with-defaults.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolume } from "../../types/storage.ts";
+import type { PersistentVolumeClaim } from "../../types/volume.ts";
+import { withAnnotations } from "../storage/provisioning.ts";
 import { withContentFinalizer } from "./namespace.ts";
 import { pendingPod } from "./new-pod.ts";
 import type { Moment } from "./plan.ts";
@@ -19,16 +22,25 @@ function stillBound(pod: Pod, before: Pod | undefined): Pod {
   return nodeName === undefined ? pod : { ...pod, spec: { ...pod.spec, nodeName } };
 }
 
-/** A bound volume that is applied again keeps its claim. Another one could otherwise get its data. */
+/** A bound or released volume that is applied again keeps its claim. Another one could otherwise get its data. */
 function stillClaimed(volume: PersistentVolume, before: PersistentVolume | undefined): PersistentVolume {
-  const claimRef = before?.status?.phase === "Bound" ? before.spec?.claimRef : undefined;
+  const claimRef = before?.spec?.claimRef?.uid ? before.spec.claimRef : undefined;
   return claimRef === undefined ? volume : { ...volume, spec: { claimRef, ...volume.spec } };
+}
+
+/** A claim that is applied again keeps its volume and its node. On another node, the same path has other data. */
+function stillPlaced(claim: PersistentVolumeClaim, before: PersistentVolumeClaim | undefined): PersistentVolumeClaim {
+  const node = before && nodeOfClaim(before);
+  const placed = node === undefined ? claim : withAnnotations(claim, { [selectedNodeAnnotation]: node });
+  const volumeName = before?.status?.phase === "Pending" ? undefined : before?.spec?.volumeName;
+  return volumeName && !claim.spec?.volumeName ? { ...placed, spec: { ...claim.spec, volumeName } } : placed;
 }
 
 function withServerFields(object: KubernetesObject, before: KubernetesObject | undefined): WithSpecAndStatus {
   if (object.apiVersion !== "v1") return object;
   if (object.kind === "Pod") return stillBound(pendingPod(object as Pod), before as Pod | undefined);
   if (object.kind === "PersistentVolume") return stillClaimed(object, before);
+  if (object.kind === "PersistentVolumeClaim") return stillPlaced(object, before);
   return object.kind === "Namespace" ? withContentFinalizer(object) : object;
 }
 

@@ -1,24 +1,31 @@
+import type { ResourceRef } from "@revoada/fabric";
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import {
-  externalClaimAnnotation,
+  isPlaceholder,
   isReclaimable,
   localClass,
   localProvisioner,
   nodeOfClaim,
   nodeOfVolume,
   type PersistentVolume,
+  placeholderVolume,
+  statedClassOf,
   type StorageClass,
   storageClassRef,
 } from "../../contract/local-volume.ts";
 import { isSame } from "../../helpers/canonical.ts";
+import { createdMs, refOf } from "../../helpers/objects.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
-import { attachmentsByVolume, claimsByVolume, nameKey, volumesByClaim } from "../engine/lookups.ts";
+import { attachmentsByVolume, claimsByVolume, nameKey, podsByClaim, volumesByClaim } from "../engine/lookups.ts";
 import { type IndexChange, type Indexed, usable } from "../engine/object-index.ts";
 import type { Controller, Task } from "../engine/tasks.ts";
-import { bindVolume, isReservedFor, satisfies, volumeFor, waitsForPod } from "../scheduler/volumes.ts";
+import { schedulerName } from "../scheduler/preemption.ts";
+import { bindVolume, whyNotIntended, whyNotProvisioned } from "../scheduler/volumes.ts";
+import { isReservedFor, volumeFor, waitsForPod, whyMismatched } from "../storage/matching.ts";
 import {
   awaitedProvisioner,
+  defaultClassOf,
   externalClassOf,
   forProvisioner,
   missingDefaultClass,
@@ -32,17 +39,17 @@ const component = "persistentvolume-controller";
 const protection = "kubernetes.io/pv-protection";
 
 /** Publishes the built-in class on first use, so that a cluster without volumes stores nothing for them. */
-function publishLocalClass(claim: PersistentVolumeClaim, { index }: ClusterView, plan: Plan): void {
+function publishLocalClass(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
   const ref = storageClassRef(claim);
-  if (ref.name !== localClass || nodeOfClaim(claim) === undefined || index.get(ref) !== undefined) return;
-  const isOnly = [...index.ofKind(ref.kind, ref.group)].length === 0;
+  if (statedClassOf(claim) !== localClass || view.index.get(ref) !== undefined) return;
+  const isDefault = defaultClassOf(view) === localClass;
   const storageClass: StorageClass = {
     apiVersion: "storage.k8s.io/v1",
     kind: "StorageClass",
     metadata: {
       name: localClass,
       ...newIdentity(plan.moment),
-      annotations: { "storageclass.kubernetes.io/is-default-class": String(isOnly) },
+      annotations: { "storageclass.kubernetes.io/is-default-class": String(isDefault) },
     },
     provisioner: localProvisioner,
     reclaimPolicy: "Delete",
@@ -51,11 +58,25 @@ function publishLocalClass(claim: PersistentVolumeClaim, { index }: ClusterView,
   plan.put(storageClass);
 }
 
+/** Creates the volume for which another scheduler waits, on the node that it has selected. */
+function serveOtherScheduler(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
+  const node = nodeOfClaim(claim);
+  const isAwaited = view.index
+    .find(podsByClaim, nameKey(claim.metadata.namespace, claim.metadata.name))
+    .some(({ object: { spec } }) => !spec.nodeName && (spec.schedulerName ?? schedulerName) !== schedulerName);
+  if (node === undefined || !isAwaited) return;
+  const volume = placeholderVolume(claim, view.index.usable(storageClassRef(claim)), node);
+  if (view.index.get(refOf(volume)) === undefined)
+    plan.put({ ...volume, metadata: { ...volume.metadata, ...newIdentity(plan.moment) } });
+}
+
 /** Gives a claim without a volume its default class, and hands it to an external provisioner unless it waits for a pod. */
 function request(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
   const storageClassName = missingDefaultClass(view, claim);
   if (storageClassName !== undefined)
     return plan.put({ ...claim, spec: { ...claim.spec, storageClassName } } as PersistentVolumeClaim);
+  if (whyNotIntended(view, claim) !== undefined) return;
+  if (whyNotProvisioned(view, claim) === undefined) return serveOtherScheduler(claim, view, plan);
   const storageClass = externalClassOf(view, claim);
   if (storageClass === undefined || (waitsForPod(view, claim) && selectedNodeOf(claim) === undefined)) return;
   const next = forProvisioner(claim, storageClass);
@@ -69,10 +90,11 @@ function bind(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void
   const { metadata, spec, status } = claim;
   if (metadata.uid === undefined) return;
   const volume = volumeFor(view, claim);
-  if (volume !== undefined) publishLocalClass(bindVolume(claim, volume, plan), view, plan);
-  else if (status?.phase === "Bound" && metadata.annotations?.[externalClaimAnnotation] !== undefined) {
+  publishLocalClass(claim, view, plan);
+  if (volume !== undefined) bindVolume(claim, volume, plan);
+  else if (status?.phase === "Bound" && spec?.volumeName) {
     plan.put({ ...claim, status: { ...status, phase: "Lost" } } as PersistentVolumeClaim);
-    const message = `persistentvolume "${spec?.volumeName}" is gone, invalid or bound to another claim`;
+    const message = `persistentvolume "${spec.volumeName}" is gone, invalid or bound to another claim`;
     plan.event({ about: claim, type: "Warning", reason: "ClaimLost", message, component });
   } else if (metadata.deletionTimestamp === undefined) request(claim, view, plan);
 }
@@ -87,20 +109,26 @@ function isSurplus({ metadata, spec, status }: PersistentVolume, claim: Persiste
 
 function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
   const { uid, name = "", namespace = "default" } = volume.spec?.claimRef ?? {};
-  if (uid === undefined) return "Available";
+  if (!uid) return "Available";
   const claim = index.get({ kind: "PersistentVolumeClaim", namespace, name });
   // A claim that cannot be read may still be this volume's, and releasing it deletes the data.
   if (claim?.ignored === "invalid") return "Bound";
-  return claim !== undefined && isReservedFor(volume, claim.object) && !isSurplus(volume, claim.object)
-    ? "Bound"
-    : "Released";
+  if (claim !== undefined && isReservedFor(volume, claim.object))
+    return isSurplus(volume, claim.object) ? "Released" : "Bound";
+  // `revoada delete` removes a claim despite its finalizers, and the data must not be deleted under a program.
+  const replacedMs = (claim && createdMs(claim.object)) || Number.POSITIVE_INFINITY;
+  const isUsed = index
+    .find(podsByClaim, nameKey(namespace, name))
+    .some(({ object }) => object.status?.phase === "Running" && createdMs(object) < replacedMs);
+  return isUsed && volume.status?.phase === "Bound" ? "Bound" : "Released";
 }
 
 function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
   const phase = phaseOf(volume, view);
   const { deletionTimestamp, finalizers = [] } = volume.metadata;
   let next: PersistentVolume | undefined = { ...volume, status: { ...volume.status, phase } };
-  if (isReclaimable(next)) {
+  if (phase === "Released" && isPlaceholder(volume)) next = undefined;
+  else if (isReclaimable(next)) {
     // Its node deletes the directory and then the object, unless it has left the cluster.
     if (!view.members.has(nodeOfVolume(volume) ?? "")) next = undefined;
   } else if (deletionTimestamp !== undefined) {
@@ -120,7 +148,7 @@ function offer(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
   if (volume.spec?.claimRef !== undefined) return;
   for (const { object } of view.index.find(claimsByVolume)) {
     if (plan.writes.length > 0) return;
-    if (satisfies(volume, object)) bind(object, view, plan);
+    if (whyMismatched(view, volume, object) === undefined) bind(object, view, plan);
   }
 }
 
@@ -139,6 +167,15 @@ export const volumeBinder: Controller = {
     return { plan, isDone: plan.writes.length === 0 };
   },
 };
+
+/** What may have waited for a pod to let go of a claim. */
+export function claimReleaseTasks(claim: ResourceRef, { index }: ClusterView): readonly Task[] {
+  const volumes = index.find(volumesByClaim, nameKey(claim.namespace, claim.name));
+  return [
+    { controller: "volume-claim", ref: claim },
+    ...volumes.map(({ ref }) => ({ controller: volumeBinder.name, ref })),
+  ];
+}
 
 /** What the binder must look at after an object changed. */
 export function volumeTasks({ before, after }: IndexChange, { index }: ClusterView): readonly Task[] {

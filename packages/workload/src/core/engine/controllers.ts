@@ -18,7 +18,7 @@ import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
 import { reconcileReplicaSet, selectorOf } from "../controllers/replica-set.ts";
 import { reconcileDisplacedPod } from "../controllers/displaced-pods.ts";
 import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
-import { reconcileVolumeClaim } from "../controllers/volume-claim.ts";
+import { keepsClaim, reconcileVolumeClaim } from "../controllers/volume-claim.ts";
 import { volumeBinder } from "../controllers/persistent-volume.ts";
 import { serviceAddresses } from "../controllers/service-addresses.ts";
 import { Plan, type Moment } from "../controllers/plan.ts";
@@ -26,7 +26,7 @@ import { isMemberNode } from "../../contract/registered-node.ts";
 import { awakened } from "../../contract/dormant.ts";
 import { admitAppliedPod } from "../controllers/applied-pod.ts";
 import { adopted } from "../controllers/adoption.ts";
-import { controllerOf, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
+import { controllerOf, createdMs, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
 import { hasRuntimeFor } from "../scheduler/runtimes.ts";
 import { schedule } from "../scheduler/schedule.ts";
@@ -43,7 +43,6 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
 import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods, volumesByClaim } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
-import { isForeignClaim } from "./pod-claims.ts";
 import type { Controller } from "./tasks.ts";
 
 /** A controller that is only called for existing, valid objects with a uid. */
@@ -85,7 +84,11 @@ const replicaSet = ofObject<ReplicaSet>("replica-set", (object, { index }, momen
 function knownUidOf({ index }: ClusterView, ref: ResourceRef): string | undefined {
   if (ref.kind === "PersistentVolumeClaim" && index.get(ref)?.isOverwrite === true) {
     const volumes = index.find(volumesByClaim, nameKey(ref.namespace, ref.name));
-    const bound = volumes.find(({ object }) => object.status?.phase !== "Released")?.object;
+    // The volume of a deleted claim of this name stays bound while a pod runs on it.
+    const [bound] = volumes
+      .map(({ object }) => object)
+      .filter(({ status, spec }) => status?.phase !== "Released" && spec?.claimRef?.uid)
+      .toSorted((a, b) => createdMs(b) - createdMs(a));
     if (bound?.spec?.claimRef?.uid !== undefined) return bound.spec.claimRef.uid;
   }
   return index
@@ -168,9 +171,7 @@ const cronJob = ofObject<CronJob>("cron-job", (object, { index }, moment) =>
 
 const volumeClaim = ofObject<PersistentVolumeClaim>("volume-claim", (claim, { index }, moment) => {
   const { namespace, name } = claim.metadata;
-  const isUsed = index
-    .find(podsByClaim, nameKey(namespace, name))
-    .some(({ object }) => !isPodFinished(object) && !isForeignClaim(object, claim));
+  const isUsed = index.find(podsByClaim, nameKey(namespace, name)).some(({ object }) => keepsClaim(object, claim));
   return reconcileVolumeClaim(claim, isUsed, moment);
 });
 

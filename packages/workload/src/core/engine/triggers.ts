@@ -4,7 +4,7 @@ import { awaitsRecreation } from "../controllers/displaced-pods.ts";
 import { selectsPods } from "../controllers/endpoints.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 import { mobilityTasks } from "../controllers/nodes/patience.ts";
-import { volumeTasks } from "../controllers/persistent-volume.ts";
+import { claimReleaseTasks, volumeTasks } from "../controllers/persistent-volume.ts";
 import { serviceTasks } from "../controllers/service-addresses.ts";
 import { isSameDemand } from "../scheduler/demand.ts";
 import { needsClaims } from "../scheduler/schedule.ts";
@@ -114,8 +114,8 @@ function podTasks({ before, after }: IndexChange, view: ClusterView): readonly T
     next?.metadata.deletionTimestamp !== former?.metadata.deletionTimestamp
   )
     tasks.push(scheduling);
-  // The deletion of a claim may have been waiting for this pod.
-  if (hasEnded) for (const ref of claimRefsOf(former)) tasks.push({ controller: "volume-claim", ref });
+  if (former !== undefined && (hasEnded || former.status?.phase !== next?.status?.phase))
+    for (const ref of claimRefsOf(former)) tasks.push(...claimReleaseTasks(ref, view));
   if (after !== undefined && spec.volumes?.some(({ ephemeral }) => ephemeral) === true)
     tasks.push({ controller: "ephemeral-claims", ref: after.ref });
   if (after !== undefined && awaitsRecreation(after.object as Pod))

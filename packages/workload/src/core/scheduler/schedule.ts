@@ -15,7 +15,7 @@ import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsFor } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
-import { chooseVolumes, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
+import { chooseVolumes, missedVolumes, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
 import { type Hold, holdsOn, reopenSelection, requestVolumes, withAwaitedPods } from "./volume-waits.ts";
 import { bindVolume, boundClaim, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
@@ -53,10 +53,9 @@ export function needsClaims(view: ClusterView, pod: Pod): boolean {
   if (isSingletonPod(pod)) return !view.claims.has(pod.metadata.uid ?? "");
   if (pod.status?.phase !== "Pending") return false;
   const claims = claimsOfPod(view, pod);
-  return (
-    typeof claims !== "string" &&
-    claims.some((claim) => claim.status?.phase !== "Bound" && nodeOfClaim(claim) === undefined)
-  );
+  if (typeof claims === "string") return false;
+  const external = externalUsesOf(view, pod).map(({ claim }) => claim);
+  return claims.some((claim) => nodeOfClaim(claim) === undefined && !external.includes(claim));
 }
 
 /** Pods that wait for a node: by priority, then the oldest first. */
@@ -183,7 +182,10 @@ class Placement {
     let best: { readonly state: NodeState; readonly costs: readonly number[] } | undefined;
     const states = storage.claims.length === 0 ? this.#states : withAwaitedPods(this.#view, this.#states, pod);
     const census = new Census(states);
-    const costsOf = costsFor(pod, census, this.#view.placement);
+    const ownCosts = costsFor(pod, census, this.#view.placement);
+    const missed = missedVolumes(this.#view, storage.claims);
+    const costsOf: typeof ownCosts =
+      storage.claims.length === 0 ? ownCosts : (state) => [missed(state.node), ...ownCosts(state)];
     for (const [at, state] of states.entries()) {
       const actual = this.#states[at] as NodeState;
       const isNominated = state.name === pod.status?.nominatedNodeName;

@@ -1,6 +1,6 @@
 /** Whether a node can have the volumes of a pod. */
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
-import { nodeOfVolume } from "../../contract/local-volume.ts";
+import { nodeOfClaim, nodeOfVolume, storageClassRef } from "../../contract/local-volume.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
@@ -12,11 +12,13 @@ import { attachmentsByNode, csiNodesByDriver } from "../engine/lookups.ts";
 import { claimRefsOf } from "../engine/pod-claims.ts";
 import { driverNamed, externalUsesOf, storageGroup, type StorageView } from "../storage/external-uses.ts";
 import { hasStaleMount } from "../storage/fencing.ts";
+import { volumeFor } from "../storage/matching.ts";
 import { attemptsOf, externalClassOf, selectedNodeOf } from "../storage/provisioning.ts";
 import { matchesNode } from "./affinity.ts";
-import { candidatesFor, waitsForPod } from "./volumes.ts";
+import { candidatesFor, whyNotProvisioned } from "./volumes.ts";
 
 export const wrongAffinity = "node(s) didn't match PersistentVolume's node affinity";
+const wrongTopology = "node(s) didn't match the StorageClass's allowedTopologies";
 const noVolumes = "node(s) didn't find available persistent volumes to bind";
 
 /** What the claims that wait for their pod get on one node. */
@@ -26,8 +28,8 @@ export interface VolumeChoice {
 }
 
 export function isReachableFrom(volume: PersistentVolume, node: Node): boolean {
-  const { name } = node.metadata;
-  if (uniqueVolumeName(volume) === undefined) return (nodeOfVolume(volume) ?? name) === name;
+  const home = uniqueVolumeName(volume) === undefined ? nodeOfVolume(volume) : undefined;
+  if (home !== undefined) return home === node.metadata.name;
   return volume.spec?.nodeAffinity?.required?.nodeSelectorTerms?.some((term) => matchesNode(node, term)) ?? true;
 }
 
@@ -44,26 +46,38 @@ function hasCapacity(view: StorageView, claim: PersistentVolumeClaim, storageCla
     );
 }
 
+function isAllowed(storageClass: StorageClass | undefined, { metadata: { labels = {} } }: Node): boolean {
+  const terms = storageClass?.allowedTopologies ?? [];
+  if (terms.length === 0) return true;
+  return terms.some(
+    ({ matchLabelExpressions: all = [] }) =>
+      all.length > 0 && all.every(({ key, values }) => values.some((value) => value === labels[key])),
+  );
+}
+
+/** Why a claim gets no new directory on a node. */
+function whyNotLocal(view: StorageView, claim: PersistentVolumeClaim, node: Node): string | undefined {
+  // It has its node, whose agent has not published the volume yet.
+  if (claim.status?.phase === "Bound" && nodeOfClaim(claim) !== undefined) return undefined;
+  if (whyNotProvisioned(view, claim) !== undefined) return noVolumes;
+  return isAllowed(view.index.usable(storageClassRef(claim)), node) ? undefined : wrongTopology;
+}
+
 function whyNotProvisionable(
   view: StorageView,
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   node: Node,
 ): string | undefined {
-  const { name, labels = {} } = node.metadata;
+  const { name } = node.metadata;
   const selected = selectedNodeOf(claim);
   if (selected !== undefined) return selected === name ? undefined : "node(s) were not selected for the new volume";
   if (attemptsOf(claim).nodes.includes(name)) return "node(s) were refused by the provisioner";
-  const { allowedTopologies: terms = [] } = storageClass;
-  const isAllowed = terms.some(
-    ({ matchLabelExpressions: all = [] }) =>
-      all.length > 0 && all.every(({ key, values }) => values.some((value) => value === labels[key])),
-  );
-  if (terms.length > 0 && !isAllowed) return "node(s) didn't match the StorageClass's allowedTopologies";
+  if (!isAllowed(storageClass, node)) return wrongTopology;
   return hasCapacity(view, claim, storageClass, node) ? undefined : "node(s) did not have enough free storage";
 }
 
-/** Chooses an existing volume, or else a provisioner, for each claim that waits for its pod. Returns a reason if the node has neither. */
+/** Chooses an existing volume, or else a provisioner, for each unbound claim. Returns a reason if the node has neither, or cannot reach a bound volume. */
 export function chooseVolumes(
   view: StorageView,
   claims: readonly PersistentVolumeClaim[],
@@ -71,19 +85,30 @@ export function chooseVolumes(
 ): VolumeChoice | string {
   const existing = new Map<PersistentVolumeClaim, PersistentVolume>();
   const provisioned = new Map<PersistentVolumeClaim, StorageClass>();
-  for (const claim of new Set(claims.filter((one) => waitsForPod(view, one)))) {
+  for (const claim of new Set(claims)) {
+    const bound = volumeFor(view, claim);
+    if (bound !== undefined) {
+      if (!isReachableFrom(bound, node)) return wrongAffinity;
+      continue;
+    }
     const taken = new Set(existing.values());
     const volume = candidatesFor(view, claim).find((one) => isReachableFrom(one, node) && !taken.has(one));
-    const storageClass = externalClassOf(view, claim);
-    if (volume !== undefined) existing.set(claim, volume);
-    else if (storageClass === undefined) return noVolumes;
-    else {
-      const refusal = whyNotProvisionable(view, claim, storageClass, node);
-      if (refusal !== undefined) return refusal;
-      provisioned.set(claim, storageClass);
+    if (volume !== undefined) {
+      existing.set(claim, volume);
+      continue;
     }
+    const external = externalClassOf(view, claim);
+    const refusal = external ? whyNotProvisionable(view, claim, external, node) : whyNotLocal(view, claim, node);
+    if (refusal !== undefined) return refusal;
+    if (external !== undefined) provisioned.set(claim, external);
   }
   return { existing, provisioned };
+}
+
+/** Counts the claims that would start empty on a node, although a volume elsewhere fits them. */
+export function missedVolumes(view: StorageView, claims: readonly PersistentVolumeClaim[]): (node: Node) => number {
+  const offers = claims.map((claim) => candidatesFor(view, claim)).filter((volumes) => volumes.length > 0);
+  return (node) => offers.filter((volumes) => !volumes.some((volume) => isReachableFrom(volume, node))).length;
 }
 
 /** A node and the pods that were placed on it. */
@@ -144,7 +169,6 @@ export function volumeRefusal(
 ): string | undefined {
   const { node } = host;
   const uses = externalUsesOf(view, pod);
-  if (uses.some(({ volume }) => !isReachableFrom(volume, node))) return wrongAffinity;
   if (uses.some((use) => hasStaleMount(view, use, node)))
     return "node(s) had not cleaned up a former mount of the volume";
   const choice = chooseVolumes(view, claims, node);

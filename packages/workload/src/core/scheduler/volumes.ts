@@ -1,116 +1,53 @@
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import {
+  blockNeedsCsi,
   externalClaimAnnotation,
+  isPlaceholder,
   localClass,
-  localProvisioner,
   nodeOfClaim,
   nodeOfVolume,
   pathOfVolume,
   type PersistentVolume,
   selectedNodeAnnotation,
-  type StorageClass,
+  statedClassOf,
   storageClassRef,
+  whyNoDirectory,
 } from "../../contract/local-volume.ts";
 import { holdRef, whyHeld } from "../../contract/volume-hold.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { referenceTo } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
-import { parseQuantity } from "../../helpers/quantity.ts";
-import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { Plan } from "../controllers/plan.ts";
-import { nameKey, podsByClaim, volumesByClaim } from "../engine/lookups.ts";
-import { usable } from "../engine/object-index.ts";
+import { nameKey, podsByClaim } from "../engine/lookups.ts";
 import { claimRefsOf, isForeignClaim } from "../engine/pod-claims.ts";
 import type { StorageView } from "../storage/external-uses.ts";
+import { availableFor, intendedVolumes, volumeFor, waitsForPod, whyMismatched } from "../storage/matching.ts";
 import {
   awaitedProvisioner,
+  defaultClassOf,
   externalClassOf,
-  isLocalClass,
+  isUnbound,
   missingDefaultClass,
-  selectedNodeOf,
   withAnnotations,
   withoutAttempts,
 } from "../storage/provisioning.ts";
 
 export { nodeOfClaim };
 
-const blockNeedsCsi = "needs a block device, which only CSI drivers provide";
-
-function bytesOf({ spec }: PersistentVolume): number {
-  return parseQuantity(spec?.capacity?.["storage"]) ?? 0;
-}
-
-/** A reference without a uid reserves the volume for a future claim. A claim lacks its uid briefly after `revoada apply`. */
-export function isReservedFor({ spec }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
-  const { name, namespace, uid = metadata.uid } = spec?.claimRef ?? {};
-  return name === metadata.name && namespace === metadata.namespace && uid === (metadata.uid ?? uid);
-}
-
-export function satisfies(volume: PersistentVolume, claim: PersistentVolumeClaim): boolean {
-  const { spec: wanted = {} } = claim;
-  const { metadata, spec = {} } = volume;
-  // The API fills in the default class only once its object exists, which must not change what matches.
-  const [offeredClass, wantedClass] = [spec.storageClassName, storageClassRef(claim).name].map(
-    (name) => name || localClass,
-  );
-  return (
-    spec.claimRef === undefined &&
-    metadata.deletionTimestamp === undefined &&
-    offeredClass === wantedClass &&
-    (spec.volumeMode ?? "Filesystem") === (wanted.volumeMode ?? "Filesystem") &&
-    (spec.csi === undefined || (spec.volumeAttributesClassName ?? "") === (wanted.volumeAttributesClassName ?? "")) &&
-    (wanted.accessModes ?? []).every((mode) => spec.accessModes?.includes(mode) === true) &&
-    bytesOf(volume) >= (parseQuantity(wanted.resources?.requests?.["storage"]) ?? 0) &&
-    (wanted.selector === undefined || matchesLabels(wanted.selector, metadata.labels))
-  );
-}
-
-/** The volume that is bound to a claim, or else the smallest available one that satisfies it. */
-export function volumeFor(view: StorageView, claim: PersistentVolumeClaim): PersistentVolume | undefined {
-  const { index } = view;
-  const name = claim.spec?.volumeName;
-  const volumesOf = (key: string): readonly PersistentVolume[] => {
-    const items =
-      name === undefined ? index.find(volumesByClaim, key) : usable([index.get({ kind: "PersistentVolume", name })]);
-    return items.map(({ object }) => object);
-  };
-  const own = volumesOf(nameKey(claim.metadata.namespace ?? "default", claim.metadata.name));
-  const reserved = own.find((volume) => isReservedFor(volume, claim));
-  const isBeingProvisioned = name === undefined && selectedNodeOf(claim) !== undefined;
-  if (reserved !== undefined || isBeingProvisioned || waitsForPod(view, claim)) return reserved;
-  return smallestFirst(volumesOf(""), claim)[0];
-}
-
-function smallestFirst(
-  volumes: readonly PersistentVolume[],
-  claim: PersistentVolumeClaim,
-): readonly PersistentVolume[] {
-  return volumes.filter((volume) => satisfies(volume, claim)).toSorted((a, b) => bytesOf(a) - bytesOf(b));
-}
-
-/** True if the scheduler chooses the volume or its node, so that the claim gets one where its pod can run. */
-export function waitsForPod({ index }: StorageView, claim: PersistentVolumeClaim): boolean {
-  if (claim.spec?.volumeName !== undefined || nodeOfClaim(claim) !== undefined) return false;
-  const storageClass: StorageClass | undefined = index.get(storageClassRef(claim))?.object;
-  return storageClass?.volumeBindingMode === "WaitForFirstConsumer" && !isLocalClass(storageClass);
-}
-
-/** The available volumes that satisfy a claim and that a node can mount, smallest first. */
-export function candidatesFor({ index }: StorageView, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
-  if (selectedNodeOf(claim) !== undefined) return [];
-  const available = index.find(volumesByClaim).map(({ object }) => object);
-  return smallestFirst(available, claim).filter((volume) => whyUnmountable(volume) === undefined);
+/** The available volumes that a claim which waits for its pod can have, and that a node can mount. The best comes first. */
+export function candidatesFor(view: StorageView, claim: PersistentVolumeClaim): readonly PersistentVolume[] {
+  if (!waitsForPod(view, claim)) return [];
+  return availableFor(view, claim).filter((volume) => whyUnmountable(volume) === undefined);
 }
 
 /** The resizer keeps the status of a bound claim: its capacity grows only once the file system has. */
 function externalClaim(claim: PersistentVolumeClaim, { spec = {} }: PersistentVolume): PersistentVolumeClaim {
   const { accessModes = [], capacity = {}, volumeAttributesClassName: attributes } = spec;
   const first = { capacity, ...(attributes && { currentVolumeAttributesClassName: attributes }) };
-  const annotations = { [externalClaimAnnotation]: "true", "pv.kubernetes.io/bind-completed": "yes" };
   return {
-    ...withAnnotations(withoutAttempts(claim), annotations),
+    ...withAnnotations(withoutAttempts(claim), { [externalClaimAnnotation]: "true" }),
     status: { ...claim.status, ...(claim.status?.phase !== "Bound" && first), phase: "Bound", accessModes },
   };
 }
@@ -119,7 +56,9 @@ function localClaim(claim: PersistentVolumeClaim, volume: PersistentVolume): Per
   const { accessModes = [], capacity = {} } = volume.spec ?? {};
   const node = nodeOfVolume(volume);
   return {
-    ...(node === undefined ? claim : boundClaim(claim, node)),
+    ...(node === undefined
+      ? withAnnotations(claim, { [externalClaimAnnotation]: undefined })
+      : boundClaim(claim, node)),
     status: { ...claim.status, phase: "Bound", accessModes, capacity },
   };
 }
@@ -127,41 +66,41 @@ function localClaim(claim: PersistentVolumeClaim, volume: PersistentVolume): Per
 /** Makes a claim and a volume refer to each other. Returns the bound claim. */
 export function bindVolume(claim: PersistentVolumeClaim, volume: PersistentVolume, plan: Plan): PersistentVolumeClaim {
   const { storageClassName = "" } = volume.spec ?? {};
+  const bound = (uniqueVolumeName(volume) === undefined ? localClaim : externalClaim)(claim, volume);
   const next: PersistentVolumeClaim = {
-    ...(uniqueVolumeName(volume) === undefined ? localClaim : externalClaim)(claim, volume),
+    ...withAnnotations(bound, { "pv.kubernetes.io/bind-completed": "yes" }),
     spec: { storageClassName, ...claim.spec, volumeName: volume.metadata.name },
   };
   const reserved: PersistentVolume = { ...volume, spec: { ...volume.spec, claimRef: referenceTo(claim) } };
   if (!isSame(next, claim)) plan.put(next);
-  if (volume.spec?.claimRef?.uid === undefined) plan.put(reserved);
+  if (!volume.spec?.claimRef?.uid) plan.put(reserved);
   return next;
 }
 
-function whyNotProvisioned({ index }: StorageView, claim: PersistentVolumeClaim): string | undefined {
-  const { spec = {} } = claim;
+/** Why no node would make a directory for a claim. */
+export function whyNotProvisioned(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
   const ref = storageClassRef(claim);
-  if (index.get(ref)?.ignored === "invalid")
-    return `needs storageclass "${ref.name}", which is invalid: see its events`;
-  if (ref.name === "" || spec.volumeName !== undefined || spec.selector !== undefined)
-    return "matches no available persistentvolume";
-  if ("dataSource" in spec || "dataSourceRef" in spec) return "has a data source, which only CSI drivers support";
-  if (spec.volumeMode === "Block") return blockNeedsCsi;
-  const storageClass: StorageClass | undefined = index.get(ref)?.object;
-  if (storageClass === undefined)
-    return ref.name === localClass
-      ? undefined
-      : `needs storageclass "${ref.name}": create it with the provisioner ${localProvisioner}`;
-  if (isLocalClass(storageClass)) return undefined;
-  return `matches no available persistentvolume, and the provisioner ${storageClass.provisioner} creates none`;
+  const item = view.index.get(ref);
+  if (item?.ignored === "invalid") return `needs storageclass "${ref.name}", which is invalid: see its events`;
+  if ((statedClassOf(claim) ?? defaultClassOf(view)) === undefined)
+    return "has no storageClassName, and no storageclass is the default";
+  return whyNoDirectory(claim, item?.object);
+}
+
+/** Why a claim does not get the volume that it names, or that is reserved for it. A new, empty one would hide the mistake. */
+export function whyNotIntended(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
+  const [volume] = intendedVolumes(view, claim);
+  const name = volume?.metadata.name ?? claim.spec?.volumeName;
+  if (!name) return undefined;
+  const mismatch = volume === undefined ? "is missing or invalid" : whyMismatched(view, volume, claim);
+  return mismatch && `waits for persistentvolume "${name}", which ${mismatch}`;
 }
 
 function whyUnmountable(volume: PersistentVolume): string | undefined {
   if (volume.spec?.csi !== undefined) return undefined;
   if (volume.spec?.volumeMode === "Block") return blockNeedsCsi;
-  if (volume.spec?.nfs !== undefined) return undefined;
+  if (volume.spec?.nfs !== undefined || isPlaceholder(volume)) return undefined;
   if (pathOfVolume(volume) === undefined) return "has a volume that is none of csi, nfs, local and hostPath";
-  if (nodeOfVolume(volume) === undefined && volume.spec?.nodeAffinity !== undefined)
-    return "has a volume whose node affinity names no kubernetes.io/hostname";
   return undefined;
 }
 
@@ -178,23 +117,19 @@ function isUsedByAnother({ index }: StorageView, { metadata }: PersistentVolumeC
 
 /** Why a pod waits for a claim that has no volume; undefined if placing the pod leads to one. */
 function whyUnbound(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
-  if (missingDefaultClass(view, claim) !== undefined) return "is not bound yet";
+  if ((missingDefaultClass(view, claim) ?? localClass) !== localClass) return "is not bound yet";
   const external = externalClassOf(view, claim);
   if (waitsForPod(view, claim) && (external !== undefined || candidatesFor(view, claim).length > 0)) return undefined;
   if (external !== undefined) return awaitedProvisioner(external);
-  return nodeOfClaim(claim) === undefined ? whyNotProvisioned(view, claim) : undefined;
+  return isUnbound(claim) || nodeOfClaim(claim) === undefined ? whyNotProvisioned(view, claim) : undefined;
 }
 
 function whyUnusable(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
   if (claim.metadata.deletionTimestamp !== undefined) return "is being deleted";
   const volume = volumeFor(view, claim);
-  if (volume === undefined) return whyUnbound(view, claim);
-  if (uniqueVolumeName(volume) !== undefined) {
-    const isBound = claim.spec?.volumeName !== undefined && volume.spec?.claimRef?.uid !== undefined;
-    return whyUnmountable(volume) ?? (isBound ? undefined : "is not bound yet");
-  }
-  const node = nodeOfVolume(volume);
-  const isBound = node === undefined ? claim.spec?.volumeName !== undefined : nodeOfClaim(claim) === node;
+  if (volume === undefined) return whyNotIntended(view, claim) ?? whyUnbound(view, claim);
+  const node = uniqueVolumeName(volume) === undefined ? nodeOfVolume(volume) : undefined;
+  const isBound = claim.spec?.volumeName && volume.spec?.claimRef?.uid && (!node || nodeOfClaim(claim) === node);
   return whyUnmountable(volume) ?? (isBound ? undefined : "is not bound yet");
 }
 

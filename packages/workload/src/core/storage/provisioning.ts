@@ -1,9 +1,12 @@
 /** Hands claims to external provisioners, with the annotations that they know from Kubernetes. */
 import {
+  choosesVolume,
   externalClaimAnnotation,
+  isDefaultClass,
+  isLocalClass,
   localClass,
-  localProvisioner,
   selectedNodeAnnotation,
+  statedClassOf,
   storageClassRef,
 } from "../../contract/local-volume.ts";
 import { createdMs } from "../../helpers/objects.ts";
@@ -11,16 +14,9 @@ import type { StorageClass } from "../../types/storage.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { storageGroup, type StorageView } from "./external-uses.ts";
 
-/** Classes written for k3s, kind or minikube work unchanged. */
-const localProvisioners = new Set([localProvisioner, "rancher.io/local-path", "k8s.io/minikube-hostpath"]);
-
 /** The wall time of the last selection, then the nodes that were selected, separated by spaces. */
 const attemptsAnnotation = "revoada.dev/provisioning-attempts";
 const retryMs = 10_000;
-
-export function isLocalClass({ provisioner = "" }: StorageClass): boolean {
-  return localProvisioners.has(provisioner);
-}
 
 /** Sets annotations of a claim, and removes those that are undefined. */
 export function withAnnotations(
@@ -33,21 +29,27 @@ export function withAnnotations(
 }
 
 /** A local claim is `Bound` as soon as it has a node. */
-function isUnbound({ spec, status }: PersistentVolumeClaim): boolean {
-  return spec?.volumeName === undefined && status?.phase !== "Bound";
+export function isUnbound({ spec, status }: PersistentVolumeClaim): boolean {
+  return !spec?.volumeName && status?.phase !== "Bound";
 }
 
-/** The newest default class for a claim that has none, such as one that a StatefulSet made. Undefined if that is the built-in class. */
-export function missingDefaultClass({ index }: StorageView, claim: PersistentVolumeClaim): string | undefined {
-  const isStated = claim.spec?.storageClassName !== undefined || storageClassRef(claim).name !== localClass;
-  if (isStated || !isUnbound(claim)) return undefined;
+/** The newest default class. Without any it is the built-in one, unless its object says otherwise. */
+export function defaultClassOf({ index }: StorageView): string | undefined {
   const [newest] = [...index.ofKind<StorageClass>("StorageClass", storageGroup)]
     .map(({ object }) => object)
-    .filter(({ metadata }) => metadata.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true")
+    .filter(isDefaultClass)
     // A class from `revoada apply` has no creation time, and was made default on purpose.
     .map((one) => ({ name: one.metadata.name, atMs: createdMs(one) || Number.MAX_SAFE_INTEGER }))
     .toSorted((a, b) => b.atMs - a.atMs || (a.name < b.name ? -1 : 1));
-  return newest?.name === localClass ? undefined : newest?.name;
+  const isPublished = index.get({ group: storageGroup, kind: "StorageClass", name: localClass }) !== undefined;
+  return newest?.name ?? (isPublished ? undefined : localClass);
+}
+
+/** The default class for a claim that has none, such as one that a StatefulSet made. The built-in class is of no use to one that chooses its volume. */
+export function missingDefaultClass(view: StorageView, claim: PersistentVolumeClaim): string | undefined {
+  if (statedClassOf(claim) !== undefined || !isUnbound(claim)) return undefined;
+  const name = defaultClassOf(view);
+  return name === localClass && choosesVolume(claim) ? undefined : name;
 }
 
 /** The class of an unbound claim, if an external provisioner serves it. */

@@ -26,6 +26,8 @@ export function newClaims(set: StatefulSet, podName: string, moment: Moment): re
         ...newIdentity(moment, namespace),
         labels: { ...template.metadata.labels, ...set.spec.selector.matchLabels },
       },
+      // A template may be a copy of a bound claim.
+      status: {},
     });
     return retained(claim, set, undefined);
   });
