@@ -1,5 +1,5 @@
 import type { Catalog, CatalogEntry, ClusterNode, ClusterNodes, Duty, NodeId, PrivateCatalog } from "@revoada/fabric";
-import { keyIdOfValue } from "./cipher.ts";
+import { decryptValue, keyIdOfValue } from "./cipher.ts";
 import { ClusterKeys, type ClusterKeysOptions } from "./cluster-access.ts";
 import {
   encryptedCatalog,
@@ -150,4 +150,9 @@ export class Encryption {
     }
     return this.status();
   }
+}
+
+/** Decrypts a stored entry with the text of a key file. Undefined if the entry is not encrypted with one of its keys. */
+export function decryptWithKeyFile(keyFile: string, key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
+  return keyIdOfValue(value) === undefined ? undefined : decryptValue(parseKeys(keyFile), value, key);
 }

@@ -11,7 +11,7 @@ export {
   type RevocationOrder,
   type RevocationReport,
 } from "./credentials.ts";
-export { Encryption, type EncryptionReport } from "./encryption.ts";
+export { decryptWithKeyFile, Encryption, type EncryptionReport } from "./encryption.ts";
 export { rotationAdvice } from "./errors.ts";
 export { createKubeconfig, kubernetesEndpointKey } from "./kubeconfig.ts";
 export { kindsListedByNodes, nodePolicy, type PolicySources } from "./node-policy.ts";

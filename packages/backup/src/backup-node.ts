@@ -19,8 +19,7 @@ import { run } from "./program.ts";
 import { Readiness } from "./readiness.ts";
 import { fingerprintOf } from "./repository-directory.ts";
 import { Restic } from "./restic.ts";
-import { restoreClaim } from "./restore-claim.ts";
-import { restoreCluster } from "./restore.ts";
+import { restore } from "./restore.ts";
 import { statusNow } from "./schedule.ts";
 import { readBackupState, readRepository } from "./store.ts";
 import { verifyBackup, verifyNewest } from "./verify.ts";
@@ -131,11 +130,9 @@ export class BackupNode implements AsyncDisposable {
         return this.#create(parseRepositoryOrder(order), verb === "create-if-due", call);
       case "restore": {
         const wanted = parseRestoreOrder(order);
-        return this.#exclusive.run("restore", call, async (own, take) => {
-          const job = await this.#job(wanted, own);
-          const lock = await take();
-          return wanted.claim === undefined ? restoreCluster(job, lock, wanted) : restoreClaim(job, wanted);
-        });
+        return this.#exclusive.run("restore", call, async (own, take) =>
+          restore(await this.#job(wanted, own), wanted, take),
+        );
       }
       default:
         throw new InvalidValueError("verb", verb, "one that this release knows");

@@ -5,7 +5,9 @@ import { ByteReader } from "@revoada/fabric/node";
 import { messageOf, toHex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isMemberNode } from "@revoada/workload/internal";
 import type { Node, Pod } from "@revoada/workload/objects";
+import { sizeCheck } from "./archive-size.ts";
 import type { Call } from "./calls.ts";
+import { selectorOf } from "./core/kinds.ts";
 import { copiesIn, copyTags, manifestTags, partTags } from "./core/listing.ts";
 import {
   contentPart,
@@ -19,8 +21,9 @@ import {
   type VolumeEntry,
   volumePart,
 } from "./core/manifest.ts";
+import { omittedData, programKinds } from "./core/omitted.ts";
 import type { BackupState, BackupSummary } from "./core/types.ts";
-import { copiedTogether, inCopyOrder, inlineVolumes } from "./core/volumes.ts";
+import { copiedTogether, inCopyOrder } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
@@ -163,6 +166,7 @@ async function exportFrom(
 export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]): Promise<readonly VolumeEntry[]> {
   const { node = "" } = volumes[0] ?? {};
   const parts: PartWriter[] = [];
+  let checkSize: ((bytes: number) => void) | undefined;
   let isRepositoryAtFault = false;
   const store = (step: Promise<void> | undefined) =>
     step?.catch((error: unknown) => {
@@ -170,11 +174,19 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
       throw error;
     });
   const emit = async (item: Uint8Array | object): Promise<void> => {
-    if (item instanceof Uint8Array) return store(parts.at(-1)?.write(item));
+    if (item instanceof Uint8Array) {
+      const part = parts.at(-1);
+      if (part === undefined) throw new BackupError("BACKUP_FAILED", `node ${node} sent data outside of an archive`);
+      checkSize?.(part.bytes + item.length);
+      return store(part.write(item));
+    }
     await store(parts.at(-1)?.finish());
     const volume = volumes[parts.length];
     if (volume === undefined) throw new BackupError("BACKUP_FAILED", `node ${node} sent too many archives`);
-    parts.push(new PartWriter(job, { ...volumePart(volume), bytes: (item as ArchiveStart).totalBytes }));
+    const { totalBytes: bytes } = item as ArchiveStart;
+    checkSize = await sizeCheck(job.host, volume);
+    checkSize(bytes);
+    parts.push(new PartWriter(job, { ...volumePart(volume), bytes }));
   };
   try {
     job.begin(`copying ${volumes.map(({ name }) => name).join(", ")} on ${node}`);
@@ -214,7 +226,10 @@ export async function writeBackup(
   const keys = await host.keys.exportKeys();
   const nodes = (await listObjects<Node>(host, "Node")).filter(isMemberNode);
   const pods = await listObjects<Pod>(host, "Pod");
-  const volumes = [...all.filter(({ excluded }) => excluded !== undefined), ...inlineVolumes(pods)];
+  const volumes = all.filter(({ excluded }) => excluded !== undefined);
+  const programs = await Promise.all(
+    programKinds.map(selectorOf).map(({ kind, group }) => listObjects(host, kind, group)),
+  );
   const included = all.filter(({ excluded }) => excluded === undefined);
   for (const group of inCopyOrder(copiedTogether(included, pods), pods, copies))
     volumes.push(...(await writeVolumes(job, group)));
@@ -224,6 +239,7 @@ export async function writeBackup(
     settings,
     nodes,
     volumes,
+    omitted: omittedData(programs.flat()),
     ...resources,
     ...(await writeContent(job, hashes)),
   };

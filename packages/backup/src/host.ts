@@ -11,6 +11,7 @@ import type {
   ObjectCatalog,
   Protocol,
   Random,
+  RestoredEntry,
 } from "@revoada/fabric";
 import type { ByteSource } from "@revoada/fabric/util";
 import type { NodeAgent } from "@revoada/workload/agent";
@@ -29,6 +30,8 @@ export interface BackupContent {
   list(): Promise<readonly ContentHash[]>;
   /** Rejects, before it yields a byte, if no node has the blob. */
   read(hash: ContentHash, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** The value that an entry of a snapshot refers to, if it is stored as a blob. */
+  largeValue?(entry: RestoredEntry, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Verifies and replicates a blob, and keeps it for as long as the lease. */
   put(hash: ContentHash, chunks: AsyncIterable<Uint8Array>, lease: LeaseId): Promise<void>;
 }
@@ -58,7 +61,7 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   ): AsyncIterable<Uint8Array>;
   /** Fills an empty directory, and sets its own owner and mode. */
   unpack(chunks: ByteSource, directory: string, signal: AbortSignal): Promise<void>;
-  /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. */
+  /** Holds a claim while `copy` has {@link BackupVolumes.fill} run on `node`. Then stops its pods and gives it the new directory. The former one stays. */
   replace(claim: ClaimName, node: string, copy: (hold: string) => Promise<string>, signal: AbortSignal): Promise<void>;
   /** Makes a directory for a held claim, lets `write` fill it, and returns it. It is deleted unless the claim gets it. */
   fill(claim: ClaimName, hold: string, write: (directory: string) => Promise<void>): Promise<string>;
@@ -82,6 +85,10 @@ export interface BackupHost {
   readonly keys: BackupKeys;
   readonly content: (() => Promise<BackupContent>) | undefined;
   readonly volumes: BackupVolumes | undefined;
+  /** True if this node could hold an IPv4 address. Default: any. */
+  readonly isOnLink?: (address: string) => boolean;
+  /** The value of an entry while its snapshot is being read: decrypted with a key file, or fetched if it is stored as a blob. Default: as stored. */
+  readonly plainValue?: (entry: RestoredEntry, keyFile: string, signal: AbortSignal) => Promise<Uint8Array>;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;

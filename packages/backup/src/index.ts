@@ -27,4 +27,5 @@ export type {
   RestoreOrder,
 } from "./core/types.ts";
 export type { BackupContent, BackupHost, BackupKeys, BackupVolumes, ClaimName } from "./host.ts";
+export { readSnapshotNotes, restoreSnapshot } from "./restore-snapshot.ts";
 export { readBackupState } from "./store.ts";

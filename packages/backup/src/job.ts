@@ -2,7 +2,7 @@ import type { Call } from "./calls.ts";
 import type { BackupHost } from "./host.ts";
 import type { Restic } from "./restic.ts";
 import { exportVolumes } from "./volume-export.ts";
-import { fillClaim, roomForVolumes, stageVolume, sweepStaged } from "./volume-import.ts";
+import { fillClaim, markUnsound, roomForVolumes, stageVolume, sweepStaged } from "./volume-import.ts";
 import { checkVolumes, tryUnpacking } from "./volume-trial.ts";
 
 interface VolumeVerbs {
@@ -12,6 +12,7 @@ interface VolumeVerbs {
   readonly room: typeof roomForVolumes;
   readonly fill: typeof fillClaim;
   readonly stage: typeof stageVolume;
+  readonly mark: typeof markUnsound;
   readonly sweep: typeof sweepStaged;
 }
 
@@ -23,6 +24,7 @@ export const volumeVerbs: VolumeVerbs = {
   room: roomForVolumes,
   fill: fillClaim,
   stage: stageVolume,
+  mark: markUnsound,
   sweep: sweepStaged,
 };
 

@@ -6,11 +6,15 @@ import { volumeEntries } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
 import type { BackupHost, BackupVolumes } from "./host.ts";
 
-/** The valid objects of a core kind. Read in small pages, because Raft shares this thread. */
-export async function listObjects<T extends KubernetesObject>({ objects }: BackupHost, kind: string): Promise<T[]> {
+/** The valid objects of a kind. Read in small pages, because Raft shares this thread. */
+export async function listObjects<T extends KubernetesObject>(
+  { objects }: BackupHost,
+  kind: string,
+  group = "",
+): Promise<T[]> {
   const all: T[] = [];
   for (let from: ObjectListOptions = {}; ;) {
-    const { items, next, revision } = await objects.list({ group: "", kind }, { limit: 100, count: false, ...from });
+    const { items, next, revision } = await objects.list({ group, kind }, { limit: 100, count: false, ...from });
     for (const item of items) if (storedFault(item) === undefined) all.push(usableObject<T>(item));
     if (next === undefined) return all;
     from = { after: next, revision };

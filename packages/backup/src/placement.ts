@@ -1,4 +1,4 @@
-import type { Node } from "@revoada/workload/objects";
+import { ifGone, type Node } from "@revoada/workload/objects";
 import { type Manifest, totalBytes, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import { mapNodes } from "./core/node-map.ts";
 import type { RestoreOrder } from "./core/types.ts";
@@ -21,6 +21,24 @@ export async function chooseNodes(
     .toSorted((one, other) => rank(one) - rank(other))
     .map(({ name }): Node => objects.get(name) ?? { apiVersion: "v1", kind: "Node", metadata: { name } });
   return mapNodes(manifest, nodes, order.nodes);
+}
+
+/** A claim that exists stays on its node, `home`, unless that is down or the order names another. */
+export function nodeFor(
+  host: BackupHost,
+  { node: before = "" }: VolumeEntry,
+  home: string | undefined,
+  nodes: ReadonlyMap<string, string>,
+  order: RestoreOrder,
+): string | undefined {
+  const isAlive = host.nodes.list().some((one) => one.name === home && one.isAlive);
+  return isAlive && order.nodes?.[before] === undefined ? home : nodes.get(before);
+}
+
+/** A singleton does not start while its former node may still run it. */
+export function silentNodeNotes(host: BackupHost, names: readonly (string | undefined)[]): readonly string[] {
+  const silent = host.nodes.list().filter(({ name, isAlive }) => !isAlive && names.includes(name));
+  return silent.map(({ name }) => `pods may wait for node ${name}. ${ifGone(name)}`);
 }
 
 /** Rejects unless each node answers and has room for its volumes. */

@@ -1,51 +1,68 @@
 import { nodeOfClaim } from "@revoada/workload/internal";
 import { objectOf } from "@revoada/workload/objects";
 import { reportOf, volumePart } from "./core/manifest.ts";
+import { formerDataNote, type Place } from "./core/relocation.ts";
 import type { BackupReport, RestoreOrder } from "./core/types.ts";
 import { BackupError } from "./errors.ts";
 import type { Job } from "./job.ts";
-import { volumesOf } from "./objects.ts";
+import type { Lock } from "./lock.ts";
+import { listVolumes, volumesOf } from "./objects.ts";
 import { openBackup } from "./opened-backup.ts";
-import { checkedDirectory, chooseNodes, requireRoom } from "./placement.ts";
+import { checkedDirectory, chooseNodes, nodeFor, requireRoom, silentNodeNotes } from "./placement.ts";
+import { markIfUnsound, waitingNotes } from "./staging.ts";
 
 /** Replaces the data of one claim. Its pods run on the old data until all of the new is on disk. */
-export async function restoreClaim(job: Job, order: RestoreOrder): Promise<BackupReport> {
+export async function restoreClaim(
+  job: Job,
+  order: RestoreOrder,
+  takeLock: () => Promise<Lock>,
+): Promise<BackupReport> {
   const { host } = job;
   if (order.skip?.length) throw new BackupError("BACKUP_REFUSED", "give either --claim or --skip");
-  const backup = await openBackup(job, order.id, host.clusterId);
+  const backup = await openBackup(job, order.id, host.clusterId, (name) => name === order.claim);
   const { summary, manifest } = backup;
   const volume = manifest.volumes.find(({ name }) => name === order.claim);
   if (volume?.copy === undefined) {
     const held = manifest.volumes.flatMap(({ name, copy }) => (copy === undefined ? [] : name)).join(", ");
     const why = volume?.excluded ?? volume?.error ?? `it has ${held || "no volumes"}`;
-    throw new BackupError("BACKUP_NOT_FOUND", `backup ${summary.id} lacks the claim ${order.claim}: ${why}`);
+    const lack = `backup ${summary.id} lacks the claim ${order.claim}: ${why}`;
+    throw new BackupError("BACKUP_NOT_FOUND", [lack, ...backup.notes.slice(-1)].join("; "));
   }
   const [namespace = "", name = ""] = volume.name.split("/");
   const claim = { namespace, name };
   const stored = await host.objects.get({ kind: "PersistentVolumeClaim", ...claim });
   if (stored === undefined)
-    throw new BackupError("BACKUP_NOT_FOUND", `this cluster has no claim ${volume.name}; create it first`);
-  const [home, before = ""] = [nodeOfClaim(objectOf(stored)), volume.node];
-  const stays =
-    order.nodes?.[before] === undefined && host.nodes.list().some((one) => one.name === home && one.isAlive);
-  const chosen = (await chooseNodes(host, manifest, order)).get(before);
-  const node = (stays ? home : chosen) ?? "";
+    throw new BackupError(
+      "BACKUP_NOT_FOUND",
+      `this cluster has no claim ${volume.name}; create it, or restore all of --namespace ${namespace}`,
+    );
+  const home = nodeOfClaim(objectOf(stored));
+  const node = nodeFor(host, volume, home, await chooseNodes(host, manifest, order), order) ?? "";
   const volumes = [{ ...volume, node }];
   await requireRoom(job, volumes);
-  const report = reportOf(
-    { ...summary, bytes: volume.copy.bytes },
-    { ...manifest, volumes, blobs: [], lostBlobs: [] },
-    backup.notes,
-  );
-  if (order.dryRun === true) return report;
+  const places = new Map<string, Place>();
+  const former = (await listVolumes(host)).filter((one) => one.name === volume.name && one.path !== undefined);
+  const { bytes } = volume.copy;
+  const report = (): BackupReport =>
+    reportOf({ ...summary, bytes }, { ...manifest, volumes, blobs: [], lostBlobs: [], omitted: [] }, [
+      ...backup.notes,
+      ...former.map(formerDataNote),
+      ...waitingNotes(volumes, places, order),
+      ...silentNodeNotes(host, [home]),
+    ]);
+  if (order.dryRun === true) return report();
   if (home !== undefined && order.replace !== true)
-    throw new BackupError("BACKUP_REFUSED", `this deletes the present data of ${volume.name}; confirm with --replace`);
+    throw new BackupError("BACKUP_REFUSED", `this replaces the present data of ${volume.name}; confirm with --replace`);
+  await takeLock();
   const copy = async (hold: string): Promise<string> => {
-    const path = await job.ask(node, "fill", { claim, hold }, { input: backup.read(volumePart(volume)) });
+    const filled = await job.ask(node, "fill", { claim, hold }, { input: backup.read(volumePart(volume)) });
+    const place = { node, path: checkedDirectory(node, filled) };
+    await markIfUnsound(job, volume, place, order);
+    places.set(volume.name, place);
     job.begin("stopping its pods");
-    return checkedDirectory(node, path);
+    return place.path;
   };
   await volumesOf(host).replace(claim, node, copy, job.signal);
   host.logger.info("restored a claim", { id: summary.id, claim: volume.name, node });
-  return report;
+  return report();
 }

@@ -1,110 +1,106 @@
-/** Rewrites the snapshot of a backup while it is restored, so that one commit switches resources, credentials and volumes together. */
-import { isDeepStrictEqual } from "node:util";
-import type { ResourceRef, RestoredEntry, RestoreOptions } from "@revoada/fabric";
+/** Rewrites a snapshot while it is restored, so that one commit switches resources, credentials and volumes together. */
+import type { FileHandle } from "node:fs/promises";
+import type { Catalog, RestoredEntry, RestoreOptions } from "@revoada/fabric";
 import { findResourceRef, privateKey, resourceRange } from "@revoada/fabric/objects";
-import { compareBytes, toHex } from "@revoada/fabric/util";
-import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { workloadKeys } from "@revoada/workload";
-import { claimRange, isMemberNode, patienceRange } from "@revoada/workload/internal";
-import { type KubernetesObject, type Node, objectOf, valueOf } from "@revoada/workload/objects";
-import { relocated, type Relocation, withMarksOf } from "./core/relocation.ts";
-import type { BackupState } from "./core/types.ts";
-import type { BackupHost } from "./host.ts";
-import type { OpenedBackup } from "./opened-backup.ts";
-import { backupOwner, encodeJson, repositoryKey, stateKey } from "./store.ts";
+import { compareBytes, mapAsync, toHex } from "@revoada/fabric/util";
+import type { KubernetesObject } from "@revoada/workload/objects";
+import { type Adaptation, adaptedKinds } from "./core/adaptation.ts";
+import { kindOfRef, selectorOf } from "./core/kinds.ts";
+import { relocatedKinds } from "./core/relocation.ts";
+import { chunksOf } from "./scratch.ts";
+import { scanSnapshot } from "./snapshot-scan.ts";
+import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
-const codec = storedObjectCodec(defaultFormats());
+const changedKinds = new Set([...adaptedKinds, ...relocatedKinds]);
+const contentRange = { start: privateKey("content", Uint8Array.of()), end: privateKey("content", Uint8Array.of(255)) };
 
-/** The kinds with objects that describe machines. Those of this cluster stay, and those of the backup are dropped. */
-const machineKinds: readonly { group: string; kind: string; matches(object: KubernetesObject): boolean }[] = [
-  { group: "", kind: "Node", matches: isMemberNode },
-  { group: "addresses.revoada.dev", kind: "FloatingAddress", matches: () => true },
-  { group: "storage.k8s.io", kind: "CSINode", matches: () => true },
-  { group: "storage.k8s.io", kind: "VolumeAttachment", matches: () => true },
+/** What must be known of all of a snapshot before its first entry is rewritten. */
+export interface Survey {
+  readonly saved: readonly KubernetesObject[];
+  /** The keys that record its images and files. */
+  readonly contentKeys: ReadonlySet<string>;
+  /** The snapshot once more. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+export function isWithin({ start, end }: Readonly<Record<"start" | "end", Uint8Array>>, key: Uint8Array): boolean {
+  return compareBytes(start, key) <= 0 && compareBytes(key, end) < 0;
+}
+
+const contentKeyOf = (key: Uint8Array): string => Buffer.from(key.subarray(contentRange.start.length)).toString();
+
+function objectAmong(kinds: ReadonlySet<string>, entry: RestoredEntry): KubernetesObject | undefined {
+  const ref = findResourceRef(entry.key);
+  return ref !== undefined && kinds.has(kindOfRef(ref)) ? objectIn(entry) : undefined;
+}
+
+/** Checks a snapshot, copies it to `file`, and collects its objects of some kinds. */
+export async function survey(
+  catalog: Catalog,
+  chunks: AsyncIterable<Uint8Array>,
   {
-    group: "networking.k8s.io",
-    kind: "IPAddress",
-    matches: (object) =>
-      (object as { spec?: { parentRef?: { resource?: string } } }).spec?.parentRef?.resource === "nodes",
-  },
-];
-const relocatedKinds = ["Pod", "PodTemplate", "ReplicationController", "PersistentVolume", "PersistentVolumeClaim"];
-/** They are about pods that are not restored. */
-const droppedRanges = [claimRange, patienceRange].map(({ start, end }) => ({
-  start: privateKey(workloadKeys, start),
-  end: privateKey(workloadKeys, end),
-}));
-
-/** An entry that is malformed, or that refers to a large value, is restored as it is. */
-function changed(
-  entry: RestoredEntry,
-  ref: ResourceRef,
-  change: (object: KubernetesObject) => KubernetesObject | undefined,
-): readonly RestoredEntry[] {
-  try {
-    const before = objectOf({ ref, value: codec.decode(entry.value, ref) });
-    const after = change(before);
-    if (after === undefined) return [];
-    return [isDeepStrictEqual(before, after) ? entry : { key: entry.key, value: codec.encode(valueOf(after), ref) }];
-  } catch {
-    return [entry];
-  }
-}
-
-function restoredEntry(entry: RestoredEntry, relocation: Relocation): readonly RestoredEntry[] {
-  const { key } = entry;
-  if (droppedRanges.some(({ start, end }) => compareBytes(start, key) <= 0 && compareBytes(key, end) < 0)) return [];
-  const ref = findResourceRef(key);
-  if (ref === undefined) return [entry];
-  const { group = "", kind } = ref;
-  const machine = machineKinds.find((one) => one.group === group && one.kind === kind);
-  if (machine !== undefined) return changed(entry, ref, (object) => (machine.matches(object) ? undefined : object));
-  const namesNodes = group === "" ? relocatedKinds.includes(kind) : group === "apps" || group === "batch";
-  return namesNodes ? changed(entry, ref, (object) => relocated(object, relocation)) : [entry];
-}
-
-async function machineEntries(host: BackupHost, before: readonly Node[], { nodes }: Relocation) {
-  const marked = (node: Node): Node => {
-    const sources = before.filter(({ metadata }) => nodes.get(metadata.name) === node.metadata.name);
-    // The taints of one would keep off the pods of the others.
-    return sources.reduce((sum, one) => withMarksOf(sources.length > 1 ? { ...one, spec: {} } : one, sum), node);
+    file,
+    kinds,
+    signal,
+  }: { readonly file: FileHandle; readonly kinds: readonly string[]; readonly signal: AbortSignal | undefined },
+): Promise<Survey> {
+  const wanted = new Set(kinds);
+  const saved: KubernetesObject[] = [];
+  const contentKeys = new Set<string>();
+  const visit = (entry: RestoredEntry): void => {
+    const object = objectAmong(wanted, entry);
+    if (object !== undefined) saved.push(object);
+    if (isWithin(contentRange, entry.key)) contentKeys.add(contentKeyOf(entry.key));
   };
-  const kept: RestoredEntry[] = [];
-  for (const machine of machineKinds) {
-    const { group, kind } = machine;
-    const change = (one: KubernetesObject) => (!machine.matches(one) ? undefined : kind === "Node" ? marked(one) : one);
-    for (const entry of (await host.catalog.range(resourceRange({ group, kind }))).entries) {
-      const ref = findResourceRef(entry.key);
-      if (ref !== undefined && entry.lease === undefined) kept.push(...changed(entry, ref, change));
-    }
-  }
-  return kept;
+  const copied = mapAsync(chunks, (chunk) => file.appendFile(chunk).then(() => chunk));
+  await scanSnapshot(catalog, copied, visit, signal);
+  return { saved, contentKeys, chunks: mapAsync(chunksOf(file), (chunk) => Buffer.from(chunk)) };
 }
 
-/** The transform for `Catalog.restore`. The cluster gets `state`, and keeps its repository if it has one. */
+/** The cluster's objects that an adaptation needs. One with a lease would lose it in the restore, and never end. */
+export async function presentObjects(catalog: Catalog): Promise<readonly KubernetesObject[]> {
+  const lists = await Promise.all(adaptedKinds.map((kind) => readEntries(catalog, resourceRange(selectorOf(kind)))));
+  return lists.flat().flatMap((entry) => (entry.lease === undefined ? (objectIn(entry) ?? []) : []));
+}
+
+/** The records of images and files that were added after the snapshot. Without them, the nodes would delete their only copies. */
+async function laterContent(catalog: Catalog, { contentKeys }: Survey): Promise<readonly RestoredEntry[]> {
+  return (await readEntries(catalog, contentRange)).filter(({ key, lease }) => {
+    // A hold goes with the record that it is named after.
+    const record = contentKeyOf(key).replace(/^hold\/[^/]+\//, "");
+    return lease === undefined && /^(file|image|repository)\//.test(record) && !contentKeys.has(record);
+  });
+}
+
+interface Rewriting extends Pick<Adaptation, "kept" | "change"> {
+  readonly keptEntries: readonly RestoredEntry[];
+  readonly drops: (key: Uint8Array) => boolean;
+}
+
+/** The transform for `Catalog.restore`. An entry that is malformed, or that refers to a large value, is restored as it is. */
 export async function restoreTransform(
-  host: BackupHost,
-  { manifest }: OpenedBackup,
-  relocation: Relocation,
-  state: BackupState,
+  catalog: Catalog,
+  surveyed: Survey,
+  { kept, keptEntries, change, drops }: Rewriting,
 ): Promise<NonNullable<RestoreOptions["transform"]>> {
   const byKey = (one: RestoredEntry, other: RestoredEntry): number => compareBytes(one.key, other.key);
-  const secretKey = privateKey(backupOwner, repositoryKey);
-  const repository = await host.catalog.get(secretKey);
-  const kept = [
-    ...(await machineEntries(host, manifest.nodes, relocation)),
-    { key: privateKey(backupOwner, stateKey), value: encodeJson(state) },
-    ...(repository === undefined ? [] : [repository]),
-  ].toSorted(byKey);
-  const dropped = new Set([...manifest.leasedKeys, ...kept.map(({ key }) => toHex(key))]);
-  if (state.settings === undefined) dropped.add(toHex(secretKey));
+  const own = [...kept.map((one) => entryOf(one)), ...keptEntries, ...(await laterContent(catalog, surveyed))].toSorted(
+    byKey,
+  );
+  const restored = (entry: RestoredEntry): readonly RestoredEntry[] => {
+    const before = objectAmong(changedKinds, entry);
+    const after = before && change(before);
+    if (after === before) return [entry];
+    return after === undefined ? [] : [entryOf(after, entry)];
+  };
   return async function* (batches) {
     for await (const batch of batches) {
       const last = batch.at(-1);
-      const due = kept.splice(0, last === undefined ? 0 : kept.findLastIndex((one) => byKey(one, last) <= 0) + 1);
-      const entries = batch.flatMap((one) => (dropped.has(toHex(one.key)) ? [] : restoredEntry(one, relocation)));
-      yield [...entries, ...due].toSorted(byKey);
+      const due = own.splice(0, last === undefined ? 0 : own.findLastIndex((one) => byKey(one, last) <= 0) + 1);
+      const replaced = new Set(due.map(({ key }) => toHex(key)));
+      const entries = batch.filter(({ key }) => !drops(key) && !(replaced.size > 0 && replaced.has(toHex(key))));
+      yield [...entries.flatMap(restored), ...due].toSorted(byKey);
     }
-    yield kept;
+    yield own;
   };
 }

@@ -1,5 +1,5 @@
 /** Does what a restore does, short of using the result. */
-import { FabricError, isFabricError, type RestoreOptions } from "@revoada/fabric";
+import { FabricError, isFabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { contentPart, gapsOf, reportOf, resourcesPart, type VolumeEntry, volumePart } from "./core/manifest.ts";
 import type { BackupOrder, BackupReport, BackupState } from "./core/types.ts";
@@ -8,26 +8,16 @@ import type { Job } from "./job.ts";
 import { isTrusted } from "./nodes.ts";
 import { listVolumes } from "./objects.ts";
 import { openBackup, type OpenedBackup } from "./opened-backup.ts";
+import { scanSnapshot } from "./snapshot-scan.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
 
 /** Lets the catalog decode and check the snapshot, and stops it before it proposes anything. */
 async function verifyResources({ host, signal }: Job, backup: OpenedBackup): Promise<void> {
-  const passed = new Error("the snapshot is valid");
-  let isTransforming = false;
-  const transform: RestoreOptions["transform"] = async function* (batches) {
-    isTransforming = true;
-    for await (const _ of batches) yield [];
-    throw passed;
-  };
-  async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield* backup.read(resourcesPart(backup.manifest.resourceBytes));
-    // A catalog that ignores the option must never see the end of the snapshot.
-    if (!isTransforming) throw passed;
-  }
-  await host.catalog.restore(chunks(), { signal, transform }).catch((error: unknown) => {
+  const chunks = backup.read(resourcesPart(backup.manifest.resourceBytes));
+  await scanSnapshot(host.catalog, chunks, () => undefined, signal).catch((error: unknown) => {
     if (isFabricError(error, "CATALOG_SNAPSHOT_INVALID"))
       throw new BackupError("BACKUP_DAMAGED", `backup ${backup.summary.id} is damaged: ${error.message}`);
-    if (error !== passed) throw error;
+    throw error;
   });
 }
 

@@ -1,9 +1,10 @@
 /** Unpacks volumes on the node that gets them, into directories that nothing refers to yet. */
-import { chmod, mkdir, readdir, rm } from "node:fs/promises";
+import { chmod, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { freeBytesAt, writeDurably } from "@revoada/fabric/node";
+import { freeBytesAt, syncDirectory, writeDurably } from "@revoada/fabric/node";
 import { removeTree } from "@revoada/fabric/runtime";
 import { toHex } from "@revoada/fabric/util";
+import { unsoundMark } from "@revoada/workload/objects";
 import type { Call } from "./calls.ts";
 import type { BackupHost, ClaimName } from "./host.ts";
 import { volumesOf } from "./objects.ts";
@@ -47,6 +48,16 @@ export async function stageVolume(host: BackupHost, order: StageOrder, call: Cal
   if (order.isEmpty) await chmod(directory, 0o777);
   else await unpack(host, directory, call);
   return directory;
+}
+
+/** Keeps pods off a directory that this node has just filled. */
+export async function markUnsound(host: BackupHost, path: string): Promise<void> {
+  const directory = join(volumesOf(host).directory, basename(path));
+  const mark = join(directory, unsoundMark);
+  // The archive may have brought a link of this name.
+  await rm(mark, { force: true, recursive: true });
+  await writeFile(mark, "", { flag: "wx", flush: true });
+  await syncDirectory(directory);
 }
 
 /** Deletes the staged directories that no volume has got. The caller holds the cluster's lock. */

@@ -5,11 +5,11 @@ import { expect, test } from "vitest";
 import { backupsOf, copyTags, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";
 import { mapNodes } from "../src/core/node-map.ts";
 import { parseConfigureOrder, withoutCredentials } from "../src/core/orders.ts";
-import { relocated, withMarksOf } from "../src/core/relocation.ts";
+import { relocated } from "../src/core/relocation.ts";
 import { expiredBackups, ofCluster } from "../src/core/retention.ts";
 import { statusOf } from "../src/core/status.ts";
 import type { BackupState, BackupSummary } from "../src/core/types.ts";
-import { copiedTogether, inlineVolumes, volumeEntries } from "../src/core/volumes.ts";
+import { copiedTogether, volumeEntries } from "../src/core/volumes.ts";
 
 const onlyLast = { last: 1, daily: 0, weekly: 0, monthly: 0 };
 const made = (id: string, state: BackupSummary["state"] = "whole", cluster = "own"): BackupSummary => ({
@@ -128,12 +128,6 @@ test("a bound volume is copied from its own node, also if its claim names anothe
     expect(volumeEntries([bound], claims)).toMatchObject([{ node: "a", excluded: undefined }]);
 });
 
-test("an NFS volume without a claim is named too", () => {
-  expect(inlineVolumes([pod([{ name: "media", nfs: {} }, { name: "tmp" }])])).toMatchObject([
-    { name: "media of Pod n/p" },
-  ]);
-});
-
 test("volumes that are linked by pods are copied together", () => {
   const using = (...names: string[]) => pod(names.map((claimName) => ({ persistentVolumeClaim: { claimName } })));
   const groups = copiedTogether(
@@ -158,17 +152,6 @@ test("a bare pod starts anew on the new node, and a controlled one is left to it
     spec: { nodeName: "x", volumes: [{ name: "a" }] },
   });
   expect(relocated(pod([], { ownerReferences: [{ controller: true }] }), relocation)).toBeUndefined();
-});
-
-test("a new node gets the operator's labels and taints, and none that describe the old machine", () => {
-  const taints = [{ key: "node.kubernetes.io/unreachable" }, { key: "gpu" }];
-  const before = object<Node>(
-    "Node",
-    { labels: { disk: "fast", "kubernetes.io/arch": "arm64" } },
-    { spec: { taints } },
-  );
-  const { metadata, spec } = withMarksOf(before, node("x"));
-  expect([metadata.labels, spec?.taints]).toEqual([{ disk: "fast" }, [{ key: "gpu" }]]);
 });
 
 test.for([

@@ -66,6 +66,8 @@ export interface NodePrograms {
   /** Logs, commands and ports of pods, on whatever node they run. */
   readonly agents: AgentAccess;
   readonly podRange: string | undefined;
+  /** The link for floating addresses, if the node was given one. */
+  readonly addressInterface?: string | undefined;
   readonly diskReserveBytes: number | undefined;
   reports(): readonly RuntimeReport[];
   /** True if a program of this node may be using a PersistentVolumeClaim. */

@@ -21,6 +21,7 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { WitnessedNodes } from "@revoada/workload";
 import { PodUses } from "@revoada/workload/internal";
 import type { AddressReport } from "./addresses/report.ts";
+import { keepingMachines, serveSnapshotNotes } from "./backup/snapshot-restore.ts";
 import { defaultPodRange } from "./defaults.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";
@@ -114,6 +115,11 @@ export class NodeServices implements AsyncDisposable {
     return this.#instances.reduce((inner, service) => service.wrapCatalog?.(inner, which) ?? inner, catalog);
   }
 
+  /** The catalog of the native face, through which snapshots are restored. */
+  faceCatalog(catalog: Catalog): Catalog {
+    return keepingMachines(catalog, this.#started.promise);
+  }
+
   /** What restricted nodes may do. Questions about their pods wait until the services have started. */
   nodePolicy(): NodePolicy {
     const podRange = this.#provided.programs?.podRange ?? defaultPodRange;
@@ -173,6 +179,7 @@ export class NodeServices implements AsyncDisposable {
     if (faces !== undefined) this.#release.use(faces);
     // While the faces load in their thread.
     if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
+    serveSnapshotNotes(context);
     this.#parts = { cluster, access, nodes, faces, context, observer: recordIncidents(context) };
     this.#started.resolve(this.#parts);
   }

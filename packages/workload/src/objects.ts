@@ -13,6 +13,7 @@ export {
 } from "./contract/pod-marks.ts";
 export type { MachineUsage, PodUsage } from "./contract/pod-usage.ts";
 export { ifGone, splitRemedy, toRestore } from "./contract/remedies.ts";
+export { unsoundMark } from "./contract/unsound-mark.ts";
 export { compareQuantities, type ExactQuantity, readQuantity, writeQuantity } from "./core/admission/exact-quantity.ts";
 export { afterDeletion } from "./core/controllers/lifecycle.ts";
 export { pendingPod } from "./core/controllers/new-pod.ts";

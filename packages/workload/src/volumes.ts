@@ -5,7 +5,9 @@
  */
 export { measureDirectories, reserveOf } from "./agent/eviction/disk-usage.ts";
 export { archiveLimitOf } from "./contract/archive-limit.ts";
+export { grantedAnnotation } from "./contract/external-volume.ts";
 export { externalClaimAnnotation, movedVolume } from "./contract/local-volume.ts";
+export { machineIdsOf } from "./contract/registered-node.ts";
 export { displacedPod } from "./core/controllers/displaced-pods.ts";
 export { readObject } from "./core/engine/indexed.ts";
 export { whyNotOn } from "./core/scheduler/fit.ts";

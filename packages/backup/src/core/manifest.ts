@@ -37,6 +37,8 @@ export interface Manifest {
   readonly blobs: readonly { readonly hash: ContentHash; readonly bytes: number }[];
   readonly lostBlobs: readonly ContentHash[];
   readonly volumes: readonly VolumeEntry[];
+  /** The data that programs keep outside of claims. */
+  readonly omitted?: readonly string[];
 }
 
 /** A file of a backup. */
@@ -103,6 +105,7 @@ export function reportOf(summary: BackupSummary, manifest: Manifest, notes: read
     volumes: volumes.flatMap(({ name, node = "", copy }) => (copy === undefined ? [] : { name, node, ...copy })),
     notes: [
       ...volumes.flatMap(({ name, excluded }) => (excluded ? `not included: volume ${name}: ${excluded}` : [])),
+      ...(manifest.omitted ?? []).map((text) => `not included: ${text}`),
       ...gapsOf(manifest).map((gap) => `missing: ${gap}`),
       ...volumes
         .filter(isUnsound)

@@ -105,6 +105,9 @@ export function parseRestoreOrder(value: unknown): RestoreOrder {
   return record(value, "backup", (fields) => ({
     ...backupOf(fields),
     claim: fields.optional("claim", text),
+    // Absent unless given: the master that gets the order may run an earlier release.
+    namespace: fields.optional("namespace", text),
+    allowUnsound: fields.boolean("allowUnsound", false) || undefined,
     skip: fields.optional("skip", textList),
     nodes: fields.optional("nodes", texts),
     replace: fields.boolean("replace", false),

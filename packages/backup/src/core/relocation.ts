@@ -1,19 +1,31 @@
 /** Fits the objects of a backup to the machines that it is restored on. */
 import { isRecord } from "@revoada/fabric/util";
-import { selectedNodeAnnotation } from "@revoada/workload/internal";
+import { claimRefsOf, selectedNodeAnnotation } from "@revoada/workload/internal";
 import {
   controllerOf,
   isPodFinished,
   type KubernetesObject,
   mirrorAnnotation,
-  type Node,
   pendingPod,
   type Pod,
 } from "@revoada/workload/objects";
 import { movedVolume } from "@revoada/workload/unstable/volumes";
+import { kindOf, nameOf } from "./kinds.ts";
+import type { VolumeEntry } from "./manifest.ts";
+import { programKinds } from "./omitted.ts";
 
 const hostnameLabel = "kubernetes.io/hostname";
 const nameFields: readonly unknown[] = ["nodeName", hostnameLabel, selectedNodeAnnotation];
+
+/** The kinds that can name a node. */
+export const relocatedKinds: readonly string[] = [
+  ...programKinds,
+  "PersistentVolume",
+  "PersistentVolumeClaim",
+  "PodTemplate",
+  "apps/ControllerRevision",
+  "apps/ReplicaSet",
+];
 
 export interface Place {
   readonly node: string;
@@ -41,20 +53,24 @@ function renamed<T>(value: T, nodes: Relocation["nodes"], isName = false): T {
 }
 
 /** A pod that kept its uid could keep running on its old directory. Controllers replace theirs. */
-function restarted(pod: Pod, { newUid }: Relocation): Pod | undefined {
+function restarted(pod: Pod, { newUid, places }: Relocation): Pod | undefined {
   const { metadata } = pod;
   if (metadata.annotations?.[mirrorAnnotation] !== undefined) return undefined;
   if (isPodFinished(pod) || metadata.uid === undefined) return pod;
   if (controllerOf(pod) !== undefined || metadata.deletionTimestamp !== undefined) return undefined;
-  return pendingPod({ ...pod, metadata: { ...metadata, uid: newUid() } });
+  const { nodeName, ...unbound } = pod.spec;
+  const homes = claimRefsOf(pod).flatMap(({ namespace, name }) => places.get(`${namespace}/${name}`)?.node ?? []);
+  const spec = homes.every((home) => home === nodeName) ? pod.spec : unbound;
+  return pendingPod({ ...pod, spec, metadata: { ...metadata, uid: newUid() } });
 }
 
 /** A pod, a workload, a volume or a claim as it is restored; undefined if it is not. */
 export function relocated(stored: KubernetesObject, relocation: Relocation): KubernetesObject | undefined {
+  if (!relocatedKinds.includes(kindOf(stored))) return stored;
   const object = renamed(stored, relocation.nodes);
   const { kind, metadata } = object;
   if (kind === "Pod") return restarted(object as Pod, relocation);
-  const place = relocation.places.get([metadata.namespace ?? [], metadata.name].flat().join("/"));
+  const place = relocation.places.get(nameOf(object));
   if (place === undefined) return object;
   if (kind === "PersistentVolume") return movedVolume(object, place);
   if (kind !== "PersistentVolumeClaim") return object;
@@ -62,22 +78,12 @@ export function relocated(stored: KubernetesObject, relocation: Relocation): Kub
   return { ...object, metadata: { ...metadata, annotations } };
 }
 
-/** Keys that the cluster derives from the machine. */
-const ofMachine = /^(revoada\.dev|((node|topology|csi\.volume|volumes)\.)?kubernetes\.io)\//;
+export function isSameVolume(one: VolumeEntry, other: VolumeEntry): boolean {
+  return one.volume === other.volume && one.uid === other.uid;
+}
 
-/** A node with the labels, annotations and taints that operators gave to the one that it stands for. */
-export function withMarksOf(before: Node, node: Node): Node {
-  const merged = (field: "labels" | "annotations"): Readonly<Record<string, string>> => ({
-    ...Object.fromEntries(Object.entries(before.metadata[field] ?? {}).filter(([key]) => !ofMachine.test(key))),
-    ...node.metadata[field],
-  });
-  const { taints = [] } = node.spec ?? {};
-  const added = before.spec?.taints?.filter(
-    ({ key }) => !ofMachine.test(key) && taints.every((one) => one.key !== key),
-  );
-  return {
-    ...node,
-    metadata: { ...node.metadata, labels: merged("labels"), annotations: merged("annotations") },
-    ...(added?.length ? { spec: { ...node.spec, taints: [...taints, ...added] } } : {}),
-  };
+/** For a volume that no claim has after the restore. */
+export function formerDataNote({ name, volume, node, path }: VolumeEntry): string {
+  const place = path === undefined ? `its storage system, as ${volume}` : `${path} on ${node ?? "its node"}`;
+  return `the former data of ${name} stays in ${place}`;
 }

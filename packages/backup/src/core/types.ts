@@ -152,11 +152,15 @@ export interface DeleteOrder extends RepositoryOrder {
 export interface RestoreOrder extends BackupOrder {
   /** Only the data of this `namespace/claim`. */
   readonly claim?: string | undefined;
+  /** Only the objects and claims of this namespace. Not with `claim`. */
+  readonly namespace?: string | undefined;
+  /** Lets pods start on files that were copied under a running program. */
+  readonly allowUnsound?: boolean | undefined;
   /** Volumes to treat as if the backup lacked them, by `namespace/claim`. Not with `claim`. */
   readonly skip?: readonly string[] | undefined;
   /** The nodes of this cluster that take the place of nodes in the backup, by the names of those. */
   readonly nodes?: Readonly<Record<string, string>> | undefined;
-  /** Allows replacing a claim's data, or the resources of a cluster that is in use. */
+  /** Allows replacing a claim's data, or the resources of a namespace or a cluster that is in use. */
   readonly replace?: boolean | undefined;
   readonly dryRun?: boolean | undefined;
 }

@@ -61,16 +61,6 @@ export function volumeEntries(
   });
 }
 
-/** The NFS and CSI volumes that pods name without a claim. */
-export function inlineVolumes(pods: readonly Pod[]): readonly VolumeEntry[] {
-  const names = pods.flatMap((pod) => {
-    const { kind = "Pod", name = pod.metadata.name } = controllerOf(pod) ?? {};
-    const remote = (pod.spec.volumes ?? []).filter((volume) => "nfs" in volume || "csi" in volume);
-    return remote.map((volume) => `${volume.name} of ${kind} ${pod.metadata.namespace}/${name}`);
-  });
-  return [...new Set(names)].map((name) => ({ name, volume: "", uid: undefined, excluded: "an NFS or CSI volume" }));
-}
-
 function liesIn(path: string | undefined, directory: string | undefined): boolean {
   return path !== undefined && directory !== undefined && `${path}/`.startsWith(directory.replace(/\/?$/, "/"));
 }

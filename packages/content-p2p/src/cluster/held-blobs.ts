@@ -1,5 +1,6 @@
-import type { ContentHash, LeaseId, PrivateCatalog } from "@revoada/fabric";
+import type { ContentHash, LeaseId, PrivateCatalog, RestoredEntry } from "@revoada/fabric";
 import type { ContentNode } from "../content-node.ts";
+import { referenceOf } from "../large-values/reference.ts";
 import { holdKey, Records } from "./records.ts";
 import type { Replicator } from "./replicator.ts";
 
@@ -8,6 +9,8 @@ export interface HeldBlobs {
   list(): Promise<readonly ContentHash[]>;
   /** Fetches all of a blob before it yields the first byte. */
   read(hash: ContentHash, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** The value that an entry of a snapshot refers to, if it is stored as a blob. */
+  largeValue?(entry: RestoredEntry, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Verifies and replicates a blob for a snapshot that is about to be restored. It is held until that restore, or the end of the lease. */
   put(hash: ContentHash, chunks: AsyncIterable<Uint8Array>, lease: LeaseId): Promise<void>;
 }
@@ -24,6 +27,13 @@ export function heldBlobs(node: ContentNode, catalog: PrivateCatalog, replicator
     async *read(hash, signal) {
       await node.fetch(hash, { signal });
       yield* node.read(hash, { signal });
+    },
+    async largeValue(entry, signal) {
+      const blob = referenceOf(entry);
+      if (blob === undefined) return undefined;
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of this.read(blob.hash, signal)) chunks.push(Buffer.from(chunk));
+      return Buffer.concat(chunks);
     },
     async put(hash, chunks, lease) {
       const writer = await node.writer();

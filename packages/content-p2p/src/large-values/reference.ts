@@ -26,7 +26,7 @@ export function encodeReference({ hash, size }: BlobRef): Uint8Array {
 }
 
 /** The blob that an entry refers to, or undefined for an ordinary entry. */
-export function referenceOf(entry: CatalogEntry | undefined): BlobRef | undefined {
+export function referenceOf(entry: Pick<CatalogEntry, "key" | "value"> | undefined): BlobRef | undefined {
   if (
     entry?.value.length !== referenceBytes ||
     magic.compare(entry.value, 0, magic.length) !== 0 ||

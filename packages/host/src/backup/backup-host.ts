@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { decryptWithKeyFile } from "@revoada/access";
 import { type BackupHost, type BackupService, type BackupVolumes, openBackups } from "@revoada/backup";
 import type { ServiceContext } from "../service.ts";
 import { pack, unpack } from "../volumes/archive.ts";
@@ -6,6 +7,7 @@ import { holdClaims } from "../volumes/claim-hold.ts";
 import { volumeDirectory } from "../volumes/context.ts";
 import { newCopy } from "../volumes/copies.ts";
 import { stagedMarks } from "../workloads/local-volumes.ts";
+import { isOnLink } from "./snapshot-restore.ts";
 
 /** More than the default at which pods are evicted. */
 const minReserveBytes = 512 * 2 ** 20;
@@ -13,15 +15,19 @@ const minReserveBytes = 512 * 2 ** 20;
 function volumesOf(context: ServiceContext): BackupVolumes | undefined {
   const { agents, whileFrozen, diskReserveBytes = 0 } = context.provided.programs ?? {};
   if (agents === undefined || whileFrozen === undefined) return undefined;
+  const reserveBytes = Math.max(minReserveBytes, 1.25 * diskReserveBytes);
   return {
-    ...{ agents, whileFrozen, pack, unpack },
+    agents,
+    whileFrozen,
+    pack,
+    unpack: (chunks, directory, signal) => unpack(chunks, directory, signal, reserveBytes),
     directory: volumeDirectory(context, "claims"),
     stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
-    reserveBytes: Math.max(minReserveBytes, 1.25 * diskReserveBytes),
+    reserveBytes,
     async replace(claim, target, copy, signal) {
       await using hold = await holdClaims(context, [claim], { reason: "being restored", target, signal });
       const path = await copy(hold.id);
-      await hold.stopPods();
+      await hold.stopPods({ keepsData: true });
       await hold.switchTo([path]);
     },
     async fill(claim, hold, write) {
@@ -42,6 +48,11 @@ export function openOn(context: ServiceContext, given: Pick<BackupHost, "restic"
     directory: resolve(context.directory),
     content: provided.heldBlobs,
     volumes: volumesOf(context),
+    isOnLink: (address) => isOnLink(context, address),
+    async plainValue(entry, keyFile, signal) {
+      const large = await (await provided.heldBlobs?.())?.largeValue?.(entry, signal);
+      return large ?? decryptWithKeyFile(keyFile, entry.key, entry.value) ?? entry.value;
+    },
     logger: logger.child({ layer: "backup" }),
   });
 }

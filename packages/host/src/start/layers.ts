@@ -27,7 +27,7 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
   const hosts = cachedHostAddresses(clock);
   const native: FaceFactory = {
     protocol: node.declaration.face.kind.protocol,
-    create: (parts) => layers.face.create(parts),
+    create: (parts) => layers.face.create({ ...parts, catalog: services.faceCatalog(parts.catalog) }),
   };
   return {
     ...environment,

@@ -88,8 +88,11 @@ export class ClaimHold implements AsyncDisposable {
     return this.#commit(async () => (await Promise.all(this.#claims.map((name) => this.#holding(name)))).flat());
   }
 
-  /** Stops the pods within their grace periods. Resolves with false if a node that has a claim does not answer, and so may still run them. */
-  async stopPods(): Promise<boolean> {
+  /**
+   * Stops the pods within their grace periods. Resolves with false if a node that has a claim does not answer, and so may still run them.
+   * Unless `keepsData`, the nodes delete the present directories after a switch.
+   */
+  async stopPods({ keepsData = false }: { readonly keepsData?: boolean } = {}): Promise<boolean> {
     const context = this.#context;
     const users = (await this.#persist(() => usersOf(context, this.#claims))).filter(
       ({ object }) => object.spec.nodeName,
@@ -97,6 +100,7 @@ export class ClaimHold implements AsyncDisposable {
     for (const user of users) await this.#commit(async () => this.#displacing(await this.#current(user)));
     let isCertain = true;
     for (const user of users) isCertain = (await this.#untilStopped(user)) && isCertain;
+    if (keepsData) return isCertain;
     for (const claim of this.#claims) {
       const node = nodeOfClaim((await this.#persist(() => readClaim(context, claim))).claim.object);
       if (node === undefined) continue;

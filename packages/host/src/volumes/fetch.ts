@@ -2,12 +2,12 @@
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { waitAtMost } from "@revoada/fabric/util";
+import { objectOf } from "@revoada/workload/objects";
 import { archiveLimitOf, reserveOf } from "@revoada/workload/unstable/volumes";
 import { archiveDigest } from "./archive-digest.ts";
 import { pack, unpack } from "./archive.ts";
 import { callRemote, type HeldClaim } from "./calls.ts";
-import { readClaim } from "./claims.ts";
-import { type ClaimName, isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
+import { isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
 import { newCopy, requireHold } from "./copies.ts";
 import { VolumeError } from "./errors.ts";
 
@@ -38,15 +38,11 @@ export async function spareBytes(context: VolumeNode): Promise<number> {
   return freeBytes - reserveBytes;
 }
 
-/** Returns a function that throws for more bytes than `source` may send for a claim. */
-export async function sizeCheck(
-  context: VolumeNode,
-  claim: ClaimName,
-  source: string,
-): Promise<(bytes: number) => void> {
+/** Returns a function that throws for more bytes than `source` may send for a volume. */
+export async function sizeCheck(context: VolumeNode, volume: string, source: string): Promise<(bytes: number) => void> {
   const isUnlimited = context.nodes.list().some(({ id, name }) => name === source && isTrusted(context, id));
-  const { volume } = isUnlimited ? {} : await readClaim(context, claim);
-  const limit = volume && archiveLimitOf(volume.object);
+  const stored = isUnlimited ? undefined : await context.objects.get({ kind: "PersistentVolume", name: volume });
+  const limit = stored && archiveLimitOf(objectOf(stored));
   return (bytes) => {
     if (limit !== undefined && bytes > limit.bytes) throw new VolumeError("VOLUME_REFUSED", limit.refusal);
   };
@@ -94,8 +90,8 @@ async function copyAndVerify(
   signal: AbortSignal,
 ): Promise<string> {
   const { node, metrics } = context;
-  const { source } = await requireHold(context, claim, hold);
-  const checkSize = await sizeCheck(context, claim, source);
+  const { source, volume } = await requireHold(context, claim, hold);
+  const checkSize = await sizeCheck(context, volume, source);
   await using copy = await newCopy(context, claim, hold);
   let syncedBytes = 0;
   const received = tapped(callRemote(context, source, { verb: "send", claim, hold }, signal), async ({ length }) => {

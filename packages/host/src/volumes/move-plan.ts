@@ -4,7 +4,7 @@ import { nodeOfClaim, pathOfVolume } from "@revoada/workload/internal";
 import { readObject, whyNotOn } from "@revoada/workload/unstable/volumes";
 import { controllerOf, type Node, type Pod, type PodTemplateSpec, refText, refTo } from "@revoada/workload/objects";
 import { inspectNode } from "./answers.ts";
-import { allStored, claimsOf, eachStored, readClaim, usersOf } from "./claims.ts";
+import { allStored, claimsOf, eachStored, readClaim, usersOf, volumeNameOf } from "./claims.ts";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";
 import { sizeCheck } from "./fetch.ts";
@@ -13,6 +13,7 @@ const measureMs = 60_000;
 
 export interface PlannedCopy {
   readonly claim: ClaimName;
+  readonly volume: string;
   readonly source: string;
   readonly path: string;
   /** 0 if it could not be measured. */
@@ -31,7 +32,7 @@ async function locate(context: VolumeNode, name: ClaimName): Promise<PlannedCopy
   if (controllerOf(claim.object)?.kind === "Pod") return "is ephemeral, and ends with its pod";
   if (claim.object.metadata.deletionTimestamp !== undefined) refuse(`claim ${claimText(name)} is being deleted`);
   if (source === undefined || path === undefined) return "has no data yet: it gets a volume where its first pod starts";
-  return { claim: name, source, path, bytes: 0 };
+  return { claim: name, volume: volumeNameOf(claim.object), source, path, bytes: 0 };
 }
 
 /** A pod needs all its local volumes on one node, so they move together. */
@@ -99,7 +100,7 @@ export async function planMove(
     if (size === "missing")
       refuse(`node ${copy.source} lacks ${copy.path}, the data of claim ${claimText(copy.claim)}`);
     const bytes = typeof size === "number" ? size : 0;
-    const checkSize = await sizeCheck(context, copy.claim, copy.source);
+    const checkSize = await sizeCheck(context, copy.volume, copy.source);
     checkSize(bytes);
     copies.push({ ...copy, bytes });
   }

@@ -21,7 +21,14 @@ import {
   whyHeld,
   whyNoDirectory,
 } from "@revoada/workload/internal";
-import { objectOf, type PersistentVolumeClaim, timestamp, toRestore, valueOf } from "@revoada/workload/objects";
+import {
+  objectOf,
+  type PersistentVolumeClaim,
+  timestamp,
+  toRestore,
+  unsoundMark,
+  valueOf,
+} from "@revoada/workload/objects";
 import { whyDiskMissing } from "./volume-disk.ts";
 
 export interface LocalVolumeOptions extends TaskContext {
@@ -96,6 +103,11 @@ export async function claimDirectory(
       );
     const absence = isOwn ? undefined : await whyDiskMissing(volume, path, join(dirname(directory), "disks"));
     if (absence !== undefined) return refuse(`has no data on node ${node}: ${absence}`);
+    const mark = join(path, unsoundMark);
+    if (isOwn && existsSync(mark))
+      return refuse(
+        `was copied under a running program. Keep only its sound files, then run on node ${node}: rm ${mark}`,
+      );
     onVolume?.(volume);
     if (isOwn) await rm(keptMark(resolve(path)), { force: true });
     if (isOwn) await rm(join(stagedMarks(directory), basename(resolve(path))), { force: true });

@@ -17,6 +17,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
       programs: {
         agents,
         podRange: options.network?.range,
+        addressInterface: options.addresses?.interface,
         diskReserveBytes: options.diskReserveBytes,
         reports: () => pods?.reports() ?? [],
         usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,

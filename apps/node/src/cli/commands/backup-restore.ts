@@ -1,20 +1,23 @@
+import type { RestoreOrder } from "@revoada/backup";
 import { CliValueError } from "../../errors.ts";
 import { callBackups, repositoryFlags } from "../backup-client.ts";
 import { showReport } from "../backup-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { clientFlags, defaultNamespace, namespaceFlag } from "./common.ts";
 
-function claimOf(invocation: Invocation): string | undefined {
-  const [claim, namespace] = [invocation.value("claim"), invocation.value("namespace")];
-  if (claim?.includes("/") === false) return `${namespace ?? defaultNamespace}/${claim}`;
-  if (namespace === undefined) return claim;
-  throw new CliValueError("--namespace needs --claim NAME; a namespace cannot be restored alone");
+function scopeOf(invocation: Invocation): Pick<RestoreOrder, "claim" | "namespace"> {
+  const claim = invocation.value("claim");
+  const namespace = invocation.value("namespace");
+  if (claim === undefined) return { namespace };
+  if (!claim.includes("/")) return { claim: `${namespace ?? defaultNamespace}/${claim}` };
+  if (namespace === undefined) return { claim };
+  throw new CliValueError("give the namespace either in --claim or as --namespace");
 }
 
 /** `revoada backup restore`. */
 export const restoreCommand: CommandSpec = {
   path: ["backup", "restore"],
-  summary: "restore a whole cluster, or the data of one claim",
+  summary: "restore a whole cluster, one namespace, or the data of one claim",
   details: [
     "BACKUP is an id or latest. On new machines, form a cluster first and give --repository.",
     "Nothing changes until all data has been read. An interrupted restore can be repeated.",
@@ -22,16 +25,18 @@ export const restoreCommand: CommandSpec = {
   arguments: [{ name: "BACKUP", required: true }],
   flags: [
     { name: "claim", value: "NAME", summary: "only the data of this PersistentVolumeClaim" },
-    namespaceFlag,
+    { ...namespaceFlag, summary: "only this namespace; with --claim, the namespace of the claim" },
     { name: "skip", value: "NAMESPACE/CLAIM", repeatable: true, summary: "restore all but the data of this claim" },
     { name: "node", value: "OLD=NEW", repeatable: true, summary: "the node that takes the place of one in the backup" },
     { name: "replace", summary: "confirm that present resources or data are replaced" },
+    { name: "allow-unsound", summary: "start pods also on files that were copied without a freeze" },
     { name: "dry-run", summary: "show what would go where" },
     ...repositoryFlags,
     ...clientFlags,
   ],
   examples: [
     { command: "revoada backup restore latest -r /mnt/backups --password-file password", meaning: "on new machines" },
+    { command: "revoada backup restore latest --namespace shop", meaning: "a namespace that was deleted" },
     { command: "revoada backup restore latest --claim data-db-0 --replace", meaning: "one volume; its pods restart" },
   ],
   async run(invocation) {
@@ -43,9 +48,19 @@ export const restoreCommand: CommandSpec = {
         throw new CliValueError(`--node: expected OLD=NEW, each OLD once, got ${JSON.stringify(pair)}`);
       nodes[from] = to;
     }
-    const [claim, replace, dryRun] = [claimOf(invocation), invocation.has("replace"), invocation.has("dry-run")];
-    const skip = invocation.values("skip");
-    const report = await callBackups(invocation, "restore", { id, claim, skip, nodes, replace, dryRun });
-    showReport(invocation, `${dryRun ? "would restore" : "restored"}${claim === undefined ? "" : " from"}`, report);
+    const scope = scopeOf(invocation);
+    const dryRun = invocation.has("dry-run");
+    const report = await callBackups(invocation, "restore", {
+      ...scope,
+      id,
+      nodes,
+      dryRun,
+      skip: invocation.values("skip"),
+      replace: invocation.has("replace"),
+      allowUnsound: invocation.has("allow-unsound") || undefined,
+    });
+    const isPart = (scope.claim ?? scope.namespace) !== undefined;
+    const what = scope.namespace === undefined ? "" : ` namespace ${scope.namespace}`;
+    showReport(invocation, `${dryRun ? "would restore" : "restored"}${what}${isPart ? " from" : ""}`, report);
   },
 };

@@ -5,7 +5,7 @@ import { writeDurably } from "@revoada/fabric/node";
 import { CliFileError, localSnapshots } from "@revoada/host/client";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec } from "../command.ts";
-import { counted, formatSpan, renderTable } from "../output.ts";
+import { counted, formatSpan, oneLine, type Paint, renderTable } from "../output.ts";
 import { formatBytes } from "../progress.ts";
 import { renderGaps, snapshotGaps } from "../snapshot-gaps.ts";
 import { clientFlags, daemonDirectoryOf, onNode, show } from "./common.ts";
@@ -70,7 +70,7 @@ export const snapshotRestoreCommand: CommandSpec = {
   path: ["snapshot", "restore"],
   summary: "replace all resources with those in a snapshot",
   details: [
-    "A corrupt file changes nothing. Watchers receive a reset.",
+    "A corrupt file changes nothing. Watchers receive a reset. The cluster keeps its nodes and its address pool.",
     "Lists the volumes, images, files and keys that the snapshot refers to and does not hold, and whether this cluster has them.",
   ],
   arguments: [fileArgument],
@@ -85,10 +85,15 @@ export const snapshotRestoreCommand: CommandSpec = {
       throw new CliUsageError(error.code, `${file}: ${error.message}`);
     });
     const notHeld = await snapshotGaps(node, io.signal);
+    // The restore has succeeded, also if the daemon is too old to have notes.
+    const notes = (await node.control
+      .call("snapshot.notes", null, { signal: io.signal })
+      .catch(() => [])) as readonly string[];
+    const renderNotes = (paint: Paint): string => notes.map((note) => `${paint("yellow", oneLine(note))}\n`).join("");
     show(
       invocation,
-      { file, revision, notHeld },
-      (paint) => `restored as revision ${revision}\n${renderGaps(notHeld, paint)}`,
+      { file, revision, notHeld, notes },
+      (paint) => `restored as revision ${revision}\n${renderNotes(paint)}${renderGaps(notHeld, paint)}`,
     );
     const missing = notHeld.filter(({ state }) => state === "missing").length;
     if (missing > 0)

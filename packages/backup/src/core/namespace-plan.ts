@@ -1,0 +1,169 @@
+/** What the restore of one namespace writes. Objects that were created after the backup stay. */
+import type { ResourceRef } from "@revoada/fabric";
+import { formatResourceRef } from "@revoada/fabric/objects";
+import { localClass, storageClassRef } from "@revoada/workload/internal";
+import {
+  controllerOf,
+  type KubernetesObject,
+  type OwnerReference,
+  refOf,
+  refTo,
+  workerAnnotation,
+} from "@revoada/workload/objects";
+import { BackupError } from "../errors.ts";
+import { kindOf, nameOf, selectorOf, someOf } from "./kinds.ts";
+import { describesMachines } from "./machines.ts";
+import { type NamespaceView, type Restored, restoredClaim } from "./namespace-claims.ts";
+import { restoredService } from "./namespace-services.ts";
+import { podSpecOf, programKinds } from "./omitted.ts";
+import { relocated } from "./relocation.ts";
+
+const definitionKind = "apiextensions.k8s.io/CustomResourceDefinition";
+const rbac = "rbac.authorization.k8s.io";
+
+/** The cluster-wide kinds that are read from the backup. */
+export const relatedKinds: readonly string[] = [
+  "Namespace",
+  "PersistentVolume",
+  definitionKind,
+  `${rbac}/ClusterRoleBinding`,
+  "nomad.revoada.dev/NomadJob",
+];
+
+export interface NamespacePlan {
+  /** In the order in which they are written. The objects of a group go into one transaction. */
+  readonly groups: readonly (readonly KubernetesObject[])[];
+  readonly deleted: readonly ResourceRef[];
+  /** False if it overwrites only what every new namespace has. */
+  readonly replaces: boolean;
+  readonly notes: readonly string[];
+}
+
+export const idOf = (object: KubernetesObject): string => formatResourceRef(refOf(object));
+
+/** The cluster makes these anew. */
+function isDerived(object: KubernetesObject): boolean {
+  const kind = kindOf(object);
+  const { name, annotations } = object.metadata;
+  if (describesMachines(object) || controllerOf(object)?.kind === "Pod") return true;
+  if (kind === "discovery.k8s.io/EndpointSlice") return controllerOf(object) !== undefined;
+  if (kind === "Pod") return annotations?.[workerAnnotation] !== undefined;
+  if (kind === "ConfigMap")
+    return name === "kube-root-ca.crt" || nameOf(object) === "kube-system/extension-apiserver-authentication";
+  return kind === "Event" || (kind === "Service" && nameOf(object) === "default/kubernetes");
+}
+
+/** A deletion that was under way is not repeated. */
+function undeleted(object: KubernetesObject): KubernetesObject {
+  const { deletionTimestamp, deletionGracePeriodSeconds: _, ...metadata } = object.metadata;
+  if (deletionTimestamp === undefined || kindOf(object) === "Pod") return object;
+  return { ...object, metadata, ...(kindOf(object) === "Namespace" && { status: { phase: "Active" } }) };
+}
+
+/** Each comes before what would start on it, or create it empty. Custom resources may do both. */
+function rankOf(object: KubernetesObject): number {
+  const kind = kindOf(object);
+  if (kind === "Namespace") return 0;
+  if (kind === "PersistentVolumeClaim") return 2;
+  if (["Pod", "apps/ControllerRevision", "apps/ReplicaSet", "batch/Job"].includes(kind)) return 3;
+  if (programKinds.includes(kind)) return 4;
+  return /^[^/]+$|\.k8s\.io\//.test(kind) ? 1 : 5;
+}
+
+/** The cluster-wide objects without which the namespace may not work. */
+export function needsOf(namespace: string, saved: readonly KubernetesObject[]): readonly ResourceRef[] {
+  const inside = saved.filter(({ metadata }) => metadata.namespace === namespace);
+  const kinds = new Set(inside.map(kindOf));
+  const named = (kind: string, name: unknown): readonly ResourceRef[] =>
+    typeof name === "string" && name !== "" ? [{ ...selectorOf(kind), name }] : [];
+  const used = inside.flatMap((object) => {
+    const kind = kindOf(object);
+    const { roleRef } = object as { roleRef?: { kind?: string; name?: string } };
+    if (roleRef?.kind === "ClusterRole") return named(`${rbac}/ClusterRole`, roleRef.name);
+    if (kind === "PersistentVolumeClaim")
+      return [storageClassRef(object)].filter(({ name }) => name && name !== localClass);
+    return programKinds.includes(kind)
+      ? named("scheduling.k8s.io/PriorityClass", podSpecOf(object).priorityClassName)
+      : [];
+  });
+  const serving = saved.filter((object) => {
+    const { spec, subjects, record } = object as {
+      spec?: { group?: string; names?: { kind?: string } };
+      subjects?: unknown;
+      record?: { Namespace?: string };
+    };
+    if (object.metadata.namespace !== undefined) return false;
+    if (kindOf(object) === definitionKind) return kinds.has(`${spec?.group}/${spec?.names?.kind}`);
+    const isBound =
+      Array.isArray(subjects) && subjects.some((one: { namespace?: string } | null) => one?.namespace === namespace);
+    return isBound || record?.Namespace === namespace;
+  });
+  return [...used, ...serving.map(refOf)];
+}
+
+/** An object that exists keeps its uid: the garbage collector would otherwise delete what it has come to own. */
+function inPlaceOf(object: KubernetesObject, now: KubernetesObject | undefined): KubernetesObject {
+  if (now === undefined || kindOf(object) === "Pod") return object;
+  const { uid, generation, deletionTimestamp } = now.metadata;
+  if (deletionTimestamp !== undefined)
+    throw new BackupError("BACKUP_REFUSED", `${idOf(now)} is being deleted; try again once it is gone`);
+  return {
+    ...object,
+    metadata: { ...object.metadata, ...(uid && { uid }), ...(generation && { generation: generation + 1 }) },
+  };
+}
+
+export function withOwners(object: KubernetesObject, ownerReferences: readonly OwnerReference[]): KubernetesObject {
+  const { ownerReferences: _, ...metadata } = object.metadata;
+  return { ...object, metadata: { ...metadata, ...(ownerReferences.length > 0 && { ownerReferences }) } };
+}
+
+/** Refers to the owners by the uids that they will have, and not to missing ones. */
+function reowned(object: KubernetesObject, all: ReadonlyMap<string, KubernetesObject>): KubernetesObject {
+  const { namespace, ownerReferences = [] } = object.metadata;
+  const owners = ownerReferences.flatMap((reference) => {
+    const find = (scope: string | undefined) => all.get(formatResourceRef(refTo(reference, reference.name, scope)));
+    const uid = (find(namespace) ?? find(undefined))?.metadata.uid;
+    return uid === undefined ? [] : { ...reference, uid };
+  });
+  return withOwners(object, owners);
+}
+
+function restored(object: KubernetesObject, view: NamespaceView): Restored {
+  if (kindOf(object) === "PersistentVolumeClaim") return restoredClaim(object, view);
+  if (kindOf(object) === "Service") return restoredService(object, view);
+  const moved = relocated(object, view);
+  return { objects: moved === undefined ? [] : [moved], notes: [] };
+}
+
+/** Throws `BACKUP_REFUSED`. */
+export function planNamespace(namespace: string, given: NamespaceView): NamespacePlan {
+  const view = { ...given, saved: given.saved.map(undeleted) };
+  const belongs = (one: KubernetesObject): boolean =>
+    (kindOf(one) === "Namespace" ? one.metadata.name : one.metadata.namespace) === namespace && !isDerived(one);
+  const present = new Map(view.present.map((one) => [idOf(one), one]));
+  const saved = view.saved.filter(belongs).toSorted((one, other) => rankOf(one) - rankOf(other));
+  const results = saved.map((one) => restored(one, view));
+  const groups = results.map(({ objects }) => objects.map((one) => inPlaceOf(one, present.get(idOf(one)))));
+  const written = new Map(groups.flat().map((one) => [idOf(one), one]));
+  const all = new Map([...present, ...written]);
+  const savedIds = new Set(saved.map(idOf));
+  const later = view.present.filter((one) => belongs(one) && !savedIds.has(idOf(one)));
+  const uids = new Set(groups.flat().flatMap(({ metadata }) => metadata.uid ?? []));
+  // During a rollout back, they would start the later version of a program on the earlier data.
+  const deleted = later.filter((one) => kindOf(one) === "apps/ReplicaSet" && uids.has(controllerOf(one)?.uid ?? ""));
+  const isInitial = ({ kind, metadata }: KubernetesObject): boolean =>
+    kind === "Namespace" || kind === "PersistentVolume" || (kind === "ServiceAccount" && metadata.name === "default");
+  const staying = later.filter((one) => controllerOf(one) === undefined && !isInitial(one)).map(idOf);
+  const lacking = [...new Set(needsOf(namespace, view.saved).map(formatResourceRef))].filter((id) => !present.has(id));
+  return {
+    groups: groups.map((group) => group.map((one) => reowned(one, all))),
+    deleted: deleted.map(refOf),
+    replaces: [...written].some(([id, one]) => present.has(id) && !isInitial(one)),
+    notes: [
+      ...results.flatMap(({ notes }) => notes),
+      ...lacking.map((id) => `not restored: ${id}, which belongs to the whole cluster`),
+      ...(staying.length === 0 ? [] : [`created after the backup, and left in place: ${someOf(staying)}`]),
+    ],
+  };
+}

@@ -1,0 +1,174 @@
+/** Reads and writes the objects of one namespace. Ordinary transactions leave the rest of the cluster, and its watches, undisturbed. */
+import {
+  type CatalogObject,
+  type CatalogOperation,
+  type Fence,
+  isFabricError,
+  type ObjectListOptions,
+  type ResourceSelector,
+  type RestoredEntry,
+} from "@revoada/fabric";
+import { findResourceRef, formatResourceRef, objectCatalog, resourceKey, updateObject } from "@revoada/fabric/objects";
+import { toHex } from "@revoada/fabric/util";
+import { storedFault } from "@revoada/workload/controller";
+import { type KubernetesObject, objectOf, refOf, refTo, valueOf } from "@revoada/workload/objects";
+import { kindOf, kindOfRef, selectorOf } from "./core/kinds.ts";
+import { resourcesPart } from "./core/manifest.ts";
+import { idOf, type NamespacePlan, needsOf, relatedKinds, withOwners } from "./core/namespace-plan.ts";
+import { poolKind, serviceRangeKind } from "./core/network.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import type { Job } from "./job.ts";
+import type { OpenedBackup } from "./opened-backup.ts";
+import { scanSnapshot } from "./snapshot-scan.ts";
+import { codec, entryOf, objectIn } from "./stored-entries.ts";
+
+/** Well within the limits of a transaction. */
+const maxBatch = { objects: 400, bytes: 2 * 2 ** 20 };
+
+export interface SavedNamespace {
+  readonly objects: readonly KubernetesObject[];
+  /** As they were stored, by {@link idOf}. */
+  readonly entries: ReadonlyMap<string, RestoredEntry>;
+  readonly unreadable: readonly string[];
+}
+
+export async function readSaved(
+  { host, signal }: Job,
+  backup: OpenedBackup,
+  namespace: string,
+): Promise<SavedNamespace> {
+  const { keys, leasedKeys, resourceBytes } = backup.manifest;
+  const leased = new Set(leasedKeys);
+  const objects: KubernetesObject[] = [];
+  const entries = new Map<string, RestoredEntry>();
+  const unreadable: string[] = [];
+  const visit = async (stored: RestoredEntry): Promise<void> => {
+    const ref = findResourceRef(stored.key);
+    if (ref === undefined || (ref.namespace !== namespace && !relatedKinds.includes(kindOfRef(ref)))) return;
+    if (leased.has(toHex(stored.key))) return;
+    const value = (await host.plainValue?.(stored, keys, signal)) ?? stored.value;
+    // A copy, which does not keep the rest of its chunk in memory.
+    const entry = { key: resourceKey(ref), value: Uint8Array.from(value) };
+    const object = objectIn(entry);
+    entries.set(formatResourceRef(ref), entry);
+    if (object !== undefined) objects.push(object);
+    else if (ref.namespace === namespace) unreadable.push(formatResourceRef(ref));
+  };
+  await scanSnapshot(host.catalog, backup.read(resourcesPart(resourceBytes)), visit, signal);
+  return { objects, entries, unreadable };
+}
+
+/** What the cluster has of the objects that a plan considers, by {@link idOf}. */
+export async function readPresent(
+  host: BackupHost,
+  namespace: string,
+  saved: SavedNamespace,
+): Promise<ReadonlyMap<string, CatalogObject>> {
+  // The host's own lists do not decrypt.
+  const objects = objectCatalog(host.catalog, codec);
+  const found = new Map<string, CatalogObject>();
+  const selectors: ResourceSelector[] = [
+    { namespace },
+    ...["PersistentVolume", "Service", poolKind, serviceRangeKind].map(selectorOf),
+  ];
+  for (const selector of selectors) {
+    for (let from: ObjectListOptions | undefined = {}; from !== undefined;) {
+      const { items, next, revision } = await objects.list(selector, { limit: 100, count: false, ...from });
+      for (const item of items) found.set(formatResourceRef(item.ref), item);
+      from = next && { after: next, revision };
+    }
+  }
+  const owners = saved.objects
+    .flatMap(({ metadata }) => metadata.ownerReferences ?? [])
+    .filter((owner) => !saved.entries.has(formatResourceRef(refTo(owner, owner.name, namespace))))
+    .map((owner) => refTo(owner, owner.name, undefined));
+  const refs = [{ kind: "Namespace", name: namespace }, ...needsOf(namespace, saved.objects), ...owners];
+  for (const [id, ref] of new Map(refs.map((one) => [formatResourceRef(one), one]))) {
+    try {
+      const item = await objects.get(ref);
+      if (item !== undefined) found.set(id, item);
+    } catch (error) {
+      // Users can refer to a name that no object can have.
+      if (!isFabricError(error, "FABRIC_INVALID_VALUE")) throw error;
+    }
+  }
+  return found;
+}
+
+/** Throws for a claim or a volume that cannot be read: overwriting it could release its data. */
+export function validObjects(
+  present: ReadonlyMap<string, CatalogObject>,
+  saved: SavedNamespace,
+): readonly KubernetesObject[] {
+  return [...present].flatMap(([id, item]) => {
+    if (storedFault(item) === undefined) return objectOf(item);
+    if (!kindOfRef(item.ref).startsWith("PersistentVolume") || !saved.entries.has(id)) return [];
+    throw new BackupError("BACKUP_REFUSED", `${id} is invalid; correct it first`);
+  });
+}
+
+function batchesOf({ groups }: NamespacePlan): readonly (readonly KubernetesObject[])[] {
+  const batches: KubernetesObject[][] = [];
+  let batch: KubernetesObject[] = [];
+  let bytes = 0;
+  // From the end, so that claims and the programs that use them change together.
+  for (const group of groups.toReversed()) {
+    const size = group.reduce((sum, one) => sum + entryOf(one).value.length, 0);
+    if (batch.length >= maxBatch.objects || (batch.length > 0 && bytes + size > maxBatch.bytes)) {
+      batches.unshift(batch);
+      batch = [];
+      bytes = 0;
+    }
+    batch.unshift(...group);
+    bytes += size;
+  }
+  return [batch, ...batches];
+}
+
+/** Returns the last revision, or undefined if a claim, a volume or the namespace has changed since `present` was read. */
+export async function writePlan(
+  { catalog, objects }: BackupHost,
+  plan: NamespacePlan,
+  {
+    saved,
+    present,
+    fence,
+  }: { readonly saved: SavedNamespace; readonly present: ReadonlyMap<string, CatalogObject>; readonly fence: Fence },
+): Promise<number | undefined> {
+  const absent = new Set(plan.groups.flat().flatMap((one) => (present.has(idOf(one)) ? [] : (one.metadata.uid ?? []))));
+  const early: KubernetesObject[] = [];
+  const batches = batchesOf(plan);
+  let revision = 0;
+  for (const batch of batches) {
+    for (const { metadata } of batch) absent.delete(metadata.uid ?? "");
+    const then = batch.map((object): CatalogOperation => {
+      // The garbage collector would delete an object that comes before its owner.
+      const isEarly = object.metadata.ownerReferences?.some(({ uid }) => absent.has(uid)) === true;
+      if (isEarly) early.push(object);
+      return { type: "put", ...entryOf(isEarly ? withOwners(object, []) : object, saved.entries.get(idOf(object))) };
+    });
+    if (batch === batches.at(-1)) for (const ref of plan.deleted) then.push({ type: "delete", key: resourceKey(ref) });
+    const compare = batch
+      .filter((one) => /^(Namespace|PersistentVolume(Claim)?)$/.test(kindOf(one)))
+      .map(
+        (one) =>
+          ({
+            key: resourceKey(refOf(one)),
+            target: "modRevision",
+            is: "=",
+            value: present.get(idOf(one))?.revision ?? 0,
+          }) as const,
+      );
+    const result = await catalog.txn({ compare, then, else: [], fence });
+    if (!result.succeeded) return undefined;
+    revision = result.revision;
+  }
+  for (const object of early) {
+    const owners = object.metadata.ownerReferences ?? [];
+    await updateObject(objects, refOf(object), (now) => (now ? valueOf(withOwners(objectOf(now), owners)) : "keep"), {
+      fence,
+    });
+  }
+  return revision;
+}

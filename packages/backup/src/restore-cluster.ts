@@ -1,0 +1,192 @@
+/** Restores a whole cluster. All data is first put where nothing uses it; then one commit replaces the catalog. */
+import { ByteReader } from "@revoada/fabric/node";
+import { privateKey } from "@revoada/fabric/objects";
+import { toHex } from "@revoada/fabric/util";
+import { workloadKeys } from "@revoada/workload";
+import { uuidOf } from "@revoada/workload/controller";
+import { claimRange, patienceRange } from "@revoada/workload/internal";
+import { ifGone, isPodFinished, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
+import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
+import { kindOf } from "./core/kinds.ts";
+import { contentPart, reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
+import { omittedData, programKinds } from "./core/omitted.ts";
+import { formerDataNote, isSameVolume, type Place, relocated, type Relocation } from "./core/relocation.ts";
+import type { BackupReport, BackupState, RestoreOrder } from "./core/types.ts";
+import { BackupError } from "./errors.ts";
+import type { BackupHost } from "./host.ts";
+import type { Job } from "./job.ts";
+import type { Lock } from "./lock.ts";
+import { listObjects, listVolumes } from "./objects.ts";
+import { openBackup, type OpenedBackup } from "./opened-backup.ts";
+import { chooseNodes, requireRoom } from "./placement.ts";
+import { isWithin, presentObjects, restoreTransform, type Survey, survey } from "./restored-entries.ts";
+import { scratchFile } from "./scratch.ts";
+import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
+import { backupOwner, encodeJson, readBackupState, repositoryKey, stateKey } from "./store.ts";
+
+/** They are about pods that are not restored. */
+const droppedRanges = [claimRange, patienceRange].map(({ start, end }) => ({
+  start: privateKey(workloadKeys, start),
+  end: privateKey(workloadKeys, end),
+}));
+
+interface Plan {
+  readonly backup: OpenedBackup;
+  readonly surveyed: Survey;
+  readonly nodes: Relocation["nodes"];
+  /** With the nodes that get them. */
+  readonly volumes: readonly VolumeEntry[];
+}
+
+async function requireConsent(host: BackupHost, { summary }: OpenedBackup, order: RestoreOrder): Promise<void> {
+  const all = await listObjects<Pod>(host, "Pod");
+  const pods = all.filter(({ metadata }) => metadata.annotations?.[mirrorAnnotation] === undefined);
+  const busy = new Set(pods.filter((pod) => !isPodFinished(pod)).map(({ spec }) => spec.nodeName));
+  const silent = host.nodes.list().find(({ name, isAlive }) => !isAlive && busy.has(name));
+  if (silent !== undefined)
+    throw new BackupError(
+      "BACKUP_REFUSED",
+      `node ${silent.name} is down and may still run pods. ${ifGone(silent.name)}`,
+    );
+  if (order.replace === true || order.dryRun === true) return;
+  const has = async (kind: string): Promise<boolean> =>
+    (await host.objects.list({ group: "", kind }, { limit: 1, count: false })).items.length > 0;
+  if (summary.cluster === host.clusterId || pods.length > 0 || (await has("PersistentVolume")) || (await has("Secret")))
+    throw new BackupError("BACKUP_REFUSED", "this replaces all resources of a cluster in use; confirm with --replace");
+}
+
+async function stageContent({ host }: Job, backup: OpenedBackup, { lease }: Lock): Promise<void> {
+  const { blobs } = backup.manifest;
+  if (blobs.length === 0) return;
+  const content = await host.content?.();
+  if (content === undefined)
+    throw new BackupError("BACKUP_REFUSED", "the backup has images or files, and this node runs without content()");
+  const truncated = (): Error => new BackupError("BACKUP_DAMAGED", "the images and files are truncated");
+  const reader = new ByteReader(backup.read(contentPart(blobs)), truncated);
+  try {
+    for (const { hash, bytes } of blobs) await content.put(hash, reader.stream(bytes), lease);
+    await reader.peek(1);
+  } finally {
+    reader.close();
+  }
+}
+
+/** The state of backups after the restore: a new cluster without settings continues the schedule. */
+function stateAfter(host: BackupHost, { summary, manifest }: OpenedBackup, state: BackupState): BackupState {
+  if (summary.cluster === host.clusterId) return state;
+  const settings = state.settings ?? (manifest.settings && { ...manifest.settings, sinceMs: host.clock.wallMs() });
+  return { ...state, settings, restoredFrom: summary.cluster };
+}
+
+/** Compares the backup with the cluster as it is now. */
+async function adaptationOf(host: BackupHost, { backup, surveyed, nodes, volumes }: Plan): Promise<Adaptation> {
+  const { catalog, isOnLink = () => true } = host;
+  const successorOf = (name: string): string => nodes.get(name) ?? name;
+  const adaptation = adapt({ saved: surveyed.saved, present: await presentObjects(catalog), successorOf, isOnLink });
+  const replaced = (await listVolumes(host)).filter(
+    (one) => !volumes.some((other) => isSameVolume(one, other) && !other.copy),
+  );
+  const { schedule, location } = stateAfter(host, backup, await readBackupState(catalog)).settings ?? {};
+  const notes = [
+    ...backup.notes,
+    ...[...nodes].flatMap(([from, to]) => (from === to ? [] : `node ${to} takes the place of ${from}`)),
+    ...replaced.map(formerDataNote),
+    ...adaptation.notes,
+    ...(schedule === undefined ? [] : [`the schedule "${schedule}" continues, with the repository ${location}`]),
+  ];
+  return { ...adaptation, notes };
+}
+
+/** Replaces the catalog, and returns the notes. The cluster keeps its repository if it has one. */
+async function commit({ host, signal }: Job, plan: Plan, places: Relocation["places"]): Promise<readonly string[]> {
+  const { backup, surveyed, nodes } = plan;
+  const { catalog, keys } = host;
+  await keys.importKeys(backup.manifest.keys);
+  const state = await readBackupState(catalog);
+  const next = stateAfter(host, backup, state);
+  const secretKey = privateKey(backupOwner, repositoryKey);
+  const repository = await catalog.get(secretKey);
+  const dropped = new Set(backup.manifest.leasedKeys);
+  if (next.settings === undefined) dropped.add(toHex(secretKey));
+  const { kept, change, notes } = await adaptationOf(host, plan);
+  const relocation = { nodes, places, newUid: () => uuidOf(host.random.bytes(16)) };
+  const transform = await restoreTransform(catalog, surveyed, {
+    kept,
+    keptEntries: [
+      { key: privateKey(backupOwner, stateKey), value: encodeJson(next) },
+      ...(repository ? [repository] : []),
+    ],
+    drops: (key) => dropped.has(toHex(key)) || droppedRanges.some((range) => isWithin(range, key)),
+    change(object) {
+      const adapted = change(object);
+      return adapted && relocated(adapted, relocation);
+    },
+  });
+  // Going back in time must not bring back a credential that was revoked since.
+  const hasCredentials = [host.clusterId, state.restoredFrom].includes(backup.summary.cluster);
+  const options = { signal, transform };
+  await (hasCredentials
+    ? catalog.restore(surveyed.chunks, options)
+    : keys.restoreWithCredentials(surveyed.chunks, options));
+  return notes;
+}
+
+export async function restoreCluster(
+  job: Job,
+  order: RestoreOrder,
+  takeLock: () => Promise<Lock>,
+): Promise<BackupReport> {
+  const { host, signal } = job;
+  const backup = await openBackup(job, order.id);
+  const manifest = withoutVolumes(backup.manifest, order.skip);
+  await requireConsent(host, backup, order);
+  const nodes = await chooseNodes(host, manifest, order);
+  // Earlier releases list some volumes of pods here, without a PersistentVolume, and do not know of others.
+  const volumes = manifest.volumes
+    .filter(({ volume }) => volume !== "")
+    .map((one) => ({ ...one, node: nodes.get(one.node ?? "") }));
+  await using file = await scratchFile(host);
+  const kinds = [...adaptedKinds, ...programKinds];
+  const surveyed = await survey(host.catalog, backup.read(resourcesPart(manifest.resourceBytes)), {
+    file,
+    kinds,
+    signal,
+  });
+  const omitted = omittedData(surveyed.saved.filter((one) => programKinds.includes(kindOf(one))));
+  const plan = { backup, surveyed, nodes, volumes };
+  const places = new Map<string, Place>();
+  const report = (notes: readonly string[]): BackupReport =>
+    reportOf(backup.summary, { ...manifest, volumes, omitted }, [...notes, ...waitingNotes(volumes, places, order)]);
+  if (order.dryRun === true) {
+    await requireRoom(job, volumes);
+    return report((await adaptationOf(host, plan)).notes);
+  }
+
+  const lock = await takeLock();
+  const notes: string[] = [];
+  await sweep(job, lock);
+  await requireRoom(job, volumes);
+  try {
+    await stageContent(job, backup, lock);
+    // Those without a copy come last: they keep their present place, which a move may change meanwhile.
+    for (const volume of volumes.toSorted((one, other) => Number(!one.copy) - Number(!other.copy))) {
+      const isLocalGap = volume.copy === undefined && volume.path !== undefined;
+      const present = isLocalGap ? (await listVolumes(host)).find((one) => isSameVolume(one, volume)) : undefined;
+      const place = await stage(job, backup, volume, present, order);
+      if (place !== undefined) places.set(volume.volume, place).set(volume.name, place);
+    }
+    await requireConsent(host, backup, order);
+    notes.push(await saveResources(job));
+    await lock.confirm();
+  } catch (error) {
+    await sweep(job, lock);
+    throw error;
+  }
+
+  // A commit that fails may still take effect, so from here on only the next restore deletes what was staged.
+  job.begin("replacing the resources");
+  notes.push(...(await commit(job, plan, places)));
+  host.logger.info("restored a backup", { id: backup.summary.id });
+  await sweep(job, lock);
+  return report(notes);
+}

@@ -1,0 +1,41 @@
+import type { Catalog, RestoreOptions, Revision } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
+import { compareBytes } from "@revoada/fabric/util";
+import { uuidOf } from "@revoada/workload/controller";
+import { adaptedKinds } from "./core/adaptation.ts";
+import { adaptSnapshot } from "./core/snapshot-adaptation.ts";
+import type { BackupHost } from "./host.ts";
+import { presentObjects, restoreTransform, survey } from "./restored-entries.ts";
+import { scratchFile } from "./scratch.ts";
+import { encodeJson } from "./store.ts";
+
+/** A restore answers with its revision only, and may run on another node than its command. */
+const notesKey = privateKey("restore", Buffer.from("notes"));
+const maxNotes = 200;
+
+/** Like `Catalog.restore`, but keeps what describes this cluster's machines, its network and the places of its volumes. Needs a replica. */
+export async function restoreSnapshot(
+  host: Pick<BackupHost, "catalog" | "directory" | "random" | "isOnLink">,
+  chunks: AsyncIterable<Uint8Array>,
+  options: Pick<RestoreOptions, "signal"> = {},
+): Promise<Revision> {
+  const { catalog, random, isOnLink = () => true } = host;
+  await using file = await scratchFile(host);
+  const surveyed = await survey(catalog, chunks, { file, kinds: adaptedKinds, signal: options.signal });
+  const newUid = (): string => uuidOf(random.bytes(16));
+  const { kept, change, notes } = adaptSnapshot(surveyed.saved, await presentObjects(catalog), { isOnLink, newUid });
+  const shown = notes.length > maxNotes ? [...notes.slice(0, maxNotes), `and ${notes.length - maxNotes} more`] : notes;
+  const transform = await restoreTransform(catalog, surveyed, {
+    kept,
+    change,
+    keptEntries: notes.length === 0 ? [] : [{ key: notesKey, value: encodeJson(shown) }],
+    drops: (key) => compareBytes(key, notesKey) === 0,
+  });
+  return await catalog.restore(surveyed.chunks, { ...options, transform });
+}
+
+/** What the last {@link restoreSnapshot} has left out or changed, and what the operator should do about it. */
+export async function readSnapshotNotes(catalog: Catalog): Promise<readonly string[]> {
+  const entry = await catalog.get(notesKey);
+  return entry === undefined ? [] : (JSON.parse(Buffer.from(entry.value).toString()) as string[]);
+}
