@@ -34,7 +34,7 @@ import { staticManifests } from "../faces/static-manifests.ts";
 import { KubeletListener } from "../monitoring/kubelet/listener.ts";
 import type { PolicyMode } from "../network-policies/policy-mode.ts";
 import { hostOf } from "../peers/addresses.ts";
-import type { NetworkPolicyReport, RuntimeReport, ServiceContext } from "../service.ts";
+import type { NetworkPolicyReport, RuntimeReport, ServiceContext, ServiceProblem } from "../service.ts";
 import { version } from "../version.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
@@ -121,6 +121,10 @@ export class PodRunner implements AsyncDisposable {
       this.#followPool(),
     );
     this.#starting = this.#start().finally(clock.schedule(runtimeWaitMs, () => void this.#reportStuckRuntime()));
+  }
+
+  problems(): readonly ServiceProblem[] {
+    return this.#addresses.problems();
   }
 
   reports(): readonly RuntimeReport[] {

@@ -28,6 +28,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
         end: async () => pods?.endPrograms(),
       },
     },
+    problems: () => pods?.problems() ?? [],
     start(context) {
       const { control, nodes } = context;
       const founded = markFounded(context);
