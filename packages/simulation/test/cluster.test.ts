@@ -6,6 +6,7 @@ test("a minute of faults violates no invariant", { timeout: 120_000 }, async () 
   const result = await runSeed({ seed: 4 });
   expect(result.violation).toBeUndefined();
   expect(result.totals.operations).toBeGreaterThanOrEqual(1000);
+  expect(result.totals.spaceWrites).toBeGreaterThan(20);
   expect(result.virtualMs).toBeGreaterThan(60_000);
 });
 

@@ -23,6 +23,7 @@ import { emptyTotals, type Totals } from "./totals.ts";
 import { Trace } from "../trace.ts";
 import { require, requireVerified } from "../violation.ts";
 import { badWeather, cutAll } from "./weather.ts";
+import { SpaceWorkload } from "./space-workload.ts";
 import { Workload } from "./workload.ts";
 
 export interface RunOptions {
@@ -82,6 +83,7 @@ class Run {
   readonly #limited: number | undefined;
   #machines = 0;
   readonly #workload: Workload;
+  readonly #space: SpaceWorkload;
   readonly #duties: DutyWorkload;
   #failure: Error | undefined;
 
@@ -136,12 +138,14 @@ class Run {
       },
     });
     this.#workload = new Workload({ ...shared, random: this.#random.fork("workload") });
+    this.#space = new SpaceWorkload({ ...shared, random: this.#random.fork("space") });
   }
 
   async play(): Promise<RunResult> {
     try {
       await this.#form();
       this.#workload.start();
+      this.#space.start();
       await this.#chaos();
       await this.#heal();
       await this.#judge();
@@ -297,6 +301,7 @@ class Run {
     this.#network.heal();
     this.#network.shape(undefined);
     this.#workload.stop();
+    this.#space.stop();
     this.#duties.stop();
     this.#operators.clear();
     this.#note("world", "healed");
@@ -305,7 +310,8 @@ class Run {
     for (const node of this.#nodes) if (!node.isUp()) this.#revive(node);
     this.#observeAll();
     try {
-      const isOver = (): boolean => this.#workload.isQuiet() && this.#operators.isQuiet() && this.#archives.isQuiet();
+      const isOver = (): boolean =>
+        [this.#workload, this.#space, this.#operators, this.#archives].every((actor) => actor.isQuiet());
       await this.#clock.runUntil(() => isOver() && this.#isWhole() && this.#isLevel() && this.#dutiesStand(), {
         withinMs: healWithinMs,
       });
@@ -335,6 +341,7 @@ class Run {
         const values = await this.#writtenValues(node);
         require(values === recovered, "nothing-lost", () => `${node.id} has other values after the recovery`);
       }
+      await this.#space.checkReplica(node);
       hashes.add((await node.cluster().stateHash()).hash);
       const broken = node.cluster().check();
       require(broken === undefined, broken?.name ?? "", () => broken?.message ?? "");
@@ -359,6 +366,8 @@ class Run {
   }
 
   async #judge(): Promise<void> {
+    await this.#space.finish(this.#leader());
+    await this.#settle("the replicas are level", () => this.#isLevel());
     this.#observeAll();
     const revision = await this.#compare();
     const served = this.#totals.acknowledged / Math.max(this.#workload.writes.length, 1);

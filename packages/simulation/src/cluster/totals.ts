@@ -6,6 +6,8 @@ export const countedEvents = [
   "acknowledged",
   "refused",
   "unknown",
+  "spaceWrites",
+  "spaceCompactions",
   "elections",
   "membershipChanges",
   "promotions",

@@ -5,7 +5,7 @@ import type { ActorOptions, SimulatedNode } from "./node.ts";
 import { require } from "../violation.ts";
 
 /** Errors that guarantee the write was not appended. */
-const definite = [
+export const definiteErrors: readonly string[] = [
   "RAFT_NOT_LEADER",
   "RAFT_NO_QUORUM",
   "RAFT_BACKPRESSURE",
@@ -91,7 +91,7 @@ export class Workload {
   }
 
   #refused(write: WriteRecord, error: unknown): void {
-    const isDefinite = isFabricError(error, ...definite);
+    const isDefinite = isFabricError(error, ...definiteErrors);
     write.outcome = isDefinite ? "refused" : "unknown";
     this.#options.totals[isDefinite ? "refused" : "unknown"] += 1;
   }
