@@ -918,6 +918,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      etcd3:
+        specifier: 'catalog:'
+        version: 1.1.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))

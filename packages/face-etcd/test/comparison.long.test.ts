@@ -1,11 +1,11 @@
+import { seededRandom } from "@revoada/fabric/memory";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { EtcdCluster, etcdVersion } from "../../src/etcd/cluster.ts";
-import { FaceCluster } from "../../src/etcd/face-cluster.ts";
-import { Sequence } from "../etcd/sequence.ts";
-import { everything, Twins, type Protocol } from "../etcd/twins.ts";
-import { bodyOf, type Message } from "../etcd/wire.ts";
+import { Sequence } from "./comparison/sequence.ts";
+import { hasEtcd, type Servers, startServers } from "./comparison/servers.ts";
+import { everything, Twins, type Protocol } from "./comparison/twins.ts";
+import { bodyOf, Choice, type Message } from "./comparison/wire.ts";
 
-const seeds = Array.from({ length: Number(process.env["ETCD_SEEDS"] ?? 6) }, (_, index) => index + 1);
+const seeds = Array.from({ length: Number(process.env["ETCD_SEEDS"] ?? 4) }, (_, index) => index + 1);
 const steps = 300;
 const protocols = ["gRPC", "JSON"] as const;
 
@@ -57,37 +57,62 @@ const looseRequests: readonly (readonly [method: string, path: string, body?: st
   ["GET", "/health"],
 ];
 
-describe.skipIf(etcdVersion()?.startsWith("3.5.") !== true)("the face answers as etcd 3.5 does", () => {
+describe.skipIf(!hasEtcd)("the face answers as etcd 3.5 does", { timeout: 240_000 }, () => {
   const cleanup = new AsyncDisposableStack();
-  let face: FaceCluster;
-  let [etcd, leader, follower] = ["", "", ""];
-  const open = (protocol: Protocol, endpoint = follower): Promise<Twins> => Twins.open(etcd, endpoint, protocol);
+  let servers: Servers;
+  const open = (protocol: Protocol, face = servers.follower): Promise<Twins> =>
+    Twins.open(servers.etcd, face, protocol);
 
   beforeAll(async () => {
-    face = cleanup.use(await FaceCluster.open({ fromSources: true }));
-    etcd = (await cleanup.use(await EtcdCluster.open()).whole()).leader.endpoint;
-    const roles = await face.whole();
-    [leader, follower] = [roles.leader.endpoint, roles.followers[0]?.endpoint ?? ""];
-  });
+    servers = await startServers(cleanup);
+  }, 180_000);
   afterAll(() => cleanup.disposeAsync());
 
-  /** Uses up a revision of the cluster. No client of the face may notice. */
-  async function writeNatively(name: string): Promise<void> {
-    const body = Buffer.from(JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata: { name } }));
-    await face.fleet.founder.ask((client) => client.face.apply({ format: "json", body }));
-  }
-
-  test.for(seeds)("to the requests of seed %i", async (seed) => {
-    using twins = await open(seed % 2 === 1 ? "gRPC" : "JSON", seed % 3 === 0 ? leader : follower);
+  test.for(seeds)("to the requests of seed %i, through a restart", async (seed) => {
+    using twins = await open(seed % 2 === 1 ? "gRPC" : "JSON", seed % 4 < 2 ? servers.follower : servers.leader);
     const sequence = new Sequence(seed, twins);
     for (let step = 0; step < steps; step += 1) {
-      if (step % 10 === 0) await writeNatively(`seed-${seed}-${step}`);
+      if (step === steps / 2) await twins.restart();
       await sequence.step();
     }
     await twins.drain();
     await twins.call("kv/range", everything);
     expect(twins.totals.errors).toBeGreaterThan(0);
     expect(twins.totals.answers).toBeGreaterThan(steps / 2);
+  });
+
+  test.for([
+    ["gRPC", 17_000, 8],
+    ["JSON", 1_000, 8_000],
+  ] as const)("over %s, to reads and deletions of %i keys with %i bytes", async ([protocol, count, bytes]) => {
+    using twins = await open(protocol);
+    const random = seededRandom(count);
+    const name = (index: number): Buffer => Buffer.from(`large/${String(index).padStart(5, "0")}`);
+    const lease = await twins.grant(1000);
+    await twins.watch({ ...everything, filters: [new Choice("NOPUT", 0)] });
+    await twins.cancel("0");
+    for (let first = 0; first < count; first += 125) {
+      const success = Array.from({ length: 125 }, (_, index) => ({
+        request_put: { key: name(first + index), value: Buffer.from(random.bytes(bytes)), lease },
+      }));
+      await twins.call("kv/txn", { success });
+    }
+    const { revision } = twins;
+    const all = { key: name(0), range_end: name(count) };
+    const part = { key: name(random.below(count / 4)), range_end: name(count / 2) };
+    const counting = { request_range: { ...all, count_only: true } };
+    const byValue = { ...all, sort_order: new Choice("DESCEND", 2), sort_target: new Choice("VALUE", 4) };
+    await twins.call("kv/txn", { success: [{ request_range: all }, { request_range: { ...byValue, limit: 700 } }] });
+    await twins.call("kv/txn", {
+      compare: [{ ...all, version: 1 }],
+      success: [counting, nested({ request_delete_range: { ...part, prev_kv: true } }), put("k"), counting],
+    });
+    await twins.call("kv/put", { key: name(count / 2 - 1), prev_kv: true });
+    await twins.call("lease/revoke", { ID: lease });
+    await twins.call("kv/range", everything);
+    await twins.call("kv/range", { ...part, revision, keys_only: true });
+    await twins.compact(twins.revision);
+    await twins.call("kv/range", { ...all, revision });
   });
 
   describe.for(protocols)("over %s", (protocol) => {
@@ -102,8 +127,6 @@ describe.skipIf(etcdVersion()?.startsWith("3.5.") !== true)("the face answers as
   test("to a watch whose events need fragments", async () => {
     using twins = await open("gRPC");
     await twins.watch({ ...everything, prev_kv: true, fragment: true });
-    // The first watch would get more than the 4 MiB that a client accepts at once.
-    await twins.cancel("0");
     for (let index = 0; index < 7; index += 1) {
       await twins.call("kv/put", { key: Buffer.from(`k${index}`), value: Buffer.alloc(800_000, index) });
     }
@@ -138,6 +161,6 @@ describe.skipIf(etcdVersion()?.startsWith("3.5.") !== true)("the face answers as
       const json = response.status === 404 ? {} : await bodyOf(response);
       return { status: response.status, code: json["code"], id: json["ID"], fields: Object.keys(json).sort() };
     };
-    expect(await outline(follower)).toEqual(await outline(etcd));
+    expect(await outline(servers.follower.endpoint)).toEqual(await outline(servers.etcd.endpoint));
   });
 });

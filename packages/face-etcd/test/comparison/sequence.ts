@@ -5,8 +5,10 @@ import { Choice, type Message } from "./wire.ts";
 const bytes = (text: string): Buffer => Buffer.from(text, "latin1");
 const choices = (...names: readonly string[]): readonly Choice[] => names.map((name, at) => new Choice(name, at));
 
+/** Keys that differ only after 32 KiB. */
+const long = "long/\0".repeat(5_500);
 /** In order. Up to twelve items, Go's sort is stable; beyond that, etcd's order of ties is arbitrary. */
-const keys = ["\0", "/a", "/a/b", "/a0", "a", "a\0", "a\xff", "b", "secret/a", "\xff", "\xff\xff"].map(bytes);
+const keys = ["\0", "/a", "/a/b", "a", "a\0", "a\xff", long, `${long}\0`, `${long}b`, "\xff", "\xff\xff"].map(bytes);
 const values = ["", "\0", "1", "10", "2", "\xc3\x28", "\xff", "x".repeat(2000)].map(bytes);
 const sortOrders = choices("NONE", "ASCEND", "DESCEND");
 const sortTargets = choices("KEY", "VERSION", "CREATE", "MOD", "VALUE");
@@ -47,7 +49,7 @@ export class Sequence {
       [3, () => twins.call("lease/timetolive", { ID: this.#lease(), ...this.#flags(0.7, "keys") })],
       [2, () => twins.call("lease/keepalive", { ID: this.#lease() })],
       [1, () => twins.call("lease/leases", {})],
-      [2, () => this.#compact()],
+      [2, () => twins.compact(this.#revision())],
       [4, () => twins.watch(this.#watch())],
       [1, () => (twins.watchIds.length > 0 ? twins.cancel(this.#pick(twins.watchIds)) : twins.drain())],
       [1, () => twins.replay({ start_revision: this.#pastRevision(), ...this.#flags(0.5, "prev_kv") })],
@@ -181,11 +183,5 @@ export class Sequence {
       ...this.#some(0.3, { watch_id: 1 + this.#below(6) }),
       filters: filters.filter(() => this.#chance(0.2)),
     };
-  }
-
-  async #compact(): Promise<void> {
-    // etcd reads previous values while it sends events.
-    await this.#twins.drain();
-    await this.#twins.call("kv/compaction", { revision: this.#revision(), physical: true });
   }
 }

@@ -1,9 +1,9 @@
 import { hash } from "node:crypto";
 import type { Etcd3 } from "etcd3";
 import { expect } from "vitest";
-import { libraryClient } from "../../src/etcd/library-client.ts";
+import type { Server } from "./servers.ts";
 import { Watches, watchGateway } from "./watches.ts";
-import { callGateway, callGrpc, callTimeoutMs, Choice, mapFields, type Message } from "./wire.ts";
+import { callGateway, callGrpc, Choice, connect, mapFields, type Message } from "./wire.ts";
 
 export type Protocol = "gRPC" | "JSON";
 
@@ -24,26 +24,40 @@ function readable(value: unknown): unknown {
 }
 
 /** One server. To its callers, revision n is the nth write since it was opened. */
-class Side {
+class Side implements Disposable {
   readonly endpoint: string;
-  readonly client: Etcd3;
-  readonly watches: Watches;
+  client: Etcd3;
+  watches: Watches;
   /** The server's own number of each write. */
   readonly revisions = [0];
+  readonly #server: Server;
 
-  private constructor(endpoint: string, client: Etcd3, watches: Watches) {
-    this.endpoint = endpoint;
+  private constructor(server: Server, client: Etcd3, watches: Watches) {
+    this.#server = server;
+    this.endpoint = server.endpoint;
     this.client = client;
     this.watches = watches;
   }
 
   /** Removes all keys and leases. */
-  static async open(endpoint: string, cleanup: DisposableStack): Promise<Side> {
-    const client = cleanup.use(libraryClient(endpoint, callTimeoutMs));
+  static async open(server: Server): Promise<Side> {
+    const client = connect(server.endpoint);
     await client.kv.deleteRange(everything);
     for (const lease of (await client.leaseClient.leaseLeases()).leases)
       await callGrpc(client, "lease/revoke", { ...lease });
-    return new Side(endpoint, client, cleanup.use(new Watches(await client.watchClient.watch())));
+    return new Side(server, client, new Watches(await client.watchClient.watch()));
+  }
+
+  async restart(): Promise<void> {
+    this[Symbol.dispose]();
+    await this.#server.restart();
+    this.client = connect(this.endpoint);
+    this.watches = new Watches(await this.client.watchClient.watch());
+  }
+
+  [Symbol.dispose](): void {
+    this.watches[Symbol.dispose]();
+    this.client.close();
   }
 
   get lastRevision(): number {
@@ -64,7 +78,7 @@ class Side {
     const plain = mapFields(answer, (value, field) => {
       if (typeof value !== "string" || value === "0") return readable(value);
       if (["cluster_id", "member_id", "raft_term"].includes(field)) return "set";
-      if (field === "TTL" && Number(answer["grantedTTL"]) > 0) return Math.ceil(Number(value) / 1000);
+      if (field === "TTL" && Number(answer["grantedTTL"]) > 0) return Math.round(Number(value) / 1000);
       return isRevision(field) ? this.revisions.indexOf(Number(value)) : readable(value);
     });
     for (const set of [plain["keys"], plain["leases"]])
@@ -80,6 +94,7 @@ export class Twins implements Disposable {
   readonly #sides: readonly [etcd: Side, face: Side];
   readonly #protocol: Protocol;
   readonly #cleanup: DisposableStack;
+  #compacted = 1;
 
   private constructor(sides: readonly [Side, Side], protocol: Protocol, cleanup: DisposableStack) {
     this.#sides = sides;
@@ -87,9 +102,13 @@ export class Twins implements Disposable {
     this.#cleanup = cleanup;
   }
 
-  static async open(etcd: string, face: string, protocol: Protocol): Promise<Twins> {
+  static async open(etcd: Server, face: Server, protocol: Protocol): Promise<Twins> {
     const cleanup = new DisposableStack();
-    const twins = new Twins([await Side.open(etcd, cleanup), await Side.open(face, cleanup)], protocol, cleanup);
+    const twins = new Twins(
+      [cleanup.use(await Side.open(etcd)), cleanup.use(await Side.open(face))],
+      protocol,
+      cleanup,
+    );
     await twins.call("kv/put", { key: marker });
     await twins.call("kv/compaction", { revision: 1, physical: true });
     // etcd reports no progress on a stream without a watch.
@@ -135,6 +154,22 @@ export class Twins implements Disposable {
   async cancel(watch_id: string): Promise<void> {
     await this.drain();
     await this.#both("cancel", { watch_id }, (side) => side.watches.ask({ cancel_request: { watch_id } }));
+  }
+
+  /** Kills and starts both servers, which ends the watches. Then compares all history that was not compacted. */
+  async restart(): Promise<void> {
+    await this.drain();
+    await Promise.all(this.#sides.map((side) => side.restart()));
+    await this.watch({ ...everything, prev_kv: true, start_revision: this.#compacted });
+    await this.call("kv/range", { ...everything, revision: this.#compacted });
+    await this.call("lease/leases", {});
+  }
+
+  async compact(revision: number): Promise<void> {
+    // etcd reads previous values while it sends events.
+    await this.drain();
+    const answer = await this.call("kv/compaction", { revision, physical: true });
+    if (!("error" in answer)) this.#compacted = revision;
   }
 
   /** Compares the events of all watches so far. */

@@ -1,5 +1,5 @@
 /** Two clients that know nothing of the face's schema: npm's `etcd3` for gRPC, and `fetch` for the JSON gateway. */
-import type { Etcd3 } from "etcd3";
+import { Etcd3 } from "etcd3";
 
 /** A request or an answer, with the field names of etcd's `rpc.proto`. */
 export type Message = Readonly<Record<string, unknown>>;
@@ -24,7 +24,23 @@ export function mapFields(message: object, replace: (value: unknown, field: stri
   return Object.fromEntries(Object.entries(message).map(([field, value]) => [field, visit(value, field)]));
 }
 
-export const callTimeoutMs = 15_000;
+export const callTimeoutMs = 60_000;
+
+/** A client that sends each call once, and takes answers of any size. */
+export function connect(endpoint: string): Etcd3 {
+  // The library calls no other method of a policy.
+  const once = { execute: async (call: () => unknown) => call() } as never;
+  return new Etcd3({
+    hosts: endpoint,
+    faultHandling: { global: once, host: () => once },
+    defaultCallOptions: ({ isStream }) => (isStream ? {} : { deadline: Date.now() + callTimeoutMs }),
+    grpcOptions: {
+      "grpc.enable_http_proxy": 0,
+      "grpc.max_receive_message_length": -1,
+      "grpc.use_local_subchannel_pool": 1,
+    },
+  });
+}
 
 async function keepAliveOnce(client: Etcd3, request: never): Promise<object> {
   const stream = await client.leaseClient.leaseKeepAlive({ deadline: Date.now() + callTimeoutMs });

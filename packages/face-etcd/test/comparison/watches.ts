@@ -1,5 +1,5 @@
-import { until } from "@revoada/node/unstable/fleet";
 import type { IDuplexStream, IWatchRequest, IWatchResponse } from "etcd3";
+import { vi } from "vitest";
 import { callTimeoutMs, post, toGrpc, type Message } from "./wire.ts";
 
 /** The watches of one gRPC stream. It forgets how events were batched, which depends on timing. */
@@ -38,11 +38,14 @@ export class Watches implements Disposable {
     return received;
   }
 
-  #until<Result>(what: string, attempt: () => Result | undefined): Promise<Result> {
-    return until(what, callTimeoutMs, async () => {
+  async #until<Result>(what: string, attempt: () => Result | undefined): Promise<Result> {
+    const look = (): Result | undefined => {
       if (this.#failure !== undefined) throw this.#failure;
       return attempt();
-    });
+    };
+    return vi.waitUntil(look, { timeout: callTimeoutMs, interval: 10 }).catch((cause: unknown) => {
+      throw new Error(`${what} did not come`, { cause });
+    }) as Promise<Result>;
   }
 
   #receive(response: IWatchResponse): void {
