@@ -35,6 +35,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   etcd: {
     ...table("etcd-calls", async () => ({ measure: (await import("./etcd/suite.ts")).measureCalls })),
     ...table("etcd-kills", async () => ({ measure: (await import("./etcd/suite.ts")).measureKills })),
+    ...table("etcd-deletions", async () => ({ measure: (await import("./etcd/suite.ts")).measureDeletions })),
   },
   idle: table("idle", () => import("./faces/idle.ts")),
   applies: table("applies", () => import("./faces/applies.ts")),

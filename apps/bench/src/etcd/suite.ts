@@ -5,6 +5,7 @@ import { figure, markdownTable, milliseconds, ratio, ratioOfRounds, words } from
 import { takeTurns, type Comparison, type Standing } from "../turns.ts";
 import { EtcdCluster } from "./cluster.ts";
 import { FaceCluster } from "./face-cluster.ts";
+import { deletedKeys, deleteLargePrefix, type LargeDeletion } from "./large-deletion.ts";
 import type { Servers } from "./servers.ts";
 
 const noEtcd = "Not measured: `etcd` is not on the path.";
@@ -70,5 +71,29 @@ export async function measureKills(scope: Scope): Promise<string> {
   return markdownTable(
     [words("next write after the leader's kill"), "Revoada", "etcd", "ratio"],
     [row("median", median(ours), median(theirs)), row("worst", Math.max(...ours), Math.max(...theirs))],
+  );
+}
+
+async function deletions(opening: Promise<Servers>, { quick, rounds, say }: Scope): Promise<readonly LargeDeletion[]> {
+  await using servers = await opening;
+  const results: LargeDeletion[] = [];
+  while (results.length < (rounds ?? (quick ? 1 : 3))) results.push(await deleteLargePrefix(servers));
+  if (results.some(({ elections }) => elections > 0)) say(`${servers.name} held an election during a deletion`);
+  return results;
+}
+
+/** The time to delete a large prefix, and how long another writer waits meanwhile. */
+export async function measureDeletions(scope: Scope): Promise<string> {
+  if (scope.etcd === undefined) return noEtcd;
+  const ours = await deletions(FaceCluster.open(), scope);
+  const theirs = await deletions(EtcdCluster.open(), scope);
+  const row = (name: string, field: "tookMs" | "longestPutMs"): readonly string[] => {
+    const our = median(ours.map((result) => result[field]));
+    const their = median(theirs.map((result) => result[field]));
+    return [name, milliseconds(our), milliseconds(their), ratio(our / their)];
+  };
+  return markdownTable(
+    [words(`deleting ${figure(deletedKeys)} keys`), "Revoada", "etcd", "ratio"],
+    [row("the call", "tookMs"), row("longest put of another client", "longestPutMs")],
   );
 }

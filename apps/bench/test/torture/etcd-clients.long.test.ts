@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, onTestFailed, test } from "vites
 import { missing } from "../../src/chaos/host.ts";
 import { EtcdCluster, etcdVersion } from "../../src/etcd/cluster.ts";
 import { FaceCluster } from "../../src/etcd/face-cluster.ts";
+import { deletedKeys, deleteLargePrefix } from "../../src/etcd/large-deletion.ts";
 import type { Server, Servers } from "../../src/etcd/servers.ts";
 import { ApiClient } from "../../src/k8s/api-client.ts";
 import { KubeApiServer, kubernetesVersion } from "../../src/k8s/kube-apiserver.ts";
@@ -12,9 +13,11 @@ import { TemporaryDirectory } from "../../src/leftovers.ts";
 import { versionOf } from "../../src/peer-process.ts";
 import { Patroni, patroniTtlSeconds } from "../etcd/patroni.ts";
 import { Background, etcdctlFlags, output } from "../etcd/programs.ts";
+import { Vault } from "../etcd/vault.ts";
 
 const hasEtcdctl = versionOf("etcdctl", "version", /version: (3\.5)/) !== undefined;
 const hasPatroni = versionOf("patroni", "--version", /(\d+)/) !== undefined && missing("postgres") === undefined;
+const hasVault = versionOf("vault", "version", /v(\d+)/) !== undefined;
 const patiently = { timeout: 60_000, interval: 250 };
 
 let face: Servers;
@@ -150,6 +153,25 @@ describe.skipIf(!hasEtcdctl)("three daemons that require client certificates", {
     },
   );
 
+  test.skipIf(!hasVault)(
+    "Vault keeps the versions of a secret with a long path through the leader's kill",
+    async () => {
+      await using directory = new TemporaryDirectory("vault");
+      await using vault = await Vault.start(directory.path, face);
+      onTestFailed(() => console.error(vault.stderr));
+      // Vault encrypts each part of the path, which makes a key of several kilobytes.
+      const folder = "department/".repeat(40);
+      const path = `kv/data/${folder}database`;
+      const store = (cas: number, password: string) => vault.call(path, { options: { cas }, data: { password } });
+      await store(0, "before");
+      await whileKilled((await face.whole()).leader, () => store(1, "during"));
+      await store(2, "after");
+      for (const [index, password] of ["before", "during", "after"].entries())
+        expect(await vault.call(`${path}?version=${index + 1}`)).toMatchObject({ data: { data: { password } } });
+      expect(await vault.call(`kv/metadata/${folder}?list=true`)).toMatchObject({ data: { keys: ["database"] } });
+    },
+  );
+
   test.skipIf(!hasPatroni)(
     "a Patroni pair keeps its primary through kills, and fails over when that stops",
     async () => {
@@ -180,4 +202,14 @@ describe.skipIf(!hasEtcdctl)("three daemons that require client certificates", {
       expect(await valuesOf("/service/pair/leader")).toBe("two");
     },
   );
+
+  test("deleting and compacting 100,000 keys causes no election, and fails no other write or watch", async () => {
+    const { revision } = JSON.parse(await etcdctl("put -w json quiet before")).header;
+    await using watch = start(`watch --rev=${revision} quiet`);
+    await expect.poll(() => watch.stdout).toContain("before");
+    expect(await deleteLargePrefix(face)).toMatchObject({ deleted: deletedKeys, elections: 0 });
+    expect(await countOf("large/")).toBeUndefined();
+    await etcdctl("put quiet after");
+    await expect.poll(() => watch.stdout).toContain("after");
+  });
 });
