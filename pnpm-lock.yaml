@@ -1247,6 +1247,9 @@ importers:
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../attest-blake3
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@revoada/catalog':
         specifier: workspace:^
         version: link:../catalog

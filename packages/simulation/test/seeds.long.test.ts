@@ -11,10 +11,12 @@ test.each([
   "formation",
   "workloads",
   "gossip",
+  "backups",
   "consensus --mutations",
   "cluster --mutations",
   "formation --mutations",
   "workloads --mutations",
+  "backups --mutations",
 ])("pnpm sim %s passes", { timeout }, (args) => {
   const command = ["--conditions=@revoada/source", main, ...args.split(" ")];
   const { status, stdout, stderr } = spawnSync(process.execPath, command, { encoding: "utf8", timeout });

@@ -1,4 +1,6 @@
 /** The simulators of `pnpm sim`. Production code is imported in `load` only, so that a worker can patch it first. */
+import { backupBugs } from "../backups/bugs.ts";
+import type { BackupRunOptions } from "../backups/run.ts";
 import { clusterBugs } from "../cluster/bugs.ts";
 import type { RunOptions, RunResult } from "../cluster/run.ts";
 import { formationBugs } from "../formation/bugs.ts";
@@ -62,8 +64,20 @@ const workloads: Simulator<WorkloadRunOptions, WorkloadRunResult> = {
     `${totals.starts} starts, ${totals.moves} moves, ${totals.needlessRestarts} needless restarts`,
 };
 
+const backups: Simulator<BackupRunOptions> = {
+  name: "backups",
+  summary: "backups, retention and restores, with lost volumes and full repositories",
+  defaultSeeds: 10,
+  flags: { "steps N": "commands and faults (30)" },
+  bugs: backupBugs,
+  load: async () => ({ run: (await import("../backups/run.ts")).runBackupSeed }),
+  options: (seed, flags) => ({ seed, steps: flags.integer("steps", 1, 10_000) ?? 30 }),
+  describe: ({ totals }) =>
+    ["whole", "partial", "full", "interrupted", "restores"].map((event) => `${totals[event]} ${event}`).join(", "),
+};
+
 /** All simulators. */
-export const simulators: readonly Simulator[] = [consensus, cluster, gossip, formation, workloads];
+export const simulators: readonly Simulator[] = [consensus, cluster, gossip, formation, workloads, backups];
 
 /** Throws {@link UsageError} for an unknown name. */
 export function simulatorNamed(name: string): Simulator {
