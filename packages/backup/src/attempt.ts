@@ -4,13 +4,16 @@ import { messageOf, toHex } from "@revoada/fabric/util";
 import { copiesIn } from "./core/listing.ts";
 import { gapsOf, reportOf } from "./core/manifest.ts";
 import type { BackupReport, BackupState } from "./core/types.ts";
-import { writeBackup } from "./create.ts";
+import { NoRoomError, writeBackup } from "./create.ts";
 import { retain } from "./deletion.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError, roomAdvice } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import type { Lock } from "./lock.ts";
 import { maxErrorLength, readBackupState, updateState } from "./store.ts";
+
+/** Each freezes pods again. */
+const maxPasses = 4;
 
 type Attempt = NonNullable<BackupState["attempt"]>;
 
@@ -22,31 +25,31 @@ export function failed({ clock }: BackupHost, attempt: Attempt, error: unknown):
   return { ...attempt, failedMs: clock.wallMs(), error: messageOf(error).slice(0, maxErrorLength) };
 }
 
-/** Retention also follows a failure, or a full repository would stay full. If that has made room, the backup starts over once. */
-async function writeOrMakeRoom(
-  job: Job,
-  lock: Lock,
-  isConfigured: boolean,
-  mayRepeat = true,
-): ReturnType<typeof writeBackup> {
+/**
+ * Retention also follows a failure, or a full repository would stay full. The backup starts over if that may have made room, and otherwise
+ * without the volumes that did not fit, so that one large volume does not end the backups of all others.
+ */
+async function writeOrMakeRoom(job: Job, lock: Lock, isConfigured: boolean): ReturnType<typeof writeBackup> {
   const { host, restic } = job;
-  const id = toHex(host.random.bytes(5));
-  try {
-    await restic.repairIndex();
-    return await writeBackup(job, id, await readBackupState(host.catalog));
-  } catch (error) {
-    const isFull = isFabricError(error, "BACKUP_FULL");
-    if (job.signal.aborted || !(isConfigured || isFull)) throw error;
-    const { deleted, error: obstacle } = await retain(job, lock, { isConfigured, isFull, made: id });
-    if (!isFull) throw error;
-    // Otherwise the pods would be frozen again for the same room.
-    const hasFreedOnlyItself = deleted.length === 1 && deleted[0] === id;
-    if (mayRepeat && !hasFreedOnlyItself && obstacle === undefined)
-      return writeOrMakeRoom(job, lock, isConfigured, false);
-    const why =
-      obstacle === undefined || obstacle === error.message ? "" : `; old backups were not deleted: ${obstacle}`;
-    const advice = "add space, lower the retention, or run: revoada backup delete ID";
-    throw new BackupError("BACKUP_FULL", `${error.message}${why}; ${advice}`);
+  const tooLarge: string[] = [];
+  for (let pass = 1; ; pass += 1) {
+    const id = toHex(host.random.bytes(5));
+    try {
+      await restic.repairIndex();
+      return await writeBackup(job, id, await readBackupState(host.catalog), tooLarge);
+    } catch (error) {
+      const isFull = isFabricError(error, "BACKUP_FULL");
+      if (job.signal.aborted || !(isConfigured || isFull)) throw error;
+      const { deleted, error: obstacle } = await retain(job, lock, { isConfigured, isFull, made: id });
+      if (!isFull) throw error;
+      if (obstacle !== undefined)
+        throw new BackupError("BACKUP_FULL", `${error.message}, and old backups were not deleted: ${obstacle}`);
+      const hasFreedOnlyItself = deleted.length === 1 && deleted[0] === id;
+      if (pass === 1 && !hasFreedOnlyItself) continue;
+      if (pass === maxPasses || !(error instanceof NoRoomError))
+        throw new BackupError("BACKUP_FULL", `${error.message}; ${roomAdvice}`);
+      tooLarge.push(...error.volumes);
+    }
   }
 }
 

@@ -1,6 +1,6 @@
 /** Writes one backup: resources, volumes, content, and last the manifest, without which it does not count. */
 import { isDeepStrictEqual } from "node:util";
-import type { ContentHash } from "@revoada/fabric";
+import { type ContentHash, isFabricError } from "@revoada/fabric";
 import { ByteReader } from "@revoada/fabric/node";
 import { messageOf, toHex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isMemberNode } from "@revoada/workload/internal";
@@ -24,7 +24,7 @@ import {
 import { omittedData, programKinds } from "./core/omitted.ts";
 import type { BackupState, BackupSummary } from "./core/types.ts";
 import { copiedTogether, inCopyOrder } from "./core/volumes.ts";
-import { BackupError } from "./errors.ts";
+import { BackupError, roomAdvice } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import type { Job } from "./job.ts";
 import { listObjects, listVolumes } from "./objects.ts";
@@ -167,6 +167,7 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
   const { node = "" } = volumes[0] ?? {};
   const parts: PartWriter[] = [];
   let checkSize: ((bytes: number) => void) | undefined;
+  const empty = new Set<VolumeEntry>();
   let isRepositoryAtFault = false;
   const store = (step: Promise<void> | undefined) =>
     step?.catch((error: unknown) => {
@@ -183,7 +184,8 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
     await store(parts.at(-1)?.finish());
     const volume = volumes[parts.length];
     if (volume === undefined) throw new BackupError("BACKUP_FAILED", `node ${node} sent too many archives`);
-    const { totalBytes: bytes } = item as ArchiveStart;
+    const { totalBytes: bytes, isEmpty } = item as ArchiveStart;
+    if (isEmpty === true) empty.add(volume);
     checkSize = await sizeCheck(job.host, volume);
     checkSize(bytes);
     parts.push(new PartWriter(job, { ...volumePart(volume), bytes }));
@@ -198,7 +200,9 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
     await store(parts.at(-1)?.finish());
     return volumes.map((volume, at) => {
       const bytes = parts[at]?.bytes;
-      return bytes ? { ...volume, copy: { bytes, method } } : { ...volume, error: `node ${node} sent no archive` };
+      return bytes
+        ? { ...volume, copy: { bytes, method }, isEmpty: empty.has(volume) }
+        : { ...volume, error: `node ${node} sent no archive` };
     });
   } catch (error) {
     if (isRepositoryAtFault || job.signal.aborted) throw error;
@@ -208,10 +212,42 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
   }
 }
 
+/** The repository became full while these volumes were written, and the backup has others. */
+export class NoRoomError extends BackupError {
+  readonly volumes: readonly string[];
+
+  constructor(message: string, volumes: readonly VolumeEntry[]) {
+    super("BACKUP_FULL", message);
+    this.volumes = volumes.map(({ name }) => name);
+  }
+}
+
+async function writeGroups(
+  job: Writing,
+  groups: readonly VolumeEntry[][],
+  tooLarge: readonly string[],
+): Promise<readonly VolumeEntry[]> {
+  const skipped = groups.filter((group) => group.some(({ name }) => tooLarge.includes(name)));
+  const others = groups.filter((group) => !skipped.includes(group));
+  const entries: VolumeEntry[] = skipped
+    .flat()
+    .map((one) => ({ ...one, error: `the repository is full; ${roomAdvice}` }));
+  for (const group of others) {
+    try {
+      entries.push(...(await writeVolumes(job, group)));
+    } catch (error) {
+      throw isFabricError(error, "BACKUP_FULL") && others.length > 1 ? new NoRoomError(error.message, group) : error;
+    }
+  }
+  return entries;
+}
+
+/** It lacks the volumes named in `tooLarge`. */
 export async function writeBackup(
   given: Job,
   id: string,
   { settings, copies }: BackupState,
+  tooLarge: readonly string[],
 ): Promise<{ readonly summary: BackupSummary; readonly manifest: Manifest }> {
   const { host } = given;
   const name = { id, cluster: host.clusterId, startedMs: host.clock.wallMs() };
@@ -231,8 +267,7 @@ export async function writeBackup(
     programKinds.map(selectorOf).map(({ kind, group }) => listObjects(host, kind, group)),
   );
   const included = all.filter(({ excluded }) => excluded === undefined);
-  for (const group of inCopyOrder(copiedTogether(included, pods), pods, copies))
-    volumes.push(...(await writeVolumes(job, group)));
+  volumes.push(...(await writeGroups(job, inCopyOrder(copiedTogether(included, pods), pods, copies), tooLarge)));
   const manifest: Manifest = {
     version: 1,
     keys,

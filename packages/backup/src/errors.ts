@@ -13,6 +13,8 @@ type BackupErrorCode =
   | "BACKUP_REFUSED"
   | "BACKUP_WRONG_PASSWORD";
 
+export const roomAdvice = "add space, lower the retention, or run: revoada backup delete ID";
+
 export class BackupError extends FabricError {
   constructor(code: BackupErrorCode, message: string) {
     super(code, message, { retryable: ["BACKUP_BUSY", "BACKUP_CANCELLED", "BACKUP_LOCKED"].includes(code) });

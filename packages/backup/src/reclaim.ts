@@ -2,6 +2,7 @@
 import { isFabricError } from "@revoada/fabric";
 import { snapshotOf, type StoredBackup } from "./core/listing.ts";
 import { manifestFile } from "./core/manifest.ts";
+import { BackupError, roomAdvice } from "./errors.ts";
 import { forgetDirectly, isDirectory } from "./repository-directory.ts";
 import type { Restic } from "./restic.ts";
 
@@ -29,11 +30,7 @@ async function deleteUnusedPacks(restic: Restic): Promise<void> {
   await restic.repairIndex();
 }
 
-/** Also frees what failed backups have left. `isFull` skips the attempt that needs room. */
-export async function reclaim(restic: Restic, backups: readonly StoredBackup[], isFull = false): Promise<void> {
-  const manifests = backups.flatMap(({ snapshots }) => snapshotOf(snapshots, manifestFile) ?? []);
-  const ids = [...new Set([...manifests, ...backups.flatMap(({ snapshots }) => snapshots)])].map(({ id }) => id);
-  if (!isFull && (await fits(restic.forget(ids, { prunes: true })))) return;
+async function reclaimWithoutRoom(restic: Restic, ids: readonly string[]): Promise<void> {
   if (isDirectory(restic.location)) await forgetDirectly(restic.location, ids);
   else await restic.forget(ids, { prunes: false });
   await deleteUnusedPacks(restic);
@@ -41,4 +38,14 @@ export async function reclaim(restic: Restic, backups: readonly StoredBackup[], 
   // A prune that has run out of room leaves its new packs behind.
   await deleteUnusedPacks(restic);
   for (const limit of repackLimits) if (!(await fits(restic.prune(limit)))) return deleteUnusedPacks(restic);
+}
+
+/** Also frees what failed backups have left. `isFull` skips the attempt that needs room. */
+export async function reclaim(restic: Restic, backups: readonly StoredBackup[], isFull = false): Promise<void> {
+  const manifests = backups.flatMap(({ snapshots }) => snapshotOf(snapshots, manifestFile) ?? []);
+  const ids = [...new Set([...manifests, ...backups.flatMap(({ snapshots }) => snapshots)])].map(({ id }) => id);
+  if (!isFull && (await fits(restic.forget(ids, { prunes: true })))) return;
+  if (await fits(reclaimWithoutRoom(restic, ids))) return;
+  const advice = isDirectory(restic.location) ? roomAdvice : "free a few megabytes on its server";
+  throw new BackupError("BACKUP_FULL", `the repository has no room for restic's lock and index; ${advice}`);
 }

@@ -1,6 +1,6 @@
 /** The files of a repository in a directory, as "Repository Layout" in restic's references describes them. */
 import { hash } from "node:crypto";
-import { access, constants, cp, mkdir, readdir, readFile, rm, statfs, symlink } from "node:fs/promises";
+import { access, constants, cp, mkdir, readdir, readFile, rm, stat, statfs, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { freeBytesAt } from "@revoada/fabric/node";
 import { BackupError } from "./errors.ts";
@@ -35,10 +35,16 @@ export function checkDirectory(location: string): Promise<readonly string[]> {
 
 /** Does what `restic forget` does, without the lock for which there may be no room. Also deletes the files that a killed restic was writing. */
 export async function forgetDirectly(location: string, snapshotIds: readonly string[]): Promise<void> {
-  const names = await readdir(location, { recursive: true });
-  if (names.some((name) => /^locks\/[\da-f]{64}$/.test(name)))
+  const namesIn = async (folder: string): Promise<readonly string[]> => {
+    const names = await readdir(join(location, folder), { recursive: true }).catch(() => []);
+    return names.map((name) => join(folder, name));
+  };
+  const names = (await Promise.all(["data", "index", "locks", "snapshots"].map(namesIn))).flat();
+  const locks = names.filter((name) => /^locks\/[\da-f]{64}$/.test(name));
+  // restic neither heeds nor removes a lock that stayed empty.
+  if ((await Promise.all(locks.map((name) => stat(join(location, name))))).some(({ size }) => size > 0))
     throw new BackupError("BACKUP_LOCKED", `${location} is in use; a dead machine's lock ends after 30 minutes`);
-  const unfinished = names.filter((name) => /^(data\/..|index|locks|snapshots)\/[\da-f]{64}-tmp-\d+$/.test(name));
+  const unfinished = names.filter((name) => /\/[\da-f]{64}-tmp-\d+$/.test(name));
   for (const name of [...unfinished, ...snapshotIds.map((id) => `snapshots/${id}`)])
     await rm(join(location, name), { force: true });
 }

@@ -12,7 +12,7 @@ import { betweenHooks, hasHook } from "./hooks.ts";
 import type { BackupHost } from "./host.ts";
 import { listObjects, volumesOf } from "./objects.ts";
 import { chunksOf, scratchFile } from "./scratch.ts";
-import { changeMark, measure } from "./volume-files.ts";
+import { changeMark, isEmptyDirectory, measure } from "./volume-files.ts";
 
 const unfrozenAdvice = `back up a dump instead, with ${freezeAnnotation}: "false"`;
 
@@ -31,6 +31,7 @@ interface HookTime {
 /** Precedes the bytes of each volume. */
 export interface ArchiveStart {
   readonly totalBytes: number;
+  readonly isEmpty?: boolean;
 }
 
 type Copy = (mayChange: boolean, signal: AbortSignal) => Promise<void>;
@@ -83,7 +84,7 @@ export async function exportVolumes(host: BackupHost, order: ExportOrder, call: 
     await call.emit?.(start);
     for await (const chunk of chunks) await call.emit?.(chunk);
   };
-  const files: FileHandle[] = [];
+  const files: { readonly file: FileHandle; readonly isEmpty: boolean }[] = [];
   // A hook may write a dump as large as the volume.
   const plan = async (): Promise<Copy> => {
     const sources: { readonly path: string; readonly totalBytes: number }[] = [];
@@ -95,10 +96,11 @@ export async function exportVolumes(host: BackupHost, order: ExportOrder, call: 
       const paths = sources.map(({ path }) => path);
       const mark = mayChange ? undefined : await changeMark(host, paths, signal);
       for (const { path, totalBytes } of sources) {
+        const isEmpty = await isEmptyDirectory(path);
         const file = hasRoom ? await scratchFile(host) : undefined;
-        if (file !== undefined) files.push(file);
+        if (file !== undefined) files.push({ file, isEmpty });
         const chunks = volumesOf(host).pack(path, signal, { mayChange, into: file?.fd });
-        if (file === undefined) await send({ totalBytes }, chunks);
+        if (file === undefined) await send({ totalBytes, isEmpty }, chunks);
         else for await (const _ of chunks);
       }
       if (mark !== undefined && mark !== (await changeMark(host, paths, signal)))
@@ -107,9 +109,10 @@ export async function exportVolumes(host: BackupHost, order: ExportOrder, call: 
   };
   try {
     const method = await quiesced(host, order, call, plan);
-    for (const file of files) await send({ totalBytes: (await file.stat()).size }, chunksOf(file));
+    for (const { file, isEmpty } of files)
+      await send({ totalBytes: (await file.stat()).size, isEmpty }, chunksOf(file));
     return method;
   } finally {
-    await Promise.all(files.map((file) => file.close()));
+    await Promise.all(files.map(({ file }) => file.close()));
   }
 }

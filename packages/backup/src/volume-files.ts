@@ -1,6 +1,6 @@
 /** Walks the files of a volume. */
 import { createHash } from "node:crypto";
-import { access } from "node:fs/promises";
+import { access, opendir } from "node:fs/promises";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { Program, run } from "./program.ts";
@@ -42,4 +42,10 @@ export async function changeMark(
   const hash = createHash("sha256");
   for await (const chunk of find.output()) hash.update(chunk);
   return hash.digest("hex");
+}
+
+/** As the mount point of a disk that has failed is. */
+export async function isEmptyDirectory(path: string): Promise<boolean> {
+  for await (const { name } of await opendir(path)) if (name !== "lost+found") return false;
+  return true;
 }

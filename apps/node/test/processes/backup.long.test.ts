@@ -119,11 +119,23 @@ test.skipIf(!canRun)(
     expect(readFileSync(join(volume, "starts"), "utf8")).toBe("\n");
     expect((await worker.run("backup list", 1)).err).toContain("RESTRICTED");
 
+    const cancel = async (): Promise<void> => {
+      expect((await b.run("backup cancel")).out).toBe("cancelled the backup on a\n");
+      await untilTicks(volume);
+    };
+    expect((await site.holding("--create.*claims", () => c.run("backup create", 1), cancel)).err).toContain(
+      "CANCELLED",
+    );
+    await c.run("backup status");
+    await c.run("backup verify");
+
     const killWorker = () => worker.daemon.kill().then(() => untilTicks(volume));
     expect((await site.holding("--create.*claims", () => a.run("backup create", 1), killWorker)).err).toContain(
       "is partial",
     );
-    expect((await listed(a)).map(({ state }) => state)).toEqual(["whole", "partial"]);
+    const backups = await listed(a);
+    expect(backups.map(({ state }) => state)).toEqual(["whole", "partial"]);
+    expect((await c.run(`backup delete ${backups[1]?.id}`)).out).toContain("deleted backup");
     expect((await c.run("health", 1)).out).toContain("lacks volume default/data");
     const { admin } = await c.until(({ backup }) => backup?.isFailed === true);
     expect(await (await fetch(`http://${admin}/metrics`)).text()).toContain("revoada_backup_failed 1");

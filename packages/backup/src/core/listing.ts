@@ -14,6 +14,7 @@ export interface StoredCopy {
   readonly uid: string;
   readonly name: string;
   readonly isUnsound: boolean;
+  readonly isEmpty: boolean;
 }
 
 export interface StoredBackup {
@@ -41,12 +42,22 @@ export function manifestTags(summary: BackupSummary, parts: number, settingsMs =
 
 export function copiesIn({ volumes }: Pick<Manifest, "volumes">): readonly StoredCopy[] {
   const held = volumes.filter(({ copy }) => copy !== undefined);
-  return held.map((one) => ({ uid: one.uid ?? one.volume, name: one.name, isUnsound: isUnsound(one) }));
+  return held.map((one) => ({
+    uid: one.uid ?? one.volume,
+    name: one.name,
+    isUnsound: isUnsound(one),
+    isEmpty: one.isEmpty === true,
+  }));
 }
 
 /** More tags for the manifest, so that retention need not read it. */
 export function copyTags(copies: readonly StoredCopy[]): readonly string[] {
-  const fields = copies.map((one) => [one.uid, one.name, one.isUnsound ? "unsound" : "sound"]);
+  const fields = copies.map((one) => [
+    one.uid,
+    one.name,
+    one.isUnsound ? "unsound" : "sound",
+    one.isEmpty ? "empty" : "files",
+  ]);
   return [`copies=${copies.length}`, ...fields.map((one) => `copy=${one.map(encodeURIComponent).join(":")}`)];
 }
 
@@ -54,7 +65,12 @@ function taggedCopies(manifest: Snapshot): readonly StoredCopy[] | undefined {
   const copies = (manifest.tags ?? [])
     .filter((tag) => tag.startsWith("copy="))
     .map((tag) => tag.slice("copy=".length).split(":").map(decodeURIComponent))
-    .map(([uid = "", name = "", quality]) => ({ uid, name, isUnsound: quality !== "sound" }));
+    .map(([uid = "", name = "", quality, content]) => ({
+      uid,
+      name,
+      isUnsound: quality !== "sound",
+      isEmpty: content === "empty",
+    }));
   return tagOf(manifest, "copies") === String(copies.length) ? copies : undefined;
 }
 

@@ -22,6 +22,8 @@ export interface VolumeEntry {
   /** Why this backup lacks it. */
   readonly error?: string;
   readonly copy?: { readonly bytes: number; readonly method: string } | undefined;
+  /** The copy has no files. */
+  readonly isEmpty?: boolean;
 }
 
 /** The last file of a backup. */
@@ -106,6 +108,7 @@ export function reportOf(summary: BackupSummary, manifest: Manifest, notes: read
     notes: [
       ...volumes.flatMap(({ name, excluded }) => (excluded ? `not included: volume ${name}: ${excluded}` : [])),
       ...(manifest.omitted ?? []).map((text) => `not included: ${text}`),
+      ...volumes.flatMap(({ name, copy, isEmpty }) => (copy && isEmpty ? `the copy of ${name} has no files` : [])),
       ...gapsOf(manifest).map((gap) => `missing: ${gap}`),
       ...volumes
         .filter(isUnsound)

@@ -27,11 +27,12 @@ export function ofCluster(all: readonly StoredBackup[], cluster: string): readon
   return all.filter(({ summary }) => summary.cluster === cluster);
 }
 
-/** The newest copy of each volume, and the newest sound one if that is another. */
+/** The newest copy of each volume, its newest with files, and the newest of those that is sound. */
 export function newestCopies(backups: readonly StoredBackup[]): readonly HeldCopy[] {
   return [...copiesByVolume(backups).values()].flatMap((copies) => {
-    const sound = copies.findLast(({ isUnsound }) => !isUnsound);
-    return copies.filter((one) => one === sound || one === copies.at(-1));
+    const filled = copies.filter(({ isEmpty }) => !isEmpty);
+    const newest = [copies.at(-1), filled.at(-1), filled.findLast(({ isUnsound }) => !isUnsound)];
+    return copies.filter((one) => newest.includes(one));
   });
 }
 

@@ -26,7 +26,9 @@ function postponed(moment: Moment, schedule: string, dueMs: number, cancelledMs:
 function nextVerification({ settings, verification, cancelledMs }: BackupState, moment: Moment): number | undefined {
   if (settings?.verify === undefined) return undefined;
   const { schedule, sinceMs } = settings.verify;
-  const lastMs = Math.max(unlessAhead(moment, sinceMs), unlessAhead(moment, verification?.finishedMs));
+  const lastMs = Math.max(
+    ...[sinceMs, settings.sinceMs, verification?.finishedMs].map((timeMs) => unlessAhead(moment, timeMs)),
+  );
   return postponed(moment, schedule, moment.nextTime(schedule, lastMs) ?? Infinity, cancelledMs?.verification);
 }
 
@@ -60,7 +62,7 @@ export function statusOf(state: BackupState, moment: Moment): BackupStatus {
   const problems = [
     error && `the last backup failed: ${error}`,
     obstacle && !error?.includes(obstacle) && `the next backup will fail: ${obstacle}`,
-    verification?.error && `the last verification failed: ${verification.error}`,
+    verification?.error && `the last verification failed: ${verification.error}; repeat it with: revoada backup verify`,
     isStale && `a whole backup is overdue: ${age}`,
     retentionError && `old backups were not deleted: ${retentionError}`,
   ];

@@ -88,7 +88,7 @@ export interface BackupSummary {
 
 /** A backup in a list. */
 export interface ListedBackup extends BackupSummary {
-  /** The volumes that no later backup of its cluster holds. Retention keeps it for them. */
+  /** The volumes of which no later backup of its cluster has a sound copy with files. Retention keeps it for them. */
   readonly newestOf?: readonly string[];
   /** The volumes that were copied under a running program. */
   readonly unsound?: readonly string[];
