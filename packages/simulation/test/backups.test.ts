@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
 import { dayMs } from "@revoada/fabric/util";
@@ -54,6 +54,26 @@ describe.skipIf(!hasGnuTar)("backups", () => {
     expect(await world.backups.list()).toMatchObject([{ unsound: ["n/db"] }]);
     expect((await world.backups.verify({ id: "latest" })).notes.join()).toContain("n/db was not frozen");
     expect(readdirSync(await world.restore("latest", "n/db"))).toContain(".revoada-unsound");
+  });
+
+  test("the empty mount point of a failed disk does not displace the last copy with files", async () => {
+    await using world = await BackupWorld.open({ "n/db": "plain" });
+    const db = world.programs.get("n/db")!;
+    await world.backups.configure({ keep: onlyLast });
+    const { id } = await world.backups.create();
+    db.lose();
+    mkdirSync(db.path);
+    world.clock.jumpWall(1);
+    expect((await world.backups.create()).notes).toEqual(["the copy of n/db has no files"]);
+    expect(stateIn(await world.restore(id, "n/db"))).toBe(db.state);
+  });
+
+  test("a volume that is too large for the repository does not end the backups of others", async () => {
+    await using world = await BackupWorld.open({ "a/large": "plain", "b/db": "plain" });
+    writeFileSync(join(world.repository, "capacity"), "500000\n");
+    writeFileSync(join(world.programs.get("a/large")!.path, "film"), Buffer.alloc(600_000, 1));
+    await expect(world.backups.create()).rejects.toThrow("lacks volume a/large: the repository is full");
+    expect(await world.backups.list()).toMatchObject([{ state: "partial", newestOf: ["b/db"] }]);
   });
 
   test("slow hooks use up the time of their own namespace only, and its volumes take turns", async () => {

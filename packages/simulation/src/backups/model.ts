@@ -1,7 +1,7 @@
 /** What the repository must hold, known only from what the programs wrote and what the commands answered. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { type BackupRetention, readBackupState } from "@revoada/backup";
+import { type BackupRetention, type ListedBackup, readBackupState } from "@revoada/backup";
 import { messageOf } from "@revoada/fabric/util";
 import { InvariantViolation, require } from "../violation.ts";
 import { holeBytes, type Program, stateIn } from "./program.ts";
@@ -40,7 +40,7 @@ export class BackupModel {
   async check(): Promise<void> {
     const listed = (await this.#world.backups.list()).filter(({ state }) => state !== "incomplete");
     const ids = listed.map(({ id }) => id);
-    for (const { id, state } of listed) if (!this.#known.has(id)) this.#learn(id, state === "whole");
+    for (const backup of listed) if (!this.#known.has(backup.id)) this.#learn(backup);
     for (const { id, program } of this.#newest())
       require(ids.includes(id), "newest-copy-stays", () => `${id} is gone, the newest copy of ${program.uid}`);
     this.#copies = this.#copies.filter(({ id }) => ids.includes(id));
@@ -69,12 +69,13 @@ export class BackupModel {
       require(needed.some((one) => one?.id === id), "full-repository-recovers", () => `${id} has expired, and stays`);
   }
 
-  #learn(id: string, isWhole: boolean): void {
-    const { programs, packed } = this.#world;
-    const readable = [...programs.values()].filter(
-      (one) => !one.isLost && (!one.hasIntruder || one.style === "unfrozen"),
-    );
-    require(isWhole === (readable.length === programs.size), "whole-means-all", () => `${id} has the wrong state`);
+  #learn({ id, state, newestOf }: ListedBackup): void {
+    const { programs, packed, repository } = this.#world;
+    const isLimited = existsSync(join(repository, "capacity"));
+    const readable = [...programs.values()]
+      .filter((one) => !one.isLost && (!one.hasIntruder || one.style === "unfrozen"))
+      .filter(({ claim }) => !isLimited || newestOf?.includes(claim));
+    require((state === "whole") === (readable.length === programs.size), "whole-means-all", () => `${id} is ${state}`);
     const copies = readable.map((program) => ({
       id,
       program,
