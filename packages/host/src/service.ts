@@ -74,6 +74,7 @@ export interface NodePrograms {
   usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
   /** Runs work while pods of this node are frozen. */
   readonly whileFrozen?: BackupVolumes["whileFrozen"];
+  readonly checkFreezer?: BackupVolumes["checkFreezer"];
   networkPolicies?(): NetworkPolicyReport | undefined;
   /** The node stops and will come back. */
   prepareStop(): Promise<void>;

@@ -13,12 +13,13 @@ import { isOnLink } from "./snapshot-restore.ts";
 const minReserveBytes = 512 * 2 ** 20;
 
 function volumesOf(context: ServiceContext): BackupVolumes | undefined {
-  const { agents, whileFrozen, diskReserveBytes = 0 } = context.provided.programs ?? {};
+  const { agents, whileFrozen, checkFreezer, diskReserveBytes = 0 } = context.provided.programs ?? {};
   if (agents === undefined || whileFrozen === undefined) return undefined;
   const reserveBytes = Math.max(minReserveBytes, 1.25 * diskReserveBytes);
   return {
     agents,
     whileFrozen,
+    checkFreezer,
     pack,
     unpack: (chunks, directory, signal) => unpack(chunks, directory, signal, reserveBytes),
     directory: volumeDirectory(context, "claims"),

@@ -147,6 +147,10 @@ export class PodRunner implements AsyncDisposable {
       .some(({ pod }) => known.get(pod.id)?.some(({ name }) => name === claim.name) ?? true);
   }
 
+  async checkFreezer(selects: Parameters<NodeAgent["whileFrozen"]>[0]): Promise<void> {
+    await this.#agent?.checkFreezer?.(selects);
+  }
+
   async whileFrozen(...call: Parameters<NodeAgent["whileFrozen"]>): Promise<void> {
     await waitAtMost(runtimeWaitMs, this.#starting, this.#context);
     if (this.#agent === undefined)

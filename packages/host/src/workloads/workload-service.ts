@@ -22,6 +22,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance {
         reports: () => pods?.reports() ?? [],
         usesClaim: async (claim) => pods?.usesClaim(claim) ?? true,
         whileFrozen: (...call) => node.promise.then(() => (pods as PodRunner).whileFrozen(...call)),
+        checkFreezer: async (selects) => pods?.checkFreezer(selects),
         networkPolicies: () => pods?.networkPolicies(),
         prepareStop: async () => pods?.prepareStop(),
         prepareLeave: async () => pods?.prepareLeave() ?? (() => undefined),
