@@ -34,14 +34,18 @@ export async function retain(
     const own = ofCluster(await inventory(restic, { isStrict: true }), host.clusterId);
     const volumes = (await listVolumes(host)).filter(({ excluded }) => excluded === undefined);
     // They may have changed during the backup.
-    const { settings } = isConfigured ? await readBackupState(host.catalog) : {};
+    const { settings, verification } = isConfigured ? await readBackupState(host.catalog) : {};
     const nowMs = host.clock.wallMs();
     const isOutdated = settings !== undefined && hadLaterSettings(own, settings.changedMs ?? 0, nowMs);
     const unneeded =
       settings === undefined || isOutdated
         ? own.filter(({ snapshots }) => snapshotOf(snapshots, manifestFile) === undefined)
         : expiredBackups(own, { keep: settings.keep, included: new Set(volumes.map(({ uid }) => uid)), nowMs });
-    const expired = unneeded.filter(({ summary }) => isFull || summary.id !== made);
+    const expired = unneeded
+      .filter(({ summary }) => isFull || summary.id !== made)
+      .filter(
+        ({ summary }) => summary.state === "incomplete" || summary.startedMs > (verification?.failingSinceMs ?? 0),
+      );
     if (expired.length > 0 || isFull) {
       // Otherwise an incomplete backup in the list could be that of a successor.
       await lock.confirm();

@@ -1,4 +1,4 @@
-import { snapshotOf, type StoredBackup } from "./core/listing.ts";
+import { snapshotOf, type StoredBackup, type StoredCopy } from "./core/listing.ts";
 import type { Manifest, Part } from "./core/manifest.ts";
 import { newestCopies, ofCluster } from "./core/retention.ts";
 import type { BackupSummary } from "./core/types.ts";
@@ -51,11 +51,15 @@ async function latest(job: Job, all: readonly StoredBackup[], preferredCluster =
 function passedOver(own: readonly StoredBackup[], chosen: StoredBackup, wants: Wants | undefined): readonly string[] {
   const later = own.slice(own.indexOf(chosen) + 1);
   const others = newestCopies(own).filter(
-    ({ name, uid }) => wants?.(name) && chosen.copies?.every((copy) => copy.uid !== uid),
+    ({ name, backup }) => wants?.(name) && backup !== chosen && !later.includes(backup),
   );
+  const kindOf = ({ uid, isUnsound }: StoredCopy): string => {
+    if (!chosen.copies?.some((copy) => copy.uid === uid)) return "an earlier volume";
+    return isUnsound ? "the last files" : "the last sound files";
+  };
   return [
     ...later.map(({ summary }) => `the later backup ${summary.id} is ${summary.state}`),
-    ...others.map(({ name, backup }) => `backup ${backup.summary.id} has another volume of the claim ${name}`),
+    ...others.map((copy) => `backup ${copy.backup.summary.id} has ${kindOf(copy)} of the claim ${copy.name}`),
   ];
 }
 

@@ -79,7 +79,9 @@ export class Schedule {
     return this.#start(
       "verification",
       () => work.verifyIfDue(),
-      (_, error) => ({ verification: { finishedMs: clock.wallMs(), error } }),
+      ({ verification }, error) => ({
+        verification: { failingSinceMs: verification?.failingSinceMs, finishedMs: clock.wallMs(), error },
+      }),
     );
   }
 

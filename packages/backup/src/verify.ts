@@ -68,7 +68,10 @@ export async function verifyNewest(job: Job): Promise<BackupReport | undefined> 
   const before = await readBackupState(catalog);
   const { success, copies = {} } = before;
   const record = (outcome: { error?: string; warning?: string | undefined }): Promise<void> => {
-    const verification = { ...outcome, finishedMs: clock.wallMs() };
+    const finishedMs = clock.wallMs();
+    const failingSinceMs =
+      outcome.error === undefined ? undefined : (before.verification?.failingSinceMs ?? finishedMs);
+    const verification = { ...outcome, finishedMs, failingSinceMs };
     // Retention may have deleted what was being read.
     const subject = (state: BackupState): string => JSON.stringify([state.success?.id, state.attempt?.startedMs]);
     return updateState(catalog, (state) => (subject(state) === subject(before) ? { ...state, verification } : state));

@@ -12,7 +12,7 @@ import { betweenHooks, hasHook } from "./hooks.ts";
 import type { BackupHost } from "./host.ts";
 import { listObjects, volumesOf } from "./objects.ts";
 import { chunksOf, scratchFile } from "./scratch.ts";
-import { changeMark, isEmptyDirectory, measure } from "./volume-files.ts";
+import { changeMark, hasUnsoundMark, isEmptyDirectory, measure } from "./volume-files.ts";
 
 const unfrozenAdvice = `back up a dump instead, with ${freezeAnnotation}: "false"`;
 
@@ -72,6 +72,7 @@ async function quiesced(host: BackupHost, order: ExportOrder, call: Call, plan: 
       .catch(explainFreezer)
       .finally(cancel);
     if (running.size > 0) return notFrozen;
+    for (const { path = "" } of order.volumes) if (await hasUnsoundMark(path)) return notFrozen;
     if (users.length === 0) return "not in use";
     const frozen = `frozen for ${((clock.monotonicMs() - startedMs) / 1000).toFixed(1)} s`;
     return users.some((pod) => hasHook(pod, "before")) ? `${frozen} after a hook` : frozen;

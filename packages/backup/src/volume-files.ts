@@ -1,6 +1,8 @@
 /** Walks the files of a volume. */
 import { createHash } from "node:crypto";
-import { access, opendir } from "node:fs/promises";
+import { access, lstat, opendir } from "node:fs/promises";
+import { join } from "node:path";
+import { unsoundMark } from "@revoada/workload/objects";
 import { BackupError } from "./errors.ts";
 import type { BackupHost } from "./host.ts";
 import { Program, run } from "./program.ts";
@@ -48,4 +50,12 @@ export async function changeMark(
 export async function isEmptyDirectory(path: string): Promise<boolean> {
   for await (const { name } of await opendir(path)) if (name !== "lost+found") return false;
   return true;
+}
+
+/** True for restored files that were copied under a running program, until a person has looked at them. */
+export function hasUnsoundMark(path: string): Promise<boolean> {
+  return lstat(join(path, unsoundMark)).then(
+    () => true,
+    () => false,
+  );
 }

@@ -28,6 +28,10 @@ export async function tryUnpacking(host: BackupHost, bytes: number, { input, sig
     await mkdir(directory, { recursive: true, mode: 0o700 });
     await host.volumes.unpack(input ?? [], directory, signal);
     return true;
+  } catch (error) {
+    // Small files take more room than their archive.
+    if (!signal.aborted && (await roomForVolumes(host)) <= 0) return false;
+    throw error;
   } finally {
     await removeTrial(host);
   }

@@ -53,7 +53,13 @@ export interface BackupState {
   readonly copies?: Readonly<Record<string, { readonly id: string; readonly startedMs: number }>> | undefined;
   /** The last verification of the newest backups. `warning` says what it could not check. */
   readonly verification?:
-    | { readonly finishedMs: number; readonly error?: string | undefined; readonly warning?: string | undefined }
+    | {
+        readonly finishedMs: number;
+        readonly error?: string | undefined;
+        readonly warning?: string | undefined;
+        /** Since when they fail. Retention keeps all backups from before: they may be the last good ones. */
+        readonly failingSinceMs?: number | undefined;
+      }
     | undefined;
   /** When a backup or a verification was last cancelled. Its schedule continues at its next time. */
   readonly cancelledMs?: { readonly backup?: number; readonly verification?: number } | undefined;
