@@ -20,11 +20,11 @@ const weights = {
   newVolume: 2,
   annotation: 1,
   intruder: 1,
-  fill: 1,
+  fill: 2,
   enlarge: 1,
   retention: 2,
   interruption: 2,
-  slowHook: 1,
+  slowHook: 2,
   deletion: 1,
 };
 type Step = keyof typeof weights;
@@ -85,7 +85,7 @@ class Operator {
   }
 
   fill(): string {
-    const freeBytes = this.#random.pick([0, 100_000, 300_000]);
+    const freeBytes = this.#random.pick([0, 0, 100_000, 300_000]);
     writeFileSync(join(this.#world.repository, "capacity"), `${this.#model.usedBytes() + freeBytes}\n`);
     return `${freeBytes} free`;
   }

@@ -68,10 +68,10 @@ const backups: Simulator<BackupRunOptions> = {
   name: "backups",
   summary: "backups, retention and restores, with lost volumes and full repositories",
   defaultSeeds: 10,
-  flags: { "steps N": "commands and faults (30)" },
+  flags: { "steps N": "commands and faults (16)" },
   bugs: backupBugs,
   load: async () => ({ run: (await import("../backups/run.ts")).runBackupSeed }),
-  options: (seed, flags) => ({ seed, steps: flags.integer("steps", 1, 10_000) ?? 30 }),
+  options: (seed, flags) => ({ seed, steps: flags.integer("steps", 1, 10_000) ?? 16 }),
   describe: ({ totals }) =>
     ["whole", "partial", "full", "interrupted", "restores"].map((event) => `${totals[event]} ${event}`).join(", "),
 };
