@@ -49,8 +49,8 @@ function preamble(version: number): Uint8Array {
 }
 
 /** A skipped key counts too, because the writer yields only between frames. */
-function entrySize(entry: CatalogEntry | undefined): number {
-  return 32 + (entry === undefined ? 0 : entry.key.length + entry.value.length);
+function entrySize(entry: CatalogEntry | number): number {
+  return 32 + (typeof entry === "number" ? entry : entry.key.length + entry.value.length);
 }
 
 /** All live entries of a view that does not change, as a checked stream. */
@@ -87,7 +87,7 @@ export function* writeSnapshot(
   for (const entry of withSpaceEntries(readEntries(view, state), spaces)) {
     if (size > 0 && size + entrySize(entry) > frameTargetBytes) yield flush();
     size += entrySize(entry);
-    if (entry === undefined) continue;
+    if (typeof entry === "number") continue;
     pending.push(entry);
     count++;
   }

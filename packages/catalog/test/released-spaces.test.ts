@@ -7,11 +7,17 @@ import { all, history, replica } from "./space-replica.ts";
 import { text } from "./support.ts";
 
 /** Written by the last release with only the first format. The log has requests beyond its limits, an expiry, a compaction and a restore. */
-const released = JSON.parse(gunzipSync(readFileSync(new URL("testdata/first-format-space.json.gz", import.meta.url))).toString()) as {
+const released = JSON.parse(
+  gunzipSync(readFileSync(new URL("testdata/first-format-space.json.gz", import.meta.url))).toString(),
+) as {
   readonly log: readonly { readonly command: string; readonly digest: string }[];
   readonly snapshot: string;
 };
-const entries = [{ key: text("k".repeat(900)) }, { key: text("large") }, { key: text("lock"), lease: -7n, modRevision: 2 }];
+const entries = [
+  { key: text("k".repeat(900)) },
+  { key: text("large") },
+  { key: text("lock"), lease: -7n, modRevision: 2 },
+];
 
 test("an earlier release's log gives its results and states, and the space then moves with its history", async () => {
   const { store, machine, space, clock } = replica({ hasFollower: false });

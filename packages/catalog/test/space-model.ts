@@ -48,6 +48,7 @@ class Comparison {
       if (round % 10 < 9 || (await space.status()).historyBytes === undefined) continue;
       if (round > rounds / 2) this.#keys = [...shortKeys, ...longKeys];
       await compact();
+      await this.#write();
       await this.#dropHistory(this.#random.pick([0, 1, 8, 100]));
     }
     for (const tree of store.trees()) deepStrictEqual([...follower.store.range(tree)], [...store.range(tree)]);
@@ -100,6 +101,7 @@ class Comparison {
     const range = this.#range();
     const query = { ...range, revision, limit: random.pick([undefined, 0, 2]), keysOnly: random.pick([true, false]) };
     const id = random.pick(leases);
+    await this.#same((one) => one.range({ ...all, revision, limit: 0 }));
     await this.#same((one) => one.range(query));
     await this.#same((one) => one.leaseKeys(id));
     using cold = this.#replica.reader();

@@ -48,12 +48,14 @@ describe("history", () => {
     await expect(space.dropHistory!(202)).rejects.toMatchObject({ code: "CATALOG_FUTURE_REVISION" });
   });
 
-  test("makes large puts wait if they outrun the sweep of small ones", async () => {
+  test("that overflows makes only those puts wait which outrun its sweep", async () => {
     const { space, clock } = replica();
-    for (let round = 0; round < 6; round++) await fill(space, 1_000);
+    for (let round = 0; round < 11; round++) await fill(space, 1_000);
+    // The clock stands still, so a put that waited would never end.
+    for (const key of "ab") await within(100_000, space, put(key));
     for (let round = 0; round < 12; round++) {
       await clock.run(within(500_000, space, put("a", undefined, new Uint8Array(300_000))));
-      expect((await space.status()).historyBytes).toBeLessThan(900_000);
+      expect((await space.status()).historyBytes).toBeLessThan(950_000);
     }
   });
 
@@ -107,6 +109,18 @@ describe("a long range", () => {
     expect(await clock.run(eventCounts(space, 3))).toEqual([4_000, 2]);
     expect(await removed).toMatchObject({ revision: 3 });
     expect((await space.range(many)).entries).toMatchObject([{ version: 1, createRevision: 4 }]);
+  });
+
+  test("that is deleted and compacted frees room while it is written out", async () => {
+    const { space, store, machine, clock } = replica();
+    await fill(space, 3_000);
+    const sizes: number[] = [];
+    expect(await clock.run(write(space, { type: "delete", ...many }))).toMatchObject({ results: [{ deleted: 3_000 }] });
+    const before = storedBytes(store);
+    machine.subscribe({ committed: () => sizes.push(storedBytes(store)), restored() {} });
+    await clock.run(space.dropHistory!(3, { physical: true }));
+    expect(Math.max(...sizes)).toBeLessThan(1.2 * before);
+    expect(await clock.run(eventCounts(space, 3))).toEqual([3_000]);
   });
 
   test("that fills the quota is deleted with its previous values, although a put and a compaction follow at once", async () => {

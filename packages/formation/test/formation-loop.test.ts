@@ -106,22 +106,26 @@ describe("the loop of the leader", () => {
     expectChainVerifies(kit, kit.founder);
   });
 
-  test("gives no vote to an older release once key spaces are in use, until it is upgraded", async () => {
-    const { kit, nodes } = await formed("b", "c", "d");
-    const spare = nodes.find(({ name }) => !configured(kit).includes(nodeId(name)))!;
-    const { membership } = spare.cluster.running();
-    vi.spyOn(kit.founder.cluster.running().machine, "usesSpaces").mockReturnValue(true);
-    await kit.clock.advanceAsync(6000);
-    membership.set("commands", "16");
-    kit.gossip.say(
-      configured(kit).find((id) => id !== nodeId("a"))!,
-      { status: "dead", evidence: "closed" },
-    );
-    await kit.clock.advanceAsync(60_000);
-    expect(configured(kit)).not.toContain(nodeId(spare.name));
-    membership.set("commands", "17");
-    await kit.clock.runUntil(() => configured(kit).includes(nodeId(spare.name)), { withinMs: 60_000 });
-  });
+  test.each([17, 18])(
+    "gives no vote to an older release once key spaces use kind %i, until it is upgraded",
+    async (kind) => {
+      const { kit, nodes } = await formed("b", "c", "d");
+      const spare = nodes.find(({ name }) => !configured(kit).includes(nodeId(name)))!;
+      const { membership } = spare.cluster.running();
+      vi.spyOn(kit.founder.cluster.running().machine, "usesSpaces").mockReturnValue(true);
+      vi.spyOn(kit.founder.cluster.running().machine, "usesSpaceTrees").mockReturnValue(kind === 18);
+      await kit.clock.advanceAsync(6000);
+      membership.set("commands", String(kind - 1));
+      kit.gossip.say(
+        configured(kit).find((id) => id !== nodeId("a"))!,
+        { status: "dead", evidence: "closed" },
+      );
+      await kit.clock.advanceAsync(60_000);
+      expect(configured(kit)).not.toContain(nodeId(spare.name));
+      membership.set("commands", String(kind));
+      await kit.clock.runUntil(() => configured(kit).includes(nodeId(spare.name)), { withinMs: 60_000 });
+    },
+  );
 
   test("dates the eviction of a leader that died after a quiet time by the clocks of the voters", async () => {
     const { kit, nodes } = await formed("b", "c", "d", "e");

@@ -43,6 +43,23 @@ function rehashed(bytes: Uint8Array, change: (body: Buffer) => Buffer): Uint8Arr
 const invalid = expect.objectContaining({ code: "CLUSTER_SNAPSHOT_INVALID" });
 
 describe("a snapshot", () => {
+  test("passes between releases with and without an added tree, until that tree is used", async () => {
+    const withTree = (kit: MachineKit): MachineKit => {
+      Object.assign(kit.counter, { trees: [...kit.counter.trees, "added"], addedTrees: ["added"] });
+      return kit;
+    };
+    const earlier = await taken(full());
+    const later = withTree(new MachineKit());
+    await later.machine.restore(earlier.position, inChunks(earlier.bytes, 7));
+    expect(await taken(later)).toEqual(earlier);
+    later.store.transact((transaction) => transaction.put("added", Uint8Array.of(1), Uint8Array.of(2)));
+    const { position, bytes } = await taken(later);
+    await expect(full().machine.restore(position, inChunks(bytes, 7))).rejects.toThrow(invalid);
+    const follower = withTree(new MachineKit());
+    await follower.machine.restore(position, inChunks(bytes, 7));
+    expect(follower.store.contents()).toEqual(later.store.contents());
+  });
+
   test("brings an empty machine to the same state, hash and place, in chunks of any size", async () => {
     const kit = full();
     const { position, bytes } = await taken(kit);

@@ -46,7 +46,12 @@ const objectRules: Partial<Record<keyof ObjectCatalog, Rule>> = {
   },
 };
 
-const spaceRules = { ...keyRules, grant: leaseRules.grant, revoke: leaseRules.revoke };
+const spaceRules = {
+  ...keyRules,
+  grant: leaseRules.grant,
+  revoke: leaseRules.revoke,
+  dropHistory: { verb: "keys.compact" },
+};
 const order: Rule = { input: (verb, node) => ({ ...ofName(node), verb: `node.${words([verb])}` }) };
 const open: Rule = { input: (_, call) => agentFacts(call) };
 const accessRules: Partial<Record<keyof ClusterAccess, Rule>> = {

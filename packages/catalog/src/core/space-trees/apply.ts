@@ -54,7 +54,8 @@ class TreeCommand {
   readonly #writer: TreeWriter;
   readonly #effects: SpaceEffects;
   readonly #ranges: SpaceRange[] = [];
-  readonly #isOverflowing: boolean;
+  /** While history overflows, a command may put only as much as it has freed. */
+  #allowedBytes = Infinity;
   #cost = 0;
   #resultBytes = 0;
   #previousBytes = 0;
@@ -71,7 +72,10 @@ class TreeCommand {
       raiseFloor(space, base, true);
       releaseResults(space, base);
     }
-    this.#isOverflowing = isOverflowing(space);
+    if (!isOverflowing(space)) return;
+    const { historyBytes } = space.status;
+    sweep(around.transaction, space);
+    if (isOverflowing(space)) this.#allowedBytes = historyBytes - space.status.historyBytes;
   }
 
   get isSpent(): boolean {
@@ -119,7 +123,8 @@ class TreeCommand {
     switch (request.type) {
       case "txn": {
         const outcome = planner.transact(request);
-        if (planner.putBytes > 0 && this.#isOverflowing) throw new Postponed();
+        if (planner.putBytes > this.#allowedBytes) throw new Postponed();
+        this.#allowedBytes -= planner.putBytes;
         return this.#around.needsAnswers ? encodeSpaceAnswer("steps", outcome) : noBytes;
       }
       case "grant":

@@ -250,7 +250,7 @@ export class Planner {
     for (const version of this.#space.newest(range, lease)) {
       this.cost += costOf(version.key);
       if (this.#space.deletionOf(version.key, version.head) === undefined) yield version;
-      else if ((this.#hiddenCost += costOf(version.key)) > scanCost) throw new Postponed();
+      else if (range.end !== undefined && (this.#hiddenCost += costOf(version.key)) > scanCost) throw new Postponed();
     }
   }
 

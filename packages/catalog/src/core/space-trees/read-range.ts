@@ -11,7 +11,7 @@ import { equalBytes } from "@revoada/fabric/util";
 import { parseVersionKey, versionBound, versionKey } from "../store-keys.ts";
 import { costOf, scanCost } from "./cost.ts";
 import type { Head } from "./head.ts";
-import { mergeByKey, noBytes, spanOf } from "./span.ts";
+import { intersection, isEmpty, mergeByKey, noBytes, spanOf } from "./span.ts";
 import type { TreeSpace } from "./tree-space.ts";
 
 /** A key that a scan has passed. Without `head`, it did not exist at the revision. */
@@ -124,10 +124,18 @@ function* countSteps(
   revision: number,
 ): Generator<void, number | undefined, undefined> {
   const { reader, layout, deletions } = space;
-  if (deletions.length > 0) return undefined;
-  const newest = yield* layout.current.count(reader, spanOf(range));
+  const span = spanOf(range);
+  const pending = deletions.filter((deletion) => !isEmpty(intersection(deletion, span)));
+  if (pending.some((deletion) => deletion.revision <= revision)) return undefined;
+  const newest = yield* layout.current.count(reader, span);
   if (newest === undefined || space.revision - revision > newest) return undefined;
   let count = newest;
+  // Their deletions are not yet among the events.
+  for (const deletion of pending) {
+    const overtaken = yield* layout.overtaken(deletion).count(reader, span);
+    if (overtaken === undefined) return undefined;
+    count += overtaken;
+  }
   let undone = 0;
   const turns = new Turns();
   for (const { key, entry } of space.eventsAfter(revision)) {

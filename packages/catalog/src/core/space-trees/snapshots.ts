@@ -28,31 +28,31 @@ export function treeSpaces(reader: StoreReader, state: CatalogState): ReadonlyMa
   return new Map(spaces.map((space) => [space.stored.layout.owner, space]));
 }
 
-/** Adds the entries of `spaces` to those of the catalog. Yields undefined for each key that it skips. */
+/** Adds the entries of `spaces` to those of the catalog. For each one that it skips, it yields the number of bytes read. */
 export function* withSpaceEntries(
   entries: Iterable<CatalogEntry>,
   spaces: ReturnType<typeof treeSpaces>,
-): Generator<CatalogEntry | undefined, void, undefined> {
+): Generator<CatalogEntry | number, void, undefined> {
   for (const entry of entries) {
     const space = spaces.get(ownerOf(entry.key));
     if (space === undefined) yield entry;
     else if (equalBytes(entry.key, space.stored.layout.marker)) yield* entriesOf(space, entry);
-    else yield space.stored.layout.leases.has(entry.key) ? entry : undefined;
+    else yield space.stored.layout.leases.has(entry.key) ? entry : entry.key.length + entry.value.length;
   }
 }
 
-function* entriesOf(space: TreeSpace, marker: CatalogEntry): Generator<CatalogEntry | undefined, void, undefined> {
+function* entriesOf(space: TreeSpace, marker: CatalogEntry): Generator<CatalogEntry | number, void, undefined> {
   const { exported } = space.stored.layout;
   yield { ...marker, value: counterBytes(space.revision) };
   let serial = 0;
   for (const { key, head } of visitsAt(space, allKeys, space.revision))
-    yield (
-      head && {
-        ...marker,
-        key: exported.outer(counterBytes(serial++)),
-        value: encodeEvent(key, space.entry(key, head)),
-      }
-    );
+    yield head === undefined
+      ? key.length
+      : {
+          ...marker,
+          key: exported.outer(counterBytes(serial++)),
+          value: encodeEvent(key, space.entry(key, head)),
+        };
 }
 
 function importedEntry(value: Uint8Array): SpaceEntry | undefined {

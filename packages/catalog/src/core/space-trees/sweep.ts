@@ -17,18 +17,24 @@ function isFarAboveLimit(space: TreeSpace): boolean {
   return excessBytes(space) > (space.status.quotaBytes ?? keySpaceLimits.historyBytes);
 }
 
+/** All events before this position are written out. */
+function endOfEvents({ deletions, revision }: TreeSpace): Position {
+  return deletions[0] ?? { revision: revision + 1, place: 0 };
+}
+
 function maySweep(space: TreeSpace, revision: number): boolean {
-  const { status, counters, deletions } = space;
-  if (revision >= (deletions[0]?.revision ?? Infinity)) return false;
+  const { status, counters } = space;
   if (status.heldFrom !== 0 && revision > status.heldFrom && !isFarAboveLimit(space)) return false;
   return revision <= counters.base || (revision < counters.revision && excessBytes(space) > 0);
 }
 
 export function canSweep(space: TreeSpace): boolean {
-  return maySweep(space, space.status.sweptRevision);
+  const { sweptRevision, sweptPlace } = space.status;
+  const end = endOfEvents(space);
+  return (sweptRevision - end.revision || sweptPlace - end.place) < 0 && maySweep(space, sweptRevision);
 }
 
-/** True if puts must wait, because they make history faster than it is freed. */
+/** True if puts have made history faster than it is freed, or the quota was lowered. */
 export function isOverflowing(space: TreeSpace): boolean {
   return isFarAboveLimit(space) && (canSweep(space) || space.deletions.length > 0);
 }
@@ -58,7 +64,7 @@ export function sweep(transaction: StoreTransaction, space: TreeSpace): void {
 function sweepOn(transaction: StoreTransaction, space: TreeSpace, maxCost: number): number {
   const { layout, status, counters } = space;
   const from = { revision: status.sweptRevision, place: status.sweptPlace };
-  let to: Position = { revision: space.deletions[0]?.revision ?? space.revision + 1, place: 0 };
+  let to = endOfEvents(space);
   const events: Position[] = [];
   const versions: Uint8Array[] = [];
   let cost = 1;
