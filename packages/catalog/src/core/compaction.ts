@@ -2,16 +2,12 @@ import { InvariantError, type StoreTransaction } from "@revoada/fabric";
 import { peek } from "./read.ts";
 import { type CatalogState, decodeHistory, historyLinkOf, type HistoryPosition, historyVersionOf } from "./records.ts";
 import { historyKey, parseHistoryKey, slotTrees, transientHistoryKey, versionKey } from "./store-keys.ts";
+import { erase } from "./tree-access.ts";
 import type { UnindexedRevisions } from "./unindexed-revisions.ts";
 import { indexedBefore, indexedVersionInterval } from "./versions.ts";
 
 /** Consecutive links within this distance probably lead to the same few leaves of history. */
 const nearbyRevisions = 1_024;
-
-function erase(transaction: StoreTransaction, tree: string, key: Uint8Array): void {
-  if (transaction.erase === undefined) transaction.delete(tree, key);
-  else transaction.erase(tree, key);
-}
 
 function dropVersion(
   transaction: StoreTransaction,

@@ -17,7 +17,7 @@ import { Postponed, scanCost } from "./cost.ts";
 import { continueClearing, continueMove } from "./move.ts";
 import { Planner } from "./planner.ts";
 import { noBytes } from "./span.ts";
-import { isOverflowing, raiseFloor, releaseResults, sweep } from "./sweep.ts";
+import { isOverflowing, mustSweepFirst, raiseFloor, releaseResults, sweep } from "./sweep.ts";
 import { TreeSpace } from "./tree-space.ts";
 import { TreeWriter } from "./tree-writer.ts";
 
@@ -105,7 +105,7 @@ class TreeCommand {
     const space = this.#space;
     const { transaction } = this.#around;
     const { stored, status, counters } = space;
-    if (this.#tidies) this.#writer.continueDeletion();
+    if (this.#tidies && !mustSweepFirst(space)) this.#writer.continueDeletion();
     if (status.phase === "clearing" && (this.#tidies || hasMoved)) continueClearing(this.#around, space);
     sweep(transaction, space);
     const hasChanged = space.revision > this.#effects.before;

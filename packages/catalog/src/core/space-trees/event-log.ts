@@ -8,9 +8,10 @@ import {
   writeCounter,
   writeUint32,
 } from "@revoada/fabric/util";
+import { peek } from "../read.ts";
 import { decodeEntry, encodeEntry } from "../spaces/layout.ts";
 import type { Head } from "./head.ts";
-import { erase, scan } from "./tree-access.ts";
+import { erase, scan } from "../tree-access.ts";
 
 export interface Position {
   readonly revision: number;
@@ -71,10 +72,9 @@ export class EventLog {
     erase(transaction, this.#tree, positionKey(this.#prefix, at));
   }
 
-  load(reader: StoreReader, head: Head): SpaceEntry {
-    const stored = reader.get(this.#tree, positionKey(this.#prefix, positionOf(head)));
-    const entry = stored && decodeEvent(stored).entry;
-    if (entry !== undefined) return entry;
+  loadValue(reader: StoreReader, head: Head): Uint8Array {
+    const stored = peek(reader, this.#tree, positionKey(this.#prefix, positionOf(head)));
+    if (stored !== undefined) return copyBytes(stored, stored.length - head.valueBytes);
     throw new InvariantError(
       `catalog: revision ${head.modRevision} of a key space lacks the value of place ${head.place}`,
     );

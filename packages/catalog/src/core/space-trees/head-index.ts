@@ -11,7 +11,7 @@ import { allocateBytes, concatBytes, copyBytes, equalBytes, readCounter } from "
 import { peek } from "../read.ts";
 import { counterBytes } from "../spaces/counters.ts";
 import { join } from "../spaces/layout.ts";
-import { erase, prefixEnd, scan } from "./tree-access.ts";
+import { erase, prefixEnd, scan } from "../tree-access.ts";
 import { decodeHead, encodeHead, type Head, type KeyHead } from "./head.ts";
 import { isEmpty, noBytes, type Span } from "./span.ts";
 

@@ -18,7 +18,7 @@ import { type Slot, spaceTrees } from "../store-keys.ts";
 import { EventLog, type Position, positionKey } from "./event-log.ts";
 import { HeadIndex } from "./head-index.ts";
 import { noBytes, type Span } from "./span.ts";
-import { prefixEnd } from "./tree-access.ts";
+import { prefixEnd } from "../tree-access.ts";
 
 /** See `move.ts`. From `clearing` on, the trees are in use. */
 const phases = ["discarding", "copying", "clearing", "moved"] as const;

@@ -39,6 +39,12 @@ export function isOverflowing(space: TreeSpace): boolean {
   return isFarAboveLimit(space) && (canSweep(space) || space.deletions.length > 0);
 }
 
+/** True if the oldest pending deletion is compacted already, and should wait for the sweep. Running ahead of it could overfill a full disk. */
+export function mustSweepFirst(space: TreeSpace): boolean {
+  const { revision } = endOfEvents(space);
+  return revision <= space.counters.base && maySweep(space, revision) && canSweep(space);
+}
+
 /** Makes `revision` the oldest that can be read. The sweep returns to the deletions that it has spared. */
 export function raiseFloor({ status, counters }: TreeSpace, revision: number, keepsEvents: boolean): void {
   if (status.eventsKeptAt !== 0 && status.eventsKeptAt <= status.sweptRevision) {

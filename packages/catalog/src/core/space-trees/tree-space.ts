@@ -75,9 +75,9 @@ export class TreeSpace {
   }
 
   entry(key: Uint8Array, head: Head, needsValue = true): SpaceEntry {
-    if (needsValue) return this.layout.events.load(this.reader, head);
+    const value = needsValue ? this.layout.events.loadValue(this.reader, head) : noBytes;
     const { createRevision, modRevision, version, lease } = head;
-    return { key, value: noBytes, createRevision, modRevision, version, lease };
+    return { key, value, createRevision, modRevision, version, lease };
   }
 
   /** The newest versions in a range, also those that a pending deletion hides. */
