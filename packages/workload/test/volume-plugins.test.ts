@@ -154,3 +154,12 @@ test("the programs of a face get their container's volumes, a post-stop step too
   ]);
   expect(log.at(-1)).toBe(`unmount ${uniqueName}`);
 });
+
+test("a shutdown unmounts the volumes of its pods, and the next start mounts them again", async () => {
+  const { fixture, log, untilFree } = await setUp();
+  await fixture.agent.prepareShutdown({ graceMs: Infinity });
+  expect(log).toEqual([`mount ${uniqueName}`, `unmount ${uniqueName}`]);
+  await untilFree();
+  await fixture.restart();
+  await expect.poll(() => log.slice(2)).toEqual([`mount ${uniqueName}`]);
+});

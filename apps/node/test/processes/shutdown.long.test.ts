@@ -87,6 +87,8 @@ function share(directory: string): void {
     buildImage(join(directory, `${index}.tar`), { name, config });
 }
 
+const defineCommand = 'revoada() { /opt/node --conditions=@revoada/source /opt/revoada/apps/node/src/main.ts "$@"; }';
+
 const setUp = (driver: string): string => `
   cat >/etc/containerd/config.toml <<END
 version = 2
@@ -99,7 +101,7 @@ options.SystemdCgroup = ${driver === "systemd"}
 END
   systemctl restart containerd
   for image in /mnt/*.tar; do ctr --namespace k8s.io images import $image; done
-  revoada() { /opt/node --conditions=@revoada/source /opt/revoada/apps/node/src/main.ts "$@"; }
+  ${defineCommand}
   revoada init --strategy solo --face systemd
   mkdir -p /var/lib/revoada/manifests
   cp /mnt/static.service /var/lib/revoada/manifests
@@ -113,7 +115,8 @@ const upgrade = `
   sed -i 's/^TimeoutStopSec=.*/TimeoutStopSec=${serviceStopSeconds}/' /etc/systemd/system/revoada.service
   systemctl daemon-reload
   systemctl start revoada
-  until systemctl show revoada | grep -q NotifyAccess=main; do sleep 0.2; done`;
+  ${defineCommand}
+  until systemctl show revoada | grep -q NotifyAccess=main && revoada systemctl is-active unit; do sleep 0.2; done`;
 
 function boot(guest: DebianGuest): Promise<void> {
   return guest.powerOn(() =>

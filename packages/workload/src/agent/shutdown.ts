@@ -13,6 +13,7 @@ import type { SessionLease } from "./session-lease.ts";
 const answerMs = 3_000;
 /** How long a pod may take beyond its grace period: sidecars get some time after it, and a kill must be confirmed. */
 const overtimeMs = 15_000;
+const unmountMs = 30_000;
 const defaultGraceMs = 30_000;
 /** Node's timers overflow at 2^31 ms. */
 const longestGraceMs = 2 ** 30;
@@ -46,7 +47,10 @@ function attempt<Result>(
 
 async function stopPod(worker: PodWorker, options: ShutdownOptions): Promise<void> {
   const graceMs = Math.min(worker.graceMs, options.maxGraceMs, longestGraceMs);
-  await attempt(`stop pod ${worker.pod.metadata.name}`, graceMs + overtimeMs, worker.shutDown(graceMs), options);
+  const { name } = worker.pod.metadata;
+  await attempt(`stop pod ${name}`, graceMs + overtimeMs, worker.shutDown(graceMs), options);
+  // Cached writes must reach the storage while its driver and the network are still there.
+  await attempt(`unmount the volumes of pod ${name}`, unmountMs, worker.unmountAfterShutdown(), options);
 }
 
 /** Without its object, a pod's hooks are unknown. */

@@ -192,6 +192,11 @@ export abstract class PodWorker {
     return this.halt(graceMs);
   }
 
+  /** Unmounts the volumes of plugins, unless a program has outlived the shutdown. */
+  async unmountAfterShutdown(): Promise<void> {
+    if (this.runs.running().length === 0) await this.#unmount();
+  }
+
   /** The number of a program's latest run. After a reboot only the stored status knows it. */
   latestRun(program: string): number | undefined {
     const stored = containerStatusOf(this.#pod, program);
