@@ -81,6 +81,10 @@ export class Lessor<Id extends number | string> {
    */
   async count(id: Id, act: LeaseAct, options: WaitOptions): Promise<number> {
     const { leadership, clock } = this.#options;
+    // A stall that ends right at a deadline makes no tick late. The lease must not expire while this renewal is confirmed.
+    const due = act === "renew" ? this.#countdowns.get(id) : undefined;
+    if (due !== undefined && !this.#ending.has(id))
+      due.deadlineMs = Math.max(due.deadlineMs, clock.monotonicMs() + stallMs);
     const term = await leadership.confirm(options);
     await this.#within(this.#term === term ? undefined : this.#beginning?.done, options);
     if (act === "renew") {

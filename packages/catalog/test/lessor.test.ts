@@ -22,7 +22,7 @@ async function leaderWithLease(ttlMs: number) {
   });
   onTestFinished(() => lessor.close());
   await lessor.count(1, "look", {});
-  return { time, clock, expire };
+  return { time, clock, lessor, expire };
 }
 
 test("a lease of ten minutes expires although the leader stalls every minute", async () => {
@@ -42,4 +42,13 @@ test("a long lease that runs out during a stall lasts ten seconds after it", asy
   expect(expire).not.toHaveBeenCalled();
   await time.advanceAsync(200);
   expect(expire).toHaveBeenCalledOnce();
+});
+
+test("a lease does not expire while its last-moment renewal is being confirmed", async () => {
+  const { time, lessor, expire } = await leaderWithLease(3_000);
+  await time.advanceAsync(2_950);
+  const renewal = lessor.count(1, "renew", {});
+  time.advance(100);
+  expect(await renewal).toBe(3_000);
+  expect(expire).not.toHaveBeenCalled();
 });
