@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { buffer } from "node:stream/consumers";
 import { memoryStore } from "@revoada/catalog";
 import { type KeySpace, keySpaceLimits, type MachineStore, type SpaceOperation } from "@revoada/fabric";
-import { keySpace } from "@revoada/fabric/key-space";
+import { decodeSpaceAnswer, encodeSpaceRequest, keySpace } from "@revoada/fabric/key-space";
 import { describe, expect, test, vi } from "vitest";
 import { compareWithModel } from "./space-model.ts";
 import { all, history, put, type Replica, replica as withFollower, write } from "./space-replica.ts";
@@ -55,7 +55,7 @@ describe("history", () => {
     for (const key of "ab") await within(100_000, space, put(key));
     for (let round = 0; round < 12; round++) {
       await clock.run(within(500_000, space, put("a", undefined, new Uint8Array(300_000))));
-      expect((await space.status()).historyBytes).toBeLessThan(950_000);
+      expect((await space.status()).historyBytes).toBeLessThan(1_200_000);
     }
   });
 
@@ -123,12 +123,31 @@ describe("a long range", () => {
     expect(await clock.run(eventCounts(space, 3))).toEqual([3_000]);
   });
 
+  test("that is being deleted is deleted again at once, and a watch of one key skips the other events", async () => {
+    const { space, front, clock } = replica();
+    await fill(space, 9_000);
+    const deleted = write(space, { type: "delete", ...many });
+    expect(await write(space, { type: "delete", ...all })).toMatchObject({ revision: 3, results: [{ deleted: 0 }] });
+    await clock.run(deleted.then(() => space.dropHistory!(0, { physical: true })));
+    const request = {
+      type: "changes",
+      range: { key: text("m/18000") },
+      from: 3,
+      place: 0,
+      previous: false,
+      until: 3,
+    } as const;
+    const { place } = decodeSpaceAnswer("changes", await front.askSpace!("one", encodeSpaceRequest(request)));
+    expect(place % 2 ** 32).toBe(8_000);
+    expect(await eventCounts(space, 3, request.range)).toEqual([1]);
+  });
+
   test("that fills the quota is deleted with its previous values, although a put and a compaction follow at once", async () => {
     const { space, clock } = replica();
     const quotaBytes = 3_000 * 72;
     await fill(space, 3_000);
     await expect(within(quotaBytes, space, put("a"))).rejects.toMatchObject({ code: "CATALOG_QUOTA_EXCEEDED" });
-    const deleted = within(2 * quotaBytes, space, { type: "delete", ...many, previous: true });
+    const deleted = within(quotaBytes, space, { type: "delete", ...many, previous: true });
     const [{ results }] = await clock.run(
       Promise.all([deleted, space.dropHistory!(3), within(quotaBytes, space, put("a"))]),
     );
@@ -248,7 +267,7 @@ test("commands and stored records keep their format, which older releases refuse
   const hash = createHash("sha256");
   for (const bytes of [...log, ...records(store).flatMap(({ key, value }) => [key, value])]) hash.update(bytes);
   expect(hash.digest("hex")).toMatchInlineSnapshot(
-    `"767efd18286235c706e45798ccc06caf7732c3fc90ef167c962b0bee7a742355"`,
+    `"0a6c828772c116df7d302d8614e4df694eaac3024d1ac860dc6d25db45e06bc3"`,
   );
   expect(store.get("catalog/meta", text("state"))?.[1]).toBe(3);
 });

@@ -14,6 +14,7 @@ import { counterBytes, liveCounters } from "../spaces/counters.ts";
 import { encodeLease, SpaceLayout } from "../spaces/layout.ts";
 import { StoredSpace } from "../spaces/stored-space.ts";
 import { Postponed, scanCost } from "./cost.ts";
+import { nextBlock } from "./event-log.ts";
 import { continueClearing, continueMove } from "./move.ts";
 import { Planner } from "./planner.ts";
 import { noBytes } from "./span.ts";
@@ -26,8 +27,6 @@ const commandCost = 2 * scanCost;
 const commandResultBytes = 1_048_576;
 /** The previous values that a command loads for the watches that keep up. */
 const maxPreviousBytes = 1_048_576;
-/** The places that a pending deletion reserves among the events of its revision. */
-const deletionPlaces = 2 ** 32;
 
 /** Like {@link applySpaceRequests}, once the cluster has allowed trees for spaces. The answer to a postponed request is empty. */
 export function applyInTrees(
@@ -181,9 +180,18 @@ class TreeCommand {
       const { key } = change;
       if (change.type === "span") {
         const { end, lease } = change;
-        this.#writer.beginDeletion({ revision, firstPlace: place, place, key, end, lease });
+        place = nextBlock(place);
+        this.#writer.beginDeletion({
+          revision,
+          firstPlace: place,
+          place,
+          key,
+          end,
+          lease,
+          hidesAll: lease === undefined,
+        });
         this.#ranges.push({ key, end });
-        place += deletionPlaces;
+        place = nextBlock(place);
         continue;
       }
       const { entry, replaced } = change;

@@ -1,6 +1,7 @@
 import { InvariantError, type SpaceEntry, type StoreReader, type StoreTransaction } from "@revoada/fabric";
 import {
   allocateBytes,
+  compareBytes,
   copyBytes,
   readCounter,
   readUint32,
@@ -26,6 +27,21 @@ export interface LoggedEvent extends Position {
 
 /** From here on, places belong to entries that were restored or moved. They are no events, and are stored at revision 0. */
 export const firstAdoptedPlace: number = 2 ** 52;
+
+/** The places of a revision form blocks. Each odd one belongs to a large deletion, and is filled in key order without gaps. */
+const blockPlaces = 2 ** 32;
+
+export function nextBlock(place: number): number {
+  return place - (place % blockPlaces) + blockPlaces;
+}
+
+export function isInKeyOrder(place: number): boolean {
+  return Math.floor(place / blockPlaces) % 2 === 1;
+}
+
+export function isBefore(one: Position, other: Position): boolean {
+  return (one.revision - other.revision || one.place - other.place) < 0;
+}
 
 export function positionOf({ modRevision, place }: Head): Position {
   return { revision: place < firstAdoptedPlace ? modRevision : 0, place };
@@ -78,6 +94,19 @@ export class EventLog {
     throw new InvariantError(
       `catalog: revision ${head.modRevision} of a key space lacks the value of place ${head.place}`,
     );
+  }
+
+  /** In the block of a large deletion, the first place from `place` on that has no event below `key`. */
+  seek(reader: StoreReader, { revision, place }: Position, key: Uint8Array): number {
+    let low = place;
+    let high = nextBlock(place);
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const stored = peek(reader, this.#tree, positionKey(this.#prefix, { revision, place: middle }));
+      if (stored !== undefined && compareBytes(decodeEvent(stored).key, key) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   /** The value of an event is valid only until the next one is read. */

@@ -13,7 +13,7 @@ import { counterBytes } from "../spaces/counters.ts";
 import { join } from "../spaces/layout.ts";
 import { erase, prefixEnd, scan } from "../tree-access.ts";
 import { decodeHead, encodeHead, type Head, type KeyHead } from "./head.ts";
-import { isEmpty, noBytes, type Span } from "./span.ts";
+import { allKeys, isEmpty, noBytes, type Span } from "./span.ts";
 
 const segmentBytes = 896;
 /** The last number of a node, for all indexes of a tree. */
@@ -78,6 +78,13 @@ export class HeadIndex {
   /** In key order. The store must not change meanwhile. */
   range(reader: StoreReader, span: Span): Generator<KeyHead, void, undefined> {
     return this.#walk(reader, this.#root, [], span);
+  }
+
+  /** The end of a span that holds all keys. */
+  upperBound(reader: StoreReader): Uint8Array {
+    const [last] = reader.range(this.#tree, { ...recordsIn(this.#root, allKeys), reverse: true, limit: 1 });
+    const segment = last?.key.subarray(this.#root.length, this.#root.length + segmentBytes) ?? noBytes;
+    return segment.every((byte) => byte === 255) ? noBytes : prefixEnd(segment);
   }
 
   /** Undefined if the keys have to be scanned. */

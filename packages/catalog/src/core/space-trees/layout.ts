@@ -67,6 +67,8 @@ export interface TreeStatus {
 export interface PendingDeletion extends Span, Position {
   readonly firstPlace: number;
   readonly lease: bigint | undefined;
+  /** True if it has no lease, and nothing was put in its span since. */
+  readonly hidesAll: boolean;
 }
 
 /** Of a space whose history begins after `revision`. */
@@ -103,7 +105,7 @@ function fieldsOf(stored: Uint8Array, count: number): readonly unknown[] {
 }
 
 function decodeDeletion(stored: Uint8Array): PendingDeletion {
-  const [revision, firstPlace, place, key, end, lease] = fieldsOf(stored, 6);
+  const [revision, firstPlace, place, key, end, lease, hidesAll] = fieldsOf(stored, 7);
   if (!isCounter(revision) || !isCounter(firstPlace) || !isCounter(place) || !isBytes(key) || !isBytes(end))
     throw corrupt();
   return {
@@ -113,6 +115,7 @@ function decodeDeletion(stored: Uint8Array): PendingDeletion {
     key,
     end,
     lease: lease === null ? undefined : BigInt(lease as bigint | number),
+    hidesAll: hidesAll === true,
   };
 }
 
@@ -171,11 +174,11 @@ export class TreeLayout {
   }
 
   writeDeletion(transaction: StoreTransaction, deletion: PendingDeletion): void {
-    const { revision, firstPlace, place, key, end, lease = null } = deletion;
+    const { revision, firstPlace, place, key, end, lease = null, hidesAll } = deletion;
     transaction.put(
       this.#trees.spaceIndex,
       this.#keyOf("d", deletion),
-      encodeCanonical([revision, firstPlace, place, key, end, lease]),
+      encodeCanonical([revision, firstPlace, place, key, end, lease, hidesAll]),
     );
   }
 

@@ -26,7 +26,7 @@ import { costOf, Postponed, scanCost, stepCost } from "./cost.ts";
 import { bytesOf, type Head, type KeyHead } from "./head.ts";
 import { allKeys, noBytes, type Span, spanOf } from "./span.ts";
 import { verdictsOf } from "./tallies.ts";
-import type { TreeSpace } from "./tree-space.ts";
+import { crowdedDeletions, type TreeSpace } from "./tree-space.ts";
 import { type Piece, WrittenSpans } from "./written-spans.ts";
 
 type Step<Type extends SpaceOperation["type"]> = Extract<SpaceOperation, { type: Type }>;
@@ -40,8 +40,6 @@ export type PlannedChange =
     }
   | (Span & { readonly type: "span"; readonly lease: bigint | undefined });
 
-/** Every read checks the pending deletions. With this many, another one has to wait. */
-const crowdedDeletions = 64;
 /** A range of this cost is deleted at once, also if the transaction has used up its step. */
 const smallCost = 16;
 /** The entries of an answer. Further ones are left unread. */
@@ -204,7 +202,10 @@ export class Planner {
       return versions;
     }
     if (this.#space.deletions.length >= crowdedDeletions) throw new Postponed();
-    const span = spanOf(range);
+    // The watches of keys outside this span are left alone.
+    const { layout, reader } = this.#space;
+    const end = lease === undefined ? range.end : layout.attachedTo(lease).upperBound(reader);
+    const span = spanOf({ key: (versions[0] as KeyHead).key, end });
     checkSpaceLimit(this.#spans.push(span), keySpaceLimits.longDeletions, "deletions of long ranges");
     this.changes.push({ type: "span", ...span, lease });
     return undefined;
@@ -217,7 +218,7 @@ export class Planner {
     const found: (KeyHead | SpaceEntry)[] = [];
     for (const { range, written } of pieces) {
       if (written?.entry !== undefined) found.push(written.entry);
-      for (const version of written === undefined ? space.newest(range) : []) {
+      for (const version of written === undefined ? space.candidates(range, space.revision) : []) {
         this.cost += costOf(version.key);
         this.#readCost += costOf(version.key);
         if (this.#readCost > scanCost && range.end !== undefined) return this.#unread(pieces);
@@ -247,7 +248,7 @@ export class Planner {
 
   /** The keys before the transaction. */
   *#live(range: SpaceRange, lease?: bigint): Generator<KeyHead, void, undefined> {
-    for (const version of this.#space.newest(range, lease)) {
+    for (const version of this.#space.candidates(range, this.#space.revision, lease)) {
       this.cost += costOf(version.key);
       if (this.#space.deletionOf(version.key, version.head) === undefined) yield version;
       else if (range.end !== undefined && (this.#hiddenCost += costOf(version.key)) > scanCost) throw new Postponed();

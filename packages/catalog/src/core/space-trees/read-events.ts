@@ -1,9 +1,9 @@
 import type { SpaceRange } from "@revoada/fabric";
 import { isInSpaceRange, type SpaceChanges } from "@revoada/fabric/key-space";
-import { copyBytes } from "@revoada/fabric/util";
+import { compareBytes, copyBytes } from "@revoada/fabric/util";
 import { answerBytes, changeBytes, type ChangesRequest, eventOf } from "../spaces/history.ts";
 import { costOf, scanCost } from "./cost.ts";
-import type { Position } from "./event-log.ts";
+import { isBefore, isInKeyOrder, nextBlock, type Position } from "./event-log.ts";
 import { endedAfter } from "./read-range.ts";
 import { spanOf } from "./span.ts";
 import type { TreeSpace } from "./tree-space.ts";
@@ -33,7 +33,7 @@ function nextChange(space: TreeSpace, range: SpaceRange, from: number): number {
 /** Where the events of a range are first incomplete. */
 function firstGap(space: TreeSpace, { range, from, place }: ChangesRequest): Position | undefined {
   return space.deletions.find((deletion) => {
-    if (deletion.revision < from || (deletion.revision === from && deletion.place < place)) return false;
+    if (isBefore(deletion, { revision: from, place })) return false;
     const [version] = space.unvisited(deletion, spanOf(range));
     return version !== undefined;
   });
@@ -59,6 +59,12 @@ export function readEvents(
     const { key } = event;
     const bytes = changeBytes + key.length + (event.entry?.value.length ?? 0);
     if (!isInSpaceRange(key, range)) {
+      if (isInKeyOrder(event.place)) {
+        const onward =
+          compareBytes(key, range.key) < 0 ? layout.events.seek(reader, event, range.key) : nextBlock(event.place);
+        if (!isBefore({ revision: event.revision, place: onward }, end)) break;
+        return { events, next: event.revision, place: onward, revision, readBytes };
+      }
       // It is neither copied nor sent.
       readBytes += bytes >> 2;
       continue;

@@ -58,7 +58,7 @@ export function* endedAfter(
 }
 
 function* newestAt(space: TreeSpace, range: SpaceRange, revision: number): Generator<Visit, void, undefined> {
-  for (const version of space.newest(range)) {
+  for (const version of space.candidates(range, revision)) {
     const { key, head } = version;
     const existed = head.modRevision <= revision && revision < (space.deletionOf(key, head)?.revision ?? Infinity);
     yield existed ? version : { key, head: undefined };

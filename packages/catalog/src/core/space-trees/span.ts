@@ -34,6 +34,14 @@ export function intersection(one: Span, other: Span): Span {
   };
 }
 
+/** The parts of `span` outside of `hole`, in order. */
+export function without(span: Span, hole: Span): Span[] {
+  const parts: Span[] = [];
+  if (hole.key.length > 0) parts.push(intersection(span, { key: noBytes, end: hole.key }));
+  if (hole.end.length > 0) parts.push(intersection(span, { key: hole.end, end: noBytes }));
+  return parts.filter((part) => !isEmpty(part));
+}
+
 /** Merges two sources that are sorted by key. `choose` decides between items with the same key. */
 export function* mergeByKey<Item extends { readonly key: Uint8Array }>(
   first: Iterable<Item>,

@@ -3,7 +3,7 @@ import { keySpaceLimits, type StoreTransaction } from "@revoada/fabric";
 import { spaceHistoryLimit } from "@revoada/fabric/key-space";
 import { versionKey } from "../store-keys.ts";
 import { costOf, stepCost } from "./cost.ts";
-import { type Position, positionOf } from "./event-log.ts";
+import { isBefore, type Position, positionOf } from "./event-log.ts";
 import { bytesOf } from "./head.ts";
 import type { TreeSpace } from "./tree-space.ts";
 import { deletionBytes } from "./tree-writer.ts";
@@ -12,9 +12,9 @@ function excessBytes({ status, counters }: TreeSpace): number {
   return status.historyBytes - spaceHistoryLimit(status.quotaBytes, counters.bytes);
 }
 
-/** The margin lets a full space be deleted, and its previous values be read. */
+/** The margin lets a full space be deleted, and its previous values be read. The events of that count up to the quota again. */
 function isFarAboveLimit(space: TreeSpace): boolean {
-  return excessBytes(space) > (space.status.quotaBytes ?? keySpaceLimits.historyBytes);
+  return excessBytes(space) > 1.5 * (space.status.quotaBytes ?? keySpaceLimits.historyBytes);
 }
 
 /** All events before this position are written out. */
@@ -30,8 +30,7 @@ function maySweep(space: TreeSpace, revision: number): boolean {
 
 export function canSweep(space: TreeSpace): boolean {
   const { sweptRevision, sweptPlace } = space.status;
-  const end = endOfEvents(space);
-  return (sweptRevision - end.revision || sweptPlace - end.place) < 0 && maySweep(space, sweptRevision);
+  return isBefore({ revision: sweptRevision, place: sweptPlace }, endOfEvents(space)) && maySweep(space, sweptRevision);
 }
 
 /** True if puts have made history faster than it is freed, or the quota was lowered. */

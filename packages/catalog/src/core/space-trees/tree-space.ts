@@ -6,7 +6,10 @@ import { versionKey } from "../store-keys.ts";
 import type { LoggedEvent } from "./event-log.ts";
 import type { Head, KeyHead } from "./head.ts";
 import { isInUse, type PendingDeletion, TreeLayout, type TreeStatus } from "./layout.ts";
-import { intersection, mergeByKey, noBytes, type Span, spanOf } from "./span.ts";
+import { intersection, mergeByKey, noBytes, type Span, spanOf, without } from "./span.ts";
+
+/** Every read checks the pending deletions. With this many, another one has to wait. */
+export const crowdedDeletions = 64;
 
 /** Reads a space in its own trees. A writer updates `status`, `counters` and `deletions` as it goes. */
 export class TreeSpace {
@@ -86,6 +89,15 @@ export class TreeSpace {
     if (range.end !== undefined) return index.range(this.reader, spanOf(range));
     const head = index.get(this.reader, range.key);
     return head === undefined ? [] : [{ key: range.key, head }];
+  }
+
+  /** Like `newest`, but skips the spans that were hidden as a whole by `revision`. */
+  candidates(range: SpaceRange, revision: number, lease?: bigint): Iterable<KeyHead> {
+    if (range.end === undefined || this.deletions.length === 0) return this.newest(range, lease);
+    let spans = [spanOf(range)];
+    for (const deletion of this.deletions.slice(0, crowdedDeletions))
+      if (deletion.hidesAll && deletion.revision <= revision) spans = spans.flatMap((span) => without(span, deletion));
+    return spans.values().flatMap((span) => this.newest(span, lease));
   }
 
   /** Complete unless a deletion is pending. See `EventLog.between`. */

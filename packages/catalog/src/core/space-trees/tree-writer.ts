@@ -1,5 +1,5 @@
 import { keySpaceLimits, type SpaceEntry, type StoreTransaction } from "@revoada/fabric";
-import { spaceEntryBytes } from "@revoada/fabric/key-space";
+import { isInSpaceRange, spaceEntryBytes } from "@revoada/fabric/key-space";
 import { versionKey } from "../store-keys.ts";
 import { costOf, stepCost } from "./cost.ts";
 import { firstAdoptedPlace, type Position, positionOf } from "./event-log.ts";
@@ -80,6 +80,11 @@ export class TreeWriter {
   /** Sets a hidden version aside, so that a put need not wait for the deletion, whose events must be in key order. */
   #overtake(key: Uint8Array): void {
     const { layout, deletions } = this.#space;
+    for (const [at, one] of deletions.entries()) {
+      if (!one.hidesAll || !isInSpaceRange(key, one)) continue;
+      deletions[at] = { ...one, hidesAll: false };
+      layout.writeDeletion(this.#transaction, deletions[at]);
+    }
     const hidden = deletions.length === 0 ? undefined : layout.current.get(this.#transaction, key);
     const deletion = hidden && this.#space.deletionOf(key, hidden);
     if (hidden === undefined || deletion === undefined) return;
