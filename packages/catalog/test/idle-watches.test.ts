@@ -78,6 +78,24 @@ test("watches miss nothing while no replica answers, and all end at an error tha
   expect(await clock.run(ended)).toMatchObject([{ status: "rejected" }, { status: "rejected" }]);
 });
 
+test("a compaction right behind their events cancels neither busy nor idle watches", async () => {
+  const { clock, seen, writer, write } = await watched(["a", "b"]);
+  const putA = () => writer.txn({ compare: [], then: [{ type: "put", key: text("a"), value: text("1") }], else: [] });
+  await write("other");
+  await clock.run(Promise.all([putA(), putA(), writer.dropHistory?.(4, { physical: true })]));
+  await write("b");
+  expect(seen).toEqual(["a events 3", "a events 4", "b events 5"]);
+});
+
+test("a revision that exceeds a watch's memory ends it as compacted", async () => {
+  const { clock, stop, writer, write } = await watched([]);
+  for (const bytes of [4_000, 4_000, 5_000]) await write("a", new Uint8Array(bytes));
+  const watch = writer.watch({ key: text("a"), fromRevision: 2, maxBytes: 5_000, signal: stop.signal });
+  const batches = watch[Symbol.asyncIterator]();
+  for (const [index, type] of ["events", "events", "compacted"].entries())
+    expect((await clock.run(batches.next())).value).toMatchObject({ type, revision: index + 2 });
+});
+
 test("after the last watch of a space has ended, nothing is asked", async () => {
   const { clock, ask, stop, ended } = await watched(["a"]);
   stop.abort();

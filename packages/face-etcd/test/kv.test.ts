@@ -34,6 +34,30 @@ test("a range of several pages is read at one revision", async () => {
   expect(await keys({ sort_order: "DESCEND", limit: 2 })).toBe("e d");
 });
 
+test("a range that a compaction overtakes begins again, unless it names its revision", async () => {
+  const { call, put, keys, space } = await startFace();
+  for (const key of "ab") await put(key, "x".repeat(600_000));
+  const range = space.range.bind(space);
+  const overtake = () =>
+    vi.spyOn(space, "range").mockImplementationOnce(async (query) => {
+      const first = await range(query);
+      await space.dropHistory?.(await put("c"));
+      return first;
+    });
+  overtake();
+  expect(await keys()).toBe("a b c");
+  overtake();
+  expect(await call("kv/range", { ...everything, revision: 4 })).toMatchObject(compacted);
+});
+
+test("a range that is too long to hold is streamed", async () => {
+  const { put, keys, space } = await startFace();
+  for (const key of "abc") await put(key, "x".repeat(600_000));
+  const range = space.range.bind(space);
+  vi.spyOn(space, "range").mockImplementationOnce(async (query) => ({ ...(await range(query)), count: 3_000 }));
+  expect(await keys()).toBe("a b c");
+});
+
 test("a nested transaction compares the state before, and reads the writes so far", async () => {
   const { call, put } = await startFace();
   await put("a", "old");

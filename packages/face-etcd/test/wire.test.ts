@@ -77,6 +77,15 @@ test.for([
   expect(await outcomeOf(open("KV/Range", message, { "grpc-encoding": "gzip" }))).toMatchObject({ status });
 });
 
+test("a deletion that waits is withdrawn when its client leaves", async () => {
+  const { open, space } = await startGrpc();
+  const txn = vi.spyOn(space, "txn").mockReturnValue(new Promise(() => {}));
+  const stream = open("KV/DeleteRange", frame(messageType("DeleteRange"), all));
+  await vi.waitUntil(() => txn.mock.calls.length > 0, { timeout: 15_000 });
+  stream.destroy();
+  await expect.poll(() => txn.mock.calls[0]?.[1]?.signal?.aborted).toBe(true);
+});
+
 test("an invalid authority is served, also after the header table has turned over", async () => {
   const { open } = await startGrpc();
   for (let call = 0; call < 30; call++) {

@@ -81,7 +81,8 @@ export class ChangeFeed {
       read = space.stored();
       const trees = space.trees();
       if (trees === undefined) return this.#recent.read(request, read.revision) ?? readChanges(read, request);
-      const recent = request.from > trees.status.eventsKeptAt ? this.#recent.read(request, read.revision) : undefined;
+      const mayUseRecent = request.isLive === true || request.from > trees.status.eventsKeptAt;
+      const recent = mayUseRecent ? this.#recent.read(request, read.revision) : undefined;
       return recent ?? readEvents(trees, request);
     }, signal);
     // Any command may write out the next events. Until then, the watch would only ask again.

@@ -52,6 +52,8 @@ export type SpaceRequest =
       readonly until: number | undefined;
       /** Asks for `touched` in the answer. Older releases ignore it. */
       readonly touchedAfter?: number | undefined;
+      /** The watch began before `from`, so a compaction does not hide the changes that are still in memory. */
+      readonly isLive?: boolean;
     };
 
 const types = [
@@ -213,7 +215,17 @@ export function encodeSpaceRequest(request: SpaceRequest): Uint8Array {
       return encodeCbor([type, queryFields(request.query), request.isStale, request.isResult === true]);
     case "changes": {
       const { range, from, place, previous, until = null, touchedAfter = null } = request;
-      return encodeCbor([type, range.key, range.end ?? null, from, place, previous, until, touchedAfter]);
+      return encodeCbor([
+        type,
+        range.key,
+        range.end ?? null,
+        from,
+        place,
+        previous,
+        until,
+        touchedAfter,
+        request.isLive === true,
+      ]);
     }
   }
 }
@@ -266,6 +278,7 @@ export function decodeSpaceRequest(bytes: Uint8Array): SpaceRequest {
         previous: fields[5] === true,
         until: optional(counterOf, fields[6], "until"),
         touchedAfter: optional(counterOf, fields[7] ?? null, "touchedAfter"),
+        isLive: fields[8] === true,
       };
   }
 }

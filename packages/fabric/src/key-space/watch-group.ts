@@ -57,6 +57,11 @@ export class WatchGroup {
     this.#source = source;
   }
 
+  /** The highest revision in any answer to this client; 0 before the first. */
+  get newest(): number {
+    return this.#source.newest();
+  }
+
   add(member: GroupMember): void {
     this.#members.add(member);
     this.#byRange.add(member.range, member);

@@ -24,6 +24,8 @@ export class RangeWatch implements SpaceWatch, GroupMember {
   /** Up to the group's revision, all unread changes of the range lie between these two. */
   #firstTouched = 0;
   #lastTouched = 0;
+  /** The revision of the space when the watch began. */
+  #beganAt = 0;
   /** The least revision of the progress that is owed. */
   #owed: number | undefined;
   #state: "new" | "asked for progress" | "begun" = "new";
@@ -83,6 +85,7 @@ export class RangeWatch implements SpaceWatch, GroupMember {
     let read = 0;
     while (!this.#request.signal.aborted) {
       if (this.#failure !== undefined) throw this.#failure.error;
+      this.#beganAt ||= this.#group.newest;
       const hasUnread = this.#skipUntouched();
       if (this.#owed !== undefined && this.#next > this.#owed) {
         this.#owed = undefined;
@@ -132,7 +135,7 @@ export class RangeWatch implements SpaceWatch, GroupMember {
     const from = this.#next;
     const request = { type: "changes", range: this.range, from, place: this.#place, previous, until: from } as const;
     try {
-      return await unlessAborted(this.#group.read(request), signal);
+      return await unlessAborted(this.#group.read({ ...request, isLive: from > this.#beganAt }), signal);
     } catch (error) {
       if (signal.aborted) return undefined;
       throw error;

@@ -37,6 +37,7 @@ export async function deleteRange(store: Store, request: DeleteRangeRequest, cal
   checkRange(request, call.caller, "write");
   const { revision, results } = await store.txn(
     always({ type: "delete", ...spaceRange(request), previous: request.prevKv }),
+    request.rangeEnd.length > 0 ? call.signal : undefined,
   );
   const result = results.find((one) => one.type === "delete");
   call.hasWritten = result?.deleted !== 0;

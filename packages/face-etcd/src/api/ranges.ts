@@ -1,4 +1,4 @@
-import type { SpaceEntry, SpaceResult } from "@revoada/fabric";
+import { isFabricError, type SpaceEntry, type SpaceResult } from "@revoada/fabric";
 import { whenAborted } from "@revoada/fabric/util";
 import { numberOf } from "../core/int64.ts";
 import { spaceRange } from "../core/key-range.ts";
@@ -12,13 +12,25 @@ import type { Call } from "./method.ts";
 
 /** How many results of more than a page are collected at once. */
 const maxCollecting = 2;
+/** A range in key order of about this size is read before it is sent. So it is read only once, and a compaction cannot break it off. */
+const maxPrefetchedBytes = 134_217_728;
+/** Of a range at the newest revision, if a compaction overtakes it. */
+const maxAttempts = 5;
+
+interface Read {
+  /** The newest one. */
+  readonly revision: number;
+  readonly selected: Selected;
+  /** The memory that the result takes without being counted. */
+  readonly firstPageBytes: number;
+}
 
 const outOfMemory = new StatusError(
   "ResourceExhausted",
   "revoada: the result does not fit into this node's memory; set a limit, or raise --face-memory",
 );
 
-/** Reads ranges of any size in bounded memory. A long one in key order is left to be streamed. */
+/** Reads ranges of any size in bounded memory. A very long one in key order is left to be streamed. */
 export class Ranges {
   readonly #store: Store;
   readonly #collecting = new Semaphore(maxCollecting);
@@ -29,11 +41,18 @@ export class Ranges {
     this.#freeBytes = store.capacity.resultBytes;
   }
 
-  /** `revision` is the newest one. `firstPageBytes` is the memory that the result takes without being counted. */
-  async read(
-    request: RangeRequest,
-    call: Call,
-  ): Promise<{ readonly revision: number; readonly selected: Selected; readonly firstPageBytes: number }> {
+  async read(request: RangeRequest, call: Call): Promise<Read> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#readOnce(request, call);
+      } catch (error) {
+        const isOvertaken = isFabricError(error, "CATALOG_COMPACTED") && numberOf(request.revision) <= 0;
+        if (!isOvertaken || attempt === maxAttempts) throw error;
+      }
+    }
+  }
+
+  async #readOnce(request: RangeRequest, call: Call): Promise<Read> {
     const store = this.#store;
     const selection = new Selection(request);
     const revision = Math.max(numberOf(request.revision), 0) || undefined;
@@ -48,7 +67,10 @@ export class Ranges {
       yield first.entries;
       yield* store.pagesAfter(first, query, { ...options, signal: call.signal });
     });
-    const selected = await this.#selectPages(request, pages, first.count, call);
+    const expectedBytes = (firstPageBytes / first.entries.length) * Math.min(first.count, query.limit);
+    const isSmall = selection.isPlain && expectedBytes <= Math.min(maxPrefetchedBytes, this.#freeBytes / 2);
+    const prefetched = isSmall ? await this.#prefetch(request, pages, call) : undefined;
+    const selected = prefetched?.result(first.count) ?? (await this.#selectPages(request, pages, first.count, call));
     return { revision: first.revision, selected, firstPageBytes };
   }
 
@@ -75,10 +97,25 @@ export class Ranges {
     const selection = new Selection(request);
     if (selection.isPlain)
       return { ...selection.result(count), kvs: pages.map((entry) => keyValueOf(entry, request.keysOnly)) };
-    const hold = this.reserve(call);
-    return this.#collecting.run(async () => {
-      for await (const entries of pages.read()) hold(selection.add(entries).bytes);
-      return selection.result(count);
+    return (await this.#collecting.run(() => this.#collect(selection, pages, call))).result(count);
+  }
+
+  /** Undefined if it does not fit after all. */
+  #prefetch(request: RangeRequest, pages: Pages<SpaceEntry>, call: Call): Promise<Selection | undefined> {
+    return this.#collect(new Selection(request), pages, call).catch((error: unknown) => {
+      if (error !== outOfMemory) throw error;
+      return undefined;
     });
+  }
+
+  async #collect(selection: Selection, pages: Pages<SpaceEntry>, call: Call): Promise<Selection> {
+    const hold = this.reserve(call);
+    try {
+      for await (const entries of pages.read()) hold(selection.add(entries).bytes);
+      return selection;
+    } catch (error) {
+      hold(0);
+      throw error;
+    }
   }
 }

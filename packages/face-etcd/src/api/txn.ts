@@ -67,14 +67,18 @@ async function runGuarded(store: Store, request: TxnRequest, past: Reads, failur
   }
 }
 
-async function run(store: Store, request: TxnRequest, past: Reads): Promise<SpaceOutcome> {
+async function run(store: Store, request: TxnRequest, past: Reads, call: Call): Promise<SpaceOutcome> {
   const failure = [...past.values()].find((read) => read instanceof StatusError);
   const steps = request.success.concat(request.failure);
+  const hasRanges =
+    request.compare.some(({ rangeEnd }) => rangeEnd.length > 0) ||
+    steps.some((one) => one.requestTxn ?? one.requestDeleteRange?.rangeEnd.length);
   // Conditions alone stay linearizable, although etcd would not ask the leader: clients check with them that they hold a lock.
   const isSerializable = steps.length > 0 && steps.every((one) => one.requestRange?.serializable);
   try {
     if (failure) return await runGuarded(store, request, past, failure);
-    return await (isSerializable ? store.serializableTxn(transactionOf(request)) : store.txn(transactionOf(request)));
+    if (isSerializable) return await store.serializableTxn(transactionOf(request));
+    return await store.txn(transactionOf(request), hasRanges ? call.signal : undefined);
   } catch (error) {
     throw isFabricError(error, "CATALOG_INVALID_TRANSACTION") ? errors.duplicateKey : error;
   }
@@ -87,7 +91,7 @@ export async function txn(store: Store, ranges: Ranges, request: TxnRequest, cal
   for (const lease of new Set(operations.map(({ requestPut }) => bigintOf(requestPut?.lease ?? 0))))
     await store.leaseRights.requireUse(call.caller, lease);
   const reads = await readPast(store, ranges, operations, call);
-  const outcome = await run(store, request, reads);
+  const outcome = await run(store, request, reads, call);
   call.hasWritten = outcome.results.some(hasWritten);
   for (const [range, result] of rangesOf(request, outcome)) reads.set(range, await ranges.select(range, result, call));
   return {

@@ -100,7 +100,7 @@ export class Selection {
     if (!this.isPlain) this.#entries.sort(this.#order);
     const more = !countOnly && (this.isPlain ? count : this.#matches) > this.#limit;
     const convert = (entry: SpaceEntry): KeyValue => keyValueOf(entry, keysOnly);
-    if (this.#bytes <= 4 * pageBytes) return { kvs: this.#entries.map(convert), more, count };
+    if (this.#bytes <= pageBytes) return { kvs: this.#entries.map(convert), more, count };
     return { kvs: new Pages(() => inPages(this.#entries)).map(convert), more, count };
   }
 }

@@ -85,8 +85,9 @@ export class Store {
     return this.header((await this.status()).revision);
   }
 
-  txn(transaction: SpaceTransaction): Promise<SpaceOutcome> {
-    return this.space.txn(transaction, { quotaBytes: this.quotaBytes, inPages: true });
+  /** A write over a range may have to wait for an earlier deletion. `signal` keeps it from taking effect long after its client has left. */
+  txn(transaction: SpaceTransaction, signal?: AbortSignal): Promise<SpaceOutcome> {
+    return this.space.txn(transaction, { quotaBytes: this.quotaBytes, inPages: true, ...(signal && { signal }) });
   }
 
   /** For a transaction that only reads. */
