@@ -166,6 +166,15 @@ const settings: Record<string, Setting> = {
     after: "revoada apply -f example.yaml; eventually sh -c 'revoada get deployments | grep 3/3'",
     output: /web +3\/3/,
   },
+  "restore.md": {
+    files: {
+      password: "correct horse",
+      "map.yaml": "{ apiVersion: v1, kind: ConfigMap, metadata: { name: prices, namespace: shop } }",
+    },
+    before: `${solo}; revoada apply -f map.yaml
+      revoada backup configure --repository "$PWD/backups" --password-file password; revoada backup create`,
+    output: /would restore namespace shop[^]*restored namespace shop/,
+  },
   "secrets.md": { before: solo, output: /key/ },
   "shapes.md": { after: "revoada status || true", output: /homelab/ },
   "supervisor.md": { after: "supervisorctl -s unix:///run/revoada-supervisor.sock version", output: /^4\.\d/m },
