@@ -184,10 +184,10 @@ export async function writeVolumes(job: Writing, volumes: readonly VolumeEntry[]
     await store(parts.at(-1)?.finish());
     const volume = volumes[parts.length];
     if (volume === undefined) throw new BackupError("BACKUP_FAILED", `node ${node} sent too many archives`);
-    const { totalBytes: bytes, isEmpty } = item as ArchiveStart;
+    const { totalBytes: bytes, isEmpty, isExact } = item as ArchiveStart;
     if (isEmpty === true) empty.add(volume);
     checkSize = await sizeCheck(job.host, volume);
-    checkSize(bytes);
+    if (isExact === true) checkSize(bytes);
     parts.push(new PartWriter(job, { ...volumePart(volume), bytes }));
   };
   try {

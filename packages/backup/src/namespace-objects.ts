@@ -10,7 +10,7 @@ import {
 } from "@revoada/fabric";
 import { findResourceRef, formatResourceRef, objectCatalog, resourceKey, updateObject } from "@revoada/fabric/objects";
 import { toHex } from "@revoada/fabric/util";
-import { storedFault } from "@revoada/workload/controller";
+import { storedFault, usableObject } from "@revoada/workload/controller";
 import { type KubernetesObject, objectOf, refOf, refTo, valueOf } from "@revoada/workload/objects";
 import { kindOf, kindOfRef, selectorOf } from "./core/kinds.ts";
 import { resourcesPart } from "./core/manifest.ts";
@@ -102,7 +102,7 @@ export function validObjects(
   saved: SavedNamespace,
 ): readonly KubernetesObject[] {
   return [...present].flatMap(([id, item]) => {
-    if (storedFault(item) === undefined) return objectOf(item);
+    if (storedFault(item) === undefined) return usableObject(item);
     if (!kindOfRef(item.ref).startsWith("PersistentVolume") || !saved.entries.has(id)) return [];
     throw new BackupError("BACKUP_REFUSED", `${id} is invalid; correct it first`);
   });

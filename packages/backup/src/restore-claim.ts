@@ -39,7 +39,6 @@ export async function restoreClaim(
   const home = nodeOfClaim(objectOf(stored));
   const node = nodeFor(host, volume, home, await chooseNodes(host, manifest, order), order) ?? "";
   const volumes = [{ ...volume, node }];
-  await requireRoom(job, volumes);
   const places = new Map<string, Place>();
   const former = (await listVolumes(host)).filter((one) => one.name === volume.name && one.path !== undefined);
   const { bytes } = volume.copy;
@@ -50,10 +49,12 @@ export async function restoreClaim(
       ...waitingNotes(volumes, places, order),
       ...silentNodeNotes(host, [home]),
     ]);
-  if (order.dryRun === true) return report();
+  if (order.dryRun === true) return requireRoom(job, volumes).then(report);
   if (home !== undefined && order.replace !== true)
     throw new BackupError("BACKUP_REFUSED", `this replaces the present data of ${volume.name}; confirm with --replace`);
+  // First: a running backup takes room for its local copies.
   await takeLock();
+  await requireRoom(job, volumes);
   const copy = async (hold: string): Promise<string> => {
     const filled = await job.ask(node, "fill", { claim, hold }, { input: backup.read(volumePart(volume)) });
     const place = { node, path: checkedDirectory(node, filled) };

@@ -184,8 +184,9 @@ export async function restoreCluster(
   }
 
   // A commit that fails may still take effect, so from here on only the next restore deletes what was staged.
+  // Nor is it cancelled, which would leave its outcome open.
   job.begin("replacing the resources");
-  notes.push(...(await commit(job, plan, places)));
+  notes.push(...(await commit({ ...job, signal: lock.signal }, plan, places)));
   host.logger.info("restored a backup", { id: backup.summary.id });
   await sweep(job, lock);
   return report(notes);

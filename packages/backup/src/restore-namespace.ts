@@ -2,7 +2,7 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { messageOf } from "@revoada/fabric/util";
-import { uuidOf } from "@revoada/workload/controller";
+import { usableObject, uuidOf } from "@revoada/workload/controller";
 import { readAddressPool, volumeHoldKind, whyHeld } from "@revoada/workload/internal";
 import {
   isPodFinished,
@@ -136,7 +136,7 @@ async function restartPods(
     if ((workerAnnotation in annotations || !plan.replaces) && !usesAny(pod, copies)) continue;
     await updateObject(host.objects, refOf(pod), (stored) => {
       if (stored === undefined || stored.createRevision > revision) return "keep";
-      const now = objectOf<Pod>(stored);
+      const now = usableObject<Pod>(stored);
       if (isPodFinished(now) || now.metadata.deletionTimestamp !== undefined) return "keep";
       const next = displacedPod(now, "its namespace was restored", host.clock.wallMs());
       return next === undefined ? "delete" : valueOf(next);

@@ -45,9 +45,11 @@ export async function markIfUnsound(
   { node, path }: Place,
   order: RestoreOrder,
 ): Promise<void> {
-  if (!mustWait(volume, order)) return;
-  await job.ask(node, "mark", path).catch((error: unknown) => {
+  if (!isUnsound(volume)) return;
+  const waits = mustWait(volume, order);
+  await job.ask(node, "mark", { path, waits }).catch((error: unknown) => {
     if (!isUnknownVerb(error)) throw error;
+    if (!waits) return;
     throw new BackupError(
       "BACKUP_REFUSED",
       `node ${node} would start pods on unsound files; upgrade it, or give --allow-unsound`,

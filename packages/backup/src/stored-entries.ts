@@ -1,10 +1,11 @@
 /** The entries of a catalog or a snapshot, and the objects in them. */
 import { isDeepStrictEqual } from "node:util";
-import type { Catalog, CatalogEntry, RestoredEntry } from "@revoada/fabric";
+import type { Catalog, CatalogEntry, CatalogObject, RestoredEntry } from "@revoada/fabric";
 import { findResourceRef, type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { usableObject } from "@revoada/workload/controller";
 import { faultOf } from "@revoada/workload/internal";
-import { type KubernetesObject, objectOf, refOf, valueOf } from "@revoada/workload/objects";
+import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
 
 export const codec: ObjectCodec = storedObjectCodec(defaultFormats());
 
@@ -14,7 +15,7 @@ export function objectIn({ key, value: bytes }: RestoredEntry): KubernetesObject
   if (ref === undefined) return undefined;
   try {
     const value = codec.decode(bytes, ref);
-    return faultOf(ref, value) === undefined ? objectOf({ ref, value }) : undefined;
+    return faultOf(ref, value) === undefined ? usableObject({ ref, value } as CatalogObject) : undefined;
   } catch {
     return undefined;
   }

@@ -31,6 +31,8 @@ interface HookTime {
 /** Precedes the bytes of each volume. */
 export interface ArchiveStart {
   readonly totalBytes: number;
+  /** Otherwise the size is an estimate. */
+  readonly isExact?: boolean;
   readonly isEmpty?: boolean;
 }
 
@@ -111,7 +113,7 @@ export async function exportVolumes(host: BackupHost, order: ExportOrder, call: 
   try {
     const method = await quiesced(host, order, call, plan);
     for (const { file, isEmpty } of files)
-      await send({ totalBytes: (await file.stat()).size, isEmpty }, chunksOf(file));
+      await send({ totalBytes: (await file.stat()).size, isExact: true, isEmpty }, chunksOf(file));
     return method;
   } finally {
     await Promise.all(files.map(({ file }) => file.close()));

@@ -50,13 +50,13 @@ export async function stageVolume(host: BackupHost, order: StageOrder, call: Cal
   return directory;
 }
 
-/** Keeps pods off a directory that this node has just filled. */
-export async function markUnsound(host: BackupHost, path: string): Promise<void> {
+/** Keeps pods off a directory that this node has just filled, or lets them on. */
+export async function markUnsound(host: BackupHost, { path, waits }: { readonly path: string; readonly waits: boolean }): Promise<void> {
   const directory = join(volumesOf(host).directory, basename(path));
   const mark = join(directory, unsoundMark);
-  // The archive may have brought a link of this name.
+  // The archive may have brought a mark, or a link of its name.
   await rm(mark, { force: true, recursive: true });
-  await writeFile(mark, "", { flag: "wx", flush: true });
+  if (waits) await writeFile(mark, "", { flag: "wx", flush: true });
   await syncDirectory(directory);
 }
 

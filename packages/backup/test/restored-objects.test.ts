@@ -1,11 +1,15 @@
+import { memoryCatalog } from "@revoada/fabric/memory";
+import { objectCatalog, resourceKey } from "@revoada/fabric/objects";
 import { localVolume } from "@revoada/workload/internal";
-import type { KubernetesObject } from "@revoada/workload/objects";
+import { type KubernetesObject, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { kindOf, selectorOf } from "../src/core/kinds.ts";
 import { idOf, planNamespace } from "../src/core/namespace-plan.ts";
-import { omittedData } from "../src/core/omitted.ts";
+import { omittedData, programKinds } from "../src/core/omitted.ts";
 import type { Place } from "../src/core/relocation.ts";
 import { adaptSnapshot } from "../src/core/snapshot-adaptation.ts";
+import { writePlan } from "../src/namespace-objects.ts";
+import { codec, objectIn } from "../src/stored-entries.ts";
 
 type Objects = readonly KubernetesObject[];
 
@@ -172,6 +176,25 @@ describe("the restore of a namespace", () => {
     });
   });
 
+  test("retains the volume of a later claim", () => {
+    expect(restore([], [claim, external("Delete")]).objects).toEqual([external("Retain")]);
+  });
+
+  test("never lets the garbage collector see an object without its owner, also in several transactions", async () => {
+    const maps = Array.from({ length: 500 }, (_, at) => object("ConfigMap", `shop/map-${at}`, {}, ownedBy("web")));
+    const plan = restore([...maps, object("apps/Deployment", "shop/web")], []);
+    const catalog = memoryCatalog();
+    const objects = objectCatalog(catalog, codec);
+    const options = { saved: { entries: new Map() }, present: new Map() };
+    await writePlan({ catalog, objects } as never, plan as never, options as never);
+    const owner = await objects.get({ group: "apps", kind: "Deployment", namespace: "shop", name: "web" });
+    const { items } = await objects.list({ kind: "ConfigMap" });
+    expect(items.some(({ createRevision }) => createRevision < owner!.revision)).toBe(true);
+    expect(items.filter(({ revision }) => revision >= owner!.revision)).toMatchObject(
+      maps.map(() => ({ value: { metadata: ownedBy("web") } })),
+    );
+  });
+
   test("names the definition that a custom resource lacks", () => {
     const spec = { group: "example.org", names: { kind: "Lamp" } };
     const definition = object("apiextensions.k8s.io/CustomResourceDefinition", "lamps.example.org", { spec });
@@ -198,4 +221,72 @@ test("volumes without a claim are named, also those of a workload without pods",
     "volume media of CronJob shop/report: an NFS volume; back it up on its server",
     "the emptyDir volumes of CronJob shop/report",
   ]);
+});
+
+/** Copies of a value in which one part, at any depth, is missing or has another type. */
+function* malformed(value: unknown): Generator {
+  if (typeof value !== "object" || value === null) return;
+  for (const [key, inner] of Object.entries(value)) {
+    if (!Array.isArray(value)) yield Object.fromEntries(Object.entries(value).filter(([other]) => other !== key));
+    for (const junk of [null, 7, "text", {}, [], ...malformed(inner)])
+      yield Object.assign(structuredClone(value), { [key]: junk });
+  }
+}
+
+test("no malformed object that a user has stored fails a restore", () => {
+  const volumes = [
+    { name: "a", hostPath: { path: "/" } },
+    { name: "b", persistentVolumeClaim: { claimName: "data" } },
+  ];
+  const spec = { containers: [{ name: "main", image: "none" }], volumes };
+  const owners = { ownerReferences: [{ apiVersion: "v1", kind: "Node", name: "a", uid: "a", controller: true }] };
+  const samples = [
+    node("old", { labels: { a: "b" } }, { taints: [{ key: "gpu", effect: "NoSchedule" }] }),
+    object("Node", "b", { status: { addresses: [{ type: "InternalIP", address: "192.0.2.1" }] } }),
+    service(
+      "shop/web",
+      {
+        clusterIP: "10.96.0.20",
+        externalIPs: ["192.0.2.1"],
+        loadBalancerIP: "192.0.2.1",
+        ports: [{ port: 80, nodePort: 30_080 }],
+      },
+      "192.0.2.9",
+    ),
+    object("Pod", "shop/db", { spec }),
+    object("batch/CronJob", "shop/job", {
+      spec: { schedule: "@daily", jobTemplate: { spec: { template: { spec: { ...spec, restartPolicy: "Never" } } } } },
+    }),
+    object("storage.k8s.io/CSINode", "a", { spec: { drivers: [{ name: "d", nodeID: "a", topologyKeys: ["k"] }] } }),
+    object("storage.k8s.io/VolumeAttachment", "x", {
+      spec: { attacher: "d", nodeName: "a", source: { persistentVolumeName: "v" } },
+    }),
+    object("networking.k8s.io/ServiceCIDR", "kubernetes", { spec: { cidrs: ["10.96.0.0/16"] } }),
+    ...["PodTemplate", "apps/ControllerRevision"].map((kind) => object(kind, "shop/one", { template: { spec } })),
+    object("ReplicationController", "shop/one", {
+      spec: { selector: { a: "b" }, template: { metadata: { labels: { a: "b" } }, spec } },
+    }),
+    object("example.org/Lamp", "shop/desk", {}, owners),
+    claim,
+    local("/old"),
+  ];
+  const failures: string[] = [];
+  const surroundings = { newUid, isOnLink: (ip: string) => ip.startsWith("192."), nodes: new Map(), places: new Map() };
+  for (const [at, sample] of samples.entries()) {
+    const ref = refOf(sample);
+    for (const value of malformed(sample)) {
+      const stored = objectIn({ key: resourceKey(ref), value: codec.encode(value as never, ref) });
+      if (stored === undefined) continue;
+      const present = samples.with(at, stored);
+      const saved = [...present, pool("192.0.2.9")];
+      try {
+        saved.forEach(adaptSnapshot(saved, present, surroundings).change);
+        planNamespace("shop", { ...surroundings, saved, present });
+        omittedData(saved.filter((one) => programKinds.includes(kindOf(one))));
+      } catch (error) {
+        failures.push(`${String(error)} for ${JSON.stringify(value)}`);
+      }
+    }
+  }
+  expect(failures).toEqual([]);
 });

@@ -50,7 +50,8 @@ const address = /\b\d{1,3}(\.\d{1,3}){3}\b|\b[\da-f]{2}(:[\da-f]{2}){5}\b/;
 /** A node with the labels, annotations and taints that operators gave to the one that it stands for. Its own have precedence. */
 export function withMarksOf(before: Node, node: Node, csiNodes: readonly CsiNode[] = []): Node {
   const drivers = csiNodes.flatMap(({ spec }) => spec?.drivers ?? []);
-  const isReported = (key: string): boolean =>
+  const isReported = (key: unknown): boolean =>
+    typeof key !== "string" ||
     derivedKeys.some((pattern) => pattern.test(key)) ||
     drivers.some(({ name, topologyKeys }) => key.startsWith(`${name}/`) || topologyKeys?.includes(key));
   const given = (field: "labels" | "annotations") =>

@@ -51,6 +51,14 @@ export function isLeftBy(name: string, volume: PersistentVolume): boolean {
   return isRetained(volume) && `${claimRef?.namespace}/${claimRef?.name}` === name;
 }
 
+/** A workload that goes back to fewer replicas may delete a claim that no backup has. */
+export function guardedClaim(later: PersistentVolumeClaim, { present }: NamespaceView): Restored {
+  const volume = volumeOf(later, present);
+  if (volume === undefined || isRetained(volume) || later.metadata.deletionTimestamp) return { objects: [], notes: [] };
+  const note = `persistentvolume ${nameOf(volume)} of the later claim ${nameOf(later)} gets the policy Retain`;
+  return { objects: [retained(volume)], notes: [note] };
+}
+
 export function restoredClaim(saved: PersistentVolumeClaim, view: NamespaceView): Restored {
   const name = nameOf(saved);
   const now = ofKind<PersistentVolumeClaim>(view.present, "PersistentVolumeClaim").get(name);

@@ -13,7 +13,7 @@ import {
 import { BackupError } from "../errors.ts";
 import { kindOf, nameOf, selectorOf, someOf } from "./kinds.ts";
 import { describesMachines } from "./machines.ts";
-import { type NamespaceView, type Restored, restoredClaim } from "./namespace-claims.ts";
+import { guardedClaim, type NamespaceView, type Restored, restoredClaim } from "./namespace-claims.ts";
 import { restoredService } from "./namespace-services.ts";
 import { podSpecOf, programKinds } from "./omitted.ts";
 import { relocated } from "./relocation.ts";
@@ -143,12 +143,13 @@ export function planNamespace(namespace: string, given: NamespaceView): Namespac
     (kindOf(one) === "Namespace" ? one.metadata.name : one.metadata.namespace) === namespace && !isDerived(one);
   const present = new Map(view.present.map((one) => [idOf(one), one]));
   const saved = view.saved.filter(belongs).toSorted((one, other) => rankOf(one) - rankOf(other));
-  const results = saved.map((one) => restored(one, view));
+  const savedIds = new Set(saved.map(idOf));
+  const later = view.present.filter((one) => belongs(one) && !savedIds.has(idOf(one)));
+  const laterClaims = later.filter((one) => kindOf(one) === "PersistentVolumeClaim");
+  const results = [...laterClaims.map((one) => guardedClaim(one, view)), ...saved.map((one) => restored(one, view))];
   const groups = results.map(({ objects }) => objects.map((one) => inPlaceOf(one, present.get(idOf(one)))));
   const written = new Map(groups.flat().map((one) => [idOf(one), one]));
   const all = new Map([...present, ...written]);
-  const savedIds = new Set(saved.map(idOf));
-  const later = view.present.filter((one) => belongs(one) && !savedIds.has(idOf(one)));
   const uids = new Set(groups.flat().flatMap(({ metadata }) => metadata.uid ?? []));
   // During a rollout back, they would start the later version of a program on the earlier data.
   const deleted = later.filter((one) => kindOf(one) === "apps/ReplicaSet" && uids.has(controllerOf(one)?.uid ?? ""));

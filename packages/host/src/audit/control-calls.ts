@@ -50,7 +50,7 @@ const rules = new Map<string, Rule>(
     "content.call": { input: verbOf("content", named("blob", "name", "access")) },
     "content.stream": { input: verbOf("content", named("blob", "name")) },
     backup: {
-      input: verbOf("backup", (call) => named("id", "ids")(at(call, "order"))),
+      input: verbOf("backup", (call) => named("id", "ids", "namespace", "claim")(at(call, "order"))),
       result: (last) => named("id")(at(last, "result")),
     },
   }),
