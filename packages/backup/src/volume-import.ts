@@ -51,7 +51,10 @@ export async function stageVolume(host: BackupHost, order: StageOrder, call: Cal
 }
 
 /** Keeps pods off a directory that this node has just filled, or lets them on. */
-export async function markUnsound(host: BackupHost, { path, waits }: { readonly path: string; readonly waits: boolean }): Promise<void> {
+export async function markUnsound(
+  host: BackupHost,
+  { path, waits }: { readonly path: string; readonly waits: boolean },
+): Promise<void> {
   const directory = join(volumesOf(host).directory, basename(path));
   const mark = join(directory, unsoundMark);
   // The archive may have brought a mark, or a link of its name.
