@@ -9,7 +9,7 @@ import { relocated } from "../src/core/relocation.ts";
 import { expiredBackups, ofCluster } from "../src/core/retention.ts";
 import { statusOf } from "../src/core/status.ts";
 import type { BackupState, BackupSummary } from "../src/core/types.ts";
-import { copiedTogether, volumeEntries } from "../src/core/volumes.ts";
+import { copiedTogether, mayFreeze, usesAny, volumeEntries } from "../src/core/volumes.ts";
 
 const onlyLast = { last: 1, daily: 0, weekly: 0, monthly: 0 };
 const made = (id: string, state: BackupSummary["state"] = "whole", cluster = "own"): BackupSummary => ({
@@ -135,6 +135,23 @@ test("volumes that are linked by pods are copied together", () => {
     [using("1", "2"), using("2", "4")],
   );
   expect(groups.map((group) => group.map(({ name }) => name).toSorted())).toEqual([["n/3"], ["n/1", "n/2", "n/4"]]);
+});
+
+test("volumes whose directories overlap are copied together", () => {
+  const groups = copiedTogether(
+    ["/db", "/db/log", "/db2"].map((path) => ({ ...volume(path), path })),
+    [],
+  );
+  expect(groups.map((group) => group.map(({ path }) => path))).toEqual([["/db2"], ["/db", "/db/log"]]);
+});
+
+test("a pod with a hostPath in a volume is frozen with it, and one that mounts the whole machine is not", () => {
+  const uses = (path: string) => usesAny(pod([{ hostPath: { path } }]), [{ name: "n/db", path: "/db" }]);
+  expect(["/db", "/db/log", "/db2", "/"].filter(uses)).toEqual(["/db", "/db/log"]);
+});
+
+test("a misspelt value of backup-freeze is refused", () => {
+  expect(() => mayFreeze(pod([], { annotations: { "revoada.dev/backup-freeze": "no" } }))).toThrow("pod n/p");
 });
 
 test("a node is replaced by the given one, its namesake, or a free one with its runtime", () => {

@@ -126,6 +126,11 @@ test.skipIf(!canRun)(
     expect((await site.holding("--create.*claims", () => c.run("backup create", 1), cancel)).err).toContain(
       "CANCELLED",
     );
+    const tar = join(site.folder, "bin/tar");
+    const workingTar = readFileSync(tar);
+    writeFileSync(tar, "#!/bin/sh\nexit 2");
+    expect((await c.run("backup status", 1)).out).toContain("cannot copy the volumes of w: tar");
+    writeFileSync(tar, workingTar);
     await c.run("backup status");
     await c.run("backup verify");
 
