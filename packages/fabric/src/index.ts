@@ -65,7 +65,7 @@ export type { ContainerRuntime, ContainerSpec, ContainerStatus } from "./seams/c
 export { contentProtocol, type ContentRouter, type ContentStore } from "./seams/content-store.ts";
 export type { Control, ControlHandler } from "./seams/control.ts";
 export type { AddressHint, Discovery } from "./seams/discovery.ts";
-export type { Disk, DiskFile } from "./seams/disk.ts";
+export type { Disk, DiskFile, DiskRoom } from "./seams/disk.ts";
 export type { Duty, DutyCatalog, DutyContext, DutyKind } from "./seams/duty.ts";
 export {
   type AppliedResource, type Face, type FaceComponents, type FaceFactory, type FaceLeases, type FaceManifest,

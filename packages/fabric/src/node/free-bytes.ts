@@ -19,11 +19,23 @@ const asked = new Map<string, Promise<number | undefined>>();
 
 /** Bytes that an ordinary user may still write on the file system of a directory. Rejects as `statfs` does. */
 export async function freeBytesAt(directory: string): Promise<number> {
-  return freeBytesOf(await statfs(directory), () => {
+  return (await diskSpaceAt(directory)).freeBytes;
+}
+
+/** {@link freeBytesAt}, and the size of the file system. */
+export async function diskSpaceAt(
+  directory: string,
+): Promise<{ readonly freeBytes: number; readonly totalBytes: number }> {
+  const stats = await statfs(directory);
+  const askBlockBytes = (): Promise<number | undefined> => {
     const answer = asked.get(directory) ?? askStat(directory);
     asked.set(directory, answer);
     return answer;
-  });
+  };
+  return {
+    freeBytes: await freeBytesOf(stats, askBlockBytes),
+    totalBytes: await freeBytesOf({ ...stats, bavail: stats.blocks }, askBlockBytes),
+  };
 }
 
 /** `askBlockBytes` is for versions of Node without `frsize`; it resolves with undefined if the block size is unknown. */

@@ -6,7 +6,7 @@
 export { ByteReader } from "./byte-reader.ts";
 export { type DirectoryLock, DirectoryLockedError, lockDirectory } from "./lock-directory.ts";
 export { type Download, download, type DownloadOptions } from "./download.ts";
-export { freeBytesAt } from "./free-bytes.ts";
+export { diskSpaceAt, freeBytesAt } from "./free-bytes.ts";
 export { acceptRequestBeforeDrain } from "./https-keep-alive.ts";
 export { keepCertificate, type KeepCertificateOptions, type ServerCredentials } from "./keep-certificate.ts";
 export { makeDirectories } from "./make-directories.ts";

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { link, open, readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
-import { join, resolve } from "node:path";
-import { DiskError } from "../util/disk-errors.ts";
+import { dirname, join, resolve } from "node:path";
+import { DiskError, isDiskFull } from "../util/disk-errors.ts";
 import { FabricError } from "../errors.ts";
 import { ownIdentity, type ProcessIdentity, stateOf } from "./process-identity.ts";
 
@@ -62,16 +62,17 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   const server = await listen(join(place, socketName(nonce)));
   const own: Holder = { ...(await ownIdentity()), nonce, listens: server !== undefined };
   try {
-    await writeRecord(record, own);
+    if (!(await writeRecord(record, own))) await link(record, join(place, aliasOf(own)));
     for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
-      if (await tryTake(place, record, own)) return new HeldLock(place, own.nonce, server);
+      if (await tryTake(place, record, own)) return new HeldLock(place, own, server);
     }
     throw new DiskError("DISK_IO", place, `the lock changed hands ${maxAttempts} times while it was asked for`);
   } catch (error) {
     await endServer(server);
+    await rm(join(place, aliasOf(own)), { force: true }).catch(() => undefined);
     if (error instanceof FabricError) throw error;
     const code = (error as { readonly code?: unknown }).code;
-    const kind = code === "ENOSPC" ? "DISK_FULL" : code === "EROFS" ? "DISK_READ_ONLY" : "DISK_IO";
+    const kind = isDiskFull(error) ? "DISK_FULL" : code === "EROFS" ? "DISK_READ_ONLY" : "DISK_IO";
     throw new DiskError(code === "ENOENT" ? "DISK_NOT_FOUND" : kind, place, `locking failed: ${String(code)}`, error);
   } finally {
     await rm(record, { force: true });
@@ -80,13 +81,13 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
 
 class HeldLock implements DirectoryLock {
   readonly directory: string;
-  readonly #nonce: string;
+  readonly #holder: Holder;
   readonly #server: Server | undefined;
   #released: Promise<void> | undefined;
 
-  constructor(directory: string, nonce: string, server: Server | undefined) {
+  constructor(directory: string, holder: Holder, server: Server | undefined) {
     this.directory = directory;
-    this.#nonce = nonce;
+    this.#holder = holder;
     this.#server = server;
   }
 
@@ -102,7 +103,8 @@ class HeldLock implements DirectoryLock {
   async #release(): Promise<void> {
     const found = await readHolder(join(this.directory, lockName));
     // No process replaces the lock of a living one, but an operator may have deleted it.
-    if (found?.nonce === this.#nonce) await rm(join(this.directory, lockName), { force: true });
+    if (found?.nonce === this.#holder.nonce) await rm(join(this.directory, lockName), { force: true });
+    await rm(join(this.directory, aliasOf(this.#holder)), { force: true });
     await endServer(this.#server);
   }
 }
@@ -142,8 +144,8 @@ async function succeed(place: string, record: string, claim: string, line: reado
 
 /** Removes the records of contenders that died while acquiring the lock. */
 async function removeLeftRecords(place: string, line: readonly string[]): Promise<void> {
-  const names = new Set(line.map((nonce) => `lock.${nonce}`));
-  for (const name of await readdir(place)) if (names.has(name)) await rm(join(place, name), { force: true });
+  const isLeft = (name: string): boolean => line.some((nonce) => name.startsWith(`lock.${nonce}`));
+  for (const name of await readdir(place)) if (isLeft(name)) await rm(join(place, name), { force: true });
 }
 
 async function isAlive(place: string, holder: Holder, own: Holder): Promise<boolean> {
@@ -187,14 +189,44 @@ function endServer(server: Server | undefined): Promise<void> {
   });
 }
 
-async function writeRecord(path: string, holder: Holder): Promise<void> {
+/** False if the disk is full, and the file stays empty. */
+async function writeRecord(path: string, holder: Holder): Promise<boolean> {
   const file = await open(path, "wx", 0o600);
   try {
     await file.writeFile(`${JSON.stringify(holder)}\n`);
     await file.sync();
+    return true;
+  } catch (error) {
+    if (isDiskFull(error)) return false;
+    throw error;
   } finally {
     await file.close();
   }
+}
+
+/** A second name for an empty record, which says what its content would. A name needs no free block. */
+function aliasOf({ nonce, pid, listens, startTicks, bootId, pidNamespace }: Holder): string {
+  return `lock.${[nonce, pid, listens, startTicks, bootId, pidNamespace].join(",")}`;
+}
+
+async function readAlias(place: string, inode: bigint): Promise<Holder | undefined> {
+  for (const name of await readdir(place)) {
+    if (!/^lock\.[0-9a-f]{32},\d+,/.test(name) || (await inodeOf(join(place, name))) !== inode) continue;
+    const [nonce = "", pid, listens, startTicks, bootId, pidNamespace] = name.slice("lock.".length).split(",");
+    return {
+      nonce,
+      pid: Number(pid),
+      listens: listens === "true",
+      ...(startTicks ? { startTicks } : {}),
+      ...(bootId ? { bootId } : {}),
+      ...(pidNamespace ? { pidNamespace } : {}),
+    };
+  }
+  return undefined;
+}
+
+async function inodeOf(path: string): Promise<bigint> {
+  return (await stat(path, { bigint: true })).ino;
 }
 
 /** Creates `path` with the content `record`; false if it existed. */
@@ -208,11 +240,13 @@ async function linkNew(record: string, path: string): Promise<boolean> {
   }
 }
 
-/** Undefined if there is no such file. An empty one, as after a power cut, counts as a dead holder. */
+/** Undefined if there is no such file. An empty one without an alias, as after a power cut, counts as a dead holder. */
 async function readHolder(path: string): Promise<Holder | undefined> {
   try {
-    const text = await readFile(path, "utf8");
-    return parseHolder(text) ?? { pid: nobody, nonce: `broken-${(await stat(path)).ino}`, listens: false };
+    const holder = parseHolder(await readFile(path, "utf8"));
+    if (holder !== undefined) return holder;
+    const inode = await inodeOf(path);
+    return (await readAlias(dirname(path), inode)) ?? { pid: nobody, nonce: `broken-${inode}`, listens: false };
   } catch (error) {
     if ((error as { readonly code?: unknown }).code === "ENOENT") return undefined;
     throw error;

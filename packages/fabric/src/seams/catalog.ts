@@ -141,7 +141,8 @@ export interface RestoreOptions {
  *
  * Writes reject as `Consensus.propose` does, and with `CATALOG_READ_ONLY` while the cluster forms, `CATALOG_TOO_LARGE` beyond
  * 1 MiB a value, 4 MiB and 1,024 operations a transaction, `CATALOG_INVALID_TRANSACTION` for duplicate writes of one key,
- * `CATALOG_LEASE_NOT_FOUND` and `CATALOG_LEASE_LIMIT` for puts with a lease, `CATALOG_FENCED` under a fence that does not hold.
+ * `CATALOG_LEASE_NOT_FOUND` and `CATALOG_LEASE_LIMIT` for puts with a lease, `CATALOG_FENCED` under a fence that does not hold,
+ * `CATALOG_NO_SPACE` for growth while disks are full.
  */
 export interface Catalog {
   readonly leases: Leases;
@@ -159,7 +160,7 @@ export interface Catalog {
   txn(transaction: CatalogTransaction, options?: ProposeOptions): Promise<TransactionResult>;
   /**
    * Yields every change of the range from `fromRevision` on (the next one, if absent), in order and exactly once. Memory is bounded: a slow consumer
-   * gets a reset.
+   * gets a reset. So does one that starts below the compacted revision, unless the catalog knows that it has missed nothing.
    */
   watch(request: {
     readonly start: Uint8Array;
@@ -181,6 +182,8 @@ export interface Catalog {
      * from outside the range. It must depend only on them, and must not throw or keep them.
      */
     readonly matchesKey?: (key: Uint8Array) => boolean;
+    /** True if `matchesKey` looks only at group, kind and namespace. It may then be called with that prefix of a key. */
+    readonly matchesByPrefix?: boolean;
     /**
      * False for changes that the consumer does not need. It is a hint like `within`. It sees values as they are stored, which may be encrypted or a
      * reference to a blob, and must not throw. Watchers get the same object for a recent change, so they can share the work of judging it.
@@ -195,6 +198,11 @@ export interface Catalog {
   }): AsyncIterable<WatchBatch>;
   /** Drops history below `revision`; the newest value of each key stays. */
   compact(revision: Revision, options?: { readonly signal?: AbortSignal; readonly fence?: Fence }): Promise<void>;
+  /**
+   * Compacts if the changes in history have more than `maxBytes`, and further while disks are short of room. Call it every second; it costs nothing
+   * otherwise. Present on the catalog of a replica.
+   */
+  trimHistory?(maxBytes: number, options?: { readonly signal?: AbortSignal; readonly fence?: Fence }): Promise<void>;
   /** Counts of live keys, of watchers, and of revisions kept. `privateKeys` are those among `keys` that are no resources, as far as known. */
   counts(): {
     readonly keys: number;

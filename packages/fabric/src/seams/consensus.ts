@@ -202,5 +202,10 @@ export interface Consensus<Command, Result> extends AsyncDisposable {
    * Leader only. Transfers leadership to a voter that has caught up; rejects with `RAFT_TRANSFER_FAILED`, and continues to lead, where that fails.
    */
   transferLeadership(to: NodeId, options?: WaitOptions): Promise<void>;
+  /**
+   * Frees the disk space of applied entries, except the newest `keepBytes`. Works on a full disk, and costs nothing if the log is short. Entries after
+   * a snapshot that is being sent stay, unless `keepBytes` is 0. Does nothing unless the machine is durable.
+   */
+  trimLog?(keepBytes: number): Promise<void>;
   shutdown(): Promise<void>;
 }

@@ -38,3 +38,13 @@ export interface DiskFile {
   allocate(size: number): Promise<void>;
   close(): Promise<void>;
 }
+
+/** The room on the disks that a cluster needs in order to commit. */
+export interface DiskRoom {
+  /** `low`: history gives way. `full`: growth is refused. */
+  readonly level: "ok" | "low" | "full";
+  /** The free space below which this node's disk is full. */
+  readonly reserveBytes: number;
+  /** How many bytes of writes may be under way at once. */
+  readonly burstBytes: number;
+}

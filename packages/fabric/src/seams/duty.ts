@@ -16,7 +16,7 @@ export type DutyKind = "everywhere-on-masters" | "singleton";
  */
 export type DutyCatalog = Pick<
   Catalog,
-  "revision" | "compactedRevision" | "get" | "range" | "watch" | "counts" | "txn" | "compact"
+  "revision" | "compactedRevision" | "get" | "range" | "watch" | "counts" | "txn" | "compact" | "trimHistory"
 >;
 
 /** The context of a running duty. */

@@ -57,6 +57,8 @@ export interface LogStore extends AsyncDisposable {
   term(index: LogIndex): Term | undefined;
   /** Forgets entries up to and including `base.index`. */
   compact(base: LogBase): Promise<void>;
+  /** The highest durable index up to which a compaction frees disk space and keeps at least `keepBytes` of entries. Undefined if there is none. */
+  trimPoint?(keepBytes: number): LogIndex | undefined;
   /** Replaces the whole log by a base: a snapshot was installed. */
   reset(base: LogBase, hardState: HardState): Promise<void>;
   close(): Promise<void>;

@@ -86,6 +86,10 @@ export interface MachineStore extends StoreReader, AsyncDisposable {
   replace(): Promise<StoreReplacement>;
   /** Opens a spool on the store's disk. Without it, a restore holds its snapshot in memory. */
   spool?(): Promise<Spool>;
+  /** The bytes that the store takes on its disk, and those that it has yet to write there. */
+  diskUsage?(): { readonly fileBytes: number; readonly unflushedBytes: number };
+  /** Gives the space of deleted entries back to the file system, as far as open views allow. Reads and transactions go on meanwhile. */
+  shrink?(): Promise<void>;
   /** Makes every transaction that has returned durable. */
   flush(): Promise<void>;
   close(): Promise<void>;

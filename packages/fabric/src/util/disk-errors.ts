@@ -33,3 +33,10 @@ export function checkDiskNumber(name: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
   throw new InvalidValueError(name, value, "an integer from 0 to 2^53 - 1");
 }
+
+/** True if an error, or one of its causes, says that a disk or a disk quota is full. */
+export function isDiskFull(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code } = error as { readonly code?: unknown };
+  return code === "ENOSPC" || code === "EDQUOT" || code === "DISK_FULL" || isDiskFull(error.cause);
+}

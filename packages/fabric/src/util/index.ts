@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { isDiskFull } from "./disk-errors.ts";
 export { onAbort, reusableAbortController, unlessAborted, whenAborted } from "./abort.ts";
 export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
 export { allocateBytes, concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
