@@ -295,7 +295,9 @@ export class RaftCore {
     core: CoreState,
     event: Extract<
       Event,
-      { readonly type: `snapshot-${string}` | "log-read" | "storage-failed" | "log-outdated" | "retire" }
+      {
+        readonly type: `snapshot-${string}` | "log-read" | "storage-failed" | "log-outdated" | "log-trimmed" | "retire";
+      }
     >,
   ): void {
     switch (event.type) {
@@ -319,7 +321,8 @@ export class RaftCore {
         handleSnapshotInstalled(core, this.#following, event.base, event.success);
         return this.#acknowledgeInstalled(core, event.success);
       case "snapshot-saved":
-        core.savingSnapshot = false;
+      case "log-trimmed":
+        if (event.type === "snapshot-saved") core.savingSnapshot = false;
         if (event.base === undefined) return;
         core.log.compact(event.base.index, event.base.term);
         return core.configurations.compact(event.base.index);

@@ -201,6 +201,7 @@ export type Event =
     }
   | { readonly type: "snapshot-installed"; readonly base: LogBase; readonly success: boolean }
   | { readonly type: "snapshot-saved"; readonly base?: LogBase }
+  | { readonly type: "log-trimmed"; readonly base: LogBase }
   | { readonly type: "storage-failed" }
   /** The log was restored from an old copy. It is treated as corrupt. */
   | { readonly type: "log-outdated" }

@@ -145,7 +145,7 @@ async function align<Command, Result>(
     commitIndex: index,
   };
   // A machine that ran ahead of a failed log has not flushed what replaces the log.
-  if (machine.durable) await machine.flush();
+  if (machine.durable && machine.flushedIndex() < index) await machine.flush();
   await store.reset(base, hardState);
   return { ...log, base, hardState, lastIndex: index };
 }

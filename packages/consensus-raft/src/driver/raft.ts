@@ -196,6 +196,10 @@ class Raft<Command, Result> implements Consensus<Command, Result> {
     await replica.control.transfer(to, timeoutMs, options.signal);
   }
 
+  async trimLog(keepBytes: number): Promise<void> {
+    await this.#running().trimLog(keepBytes);
+  }
+
   shutdown(): Promise<void> {
     this.#stopping ??= this.#shutDown().finally(() => this.#options.host?.released());
     return this.#stopping;

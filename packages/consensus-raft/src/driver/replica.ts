@@ -191,6 +191,8 @@ export class Replica<Command, Result> {
       dispatch: (event) => this.dispatch(event),
       baseAt: (index) => this.#baseAt(index),
       firstIndex: () => this.#core.firstIndex,
+      soundStore: () => (this.#core.storage === "ok" ? this.#store : undefined),
+      durableIndex: () => this.#core.durableIndex,
       compact: (base) => this.#inTurn(() => this.#store.compact(base)),
       reset: (base) => this.#inTurn(() => this.#store.reset(base, this.#core.hardState())),
       machineFailed: (what, error) => this.fail(new Error(`${what}: ${String(error)}`, { cause: error })),
@@ -213,6 +215,10 @@ export class Replica<Command, Result> {
   knownLeader(): NodeId | undefined {
     const leader = this.#core.leader ?? this.#options.hintLeader?.();
     return leader === this.#options.id ? undefined : leader;
+  }
+
+  trimLog(keepBytes: number): Promise<void> {
+    return this.#snapshots.trim(keepBytes);
   }
 
   /** Opens the log and creates the core from it. */

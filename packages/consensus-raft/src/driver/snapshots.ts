@@ -1,5 +1,5 @@
 import type { Effect } from "../core/types.ts";
-import type { LogBase, NodeId, PeerContext, Random } from "@revoada/fabric";
+import type { LogBase, LogStore, NodeId, PeerContext, Random } from "@revoada/fabric";
 import { pacedChunks } from "@revoada/fabric/util";
 import { RaftBadFrameError } from "../errors.ts";
 import type { MachineRunner } from "./machine-runner.ts";
@@ -15,6 +15,9 @@ export interface SnapshotDependencies extends SenderDependencies, Omit<ReceiverD
   baseAt(index: number): LogBase | undefined;
   /** The first index that the log holds, or would hold. */
   firstIndex(): number;
+  /** The open log; undefined while it is corrupt or has failed. */
+  soundStore(): LogStore | undefined;
+  durableIndex(): number;
   /** Compacts the log up to `base`, ordered with its writes. */
   compact(base: LogBase): Promise<void>;
   /** Resets the log to `base`, ordered with its writes. */
@@ -33,6 +36,7 @@ export class Snapshots<Command, Result> {
   #offered: ReceivedSnapshot | undefined;
   #installing: Promise<void> | undefined;
   #saving: Promise<void> | undefined;
+  #trimming: Promise<void> = Promise.resolve();
   #lastSave = { atMs: Number.NEGATIVE_INFINITY, index: 0 };
   #cancelDelayedSave: (() => void) | undefined;
   #opened = false;
@@ -65,7 +69,8 @@ export class Snapshots<Command, Result> {
     this.#stopped = true;
     this.#cancelDelayedSave?.();
     this.#sender.stop();
-    this.#released = Promise.all([this.#library.stop(), this.#receiver.stop(), this.#installing, this.#saving]).then(
+    const running = [this.#installing, this.#saving, this.#trimming];
+    this.#released = Promise.all([this.#library.stop(), this.#receiver.stop(), ...running]).then(
       () => undefined,
       () => undefined,
     );
@@ -104,6 +109,34 @@ export class Snapshots<Command, Result> {
       if (!this.#stopped) logger.warn("failed to save a snapshot", { error });
       this.#dependencies.dispatch({ type: "snapshot-saved" });
     }
+  }
+
+  /** See `Consensus.trimLog`. */
+  trim(keepBytes: number): Promise<void> {
+    const trimmed = this.#trimming.then(() => this.#trim(keepBytes));
+    this.#trimming = trimmed.catch(() => undefined);
+    return trimmed;
+  }
+
+  async #trim(keepBytes: number): Promise<void> {
+    const { machine } = this.#runner;
+    const point = this.#dependencies.soundStore()?.trimPoint?.(keepBytes);
+    if (point === undefined || !machine.durable) return;
+    const index = Math.min(point, machine.position().index, keepBytes === 0 ? Infinity : this.#library.pinnedIndex);
+    const flushedIndex = machine.flushedIndex();
+    // First what needs no flush, because the flush may need that room.
+    await this.#dropThrough(Math.min(index, flushedIndex));
+    if (flushedIndex < index && !this.#stopped) await this.#dropThrough(Math.min(index, await this.#flushMachine()));
+  }
+
+  /** Bypasses the write queue, whose first write may wait for this room. No queued write changes entries that are both applied and durable. */
+  async #dropThrough(index: number): Promise<void> {
+    const store = this.#dependencies.soundStore();
+    if (store === undefined || this.#stopped || this.#installing !== undefined) return;
+    const base = this.#dependencies.baseAt(Math.min(index, this.#dependencies.durableIndex()));
+    if (base === undefined || base.index < this.#dependencies.firstIndex()) return;
+    await store.compact(base);
+    if (store === this.#dependencies.soundStore()) this.#dependencies.dispatch({ type: "log-trimmed", base });
   }
 
   /** Keeps the entries after a snapshot that is being sent, within bounds: its receiver needs them next. */

@@ -53,6 +53,17 @@ export class LogImage {
     return total;
   }
 
+  /** The last index of the newest segment that at least `keepBytes` of entries follow. Only whole segments are deleted. */
+  trimPoint(keepBytes: number): LogIndex | undefined {
+    const newest = this.#extents.at(-1)?.segment;
+    let keptBytes = 0;
+    for (const extent of this.#extents.toReversed()) {
+      if (keptBytes >= keepBytes && extent.segment !== newest) return (extent.end - 1) as LogIndex;
+      keptBytes += extent.liveBytes;
+    }
+    return undefined;
+  }
+
   appendEntry(index: number, term: number, segment: Segment, offset: number, bytes: number): void {
     let extent = this.#extents.at(-1);
     if (extent === undefined || extent.segment !== segment || extent.end !== index) {

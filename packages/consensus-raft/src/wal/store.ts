@@ -71,6 +71,10 @@ export class WalStore implements WalLogStore {
     return this.#log?.compact(base) ?? this.#refusal();
   }
 
+  trimPoint(keepBytes: number): LogIndex | undefined {
+    return this.#log?.image.trimPoint(keepBytes);
+  }
+
   reset(base: LogBase, hardState: HardState): Promise<void> {
     return this.#log?.reset(base, hardState) ?? this.#refusal();
   }
