@@ -4,6 +4,7 @@ import {
   type CatalogTransaction,
   type Clock,
   type ClusterId,
+  type DiskRoom,
   type Fence,
   InvalidValueError,
   type Leadership,
@@ -29,7 +30,7 @@ import {
   type WatchBatch,
 } from "@revoada/fabric";
 import { pacedChunks } from "@revoada/fabric/util";
-import { CompactionPacer, sweepRecords } from "./compaction-pacer.ts";
+import { CompactionPacer, sweepBytes, sweepRecords } from "./compaction-pacer.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { encodeCommand, usesLeases, type CatalogCommand } from "./core/command.ts";
 import { conditionalPutOf } from "./core/conditional-put.ts";
@@ -39,7 +40,14 @@ import { catalogLimits, keyFault, rangeFault } from "./core/limits.ts";
 import { HintReader } from "./core/put-hints.ts";
 import { effectiveRevision, peekValue, rangeSteps, readCurrent, readEntry } from "./core/read.ts";
 import { decodeOutcome, type CommandOutcome } from "./core/result.ts";
-import { CatalogCompactedError, CatalogFutureRevisionError, CatalogInvalidResultError } from "./errors.ts";
+import {
+  CatalogCompactedError,
+  CatalogFutureRevisionError,
+  CatalogInvalidResultError,
+  CatalogNoSpaceError,
+} from "./errors.ts";
+import { GrowthGate } from "./growth-gate.ts";
+import { HistorySizes } from "./history-sizes.ts";
 import { inTurns } from "./in-turns.ts";
 import { spanOf } from "./key-span.ts";
 import { LastChanges } from "./last-changes.ts";
@@ -107,6 +115,10 @@ export interface CatalogOptions {
    * older release. Default: the catalog's revision rises by one, and that of each key space by a billion.
    */
   readonly mayTimeRestores?: () => boolean;
+  /** Called for each write. Default: there is always room. */
+  readonly diskRoom?: () => DiskRoom;
+  /** What a value counts towards the bound of history, if it may refer to bytes elsewhere. Default: its length. */
+  readonly valueBytes?: (value: Uint8Array) => number;
   /** The position of the log, which key spaces report. */
   readonly logStatus?: () => SpaceStatus["log"];
   /** Resolves once the store has every write that was acknowledged before the call. */
@@ -149,6 +161,8 @@ export function catalog(options: CatalogOptions): CatalogFront {
   return new LocalFront(options);
 }
 
+const ampleRoom: DiskRoom = { level: "ok", reserveBytes: 0, burstBytes: Number.POSITIVE_INFINITY };
+
 function signalOf(signal: AbortSignal | undefined): { readonly signal?: AbortSignal } {
   return signal === undefined ? {} : { signal };
 }
@@ -184,6 +198,11 @@ class LocalFront implements CatalogFront {
   readonly #batcher: PutBatcher | undefined;
   readonly #readPacer: ReadPacer;
   readonly #pacer: CompactionPacer;
+  readonly #room: () => DiskRoom;
+  readonly #gate: GrowthGate;
+  readonly #sizes: HistorySizes;
+  /** The newest revision at the last call of `trimHistory`. */
+  #trimmedAt = 0;
 
   constructor(options: CatalogOptions) {
     this.#options = options;
@@ -201,6 +220,9 @@ class LocalFront implements CatalogFront {
     this.#lastChanges = new LastChanges(this.#hub.state.revision);
     this.#privateCount = new PrivateCount(options.store, options.clock);
     this.#pacer = new CompactionPacer(options.clock);
+    this.#room = options.diskRoom ?? (() => ampleRoom);
+    this.#gate = new GrowthGate({ ...options, room: this.#room, state: () => this.#hub.state, metrics: this.#metrics });
+    this.#sizes = new HistorySizes(options.store, this.#hub.state.revision, options.valueBytes);
     this.#unsubscribe = options.machine.subscribe({
       committed: (revisions = [], spaces = []) => {
         const before = this.#hub.state.revision;
@@ -209,6 +231,7 @@ class LocalFront implements CatalogFront {
         if (span !== undefined) this.#lastChanges.addAll(revisions, span);
         this.#privateCount.committed(revisions, span);
         this.#hub.committed(revisions, span);
+        this.#sizes.committed(revisions, this.#hub.state);
         // A restore or a recovery replaces history.
         if (this.#hub.state.floor > before) this.#replaced();
         else this.#spaces?.committed(spaces);
@@ -226,6 +249,7 @@ class LocalFront implements CatalogFront {
   #replaced(): void {
     this.#lastChanges.reset(this.#hub.state.revision);
     this.#privateCount.reset();
+    this.#sizes.reset(this.#hub.state.revision);
     this.#spaces?.replaced();
   }
 
@@ -262,6 +286,7 @@ class LocalFront implements CatalogFront {
       state: () => this.#hub.state,
       isSupported: () => mayUseSpaces?.() === true,
       areTreesSupported: () => this.#options.mayUseSpaceTrees?.() === true,
+      isDiskFull: () => this.#room().level === "full",
       log: () => logStatus?.(),
       countAtLeader: (...input) => leases.count(...input),
     });
@@ -269,7 +294,10 @@ class LocalFront implements CatalogFront {
   }
 
   readonly askSpace: Catalog["askSpace"] = (owner, request, options) =>
-    this.#spaces?.ask(owner, request, options) ?? Promise.reject(new LeasesUnsupportedError());
+    this.#gate.spaceRequest(
+      request,
+      () => this.#spaces?.ask(owner, request, options) ?? Promise.reject(new LeasesUnsupportedError()),
+    );
 
   async answerLease(request: Uint8Array, options: LeaseOptions = {}): Promise<Uint8Array> {
     if (this.#localLeases === undefined) throw new LeasesUnsupportedError();
@@ -342,6 +370,10 @@ class LocalFront implements CatalogFront {
   }
 
   txn(transaction: CatalogTransaction, options: ProposeOptions = {}): Promise<TransactionResult> {
+    return this.#gate.transaction(transaction, () => this.#write(transaction, options));
+  }
+
+  #write(transaction: CatalogTransaction, options: ProposeOptions): Promise<TransactionResult> {
     const put = options.brief === true && this.#batcher?.accepts() === true ? conditionalPutOf(transaction) : undefined;
     return put === undefined ? this.#transact(transaction, options) : (this.#batcher as PutBatcher).add(put, options);
   }
@@ -367,6 +399,7 @@ class LocalFront implements CatalogFront {
       end: request.end,
       within: request.within,
       matchesKey: request.matchesKey,
+      matchesByPrefix: request.matchesByPrefix,
       matchesEvent: request.matchesEvent,
       progressMs: request.progressMs,
       ignores: request.ignores,
@@ -388,12 +421,29 @@ class LocalFront implements CatalogFront {
     await this.#pacer.run(async () => {
       options.signal?.throwIfAborted();
       const outcome = await this.#propose(
-        { type: "compact", revision, sweep: sweepRecords, ...fence },
+        { type: "compact", revision, sweep: Math.min(sweepRecords, this.#sizes.recordsIn(sweepBytes)), ...fence },
         signalOf(options.signal),
       );
       if (outcome.type !== "compacted") throw unexpected(outcome);
       return outcome.done;
     });
+  }
+
+  async trimHistory(maxBytes: number, options: Parameters<Catalog["compact"]>[1] = {}): Promise<void> {
+    checkCounter("maxBytes", maxBytes);
+    const { state } = this.#hub;
+    const { level, reserveBytes } = this.#room();
+    const limitBytes = level === "ok" ? maxBytes : Math.min(maxBytes, reserveBytes / 4);
+    this.#sizes.measure(state);
+    // A quarter goes at once, so that not every call compacts.
+    const bySize = this.#sizes.floorFor(limitBytes) === 0 ? 0 : this.#sizes.floorFor(0.75 * limitBytes);
+    // A deletion is a small change that may free much. Watchers have had the time since the last call to read it.
+    const floor = Math.min(state.revision, Math.max(bySize, level === "full" ? this.#trimmedAt : 0));
+    this.#trimmedAt = state.revision;
+    const isUnfinished = level !== "ok" && state.swept < state.floor;
+    if (floor > state.floor || isUnfinished) await this.compact(floor as Revision, options);
+    if (level !== "ok")
+      await this.#spaces?.dropHistory(signalOf(options.signal), level === "low" ? reserveBytes : undefined);
   }
 
   counts(): ReturnType<Catalog["counts"]> {
@@ -417,6 +467,7 @@ class LocalFront implements CatalogFront {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, options: RestoreOptions = {}): Promise<Revision> {
+    if (this.#room().level === "full") throw new CatalogNoSpaceError();
     const { store, clock, maxSnapshotBytes: maxBytes } = this.#options;
     const propose = (command: CatalogCommand): Promise<CommandOutcome> =>
       this.#propose(command, signalOf(options.signal));

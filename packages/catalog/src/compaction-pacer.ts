@@ -4,6 +4,8 @@ import type { RevisionEvents } from "./recent-revisions.ts";
 
 /** Records per compaction command. Every replica applies one without yielding to the event loop. */
 export const sweepRecords = 1_024;
+/** Fewer records are swept at once if they are large. */
+export const sweepBytes = 16_777_216;
 /** With this many changes per step, pauses could let history grow faster than it is compacted. */
 const busyChanges = sweepRecords / 4;
 const maxPauseMs = 100;

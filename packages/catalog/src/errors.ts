@@ -208,3 +208,12 @@ export class SpaceBusyError extends FabricError {
     });
   }
 }
+
+/** A write was refused to keep room for deletions and compactions. */
+export class CatalogNoSpaceError extends FabricError {
+  constructor() {
+    super("CATALOG_NO_SPACE", "no space is left for the cluster's data; delete some, or see: revoada health", {
+      retryable: true,
+    });
+  }
+}

@@ -12,6 +12,7 @@ import {
 import { ChangeFilter } from "./core/change-filter.ts";
 import { checkTransaction, writes } from "./core/check-transaction.ts";
 import { decodeCommand, type CatalogCommand } from "./core/command.ts";
+import { SweptChanges } from "./core/compacted-changes.ts";
 import { sweep } from "./core/compaction.ts";
 import { evaluate, evaluatePut, type Change, type PutChange } from "./core/evaluate.ts";
 import { detachAllKeys, fenceRefusal } from "./core/lease-records.ts";
@@ -180,7 +181,9 @@ function applyCompaction(run: Run, command: Extract<CatalogCommand, { type: "com
     return refused({ code: "CATALOG_FUTURE_REVISION", message, numbers: [command.revision, state.revision] });
   }
   const raised = { ...state, floor: Math.max(state.floor, command.revision) };
-  const swept = sweep(transaction, raised, Math.min(command.sweep, catalogLimits.sweep), run.unindexed);
+  const changes = new SweptChanges();
+  const swept = sweep(transaction, raised, Math.min(command.sweep, catalogLimits.sweep), run.unindexed, changes);
+  changes.write(transaction, state, swept);
   run.state = swept;
   dropRuns(transaction, swept.swept, catalogLimits.sweep);
   return { type: "compacted", floor: swept.floor, done: swept.swept >= swept.floor };

@@ -1,6 +1,7 @@
 import type { CatalogEntry, CatalogEvent, Clock, MachineStore, Metrics, Revision, WatchBatch } from "@revoada/fabric";
 import { copyBytes, type IndexedRange, RangeIndex } from "@revoada/fabric/util";
 import type { KeyRange } from "./core/bytes.ts";
+import { mayHaveCompacted } from "./core/compacted-changes.ts";
 import { catalogLimits } from "./core/limits.ts";
 import { rangeSteps, readHistory, readPrevious, readState, type HistoryItem } from "./core/read.ts";
 import type { CatalogState } from "./core/records.ts";
@@ -8,7 +9,7 @@ import { inTurns } from "./in-turns.ts";
 import type { KeySpan } from "./key-span.ts";
 import type { ReadPacer } from "./read-pacer.ts";
 import { keyOf, RecentRevisions, type RevisionEvents, sizeOf } from "./recent-revisions.ts";
-import { isWatched, type Scan, type WatchedRange, Watcher, type WatchSource } from "./watcher.ts";
+import { isWatched, type Scan, type WatchedRange, Watcher, watchesUnder, type WatchSource } from "./watcher.ts";
 
 /** Limits of watches. Slow watchers read from the store, so they hold little memory. */
 export interface WatchLimits {
@@ -153,6 +154,10 @@ export class WatchHub implements WatchSource {
     } finally {
       view.dispose();
     }
+  }
+
+  hasLost(range: WatchedRange, from: number): boolean {
+    return mayHaveCompacted(this.#store, this.#state, from, (prefix) => watchesUnder(prefix, range));
   }
 
   /** Finds the next batch of a range from a revision on, with bounded work. */

@@ -24,6 +24,8 @@ export interface WatchSource {
   readonly lagRevisions: number;
   readonly progressIntervalMs: number;
   scan(range: WatchedRange, from: number): Scan;
+  /** False if no change of the range from this revision on was compacted. */
+  hasLost(range: WatchedRange, from: number): boolean;
   entries(range: KeyRange): Promise<readonly CatalogEntry[]>;
 }
 
@@ -32,6 +34,7 @@ type Bounds = ReturnType<typeof boundsOf>;
 export interface WatchedRange extends KeyRange {
   readonly within?: readonly Bounds[] | undefined;
   readonly matchesKey?: ((key: Uint8Array) => boolean) | undefined;
+  readonly matchesByPrefix?: boolean | undefined;
   readonly matchesEvent?: ((event: CatalogEvent) => boolean) | undefined;
   readonly progressMs?: number | undefined;
   readonly ignores?: ((entry: CatalogEntry) => boolean) | undefined;
@@ -43,6 +46,13 @@ export function isWatched(key: Uint8Array, range: WatchedRange): boolean {
   // Asked first, because it can reject a key without comparing a long common prefix.
   if (range.matchesKey?.(key) === false) return false;
   return inRange(key, range) && range.within?.some((part) => inRange(key, part)) !== false;
+}
+
+/** True if some key that begins with `prefix` may be watched. */
+export function watchesUnder(prefix: Uint8Array, range: WatchedRange): boolean {
+  const { start, end } = boundsOf(range);
+  if (compareBytes(prefix, end) >= 0 || compareBytes(prefix, start.subarray(0, prefix.length)) < 0) return false;
+  return range.matchesByPrefix !== true || range.matchesKey?.(prefix) !== false;
 }
 
 /** The first revision with a change that is watched and not ignored. */
@@ -270,7 +280,10 @@ export class Watcher implements AsyncIterator<WatchBatch, undefined> {
     if (this.#replaced) return "restored";
     // A restore has no events, so it is delivered as a reset.
     if (base > 0 && this.#next <= base) return "restored";
-    if (this.#next < floor) return "compacted";
+    if (this.#next < floor) {
+      if (this.#source.hasLost(this.#range, this.#next)) return "compacted";
+      this.#next = floor;
+    }
     return this.#live && revision - this.#next >= this.#source.lagRevisions ? "overflow" : undefined;
   }
 

@@ -52,6 +52,33 @@ describe("a store in a file", () => {
       );
   });
 
+  test("shrinks after scattered deletions, and keeps what is written meanwhile", async () => {
+    const directory = fresh();
+    const store = await fileStore({ directory });
+    const random = seededRandom(3);
+    const model = new Map<string, string>();
+    for (let index = 0; index < 300; index++)
+      model.set(`${1_000 + index}`, "v".repeat(random.uint32() % (index % 10 === 0 ? 500_000 : 50_000)));
+    for (const [key, value] of model) set(store, key, value);
+    await store.flush();
+    const before = store.diskUsage!().fileBytes;
+    for (const key of random.shuffle([...model.keys()]).slice(60)) {
+      store.transact((transaction) => transaction.delete("t", text(key)));
+      model.delete(key);
+    }
+    const shrunk = store.shrink!();
+    for (let index = 0; index < 10; index++) {
+      model.set(`new ${index}`, "new");
+      set(store, `new ${index}`, "new");
+      await store.flush();
+    }
+    await shrunk;
+    expect(store.diskUsage!().fileBytes).toBeLessThan(before / 2);
+    await store.close();
+    await using reopened = await fileStore({ directory });
+    expect(Array.from(reopened.range("t"), ({ key, value }) => [show(key), show(value)])).toEqual([...model]);
+  });
+
   test("keeps flushed and unflushed data across a clean close", async () => {
     const directory = fresh();
     const first = await fileStore({ directory });

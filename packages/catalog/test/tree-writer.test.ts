@@ -139,6 +139,24 @@ test("readers that come and go each keep their generation, and hold no space bey
   expect(file.length).toBeLessThan(5 * liveBytes);
 });
 
+test("packing keeps the content through a power cut at any sync, for readers too", () => {
+  const random = seededRandom(17);
+  const file = created();
+  const writer = new TreeWriter(file);
+  writer.allowMasks();
+  const all = new Map(Array.from({ length: 2_000 }, (_, index) => [`key ${1_000 + index}`, "x".repeat(900)]));
+  const deleted = new Map([...all.keys()].filter((_, at) => at < 1_700 || at % 4 === 0).map((key) => [key, null]));
+  for (const changes of [all, deleted]) writer.write(Memtable.changesOf(changesOf(changes)), []);
+  const expected = sorted(changed(all, deleted));
+  file.beforeSync = () => expect(contents(opened(file.afterPowerCut(() => random.float() < 0.5)))).toEqual(expected);
+  const reader = opened(file);
+  const before = file.length;
+  for (let step = 0; step < 4; step++) writer.pack(before, file.length, [reader.generation]);
+  expect(contents(reader)).toEqual(expected);
+  for (let step = 0; step < 4; step++) writer.pack(before, file.length, []);
+  expect(file.length).toBeLessThan(before / 2);
+});
+
 describe("a verification between writes", () => {
   // Long keys make the tree three levels deep.
   const keyOf = (index: number) => `${10_000 + index}`.padEnd(400, "k");

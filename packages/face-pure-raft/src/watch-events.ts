@@ -58,7 +58,13 @@ export async function* changeEvents(
   const { catalog, reader } = parts;
   const { selector, fromRevision, format, signal } = request;
   // Without a group, the range is the whole catalog.
-  const hints = { matchesKey: resourceKeyMatcher(selector), resetEntries: false, previous: false, progressMs };
+  const hints = {
+    matchesKey: resourceKeyMatcher(selector),
+    matchesByPrefix: true,
+    resetEntries: false,
+    previous: false,
+    progressMs,
+  };
   for await (const batch of catalog.watch({ ...resourceRange(selector), fromRevision, signal, ...hints })) {
     if (batch.type === "progress") continue;
     if (batch.type === "reset") return { type: "reset", revision: batch.revision, reason: batch.reason };

@@ -1,6 +1,14 @@
 import { InvariantError, type StoreTransaction } from "@revoada/fabric";
+import type { SweptChanges } from "./compacted-changes.ts";
 import { peek } from "./read.ts";
-import { type CatalogState, decodeHistory, historyLinkOf, type HistoryPosition, historyVersionOf } from "./records.ts";
+import {
+  type CatalogState,
+  decodeHistory,
+  historyKeyOf,
+  historyLinkOf,
+  type HistoryPosition,
+  historyVersionOf,
+} from "./records.ts";
 import { historyKey, parseHistoryKey, slotTrees, transientHistoryKey, versionKey } from "./store-keys.ts";
 import { erase } from "./tree-access.ts";
 import type { UnindexedRevisions } from "./unindexed-revisions.ts";
@@ -55,6 +63,7 @@ export function sweep(
   state: CatalogState,
   limit: number,
   unindexed: UnindexedRevisions,
+  changes: SweptChanges,
 ): CatalogState {
   if (state.swept >= state.floor) return state;
   const { history } = slotTrees[state.slot];
@@ -74,6 +83,7 @@ export function sweep(
     }
     last = at.revision;
     done++;
+    if (at.revision < state.floor) changes.add(historyKeyOf(value), at.revision);
     unindexed.add(at.revision, isUnindexed(value));
     const link = historyLinkOf(value);
     if (link !== undefined) {

@@ -196,6 +196,13 @@ export function decodeHistory(bytes: Uint8Array, knownKey?: Uint8Array): History
   return { type: "put", key, createRevision, version, value: bytes.subarray(keyEnd), lease, link };
 }
 
+/** The `key` of a history record. Cheaper than {@link decodeHistory}. */
+export function historyKeyOf(bytes: Uint8Array): Uint8Array {
+  const head = historyHeads[bytes[0] ?? 0];
+  if (head === undefined || bytes.length < head) throw corrupt("history record");
+  return bytes.subarray(head, head + (bytes[2] as number) * 256 + (bytes[3] as number));
+}
+
 /** The `link` of a history record. Cheaper than {@link decodeHistory}. */
 export function historyLinkOf(bytes: Uint8Array): HistoryPosition | undefined {
   if (bytes[0] !== linkedVersion) return undefined;

@@ -158,11 +158,11 @@ export class LocalSpaces {
     await this.#commit("restore", [], options, hasTrees);
   }
 
-  /** Frees the history of all spaces, to make room on a full disk. */
-  async dropHistory(options: WaitOptions): Promise<void> {
+  /** Frees the history of all spaces that have at least `minBytes` of it, to make room on the disks. */
+  async dropHistory(options: WaitOptions, minBytes: number = littleHistoryBytes): Promise<void> {
     for (const owner of liveCounters.owners(this.#options.store)) {
       const trees = this.#open(owner).space.trees();
-      if (trees === undefined || trees.status.historyBytes < littleHistoryBytes) continue;
+      if (trees === undefined || trees.status.historyBytes < minBytes) continue;
       const { revision, counters, status } = trees;
       if (counters.base === revision && status.sweptRevision > revision) continue;
       decodeSpaceAnswer(

@@ -69,6 +69,8 @@ const verifyDelayMs = 5_000;
 /** So would the start of the writer thread. A reopened store defers its first background flush for this long, or until it holds this much. */
 const replayMs = 2_000;
 const replayBytes = 16 * mebibyte;
+/** Bytes that one step of `shrink` moves. Flushes wait for a step. */
+const maxPackBytes = 32 * mebibyte;
 
 /**
  * Opens a durable store and locks its directory until it is closed.
@@ -155,7 +157,7 @@ class FileStore implements MachineStore {
   #damage: CatalogStoreCorruptError | undefined;
   /** The last flush failed. Suppresses repeated log lines. */
   #isFailing = false;
-  /** A failed replacement may have left a newer header in the file, until the next flush overwrites it. */
+  /** A failed replacement or packing may have left a newer header in the file, until the next flush overwrites it. */
   #hasDoubtfulHeader = false;
   #isReplacing = false;
   #transacting = false;
@@ -278,6 +280,53 @@ class FileStore implements MachineStore {
     return this.#flush(this.#buffer.isMergeCostly);
   }
 
+  diskUsage(): { readonly fileBytes: number; readonly unflushedBytes: number } {
+    this.#check();
+    return { fileBytes: this.#file.length, unflushedBytes: this.#buffer.unflushedBytes };
+  }
+
+  async shrink(): Promise<void> {
+    this.#check();
+    // If it fails for lack of room, the steps below may free what earlier generations still hold.
+    await this.#flush().catch(() => undefined);
+    if (!(await this.#isSparse())) return;
+    await this.#cutFile();
+    for (let bytes = maxPackBytes; bytes >= mebibyte && (await this.#isSparse());) {
+      const before = this.#file.length;
+      await this.#pack(bytes);
+      await this.#cutFile();
+      // One node that fits nowhere keeps the file long. In a smaller step, fewer others compete with it.
+      if (this.#file.length >= before) bytes /= 4;
+    }
+  }
+
+  async #isSparse(): Promise<boolean> {
+    this.#check();
+    return (await this.#writer().ask({ type: "is-sparse", fileBytes: this.#file.length })) === true;
+  }
+
+  /** Overwrites both headers, which frees what only they refer to. */
+  async #cutFile(): Promise<void> {
+    await this.#pack(0);
+    await this.#pack(0);
+  }
+
+  #pack(bytes: number): Promise<void> {
+    return this.#exclusively(async () => {
+      this.#check();
+      if (this.#damage !== undefined) throw this.#damage;
+      const order = { type: "pack", bytes, fileBytes: this.#file.length, readers: this.#readGenerations() } as const;
+      this.#hasDoubtfulHeader = true;
+      try {
+        this.#stored = this.#stateOf((await this.#writer().ask(order)) as Header);
+      } catch (error) {
+        throw isFabricError(error, "CATALOG_STORE_CORRUPT") ? this.#foundDamage(error) : error;
+      }
+      this.#hasDoubtfulHeader = false;
+      this.#committed = this.#snapshot();
+    });
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -313,19 +362,17 @@ class FileStore implements MachineStore {
   async #flushNext(): Promise<void> {
     // Lets the callers that the last flush woke commit first, so that they share the next one.
     await nextTurn();
-    await this.#idle();
-    this.#nextFlush = undefined;
-    const mayJournal = !this.#mustMerge;
-    this.#mustMerge = false;
-    await this.#exclusively(() => this.#write(mayJournal));
+    await this.#exclusively(() => {
+      this.#nextFlush = undefined;
+      const mayJournal = !this.#mustMerge;
+      this.#mustMerge = false;
+      return this.#write(mayJournal);
+    });
   }
 
-  async #idle(): Promise<void> {
+  /** Runs the only operation that may change the file's generation, once no other one runs. */
+  async #exclusively(work: () => Promise<void>): Promise<void> {
     while (this.#flushing !== undefined) await this.#flushing.catch(() => undefined);
-  }
-
-  /** Runs the only operation that may change the file's generation. */
-  #exclusively(work: () => Promise<void>): Promise<void> {
     this.#flushing = work().finally(() => {
       this.#flushing = undefined;
     });
@@ -334,7 +381,6 @@ class FileStore implements MachineStore {
 
   /** Switches to the filled replacement and drops all earlier transactions. */
   async #replaceAll(): Promise<void> {
-    await this.#idle();
     await this.#exclusively(async () => {
       this.#hasDoubtfulHeader = true;
       const header = (await this.#writer().ask({ type: "replace", readers: this.#readGenerations() })) as Header;

@@ -191,6 +191,8 @@ export function statusOf(error: unknown): StatusError {
   if (error.code === "CATALOG_TOO_LARGE" || error.code === "FORMAT_BUDGET_EXCEEDED")
     return new StatusError(413, "RequestEntityTooLarge", `Request entity too large: ${message}`);
   if (error.code === "FABRIC_INVALID_VALUE") return badRequest(message, error);
+  if (error.code === "CATALOG_NO_SPACE" || error.code === "CONTENT_NO_SPACE")
+    return new StatusError(507, "InsufficientStorage", message);
   // Without Retry-After, on which client-go would repeat a write that may have been committed.
   if (error.code.endsWith("_OUTCOME_UNKNOWN")) return new StatusError(504, "Timeout", `Timeout: ${message}`, {});
   if (error.retryable)
@@ -200,5 +202,6 @@ export function statusOf(error: unknown): StatusError {
 
 /** True if the request certainly wrote nothing. After a server error a write may have taken effect, so it must not be repeated. */
 export function isRefusal(error: unknown): boolean {
-  return statusOf(error).httpStatus < 500;
+  const { httpStatus } = statusOf(error);
+  return httpStatus < 500 || httpStatus === 507;
 }

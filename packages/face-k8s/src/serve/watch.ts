@@ -82,7 +82,13 @@ export class Watcher {
       const start = options.sendInitialEvents
         ? { revision: await this.#sendCurrent(stream, kind, selection, options, signal), position: endOfRevision }
         : await this.#startOf(version, signal);
-      await this.#follow(stream, kind, selection, { after: start, bookmarks: options.allowBookmarks, signal });
+      const follow = (after: ResourceVersion): Promise<void> =>
+        this.#follow(stream, kind, selection, { after, bookmarks: options.allowBookmarks, signal });
+      await follow(start).catch(async (error: unknown) => {
+        const later = isCompacted(error) ? await this.#unchangedUntil(kind, selection, start, signal) : undefined;
+        if (later === undefined) throw error;
+        await follow(later);
+      });
     } catch (error) {
       const expired = new StatusError(410, "Expired", "The resourceVersion for the provided watch is too old.");
       if (!signal.aborted) await stream.send("ERROR", statusBody(isCompacted(error) ? expired : statusOf(error)));
@@ -100,6 +106,20 @@ export class Watcher {
     // It is from a history that was lost, so the client has objects that do not exist.
     await sleep(futureVersionMs, { clock: this.#clock, signal });
     throw new FeedBehindError(version.revision);
+  }
+
+  /** The newest version, if the selection is one object that has not changed since `version`. Such a watch needs no history. */
+  async #unchangedUntil(
+    kind: Kind,
+    { namespace, name }: Selection,
+    version: ResourceVersion,
+    signal: AbortSignal,
+  ): Promise<ResourceVersion | undefined> {
+    if (name === "" || (kind.isNamespaced && namespace === "")) return undefined;
+    const revision = await this.#store.latestRevision(signal);
+    const found = await this.#store.stored(kind, namespace, name, { signal });
+    // After a recovery the client may have seen a change that was lost, so its version must be the object's own.
+    return found?.revision === version.revision ? { revision, position: endOfRevision } : undefined;
   }
 
   /** The changes after a version, which may be in the middle of its revision. */

@@ -78,7 +78,7 @@ export class KindFeed {
   ): AsyncGenerator<FeedBatch, void, undefined> {
     for (let seen = after; !signal.aborted;) {
       if (this.#isCaughtUp(seen)) seen = yield* this.#readShared(seen, signal, scope);
-      if (!signal.aborted) seen = yield* this.#readHistory(seen, signal);
+      if (!signal.aborted) seen = yield* this.#readHistory(seen, signal, scope);
     }
   }
 
@@ -86,8 +86,10 @@ export class KindFeed {
     return seen >= (this.#shared?.revision ?? 0);
   }
 
-  async *#readHistory(after: Revision, signal: AbortSignal): AsyncGenerator<FeedBatch, Revision> {
-    for await (const batch of this.#objects.watch(this.#selector, { fromRevision: (after + 1) as Revision, signal })) {
+  async *#readHistory(after: Revision, signal: AbortSignal, { namespace }: Scope): AsyncGenerator<FeedBatch, Revision> {
+    // Compacted changes of other namespaces must not end this watch.
+    const selector = namespace === "" ? this.#selector : { ...this.#selector, namespace };
+    for await (const batch of this.#objects.watch(selector, { fromRevision: (after + 1) as Revision, signal })) {
       if (batch.revision <= after) continue;
       yield { revision: batch.revision, changes: batch.type === "changes" ? inOrder(batch.changes) : [] };
       if (this.#isCaughtUp(batch.revision)) return batch.revision;

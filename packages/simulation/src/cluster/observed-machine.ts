@@ -4,7 +4,7 @@ import { override } from "../override.ts";
 import { hashEveryEntries, type Monitor } from "./monitor.ts";
 
 /** Trees that are not replicated. */
-const localTrees = new Set(["machine/position"]);
+const localTrees = new Set(["machine/position", "catalog/compacted"]);
 
 interface Watch {
   readonly node: NodeId;

@@ -5,6 +5,12 @@ export class RetiredNodes {
   /** `generation` is the newest one that may still need the nodes. */
   readonly #groups: { readonly generation: number; readonly nodes: readonly NodeRef[] }[] = [];
 
+  bytes(): number {
+    let bytes = 0;
+    for (const { nodes } of this.#groups) for (const { length } of nodes) bytes += length;
+    return bytes;
+  }
+
   /** `generation` is the last one that refers to the nodes. */
   add(generation: number, nodes: readonly NodeRef[]): void {
     if (nodes.length > 0) this.#groups.push({ generation, nodes });

@@ -16,6 +16,12 @@ function unitsOf(bytes: number): number {
   return Math.ceil(bytes / unitBytes);
 }
 
+function countBits(word: number): number {
+  let count = 0;
+  for (let rest = word; rest !== 0; rest &= rest - 1) count++;
+  return count;
+}
+
 /**
  * A next-fit allocator of file space. Each release resets the cursor.
  *
@@ -63,6 +69,32 @@ export class Space {
     const at = start * unitBytes;
     this.reserve({ at, length });
     return at;
+  }
+
+  /** Takes the first free extent in `[from, to)` that fits, if there is one. */
+  takeWithin(length: number, from: number, to: number): number | undefined {
+    const needed = unitsOf(length);
+    const end = Math.min(unitsOf(to), this.#end);
+    for (let start = this.#find(false, unitsOf(from), end); start + needed <= end;) {
+      const used = this.#find(true, start, start + needed);
+      if (used === start + needed) {
+        this.reserve({ at: start * unitBytes, length });
+        return start * unitBytes;
+      }
+      start = this.#find(false, used, end);
+    }
+    return undefined;
+  }
+
+  usedBytes(): number {
+    return unitBytes * this.#words.reduce((units, word) => units + countBits(word), 0);
+  }
+
+  /** The offset above which about `bytes` are in use. */
+  startOfLast(bytes: number): number {
+    let word = Math.ceil(this.#end / unitsPerWord);
+    for (let units = unitsOf(bytes); word > 0 && units > 0;) units -= countBits(this.#words[--word] as number);
+    return word * unitsPerWord * unitBytes;
   }
 
   release(pieces: readonly Extent[]): void {

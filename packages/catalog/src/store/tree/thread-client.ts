@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
-import type { FabricError } from "@revoada/fabric";
+import { FabricError } from "@revoada/fabric";
 import { CatalogNewerFormatError, CatalogStoreCorruptError, CatalogStoreFailedError } from "../../errors.ts";
 import { formatVersion, type Header } from "./header.ts";
 import type { WriterResponse, WriterRequest } from "./thread.ts";
@@ -74,11 +74,12 @@ export class WriterThread {
     });
   }
 
-  #errorOf({ reason, isDamaged, newerFormat }: Extract<WriterResponse, { ok: false }>): FabricError {
+  #errorOf({ reason, isDamaged, isDiskFull, newerFormat }: Extract<WriterResponse, { ok: false }>): FabricError {
     if (newerFormat !== undefined)
       return new CatalogNewerFormatError(`the store ${this.#path}`, newerFormat, formatVersion);
     if (isDamaged) return new CatalogStoreCorruptError(`${this.#path} is damaged: ${reason}`);
-    return new CatalogStoreFailedError(`${this.#path} cannot be written: ${reason}`, { retryable: true });
+    const cause = isDiskFull && { cause: new FabricError("DISK_FULL", reason) };
+    return new CatalogStoreFailedError(`${this.#path} cannot be written: ${reason}`, { retryable: true, ...cause });
   }
 
   #end(reason: string): void {

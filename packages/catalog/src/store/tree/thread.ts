@@ -1,6 +1,7 @@
 /** The writer thread. Merging thousands of changes into a tree on the main thread would delay heartbeats. */
 import { rmSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
+import { isDiskFull } from "@revoada/fabric/util";
 import { Memtable, type MemtableImage } from "../memtable.ts";
 import { type Header, NewerFileError } from "./header.ts";
 import { journalRecords, journalTree } from "./journal.ts";
@@ -28,6 +29,9 @@ export type WriterRequest =
   | { readonly type: "fill"; readonly image: MemtableImage; readonly readers: readonly number[] }
   | { readonly type: "replace"; readonly readers: readonly number[] }
   | { readonly type: "abandon" }
+  /** True if enough of the file is unused to be worth packing. */
+  | { readonly type: "is-sparse"; readonly fileBytes: number }
+  | { readonly type: "pack"; readonly bytes: number; readonly fileBytes: number; readonly readers: readonly number[] }
   /** Verifies the next `bytes` of the file. Returns false when done. */
   | { readonly type: "verify"; readonly bytes: number }
   | { readonly type: "close" };
@@ -43,11 +47,15 @@ export type WriterResponse =
       readonly ok: false;
       readonly reason: string;
       readonly isDamaged: boolean;
+      readonly isDiskFull: boolean;
       readonly newerFormat?: number;
     };
 
 // V8 discards optimized code that uses typed arrays when a thread first detaches a buffer. Otherwise that happens after the first flush.
 new ArrayBuffer(1).transfer();
+
+const minUnusedBytes = 2 * 1_048_576;
+const minUnusedShare = 0.02;
 
 const { path } = workerData as { readonly path: string };
 let opened: { readonly file: SystemFile; readonly writer: TreeWriter } | undefined;
@@ -122,6 +130,10 @@ function handle(order: WriterRequest): Flushed | Header | boolean | undefined {
     case "abandon":
       store().abandon();
       return undefined;
+    case "is-sparse":
+      return order.fileBytes - store().usedBytes() > minUnusedBytes + minUnusedShare * order.fileBytes;
+    case "pack":
+      return store().pack(order.bytes, order.fileBytes, order.readers);
     case "verify":
       return verify(order.bytes);
     case "close":
@@ -140,6 +152,7 @@ parentPort?.on("message", (order: WriterRequest) => {
     answer = {
       ok: false,
       reason: error instanceof Error ? error.message : String(error),
+      isDiskFull: isDiskFull(error),
       isDamaged: error instanceof DamagedNodeError,
       ...(error instanceof NewerFileError ? { newerFormat: error.found } : {}),
     };

@@ -8,6 +8,7 @@ import {
   readHeader,
 } from "./header.ts";
 import { journalTree } from "./journal.ts";
+import { moveTree } from "./move-tree.ts";
 import type { NodeDraft } from "./node-draft.ts";
 import { NodeFile, type ReadableFile } from "./node-file.ts";
 import { checksumOf, DamagedNodeError, type NodeRef, type TreeNode } from "./node.ts";
@@ -38,6 +39,8 @@ interface Replacement {
 
 /** Free space at the end of the file above which it is truncated. */
 const spareBytes = 1_048_576;
+/** Leaves room for the branches that a move rewrites, and for gaps in which nothing fits. */
+const packedSlack = 1.02;
 /** Adjacent nodes are written together, up to this size. */
 const runBytes = 262_144;
 /** Leaves up to this size are read into a reused buffer. */
@@ -115,6 +118,30 @@ export class TreeWriter {
           rewrittenBytes.set(one.tree, (rewrittenBytes.get(one.tree) ?? 0) + draft.releasedBytes - before);
       }
       return { ...this.#finish(draft, directory, draft.released), rewrittenBytes };
+    });
+  }
+
+  /** The bytes of the file that the current generation needs. */
+  usedBytes(): number {
+    return this.#spaceOf().usedBytes() - this.#retired.bytes();
+  }
+
+  /**
+   * Writes a generation with the same content, in which about `bytes` of nodes have moved from the end of the file to free space. The file is cut two
+   * generations later, when neither header refers to their old place.
+   */
+  pack(bytes: number, fileBytes: number, readers: readonly number[]): Header {
+    // A failed write, or an earlier process, may have left more than this writer knows of.
+    this.#length = fileBytes;
+    const draft = this.#begin(readers);
+    return this.#attempt(draft, () => {
+      const directory = new Map(this.#directory);
+      if (bytes > 0) {
+        const space = this.#spaceOf();
+        const end = Math.max(space.startOfLast(bytes), Math.ceil(space.usedBytes() * packedSlack));
+        for (const [name, root] of this.#directory) directory.set(name, { ...root, ref: moveTree(draft, root, end) });
+      }
+      return this.#finish(draft, directory, draft.released);
     });
   }
 
@@ -257,6 +284,8 @@ class Draft implements NodeSpace {
   /** File offset of the buffered run of adjacent nodes. */
   #runAt = 0;
   #runLength = 0;
+  /** Where the search for room continues, by a node's number of sectors. */
+  readonly #moveCursors = new Map<number, number>();
 
   constructor(parts: DraftParts) {
     this.#parts = parts;
@@ -281,6 +310,23 @@ class Draft implements NodeSpace {
     ref.check = checksumOf(bytes);
     if (bytes.length > this.#parts.run.length) this.#parts.file.write(bytes, at);
     return ref;
+  }
+
+  move(ref: NodeRef, end: number): NodeRef {
+    const { file, space } = this.#parts;
+    const sectors = Math.ceil(ref.length / 512);
+    const at = space.takeWithin(ref.length, this.#moveCursors.get(sectors) ?? 0, end);
+    this.#moveCursors.set(sectors, at ?? end);
+    if (at === undefined) return ref;
+    const moved = { ...ref, at, born: this.generation };
+    this.taken.push(moved);
+    // Copied as stored: reading it as a node would apply its mask.
+    const bytes = this.#place(at, ref.length);
+    if (file.read(bytes, ref.at) !== ref.length || checksumOf(bytes) !== ref.check)
+      throw new DamagedNodeError(`checksum mismatch in ${ref.length} bytes at offset ${ref.at}`);
+    if (bytes.length > this.#parts.run.length) file.write(bytes, at);
+    this.release(ref);
+    return moved;
   }
 
   release(ref: NodeRef): void {
