@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { localCatalog } from "@revoada/catalog";
 import { openClusterContent } from "@revoada/content-p2p/cluster";
-import { withLargeValues } from "@revoada/content-p2p/large-values";
+import { valueBytes, withLargeValues } from "@revoada/content-p2p/large-values";
 import { type Catalog, type CatalogEntry, parseNodeId } from "@revoada/fabric";
 import { memoryNetwork } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
@@ -17,7 +17,7 @@ const large = (letter: string) => Buffer.alloc(size, letter);
 /** The letter that fills a whole large value. */
 const letterOf = (entry?: CatalogEntry) => [..."abc"].find((letter) => entry && large(letter).equals(entry.value));
 
-async function setUp(voters = 1) {
+async function setUp(voters = 1, quotaBytes = 100 * size) {
   const raw = localCatalog();
   const catalog = withLargeValues(raw, async () => content.values);
   const transport = memoryNetwork({ clock: systemClock() }).transport(parseNodeId("1".repeat(64)));
@@ -30,6 +30,7 @@ async function setUp(voters = 1) {
     transport,
     catalog: raw,
     members,
+    quotaBytes,
   });
   onTestFinished(async () => {
     await content[Symbol.asyncDispose]();
@@ -104,6 +105,15 @@ test("a replaced value is kept until its revision is compacted", async () => {
     freed.push(await content.blobs.collect());
   }
   expect([freed, letterOf(await catalog.get(keyOf("one")))]).toEqual([[0, 1], "b"]);
+});
+
+test("replaced values give way when the content store is full, and current ones do not", async () => {
+  const { raw, catalog, put } = await setUp(1, 2 * size + 100_000);
+  for (const letter of "abc") await put(keyOf("one"), large(letter));
+  await put(keyOf("two"), large("a"));
+  await expect(put(keyOf("three"), large("b"))).rejects.toMatchObject({ code: "CONTENT_NO_SPACE" });
+  expect(letterOf(await catalog.get(keyOf("one")))).toBe("c");
+  expect(valueBytes((await raw.get(keyOf("one")))!.value)).toBe(size);
 });
 
 test("a snapshot without large values keeps the catalog's own format", async () => {

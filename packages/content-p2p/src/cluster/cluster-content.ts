@@ -19,12 +19,12 @@ import { inventory, type ContentItem } from "./inventory.ts";
 import { placement, type ContentMember } from "./placement.ts";
 import { recordOwner, Records } from "./records.ts";
 import { Replicator } from "./replicator.ts";
-import { releaseCompactedValues, valueBlobs } from "./values.ts";
+import { OldValues, valueBlobs } from "./values.ts";
 
 /** The options of {@link openClusterContent}. */
 export interface ClusterContentOptions extends Omit<ContentOptions, "peers" | "isNear" | "isRetained"> {
   /** The cluster's whole catalog. Names, tags and holds are kept under private keys. */
-  readonly catalog: PrivateCatalog & Pick<Catalog, "compactedRevision">;
+  readonly catalog: PrivateCatalog & Pick<Catalog, "compactedRevision"> & Partial<Pick<Catalog, "compact">>;
   /** The nodes that store blobs, this one included. */
   readonly members: () => readonly ContentMember[];
   /** The registries to pull through: each host, as in an image name, with its URL. */
@@ -72,17 +72,18 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
   const mirror = new Mirror(node, records, replicator, options.mirrors ?? new Map(), downloaders);
   const backend: Backend = { node, repositories, replicator, mirror };
   const uploads = new UploadSessions(backend);
+  const oldValues = new OldValues(catalog, records, node);
   const content: ClusterContent = {
     blobs: node,
     files: namedFiles(records, replicator, wallMs),
     images: images(backend),
     held: heldBlobs(node, privateCatalog(catalog, recordOwner), replicator),
-    values: valueBlobs(node, replicator),
+    values: valueBlobs(node, replicator, oldValues),
     registry: (auth) => registryListener({ ...backend, uploads }, auth),
     inventory: () => inventory(backend, content.files),
     repair: () => replicator.repair(),
     async sweep() {
-      await releaseCompactedValues(catalog, records);
+      await oldValues.release();
       for (const name of await repositories.names())
         await repositories.delete(name, (repository) => selectOrphans(repository, wallMs() - orphanMs));
       // A node that is down may come back with its cache.
@@ -93,7 +94,7 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
       await node[Symbol.asyncDispose]();
     },
   };
-  void maintain(content, node, options);
+  void maintain(content, node, oldValues, options);
   return content;
 }
 
@@ -101,10 +102,12 @@ export async function openClusterContent(options: ClusterContentOptions): Promis
 async function maintain(
   content: ClusterContent,
   { context, signal }: ContentNode,
+  oldValues: OldValues,
   options: ClusterContentOptions,
 ): Promise<void> {
   const { clock, random, logger } = context;
   let [seen, repairAtMs] = ["", 0];
+  let releasedFloor = 0;
   while (!signal.aborted) {
     try {
       await sleepOrThrow(checkMs, { clock, signal });
@@ -120,6 +123,13 @@ async function maintain(
       const sweepers = alive.filter(({ isLimited }) => isLimited !== true);
       const isSweeper = sweepers.some(({ id }) => id === context.transport.localId);
       if (random.float() < checkMs / sweepMs / sweepers.length && isSweeper) await content.sweep();
+      const floor = options.catalog.compactedRevision();
+      // Values are kept on the voters.
+      if (floor > releasedFloor && alive.some(({ id, isVoter }) => isVoter && id === context.transport.localId)) {
+        await oldValues.release();
+        await oldValues.removeReleased();
+        releasedFloor = floor;
+      }
     } catch (error) {
       if (!signal.aborted) logger.warn("content maintenance failed", { error: messageOf(error) });
     }

@@ -5,4 +5,4 @@
  */
 export type { BlobRef } from "../store/blob-writer.ts";
 export { withLargeValues, withLargeWrites } from "./catalog.ts";
-export { maxLargeValueBytes, mayBeLarge, type ValueBlobs } from "./reference.ts";
+export { maxLargeValueBytes, mayBeLarge, type ValueBlobs, valueBytes } from "./reference.ts";

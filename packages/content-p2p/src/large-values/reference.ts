@@ -40,6 +40,12 @@ export function referenceOf(entry: Pick<CatalogEntry, "key" | "value"> | undefin
   };
 }
 
+/** The size of a stored value, or of the blob that it refers to. */
+export function valueBytes(value: Uint8Array): number {
+  if (value.length !== referenceBytes || magic.compare(value, 0, magic.length) !== 0) return value.length;
+  return Math.min(maxLargeValueBytes, Buffer.from(value).readUInt32BE(referenceBytes - 4));
+}
+
 /** The hold that is written together with a reference. */
 export function valueHoldKey(hash: ContentHash, key: Uint8Array): string {
   return holdKey(hash, `value/${Buffer.from(key).toString("base64url")}`);
