@@ -54,6 +54,7 @@ const faults: Record<string, Series> = {
   RevoadaAddressUnreachable: { 'revoada_address_unreachable{address="192.0.2.100"}': "1x30" },
   RevoadaPodNetworkUnreachable: { revoada_pod_network_unreachable_nodes: "1x30" },
   ...Object.fromEntries(Object.entries(counters).map(([alert, name]) => [alert, { [name]: "1+5x30" }])),
+  RevoadaDiskFull: { revoada_node_disk_full: "1x30" },
 };
 
 const allCounters = (values: string): Series =>

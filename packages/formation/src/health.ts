@@ -17,6 +17,7 @@ import { declarationId, type ActiveDeclaration } from "./active-declaration.ts";
 import type { ClockVerdict } from "./loop/clock-check.ts";
 import { missingOf } from "./loop/switch-watch.ts";
 import type { FormationState } from "./machine/formation-state.ts";
+import type { ClusterDisks } from "./cluster-disks.ts";
 import type { DiskReport } from "./disk-space.ts";
 import type { Findings, SlowDisk } from "./health-watch.ts";
 
@@ -56,6 +57,8 @@ export interface ClusterHealth {
   readonly state: NodeState | "removed";
   /** The disk that holds this node's log and store; absent if the layers do not report it. */
   readonly disk?: DiskReport;
+  /** The voters whose disks are full, and whether the cluster refuses growth for it; absent if there are none. */
+  readonly fullDisks?: { readonly nodes: readonly NodeId[]; readonly refusesGrowth: boolean };
   /** The nodes whose disks are slow to sync the log; absent if there are none. */
   readonly slowDisks?: readonly SlowDisk[];
   /** The condition that a forming cluster waits for. Absent once there are enough nodes. */
@@ -101,6 +104,7 @@ export interface HealthInput {
   readonly unadopted: readonly string[];
   readonly clock: ClockVerdict | undefined;
   readonly disk: DiskReport | undefined;
+  readonly disks?: ClusterDisks | undefined;
   readonly isRemoved: boolean;
   readonly findings: Findings;
 }
@@ -212,6 +216,11 @@ function switchingOf(input: HealthInput): Pick<ClusterHealth, "switching"> {
   };
 }
 
+function fullDisksOf({ disks }: HealthInput): Pick<ClusterHealth, "fullDisks"> {
+  if (disks === undefined || disks.full.length === 0) return {};
+  return { fullDisks: { nodes: disks.full, refusesGrowth: disks.level === "full" } };
+}
+
 /** Combines the reports of all layers. */
 export function describeHealth(input: HealthInput): ClusterHealth {
   const { declaration, face, status, view, formation, state } = input;
@@ -234,6 +243,7 @@ export function describeHealth(input: HealthInput): ClusterHealth {
     mode: condition === "forming" || condition === "no-quorum" ? "read-only" : "read-write",
     state: input.isRemoved ? "removed" : (formation.nodes.get(input.node)?.state ?? "joining"),
     ...(input.disk === undefined ? {} : { disk: input.disk }),
+    ...fullDisksOf(input),
     ...(input.findings.slowDisks.length === 0 ? {} : { slowDisks: input.findings.slowDisks }),
     ...(condition === "forming" ? awaitedBy(input) : {}),
     resources: counts.resources,

@@ -409,6 +409,7 @@ export abstract class ClusterOperations {
       unadopted: running.unadopted(),
       clock: running.time.verdict(),
       disk: running.disk?.report,
+      disks: running.disk?.cluster(),
       isRemoved: running.removal.isRemoved(),
       findings: running.healthWatch.findings(),
     };

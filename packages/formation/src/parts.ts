@@ -4,6 +4,7 @@ import type {
   Clock,
   Committed,
   Consensus,
+  DiskRoom,
   Duty,
   FabricError,
   Face,
@@ -86,6 +87,9 @@ export interface CatalogParts {
   readonly mayUseSpaceTrees?: () => boolean;
   /** The same for restores that skip revisions by the clock. */
   readonly mayTimeRestores?: () => boolean;
+  readonly diskRoom?: () => DiskRoom;
+  /** What a value counts towards the bound of history, if it may refer to a blob. */
+  readonly valueBytes?: (value: Uint8Array) => number;
   readonly logStatus?: () => SpaceStatus["log"];
   /** Determines which node expires leases. */
   readonly leadership: Leadership;
@@ -163,6 +167,8 @@ export interface ClusterLayers {
   readonly duties?: readonly Duty[];
   /** The room left on the disk that holds the log and the store. Without it a full disk shows only once a write fails. */
   readonly freeBytes?: () => Promise<number>;
+  /** The size of that disk, as of the last call of `freeBytes`. Without it the reserve is 16 MiB. */
+  readonly diskBytes?: () => number;
   /** Where this node has set aside a log that had forked, if it is still there. Health fails on every node until it is gone. Called every second. */
   readonly forkedLog?: () => string | undefined;
   /** Present if the node may start from an older state than clients have seen. The cluster then skips the revisions that they may know. */

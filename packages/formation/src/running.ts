@@ -14,7 +14,7 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
-import { type ReleaseStack, sleep } from "@revoada/fabric/util";
+import { isDiskFull, type ReleaseStack, sleep } from "@revoada/fabric/util";
 import { memberKeys } from "@revoada/topology";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
 import { AdmissionProofs } from "./chain/admission-proofs.ts";
@@ -94,6 +94,11 @@ const minRevocableLeaseMs = 10_000;
 /** A takeover needs one lease and a few writes. Health allows this many leases for it. */
 const takeoverLeases = 4;
 
+/** The log still has what a store fails to flush. */
+function unlessDiskFull(error: unknown): void {
+  if (!isDiskFull(error)) throw error;
+}
+
 /** What the parts of a member have in common. Each part's options name those that it uses. */
 interface CommonParts
   extends
@@ -156,7 +161,7 @@ export class RunningCluster {
     const origin = await layers.origin();
     requireOperators(declaration, origin.genesis);
     const store = await layers.store();
-    stack.defer(() => store.close());
+    stack.defer(() => store.close().catch(unlessDiskFull));
     const transport = await layers.transport();
     stack.defer(() => transport.shutdown());
     const running = new RunningCluster({ declaration, layers, factory, origin, store, transport }, stack);
@@ -183,7 +188,7 @@ export class RunningCluster {
     this.store = store;
     this.transport = transport;
     const catalogLayer = layers.catalog();
-    const { attestor, clock, random, formats, freeBytes, policies, logger = silentLogger } = layers;
+    const { attestor, clock, random, formats, policies, logger = silentLogger } = layers;
     const { genesis } = origin;
     const machine = new ClusterMachine({
       store,
@@ -207,10 +212,10 @@ export class RunningCluster {
     stack.defer(() => this.consensus.shutdown());
     this.formationView = stopped(this.#createFormationView());
     this.removal = stopped(this.#createRemovalNotice());
-    this.disk = freeBytes && new DiskSpace({ freeBytes, clock, logger });
-    stack.defer(() => this.disk?.stop());
     this.membership = this.#createMembership();
     stack.defer(() => this.membership.shutdown());
+    this.disk = this.#createDiskSpace();
+    stack.defer(() => this.disk?.stop());
     this.sealer = stopped(this.#createSealer());
     const { consensus, membership, formationView, activeDeclaration, sealer } = this;
     const shared = { ...this.#common, consensus, membership, formationView, activeDeclaration, sealer };
@@ -341,6 +346,20 @@ export class RunningCluster {
     });
   }
 
+  #createDiskSpace(): DiskSpace | undefined {
+    const { freeBytes, diskBytes } = this.layers;
+    if (freeBytes === undefined) return undefined;
+    return new DiskSpace({
+      ...this.#common,
+      freeBytes,
+      diskBytes,
+      consensus: this.consensus,
+      membership: this.membership,
+      formation: () => this.formationView.formation(),
+      isStalled: () => this.isStalled(),
+    });
+  }
+
   #createSealer(): Sealer {
     return new Sealer({
       ...this.#common,
@@ -384,7 +403,6 @@ export class RunningCluster {
   async #startLayers(stack: ReleaseStack): Promise<void> {
     const { transport, membership, consensus, machine, loop } = this;
     this.#skipper = this.#createSkipper();
-    await this.disk?.start();
     this.#follower.follow();
     await transport.start();
     await membership.start();
@@ -393,11 +411,13 @@ export class RunningCluster {
     stack.defer(
       machine.onApplied(() => {
         this.#follower.follow();
+        this.disk?.applied();
         if (this.#role() === "leader") this.formationView.announce();
       }),
     );
     stack.defer(consensus.onChange((status) => this.#consensusChanged(status)));
     await consensus.start(machine);
+    await this.disk?.start();
     const { electionTimeoutMs } = this.#started.strategy.consensus;
     await proposeGenesis({ ...this.#common, origin: this.origin, electionTimeoutMs, consensus });
     loop.start();
@@ -571,7 +591,7 @@ export class RunningCluster {
   }
 
   #createCatalog(layer: CatalogLayer, stack: ReleaseStack): Catalog {
-    const { consensus, transport } = this;
+    const { consensus, transport, disk } = this;
     const isSupported = (kind: CommandKind): (() => boolean) => {
       const check = commandSupport(kind);
       return () => check(this.formationView.formation(), this.membership.view());
@@ -593,6 +613,7 @@ export class RunningCluster {
       mayUseSpaces: isSupported("spaces"),
       mayUseSpaceTrees: isSupported("spaceTrees"),
       mayTimeRestores: isSupported("timedRestore"),
+      ...(disk && { diskRoom: () => disk.room() }),
       logStatus: () => ({ ...consensus.status(), clusterId: this.formationView.clusterId }),
       leadership: new LogLeadership({ consensus, transport, leader: () => this.#leader() }),
       readBarrier: (options) =>

@@ -92,6 +92,7 @@ const resumeTimeoutMs = 60_000;
 /** How long a start waits for the log to apply a rotation that was made while the node was stopped. */
 const ownPlaceWaitMs = 10_000;
 const removalCheckMs = 500;
+const saveRetryMs = 1_000;
 /** The most chain data that a node without a replica stores during a key rotation. */
 const maxChainBytes = 12 * 1024 * 1024;
 
@@ -154,7 +155,9 @@ export class NodeProcess implements HostedNode {
     this.#taken.defer(() => this.#abort.abort());
     void node.peers.follow(cluster.gossip(), this.#abort.signal);
     const [listen] = node.transport.listening();
-    if (listen !== undefined && listen !== this.#file.listen) await this.#save({ listen });
+    const moved = listen !== undefined && listen !== this.#file.listen ? { listen } : undefined;
+    if (node.isUnsaved === true) void this.#saveOnceItFits(moved ?? {});
+    else if (moved !== undefined) await this.#save(moved);
     const { consensus } = cluster.replica();
     this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
     this.#watchReplica(consensus.status().role);
@@ -218,6 +221,17 @@ export class NodeProcess implements HostedNode {
         error: String(error),
       }),
     );
+  }
+
+  async #saveOnceItFits(change: Partial<NodeFile>): Promise<void> {
+    const { signal } = this.#abort;
+    while (!signal.aborted) {
+      try {
+        return await this.#save(change);
+      } catch {
+        await sleep(saveRetryMs, { clock: this.#parts.clock, signal });
+      }
+    }
   }
 
   #save(change: Partial<NodeFile>): Promise<void> {

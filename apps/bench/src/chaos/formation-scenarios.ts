@@ -92,6 +92,8 @@ async function diskFull(stage: Stage): Promise<Expectation> {
   const { leader } = await stage.cast();
   const filler = join(leader.directory, "filler");
   stage.note(`the disk of ${stage.name(leader)} is full but for 64 KiB`);
+  // Otherwise the node would make room, and go on leading.
+  await rm(join(leader.directory, "ballast"), { force: true });
   await fillUp(leader.directory, filler, 64 * 1024);
   // The log sees a full disk only after its preallocated space is used up.
   stage.ledger.burden(entryBytes);
@@ -189,7 +191,7 @@ export const formationScenarios: readonly Scenario[] = [
     about: "the leader's disk is full: somebody else leads, and it recovers without a restart",
     sizes: [5],
     needs: ["mounts"],
-    setting: { diskBytes: 64 * 1024 * 1024 },
+    setting: { diskBytes: 128 * 1024 * 1024 },
     play: diskFull,
   },
   {

@@ -77,6 +77,7 @@ export interface NodeConfig {
   readonly upgradeVersion?: string;
   readonly historyRevisions?: number;
   readonly historySeconds?: number;
+  readonly historySize?: number;
   readonly stateCheckSeconds?: number;
   readonly snapshotKeep?: number;
   readonly snapshotSeconds?: number;

@@ -328,6 +328,11 @@ export const settings: Settings = {
     count(1, 31_536_000),
     `how long the catalog's history is kept at least (default: ${defaultHistoryLimits.keepMs / 1000})`,
   ),
+  historySize: setting(
+    "history-size",
+    size,
+    `how much of the catalog's history is kept at most, whatever its age (default: ${defaultHistoryLimits.maxBytes / 2 ** 20}Mi)`,
+  ),
   stateCheckSeconds: setting(
     "state-check-seconds",
     count(1, 604_800),

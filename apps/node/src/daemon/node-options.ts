@@ -115,9 +115,10 @@ export function discoveryOf(config: NodeConfig): readonly DiscoverySource[] {
   ];
 }
 
-function historyOf({ historyRevisions, historySeconds }: NodeConfig): HistoryLimits {
+function historyOf({ historyRevisions, historySeconds, historySize }: NodeConfig): HistoryLimits {
   return {
     ...(historyRevisions === undefined ? {} : { keepRevisions: historyRevisions }),
     ...(historySeconds === undefined ? {} : { keepMs: historySeconds * 1000 }),
+    ...(historySize === undefined ? {} : { maxBytes: historySize }),
   };
 }

@@ -65,6 +65,7 @@ const snapshots: ResetEntry = { path: "snapshots", holds: "recent snapshots of a
 const nodeState: readonly ResetEntry[] = [
   { path: "wal", holds: "the log" },
   { path: "store", holds: "this node's copy of all resources" },
+  { path: "ballast", holds: "room for a full disk" },
   { path: "backup-work", holds: "the cache of restic" },
   { path: "faces", holds: "files of served APIs" },
   { path: "pods/volumes/pods", holds: "files that end with their pod, such as emptyDir volumes" },

@@ -42,13 +42,14 @@ groups:
           description: "Repair the file system, or replace the disk."
       - alert: RevoadaDiskFull
         expr: |-
-          increase(revoada_raft_disk_full_total[15m]) > 0
+          revoada_node_disk_full == 1
+          or increase(revoada_raft_disk_full_total[15m]) > 0
           or (revoada_raft_disk_full_total > 0 unless revoada_raft_disk_full_total offset 15m)
           and on (job, instance) revoada_node_term offset 15m
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.instance }} is full."
-          description: "Free some space, but move nothing out of the data directory."
+          description: "Delete resources or keys, or free some space, but move nothing out of the data directory."
       - alert: RevoadaSnapshotFailing
         expr: |-
           increase(revoada_local_snapshot_failures_total[15m]) > 0

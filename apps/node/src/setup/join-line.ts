@@ -18,6 +18,7 @@ const sharedSettings = [
   "registryMirrors",
   "historyRevisions",
   "historySeconds",
+  "historySize",
 ] as const;
 
 function quote(word: string): string {

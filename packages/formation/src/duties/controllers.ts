@@ -10,12 +10,14 @@ import {
 } from "@revoada/fabric";
 import { defaultHistoryLimits, defaultKeepBlocks } from "../defaults.ts";
 
-/** Retention of catalog history. A revision is kept while either limit covers it. */
+/** Retention of catalog history. A revision is kept while `keepRevisions` or `keepMs` covers it, within `maxBytes`. */
 export interface HistoryLimits {
   /** The number of newest revisions to keep; 10,000 by default. */
   readonly keepRevisions?: number;
   /** The age up to which revisions are kept, in milliseconds; 5 minutes by default. */
   readonly keepMs?: number;
+  /** The size of the kept changes at most; 512 MiB by default, and less while disks are short of room. */
+  readonly maxBytes?: number;
 }
 
 /** How much of the chain is kept, and where the rest is archived. */
@@ -31,6 +33,7 @@ const chainRetryMs = 60_000;
 /** Bounds on the check interval, which is a tenth of the retention time. */
 const minLookMs = 1_000;
 const maxLookMs = 60_000;
+const sizeLookMs = 1_000;
 
 /**
  * The duty `controllers`, which one master at a time holds: it compacts the catalog's history and archives the chain.
@@ -42,9 +45,9 @@ const maxLookMs = 60_000;
  * archive no block is dropped.
  */
 export function controllersDuty(limits: HistoryLimits = {}, chain?: ChainLimits): Duty {
-  const { keepRevisions, keepMs } = { ...defaultHistoryLimits, ...limits };
+  const { keepRevisions, keepMs, maxBytes } = { ...defaultHistoryLimits, ...limits };
   const keepBlocks = chain?.keepBlocks ?? defaultKeepBlocks;
-  for (const [name, value] of Object.entries({ keepRevisions, keepMs, keepBlocks }))
+  for (const [name, value] of Object.entries({ keepRevisions, keepMs, maxBytes, keepBlocks }))
     if (!Number.isSafeInteger(value) || value < 1) throw new InvalidValueError(name, value, "a whole number from 1");
   return {
     name: "controllers",
@@ -52,12 +55,12 @@ export function controllersDuty(limits: HistoryLimits = {}, chain?: ChainLimits)
     // A late compaction repeats what its successor would do, and the state machine checks every drop of blocks.
     revokeOnEviction: true,
     start: async (context) => {
-      const history = compactHistory(context, keepRevisions, keepMs);
-      if (chain === undefined || context.chain === undefined) return history;
-      const archive = archiveChain(context, context.chain, { sink: chain.sink, keepBlocks });
+      const loops = [compactHistory(context, keepRevisions, keepMs), trimHistory(context, maxBytes)];
+      if (chain !== undefined && context.chain !== undefined)
+        loops.push(archiveChain(context, context.chain, { sink: chain.sink, keepBlocks }));
       return {
         async [Symbol.asyncDispose](): Promise<void> {
-          await Promise.all([history[Symbol.asyncDispose](), archive[Symbol.asyncDispose]()]);
+          await Promise.all(loops.map(async (loop) => loop[Symbol.asyncDispose]()));
         },
       };
     },
@@ -113,6 +116,19 @@ function compactHistory(context: DutyContext, keepRevisions: number, keepMs: num
     const floor = Math.min(aged, catalog.revision() - keepRevisions);
     if (floor > catalog.compactedRevision()) await compact(context, floor as Revision);
     return everyMs;
+  });
+}
+
+function trimHistory(context: DutyContext, maxBytes: number): AsyncDisposable {
+  const { catalog, signal, logger } = context;
+  return repeat(context, sizeLookMs, async () => {
+    try {
+      await catalog.trimHistory?.(maxBytes, { signal });
+    } catch (error) {
+      if (!signal.aborted && !isFabricError(error, "CATALOG_FENCED", "DUTY_LOST"))
+        logger.warn("compaction failed", { error: String(error) });
+    }
+    return sizeLookMs;
   });
 }
 

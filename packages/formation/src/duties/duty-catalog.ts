@@ -12,6 +12,7 @@ export function dutyCatalog(catalog: Catalog, duty: string, hold: HeldLease | un
     counts: () => catalog.counts(),
     txn: (...input) => catalog.txn(...input),
     compact: (...input) => catalog.compact(...input),
+    trimHistory: async (...input) => catalog.trimHistory?.(...input),
   };
   if (hold === undefined) return unfenced;
   const fence = { duty, token: hold.token };
@@ -20,6 +21,10 @@ export function dutyCatalog(catalog: Catalog, duty: string, hold: HeldLease | un
     async txn(transaction, options) {
       hold.requireHeld();
       return catalog.txn({ ...transaction, fence }, options);
+    },
+    async trimHistory(maxBytes, options) {
+      hold.requireHeld();
+      return catalog.trimHistory?.(maxBytes, { ...options, fence });
     },
     async compact(revision, options) {
       hold.requireHeld();

@@ -2,12 +2,19 @@ import { chmod, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FabricError, isFabricError, type NodeId, parseNodeId } from "@revoada/fabric";
-import { lockDirectory, makeDirectories, replaceDurably, writeDurably, type DirectoryLock } from "@revoada/fabric/node";
+import {
+  freeBytesAt,
+  lockDirectory,
+  makeDirectories,
+  replaceDurably,
+  writeDurably,
+  type DirectoryLock,
+} from "@revoada/fabric/node";
 import { maxSocketPathBytes } from "@revoada/face-pure-raft";
 import { nodeNamePattern } from "../checks.ts";
 import { DataUnavailableError, NodeFileCorruptError } from "../errors.ts";
 import { decodeNodeFile, encodeNodeFile, type NodeFile } from "./node-file.ts";
-import { dataPaths, resetMark, type DataPaths } from "./paths.ts";
+import { ballastName, dataPaths, resetMark, type DataPaths } from "./paths.ts";
 
 const ownNames = new Set([
   "node.rvd",
@@ -32,12 +39,15 @@ const ownNames = new Set([
   "content",
   "backup-work",
   "manifests",
+  ballastName,
   "lost+found",
 ]);
 // Leftovers of an interrupted write, and the lock's own files.
 const ownPatterns = [/^lock(\.|$)/, /\.tmp$/];
 
 const maxFormerIds = 16;
+/** Room for the small files that a start or an offline command writes. */
+const startBytes = 1_048_576;
 
 /** A data directory locked by this process. */
 export class DataDirectory implements AsyncDisposable {
@@ -60,6 +70,8 @@ export class DataDirectory implements AsyncDisposable {
       await makeDirectories(directory);
       await refuseForeignDirectory(directory);
       if (process.platform !== "win32" && ((await stat(directory)).mode & 0o077) !== 0) await chmod(directory, 0o700);
+      if ((await freeBytesAt(directory).catch(() => Infinity)) < startBytes)
+        await rm(join(directory, ballastName), { force: true });
       return new DataDirectory(dataPaths(directory), await lockDirectory(directory));
     } catch (error) {
       if (isFabricError(error)) throw error;

@@ -44,6 +44,9 @@ export function dataPaths(directory: string): DataPaths {
   };
 }
 
+/** A file that only holds room, and may be deleted at any time. */
+export const ballastName = "ballast";
+
 /** An empty file that `revoada reset` leaves. */
 export const resetMark = "was-reset";
 

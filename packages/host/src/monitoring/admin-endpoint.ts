@@ -46,12 +46,16 @@ export function healthFacts(
 /** Adds the state of the cluster to a page of `/metrics`. */
 export function collectGauges(cluster: ClusterMember, page: Pick<MetricsRegistry, "gauge">): void {
   if (!cluster.isRunning()) return;
-  const { consensus, chain, resources, subscribers, condition } = cluster.health();
+  const { consensus, chain, resources, subscribers, condition, disk } = cluster.health();
   page.gauge("revoada_node_leads", consensus.role === "leader" ? 1 : 0);
   page.gauge("revoada_node_quorum", consensus.quorum ? 1 : 0);
   page.gauge("revoada_node_term", consensus.term);
   page.gauge("revoada_node_commit_index", consensus.commitIndex);
   page.gauge("revoada_node_applied_index", consensus.appliedIndex);
+  if (disk !== undefined) {
+    page.gauge("revoada_node_disk_free_bytes", disk.freeBytes);
+    page.gauge("revoada_node_disk_full", disk.isFull ? 1 : 0);
+  }
   page.gauge("revoada_chain_height", chain.height);
   page.gauge("revoada_chain_sealed_height", chain.sealedHeight);
   page.gauge("revoada_chain_first_kept_height", chain.firstKeptHeight);

@@ -36,14 +36,15 @@ export async function saveIfDue(options: SaveOptions): Promise<void> {
   // The clock may have been set back.
   const earlier = own.toSorted((a, b) => Number(a.savedMs > nowMs) - Number(b.savedMs > nowMs));
   const [latest] = earlier;
+  const keepOnly = async (count: number): Promise<void> => {
+    for (const { path } of earlier.slice(count)) await rm(path, { force: true });
+  };
+  if ((await spareBytes()) < 0) await keepOnly(1);
   if (latest !== undefined && (latest.revision === revision || Math.abs(nowMs - latest.savedMs) < intervalMs)) return;
 
   const folder = snapshotFolder(directory);
   await mkdir(folder, { recursive: true, mode: 0o700 });
   for (const name of await readdir(folder)) if (/\.rvds\.\w+\.tmp$/.test(name)) await rm(join(folder, name));
-  const keepOnly = async (count: number): Promise<void> => {
-    for (const { path } of earlier.slice(count)) await rm(path, { force: true });
-  };
   if ((await spareBytes()) < 2 * (latest?.bytes ?? 0)) await keepOnly(1);
   const chunks = within(await spareBytes(), catalog.snapshot({ signal }));
   await writeDurably(join(folder, snapshotName(nowMs, cluster, revision)), chunks, { mode: 0o600 });

@@ -1,12 +1,14 @@
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { silentLogger, type FabricError, type FabricFace, type FacePlugin } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
 import { ReleaseStack } from "@revoada/fabric/util";
 import { ClusterMember, type ClusterDeclaration } from "@revoada/formation";
 import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";
-import { dataPaths } from "../data-directory/paths.ts";
 import { Stamp } from "../data-directory/stamp.ts";
+import { ballastName, dataPaths } from "../data-directory/paths.ts";
 import { defaultStateCheckSeconds } from "../defaults.ts";
+import { Ballast } from "../disk/ballast.ts";
+import { diskService } from "../disk/service.ts";
 import { NotInitialisedError } from "../errors.ts";
 import type { NodeLayers } from "../layers.ts";
 import { AdminEndpoint } from "../monitoring/admin-endpoint.ts";
@@ -40,7 +42,7 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
   const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
     const { faces = [] } = config;
-    const services = [...(config.services ?? []), snapshotService(config.snapshots), removalService()];
+    const services = [...(config.services ?? []), snapshotService(config.snapshots), removalService(), diskService()];
     const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
       ? undefined
       : await declaredFace?.(face);
@@ -80,6 +82,7 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
   const audit = sink === "none" ? undefined : (await import("../audit/node-audit.ts")).openNodeAudit(sink, parts);
   if (audit !== undefined) taken.use(audit.log);
   const forks = new Forks(data.paths);
+  const ballast = taken.use(new Ballast(join(data.paths.directory, ballastName), clock, logger));
   let hasDiverged = false;
   // These run after the member has closed log and store.
   taken.defer(() => forks.isFound && forks.setAside(layers, { disk, clock, random, logger, metrics }));
@@ -94,7 +97,7 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
     onDamage(error);
   };
   const cluster = new ClusterMember(node.declaration, {
-    ...memberLayers({ ...parts, forks, onDamage }),
+    ...memberLayers({ ...parts, forks, ballast, onDamage }),
     rollback: stamp.rollback,
     stateCheck: { intervalMs: config.stateCheckMs ?? 1000 * defaultStateCheckSeconds, onDiverged },
     onDeclared: (declaration) => running.declared(declaration),

@@ -1,6 +1,8 @@
 import { controllersDuty, ClusterDeclaration, type ClusterLayers, type ConsensusParts } from "@revoada/formation";
 import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
+import { valueBytes } from "@revoada/content-p2p/large-values";
 import { remoteFace } from "@revoada/face-pure-raft";
+import type { Ballast } from "../disk/ballast.ts";
 import { encryptedFace } from "../faces/encrypted-face.ts";
 import { archiveOf, topologiesOf } from "../options.ts";
 import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts";
@@ -15,6 +17,7 @@ export interface LayerOptions extends PrepareOptions {
   readonly node: PreparedNode;
   readonly services: NodeServices;
   readonly forks: Forks;
+  readonly ballast: Ballast;
   readonly onDamage: (error: FabricError) => void;
 }
 
@@ -33,7 +36,8 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     ...environment,
     attestor,
     origin: () => origin,
-    freeBytes: () => options.disk.freeBytes(),
+    freeBytes: () => options.ballast.measure(),
+    diskBytes: () => options.ballast.diskBytes,
     forkedLog: () => options.forks.latest(),
     store: () => layers.store({ ...environment, directory: options.data.paths.store, onDamage }),
     declarations: async (bytes) => ClusterDeclaration.decode(bytes, await topologiesOf(config)),
@@ -50,7 +54,10 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     consensus: (parts) => consensusLayer(options, parts),
     catalog() {
       const layer = layers.catalog({ ...environment, clusterId: origin.genesis.clusterId });
-      return { machine: layer.machine, create: (parts) => services.wrapCatalog(layer.create(parts), "local") };
+      return {
+        machine: layer.machine,
+        create: (parts) => services.wrapCatalog(layer.create({ ...parts, valueBytes }), "local"),
+      };
     },
     sharedCatalog: (parts) => services.wrapCatalog(layers.sharedCatalog({ ...parts, ...environment }), "shared"),
     nodePolicy: services.nodePolicy(),

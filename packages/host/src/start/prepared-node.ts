@@ -12,6 +12,7 @@ import type {
   StoreId,
   Transport,
 } from "@revoada/fabric";
+import { isDiskFull } from "@revoada/fabric/util";
 import { ClusterDeclaration, DeclarationMismatchError, type ClusterOrigin } from "@revoada/formation";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
@@ -46,6 +47,8 @@ export interface PreparedNode {
   readonly declaration: ClusterDeclaration;
   readonly origin: ClusterOrigin;
   readonly file: NodeFile;
+  /** True if `file` did not fit on the disk, which still has that of the last start. */
+  readonly isUnsaved?: boolean;
   readonly log: OpenedLog;
   readonly transport: Transport;
   readonly peers: PeerCache;
@@ -101,7 +104,14 @@ export async function finish(
   const zone = zoneOf(config, parts.file);
   const rack = config.rack ?? parts.file.rack;
   const file: NodeFile = { ...parts.file, zone, ...(rack === undefined ? {} : { rack }) };
-  await data.writeNode(file);
+  // A member starts on a full disk too, because only then can it drop its history.
+  const isUnsaved = await data.writeNode(file).then(
+    () => false,
+    async (error: unknown) => {
+      if (!isDiskFull(error) || (await data.readNode()) === undefined) throw error;
+      return true;
+    },
+  );
   const { recovered } = log;
   const isFresh = Number(recovered.lastIndex) === 0 && recovered.base.configuration === undefined;
   const origin: ClusterOrigin = {
@@ -117,7 +127,7 @@ export async function finish(
     ...(file.chain === undefined ? {} : { chain: file.chain }),
     ...(file.recoveries === undefined ? {} : { recoveries: file.recoveries }),
   };
-  return { ...parts, file, origin };
+  return { ...parts, file, origin, isUnsaved };
 }
 
 /** The configured zone, else the stored one. */
