@@ -70,7 +70,8 @@ const verifyDelayMs = 5_000;
 const replayMs = 2_000;
 const replayBytes = 16 * mebibyte;
 /** Bytes that one step of `shrink` moves. Flushes wait for a step. */
-const maxPackBytes = 32 * mebibyte;
+const packBytes = 32 * mebibyte;
+const maxPackMisses = 3;
 
 /**
  * Opens a durable store and locks its directory until it is closed.
@@ -291,12 +292,12 @@ class FileStore implements MachineStore {
     await this.#flush().catch(() => undefined);
     if (!(await this.#isSparse())) return;
     await this.#cutFile();
-    for (let bytes = maxPackBytes; bytes >= mebibyte && (await this.#isSparse());) {
+    for (let misses = 0; misses < maxPackMisses && (await this.#isSparse());) {
       const before = this.#file.length;
-      await this.#pack(bytes);
+      await this.#pack(packBytes * 4 ** misses);
       await this.#cutFile();
-      // One node that fits nowhere keeps the file long. In a smaller step, fewer others compete with it.
-      if (this.#file.length >= before) bytes /= 4;
+      // One large node that fits nowhere keeps the file long. Moving more of those before it opens a gap.
+      misses = this.#file.length < before ? 0 : misses + 1;
     }
   }
 

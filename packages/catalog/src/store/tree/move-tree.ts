@@ -4,11 +4,11 @@ import type { TreeRoot } from "./read-tree.ts";
 import type { NodeSpace } from "./update-tree.ts";
 
 interface MovingSpace extends NodeSpace {
-  /** Copies a node to free space below `end`, and releases the original. Returns `ref` itself if it fits nowhere. */
-  move(ref: NodeRef, end: number): NodeRef;
+  /** Copies a node to the first free space before it, and releases the original. Returns `ref` itself if it fits nowhere. */
+  move(ref: NodeRef): NodeRef;
 }
 
-/** Moves the nodes that reach beyond the offset `end` to free space below it. Returns the same reference if nothing has moved. */
+/** Moves the nodes that reach beyond the offset `end` towards the start of the file. Returns the same reference if nothing has moved. */
 export function moveTree(space: MovingSpace, { level, ref }: TreeRoot, end: number): NodeRef {
   if (level > 0) {
     const branch = space.read(ref, level);
@@ -21,5 +21,5 @@ export function moveTree(space: MovingSpace, { level, ref }: TreeRoot, end: numb
       return space.write(draft, level);
     }
   }
-  return ref.at + ref.length > end ? space.move(ref, end) : ref;
+  return ref.at + ref.length > end ? space.move(ref) : ref;
 }

@@ -312,11 +312,12 @@ class Draft implements NodeSpace {
     return ref;
   }
 
-  move(ref: NodeRef, end: number): NodeRef {
+  move(ref: NodeRef): NodeRef {
     const { file, space } = this.#parts;
     const sectors = Math.ceil(ref.length / 512);
-    const at = space.takeWithin(ref.length, this.#moveCursors.get(sectors) ?? 0, end);
-    this.#moveCursors.set(sectors, at ?? end);
+    const from = this.#moveCursors.get(sectors) ?? 0;
+    const at = space.takeWithin(ref.length, from, ref.at);
+    this.#moveCursors.set(sectors, at ?? Math.max(from, ref.at));
     if (at === undefined) return ref;
     const moved = { ...ref, at, born: this.generation };
     this.taken.push(moved);
