@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import {
   FabricError,
   type Formation,
@@ -127,6 +127,16 @@ test("a node gives up no directory for a claim whose volume is elsewhere", async
   await apply();
   await using next = await holdClaims(master, [claim], { reason: "moving", target: "other", signal: master.signal });
   await expect(next.stopPods()).rejects.toThrow("has its data on node target");
+});
+
+test("a volume whose disk is not mounted is not copied", async () => {
+  const { objects, source, hold } = await copied();
+  const path = temporaryDirectory();
+  const value = { metadata: { uid: "disk" }, spec: { local: { path }, claimRef: { ...claim, uid: "1" } } };
+  await objects.write({ writes: [{ type: "put", ref: { kind: "PersistentVolume", name: "pvc-1" }, value }] });
+  mkdirSync(volumeDirectory(source, "disks"));
+  writeFileSync(`${volumeDirectory(source, "disks")}/disk`, path);
+  await expect(hold.stopPods()).rejects.toThrow(`nothing is mounted at ${path}`);
 });
 
 test("a switch whose answer was lost succeeds", async () => {

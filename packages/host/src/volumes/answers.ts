@@ -1,13 +1,15 @@
 /** What a node does with its local volumes when it is called. */
 import { access } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import type { Duplex, NodeId } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
 import { measureDirectories } from "@revoada/workload/unstable/volumes";
 import { objectOf } from "@revoada/workload/objects";
+import { whyDiskMissing } from "../workloads/volume-disk.ts";
 import { hasGnuTar, pack } from "./archive.ts";
 import { callRemote, fieldsOf, type HeldClaim, serveStream, toMessage, type VolumeCall } from "./calls.ts";
-import { claimText, isTrusted, type VolumeNode } from "./context.ts";
+import { claimText, isTrusted, volumeDirectory, type VolumeNode } from "./context.ts";
 import { requireHold, retireCopy } from "./copies.ts";
 import { VolumeError } from "./errors.ts";
 import { fetchCopy, spareBytes } from "./fetch.ts";
@@ -64,7 +66,12 @@ async function idleDirectory(
   const home = nodeOfVolume(found) ?? node.name;
   if (home !== node.name)
     throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(claim)} has its data on node ${home}`);
-  return pathOfVolume(found);
+  const path = pathOfVolume(found);
+  if (path === undefined || dirname(resolve(path)) === volumeDirectory(context, "claims")) return path;
+  // The copy of an empty mount point would pass for the volume.
+  const absence = await whyDiskMissing(found, path, volumeDirectory(context, "disks"));
+  if (absence === undefined) return path;
+  throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(claim)} has no data on node ${node.name}: ${absence}`);
 }
 
 /** Only the target of a hold may read a volume, and only from its source: a worker chooses the paths of its own volumes. */

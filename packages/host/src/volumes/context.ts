@@ -23,8 +23,11 @@ export interface ClaimName {
 
 export const volumeProtocol: Protocol = { name: "/revoada/volumes/1", channel: "bulk" };
 
-/** `claims` has the volumes, and `unsettled` a file for each that a hold may make obsolete. */
-export function volumeDirectory({ directory }: Pick<VolumeNode, "directory">, part: "claims" | "unsettled"): string {
+/** `claims` has the volumes, `unsettled` a file for each that a hold may make obsolete, and `disks` the mount points of operators' volumes. */
+export function volumeDirectory(
+  { directory }: Pick<VolumeNode, "directory">,
+  part: "claims" | "unsettled" | "disks",
+): string {
   return join(resolve(directory), "pods", "volumes", part);
 }
 
