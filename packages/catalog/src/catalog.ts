@@ -286,6 +286,7 @@ class LocalFront implements CatalogFront {
       state: () => this.#hub.state,
       isSupported: () => mayUseSpaces?.() === true,
       areTreesSupported: () => this.#options.mayUseSpaceTrees?.() === true,
+      spareBytes: () => this.#room().burstBytes,
       isDiskFull: () => this.#room().level === "full",
       log: () => logStatus?.(),
       countAtLeader: (...input) => leases.count(...input),

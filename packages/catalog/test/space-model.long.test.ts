@@ -5,7 +5,7 @@ import { fileStore } from "@revoada/catalog/file";
 import { expect, onTestFinished, test } from "vitest";
 import { compareWithModel } from "./space-model.ts";
 
-test.each([5, 6, 7])(
+test.each([2, 5, 8])(
   "random requests to a space in a file match a space in memory, seed %i",
   { timeout: 180_000 },
   async (seed) => {

@@ -1,6 +1,7 @@
 import { catalog, type CatalogFront, type CatalogMachine, catalogMachine, memoryStore } from "@revoada/catalog";
 import type {
   ApplyContext,
+  DiskRoom,
   KeySpace,
   MachineStore,
   SpaceBatch,
@@ -33,6 +34,7 @@ export interface Replica {
   readonly space: KeySpace;
   readonly log: readonly Uint8Array[];
   readonly gossip: { isUpgraded: boolean; hasTrees: boolean };
+  readonly room: { level: DiskRoom["level"]; reserveBytes: number; burstBytes: number };
   readonly writeOwn: () => Promise<unknown>;
   /** Compacts the catalog. */
   readonly compact: () => Promise<void>;
@@ -48,6 +50,7 @@ export function replica(options: { hasTrees?: boolean; hasFollower?: boolean; st
   const follower = { store: memoryStore() };
   const log: Uint8Array[] = [];
   const gossip = { isUpgraded: true, hasTrees };
+  const room: Replica["room"] = { level: "ok", reserveBytes: 0, burstBytes: Infinity };
   const term = 1 as Term;
   const open = (leads: boolean): CatalogFront =>
     catalog({
@@ -62,6 +65,7 @@ export function replica(options: { hasTrees?: boolean; hasFollower?: boolean; st
       },
       mayUseSpaces: () => gossip.isUpgraded,
       mayUseSpaceTrees: () => gossip.hasTrees,
+      diskRoom: () => room,
       readBarrier: async () => {},
       async propose(command) {
         const context = { index: log.push(command), term, writable: true } as ApplyContext;
@@ -84,6 +88,7 @@ export function replica(options: { hasTrees?: boolean; hasFollower?: boolean; st
     front,
     log,
     gossip,
+    room,
     space: keySpace(front, "one", clock),
     writeOwn: () => front.txn({ compare: [], then: [plainPut("own", "1")], else: [] }),
     compact: () => clock.run(front.compact(front.revision())),

@@ -73,6 +73,20 @@ describe("history", () => {
     expect(askSpace.mock.calls.length).toBeLessThan(10);
   });
 
+  test("gives way on a disk that runs low, once a large deletion has had time to read its results", async () => {
+    const { space, front, room, clock } = replica();
+    await fill(space, 1_000);
+    const deleted = write(space, { type: "delete", ...many, previous: true });
+    await write(space, put("a"));
+    room.level = "low";
+    await clock.run(front.trimHistory!(1e9));
+    expect(await clock.run(deleted)).toMatchObject({ results: [{ deleted: 1_000 }] });
+    expect(await space.status()).toMatchObject({ compactedRevision: 2 });
+    await clock.run(front.trimHistory!(1e9));
+    await clock.advanceAsync(100);
+    expect(await space.status()).toMatchObject({ compactedRevision: 4, historyBytes: 0 });
+  });
+
   test("ends at a recovery, also in the middle of a large deletion", async () => {
     const one = replica();
     const { space, clock } = one;
@@ -188,6 +202,18 @@ describe("a space in the first format", () => {
     expect(await read()).toEqual(before);
     await clock.advanceAsync(8_000);
     expect(await clock.run(eventCounts(space, 4))).toEqual([1_499]);
+  });
+
+  test("stays as it is until the disk has room for its copy", async () => {
+    const { space, gossip, room, clock } = replica(false);
+    await fill(space, 10);
+    room.burstBytes = 1_000;
+    gossip.hasTrees = true;
+    await write(space, put("a"));
+    expect(await space.status()).not.toHaveProperty("historyBytes");
+    room.burstBytes = 2_000;
+    await clock.advanceAsync(3_000);
+    expect(await space.status()).toHaveProperty("historyBytes");
   });
 
   test("can be watched from its last revision after the move, however old that is", async () => {

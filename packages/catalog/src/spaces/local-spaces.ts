@@ -8,7 +8,6 @@ import {
 } from "@revoada/fabric";
 import {
   checkSpaceOwner,
-  decodeSpaceAnswer,
   decodeSpaceRequest,
   encodeSpaceAnswer,
   encodeSpaceRequest,
@@ -48,6 +47,8 @@ interface LocalSpacesOptions extends Pick<LessorOptions<string>, "leadership" | 
   readonly isSupported: () => boolean;
   readonly areTreesSupported: () => boolean;
   readonly isDiskFull?: () => boolean;
+  /** The room on this node's disk. */
+  readonly spareBytes: () => number;
   readonly log: () => SpaceStatus["log"];
   readonly propose: (command: CatalogCommand, options: WaitOptions) => Promise<CommandOutcome>;
   readonly readBarrier: (options: WaitOptions) => Promise<unknown>;
@@ -87,6 +88,7 @@ export class LocalSpaces {
   readonly #unsubscribe: () => void;
   /** Present once the cluster uses spaces. */
   #lessor: SpaceLessor | undefined;
+  #hasWarnedOfRoom = false;
 
   constructor(options: LocalSpacesOptions) {
     this.#options = options;
@@ -158,18 +160,10 @@ export class LocalSpaces {
     await this.#commit("restore", [], options, hasTrees);
   }
 
-  /** Frees the history of all spaces that have at least `minBytes` of it, to make room on the disks. */
+  /** Begins to free the history of all spaces that have at least `minBytes` of it, to make room on the disks. */
   async dropHistory(options: WaitOptions, minBytes: number = littleHistoryBytes): Promise<void> {
-    for (const owner of liveCounters.owners(this.#options.store)) {
-      const trees = this.#open(owner).space.trees();
-      if (trees === undefined || trees.status.historyBytes < minBytes) continue;
-      const { revision, counters, status } = trees;
-      if (counters.base === revision && status.sweptRevision > revision) continue;
-      decodeSpaceAnswer(
-        "revision",
-        await this.ask(owner, encodeSpaceRequest({ type: "compact", revision, isPhysical: true }), options),
-      );
-    }
+    for (const owner of liveCounters.owners(this.#options.store))
+      await this.#open(owner).writes.makeRoom(minBytes, options);
   }
 
   /** See `Lessor.count`. */
@@ -235,7 +229,18 @@ export class LocalSpaces {
   }
 
   #mayUseTrees(): boolean {
-    return usesSpaceTrees(this.#options.store) || this.#options.areTreesSupported();
+    return usesSpaceTrees(this.#options.store) || (this.#options.areTreesSupported() && this.#hasRoomToMove());
+  }
+
+  /** An upgrade must not fill a disk that was large enough. */
+  #hasRoomToMove(): boolean {
+    const { store, spareBytes, logger } = this.#options;
+    const neededBytes = 2 * liveCounters.owners(store).reduce((sum, owner) => sum + this.#stored(owner).bytes, 0);
+    if (neededBytes <= spareBytes()) return true;
+    if (!this.#hasWarnedOfRoom)
+      logger.warn("key spaces keep their earlier limits until the disk has room for a copy", { neededBytes });
+    this.#hasWarnedOfRoom = true;
+    return false;
   }
 
   #tidyAll(): void {

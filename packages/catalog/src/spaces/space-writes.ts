@@ -32,6 +32,8 @@ function hasDeletions(trees: TreeSpace, upToRevision: number): boolean {
 /** Sees the writes to one space through, also those that take more than one command. */
 export class SpaceWrites {
   readonly #options: SpaceWritesOptions;
+  /** The revision whose results `makeRoom` has spared last. */
+  #spared = 0;
 
   constructor(options: SpaceWritesOptions) {
     this.#options = options;
@@ -41,6 +43,17 @@ export class SpaceWrites {
     if (isSpaceCompaction(request)) return this.#compact(request, options);
     const answer = await this.#options.queue.add(request, options);
     return answer.length > 0 ? answer : this.#repeat(request, options);
+  }
+
+  /** Compacts all history, if there are `minBytes` of it. The newest large transaction has until the next call to read its results. */
+  async makeRoom(minBytes: number, options: WaitOptions): Promise<void> {
+    const trees = this.#options.space.trees();
+    if (trees === undefined || trees.status.historyBytes < minBytes) return;
+    const { heldTo } = trees.status;
+    const revision = heldTo > this.#spared ? heldTo : trees.revision;
+    this.#spared = heldTo;
+    if (revision <= trees.counters.base && heldTo === 0) return;
+    await this.#options.queue.add(encodeSpaceRequest({ type: "compact", revision, isPhysical: true }), options);
   }
 
   /** Waits for whatever may have postponed a request, and proposes it again. */
