@@ -1,0 +1,163 @@
+/** Types the page on databases into Debian machines. They have no internet, so the image is made of this host's PostgreSQL. */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { buildImage, Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { postgres } from "./database-cluster.ts";
+import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { patientStrategy } from "./revoada.ts";
+
+const page = readFileSync(join(import.meta.dirname, "../../../../docs/database.md"), "utf8");
+const blocks = new Map(Array.from(page.matchAll(/^```sh\n# (.*?)\n(.*?)^```$/gms), ([, place, text]) => [place, text]));
+const patiently = { timeout: 90_000, interval: 1000 };
+const restic = "/usr/bin/restic";
+
+const install = `
+  printf '#!/bin/sh\\nexec /opt/node --conditions=@revoada/source /opt/revoada/apps/node/src/main.ts "$@"' >/usr/local/bin/revoada
+  chmod +x /usr/local/bin/revoada
+  for image in /mnt/*.tar; do ctr --namespace k8s.io images import $image; done
+  apt() { cp /mnt/$3 /usr/bin; }`;
+
+let folder: string;
+let workstation: Machine;
+let guests: readonly DebianGuest[];
+let node: string;
+let home: DebianGuest;
+let other: DebianGuest;
+
+function block(place: string): string {
+  expect([...blocks.keys()]).toContain(place);
+  return blocks.get(place) as string;
+}
+
+/** Like the official image, it starts as root, initializes `PGDATA` and stops at SIGINT. */
+function buildPostgres(archive: string, programs: string): void {
+  const own = ["postgres", "initdb", "psql", "pg_isready", "../lib/plpgsql.so", "../lib/dict_snowball.so"].map((name) =>
+    join(programs, name),
+  );
+  const libraries = new Set(execFileSync("ldd", own, { encoding: "utf8" }).match(/\/\S+(?= \(0x)/g));
+  const populate = (root: string): void => {
+    const data = [dirname(programs).replace("/lib/", "/share/"), "/usr/share/zoneinfo/UTC"];
+    execFileSync("cp", ["--recursive", "--dereference", "--parents", ...own, ...libraries, ...data, root]);
+    appendFileSync(join(root, "etc/passwd"), "postgres:x:999:999::/:/bin/sh\n");
+  };
+  const start = `test -n "$POSTGRES_PASSWORD"
+    mkdir -p $PGDATA /var/run/postgresql; chown 999 $PGDATA /var/run/postgresql
+    [ -s $PGDATA/PG_VERSION ] || su postgres -c '${programs}/initdb --no-sync --no-locale'
+    exec su postgres -c 'exec ${programs}/postgres'`;
+  const config = { Cmd: ["sh", "-ec", start], Env: [`PATH=${programs}:/bin`], StopSignal: "SIGINT" };
+  buildImage(archive, { name: `docker.io/library/${/image: (\S+)/.exec(page)?.[1]}`, config, populate });
+}
+
+function boot(guest: DebianGuest): Promise<void> {
+  const host = 11 + guests.indexOf(guest);
+  return guest.powerOn((pid) => {
+    const cable = `ip link add port${pid} master hub up type veth peer eth0 netns ${pid}`;
+    execFileSync("nsenter", [`--target=${workstation.pid}`, "--net", ...cable.split(" ")]);
+    return guest.run(`ip link set eth0 address 02:00:00:00:00:${host} up; ip address add 192.0.2.${host}/24 dev eth0
+      ip route add default via 192.0.2.1; echo nameserver 192.0.2.1 >/etc/resolv.conf`);
+  });
+}
+
+function onWorkstation(script: string): Promise<string> {
+  return workstation.run("bash", "-ec", `cd; export KUBECONFIG=${folder}/shared/kubeconfig\n${script}`);
+}
+
+const canRun = whyNoContainers() === undefined && postgres !== undefined && [debianRoot, restic].every(existsSync);
+
+describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, () => {
+  let joinLine: string;
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), "revoada-database-"));
+    const shared = join(folder, "shared");
+    mkdirSync(join(shared, "backups"), { recursive: true });
+    copyFileSync(restic, join(shared, "restic"));
+    buildPostgres(join(shared, "postgres.tar"), postgres!);
+    const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
+    const sandbox = /sandbox_image = "(.+)"/.exec(defaults)![1]!;
+    buildImage(join(shared, "sandbox.tar"), { name: sandbox, config: { Cmd: ["sleep", "1000000"] } });
+    guests = ["a", "b", "c"].map((name) => new DebianGuest(name, join(folder, name), shared));
+    workstation = new Machine(join(folder, "workstation"));
+    await workstation.powerOn();
+    await onWorkstation(
+      "ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add 192.0.2.1/24 dev hub",
+    );
+    await Promise.all(
+      guests.map((guest) => boot(guest).then(() => guest.run(`${install}\n${block("on each machine")}`))),
+    );
+    const [first, ...others] = guests as [DebianGuest, ...DebianGuest[]];
+    const strategy = patientStrategy(shared, "homelab").replace(shared, "/mnt");
+    const founded = await first.run(`revoada init --pool 192.0.2.100-192.0.2.109 --strategy ${strategy}`);
+    joinLine = /^revoada join .*/m.exec(founded)![0];
+    for (const guest of others) await guest.run(joinLine);
+    await first.run("revoada kubeconfig >/mnt/kubeconfig");
+  }, 240_000);
+
+  beforeEach(({ onTestFailed }) =>
+    onTestFailed(async () => {
+      const report = "journalctl -u revoada -o cat -n 20; revoada incidents; revoada describe pod db-0 | tail -n 15; revoada logs db-0";
+      for (const guest of guests) process.stderr.write(`${guest.name}:\n${await guest.run(report).catch(String)}\n`);
+    }),
+  );
+
+  afterAll(async () => {
+    for (const guest of guests) await guest.powerOff();
+    await workstation[Symbol.asyncDispose]();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test("starts, and is backed up on schedule", async () => {
+    expect(await onWorkstation(block("on the workstation"))).toContain("INSERT 0 1");
+    node = (await onWorkstation("kubectl get pod db-0 --output jsonpath={.spec.nodeName}")).trim();
+    home = guests.find(({ name }) => node.startsWith(`${name}-`))!;
+    other = guests.find((guest) => guest !== home)!;
+    await other.run(block("on any machine"));
+    // The quarter of an hour passes sooner, and only once.
+    await other.run('revoada backup configure --schedule "@every 10s"');
+    await expect.poll(() => other.run("revoada backup list"), patiently).toContain("whole");
+    await expect.poll(() => other.run("revoada backup configure --schedule off"), patiently).toBeDefined();
+    await expect.poll(() => other.run("revoada status"), patiently).not.toContain("is running");
+    await other.run(block("after the first backup"));
+  });
+
+  test("shuts down cleanly at a reboot, and keeps all rows", async () => {
+    await onWorkstation(block("on the workstation, before the reboot"));
+    await home.run("systemctl reboot");
+    await expect.poll(() => home.run("true").catch(String), patiently).toContain("is off");
+    await home.powerOff();
+    await expect.poll(() => other.run("revoada incidents"), patiently).toContain("db waiting");
+    await boot(home);
+    const rows = () => onWorkstation(block("on the workstation, once the machine is up"));
+    await expect.poll(rows, patiently).toMatch(/before the backup\s+after the backup/);
+    expect(await onWorkstation("kubectl logs db-0")).toContain("database system was shut down at");
+  });
+
+  test("is restored after the loss of its machine, without the row that came after the backup", async () => {
+    await home.run("ip link delete eth0");
+    await home.powerOff();
+    const advice = new RegExp(`needs you.*db waiting[^]*revoada node remove ${node} --gone`);
+    await expect.poll(() => other.run(block("on another machine")), patiently).toMatch(advice);
+    expect(await other.run(block("on that other machine").replace("NODE", node))).toMatch(
+      /default\/data-db-0: last backup \w+ old[^]*was removed[^]*join another machine/,
+    );
+    const rows = () => onWorkstation(block("on the workstation, after the restore"));
+    await expect.poll(rows, patiently).toMatch(/before the backup\s+\(1 row\)/);
+    await expect.poll(() => other.run("revoada incidents"), patiently).toMatch(/db answering[^]*Join another machine/);
+  });
+
+  test("does not start on the machine if that returns, which joins again after a reset", async () => {
+    await boot(home);
+    await expect.poll(() => home.run("systemctl is-failed revoada"), patiently).toContain("failed");
+    expect(await home.run("journalctl -u revoada -o cat -n 20")).toContain("was removed while it was dead");
+    expect(await home.run("ctr --namespace k8s.io tasks list --quiet")).toBe("");
+    await home.run(`revoada reset --data-dir /var/lib/revoada; ${joinLine}`);
+    await expect.poll(() => other.run("revoada formation"), patiently).toContain("removed permanently");
+    await expect
+      .poll(() => other.run("revoada health; revoada incidents"), patiently)
+      .not.toMatch(/needs you|repairing/);
+    expect(await onWorkstation(block("on the workstation, after the restore"))).toContain("(1 row)");
+  });
+});
