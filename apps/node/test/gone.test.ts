@@ -4,7 +4,7 @@ import type { Node } from "@revoada/cluster";
 import { silentLogger } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { workloadKeys } from "@revoada/workload";
-import { grantedAnnotation, patienceKey } from "@revoada/workload/internal";
+import { grantedAnnotation, patienceKey, selectedNodeAnnotation } from "@revoada/workload/internal";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningNode, startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";
@@ -26,6 +26,23 @@ function localVolume(name: string, node: string): object {
     nodeAffinity: { required: { nodeSelectorTerms: [term] } },
   };
   return { apiVersion: "v1", kind: "PersistentVolume", metadata: { name, uid: name }, spec };
+}
+
+/** Only its claim knows the node. */
+function hostPathVolume(name: string, node: string): readonly object[] {
+  const claimRef = { namespace: "shop", name, uid: `claim-${name}` };
+  const size = { storage: "1Gi" };
+  const accessModes = ["ReadWriteOnce"];
+  const spec = { capacity: size, accessModes, hostPath: { path: join(master.folder, name) }, claimRef };
+  return [
+    { apiVersion: "v1", kind: "PersistentVolume", metadata: { name, uid: name }, spec },
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { ...claimRef, annotations: { [selectedNodeAnnotation]: node } },
+      spec: { accessModes, resources: { requests: size }, volumeName: name },
+    },
+  ];
 }
 
 function attachment(name: string, nodeName: string, id: string, finalizers: readonly string[] = []): object {
@@ -52,6 +69,7 @@ beforeAll(async () => {
   releases.unshift(() => attic.stop());
   const objects = [
     localVolume("cache", "attic"),
+    ...hostPathVolume("files", "attic"),
     localVolume("elsewhere", "master"),
     attachment("share", "attic", attic.status().id),
     attachment("disk", "attic", attic.status().id, ["example.org/attacher"]),
@@ -69,7 +87,7 @@ afterAll(async () => {
 test.each(["leave --data-dir attic", "node remove attic"])(
   "%s lists the volumes first, and stops unless a person agrees",
   async (line) => {
-    const losses = /lost with .*:\n {2}shop\/cache: NO BACKUP\n.*volume move shop\/cache --to/;
+    const losses = /lost with .*:\n {2}shop\/cache: NO BACKUP\n.*\n.*volume move shop\/cache shop\/files --to/;
     expect(await master.run(`${line} --dry-run`)).toMatchObject({ code: 0, out: expect.stringMatching(losses) });
     expect(await master.run(line, typing("\n"))).toMatchObject({ code: 1, err: expect.stringMatching(losses) });
     expect(clusterOf(master).formation().nodes.size).toBe(2);

@@ -37,7 +37,10 @@ function joined({ machines, loads, instances, addresses, volumes }: ClusterTable
     const waiting = new Set(
       volumesOf.get(name)?.flatMap(({ namespace, users }) => users.map((pod) => `${namespace}/${pod}`)),
     );
-    return instances.filter(({ id, node, isFinished }) => !isFinished && (node === name || waiting.has(id)));
+    return instances.filter(
+      ({ id, node, isFinished, program }) =>
+        !isFinished && program.kind !== "DaemonSet" && (node === name || waiting.has(id)),
+    );
   };
   return machines.map((machine) => ({
     ...machine,

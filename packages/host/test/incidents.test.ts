@@ -121,6 +121,7 @@ test.for([
   ["a", `waiting for node a. ${ifGone("a")}`, 0, "revoada node remove a --gone"],
   ["", `no data. ${toRestore({ namespace: "shop", name: "db" })}`, 0, "--claim db --namespace shop"],
   ["", "0/2 nodes are available", 0, "revoada describe pod one"],
+  ["", '0/2 nodes are available: persistentvolumeclaim "db" is being restored.', 600, "nobody"],
   ["b", `a tenant's words. ${ifGone("b")}`, 0, "nobody"],
   ["b", "containers are not ready", 600, "revoada describe pod one"],
 ] as const)("a pod on node '%s' that says '%s' for %i s needs %s", ([node, message, seconds, need]) => {
@@ -135,6 +136,14 @@ test.for([
   expect(needsOf(losing(pod("one", "a"))[0]!, now)).toContain(need);
 });
 
+test("a pod whose data is missing on a new machine of the old name needs a person at once", () => {
+  const waiting = { message: `its directory is lost. ${toRestore({ name: "db" })}` };
+  const pods = [{ pod: { ...pod("one", "a"), status: { containerStatuses: [{ state: { waiting } }] } } }];
+  expect(needsOf(losing(pod("one", "a"))[0]!, { pods, nodes: [{ name: "a", isAlive: true }] })).toContain(
+    "describe pod",
+  );
+});
+
 test("a pod that a shutdown has stopped is followed, unlike one that was broken before a crash", () => {
   const conditions = [{ type: "Ready", status: "False", lastTransitionTime: timestamp(0) }] as const;
   const { metadata, ...rest } = pod("one", "a");
@@ -146,6 +155,21 @@ test("a pod that a shutdown has stopped is followed, unlike one that was broken 
   const followed = (isPlanned: boolean) =>
     withLostPods(fold([evict("a")], { isPlanned })[0]!, [stopped], []).pods.length;
   expect([followed(true), followed(false)]).toEqual([1, 0]);
+});
+
+test("a node that announced its stop needs nobody for the time of a reboot", async () => {
+  const catalog = memoryCatalog();
+  const store = new IncidentStore(catalog, "own" as ClusterId);
+  const before = await store.read({});
+  const entries = [{ ...fold([evict("a")], { isPlanned: true })[0]!, awaits: "a vote", needs: ["a person"] }];
+  await store.write(before, { ...before, entries }, new Map(), signal);
+  const needsAt = async (wallMs: number) => {
+    const cluster = { catalog: () => catalog, origin: () => ({ genesis: { clusterId: "own" } }) };
+    const context = { cluster, clock: { wallMs: () => wallMs }, nodes: { list: () => [{ id: "a" }] } };
+    const reader = new IncidentReader(context as unknown as IncidentContext, { outages: [] } as unknown as Observer);
+    return (await reader.list({}))[0]?.needs;
+  };
+  expect([await needsAt(60_000), await needsAt(200_000)]).toEqual([undefined, ["a person"]]);
 });
 
 test("a new pod replaces one lost pod, and an older sibling none", () => {

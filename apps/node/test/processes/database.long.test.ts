@@ -78,7 +78,11 @@ describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, (
     buildPostgres(join(shared, "postgres.tar"), postgres!);
     const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
     const sandbox = /sandbox_image = "(.+)"/.exec(defaults)![1]!;
-    buildImage(join(shared, "sandbox.tar"), { name: sandbox, config: { Cmd: ["sleep", "1000000"] } });
+    // Like the real one it ends at SIGTERM, or the reboot would wait for it.
+    buildImage(join(shared, "sandbox.tar"), {
+      name: sandbox,
+      config: { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] },
+    });
     guests = ["a", "b", "c"].map((name) => new DebianGuest(name, join(folder, name), shared));
     workstation = new Machine(join(folder, "workstation"));
     await workstation.powerOn();
@@ -98,7 +102,8 @@ describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, (
 
   beforeEach(({ onTestFailed }) =>
     onTestFailed(async () => {
-      const report = "journalctl -u revoada -o cat -n 20; revoada incidents; revoada describe pod db-0 | tail -n 15; revoada logs db-0";
+      const report =
+        "journalctl -u revoada -o cat -n 20; revoada incidents; revoada describe pod db-0 | tail -n 15; revoada logs db-0";
       for (const guest of guests) process.stderr.write(`${guest.name}:\n${await guest.run(report).catch(String)}\n`);
     }),
   );
@@ -128,7 +133,7 @@ describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, (
     await home.run("systemctl reboot");
     await expect.poll(() => home.run("true").catch(String), patiently).toContain("is off");
     await home.powerOff();
-    await expect.poll(() => other.run("revoada incidents"), patiently).toContain("db waiting");
+    await expect.poll(() => other.run("revoada incidents"), patiently).toMatch(/repairing.*db waiting/);
     await boot(home);
     const rows = () => onWorkstation(block("on the workstation, once the machine is up"));
     await expect.poll(rows, patiently).toMatch(/before the backup\s+after the backup/);
@@ -153,7 +158,8 @@ describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, (
     await expect.poll(() => home.run("systemctl is-failed revoada"), patiently).toContain("failed");
     expect(await home.run("journalctl -u revoada -o cat -n 20")).toContain("was removed while it was dead");
     expect(await home.run("ctr --namespace k8s.io tasks list --quiet")).toBe("");
-    await home.run(`revoada reset --data-dir /var/lib/revoada; ${joinLine}`);
+    await other.run("revoada token create >/mnt/token");
+    await home.run(`revoada reset --data-dir /var/lib/revoada; ${joinLine.replace(/rvd1\S+/, "$$(cat /mnt/token)")}`);
     await expect.poll(() => other.run("revoada formation"), patiently).toContain("removed permanently");
     await expect
       .poll(() => other.run("revoada health; revoada incidents"), patiently)

@@ -1,8 +1,11 @@
 import { encodeChainFile, readChainFile } from "@revoada/attest-blake3";
 import type { ChainRecord, Incident, ReadOptions } from "@revoada/fabric";
-import { incidentOf } from "./core/entry.ts";
+import { type Entry, incidentOf } from "./core/entry.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
 import { IncidentStore, sealHeightsOf } from "./store.ts";
+
+/** How long a node that announced its stop is expected back. */
+const rebootMs = 3 * 60_000;
 
 /** Reads incidents and their evidence, on a node with or without a replica. */
 export class IncidentReader {
@@ -17,7 +20,9 @@ export class IncidentReader {
   }
 
   async list(options: ReadOptions): Promise<readonly Incident[]> {
-    const stored = (await this.#store.read(options)).entries.map(incidentOf).toReversed();
+    const stored = (await this.#store.read(options)).entries
+      .map((entry) => incidentOf(this.#mayBeRebooting(entry) ? { ...entry, needs: undefined } : entry))
+      .toReversed();
     const ended = this.#observer.outages.at(-1);
     const outage = this.#observer.outage ?? ended;
     if (outage === undefined || this.#context.clock.wallMs() < outage.graceUntilMs) return stored;
@@ -31,6 +36,12 @@ export class IncidentReader {
         ? { ...facts, state: "over", restoredMs: ended.restoredMs }
         : { ...facts, state: "repairing", awaits, needs };
     return [own, ...stored];
+  }
+
+  #mayBeRebooting({ cause, blocks: [eviction] }: Entry): boolean {
+    const { clock, nodes } = this.#context;
+    if (cause !== "stopped" || eviction === undefined || clock.wallMs() > eviction.timeMs + rebootMs) return false;
+    return nodes.list().some(({ id }) => id === eviction.node);
   }
 
   /** A chain file of genesis, a hop for each change of voters, and the runs of the incident's blocks. */

@@ -1,6 +1,7 @@
 import type { NodeId } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
-import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
+import { nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
+import type { PersistentVolumeClaim } from "@revoada/workload/objects";
 import { backupStateKey } from "../backup/node-backups.ts";
 import type { ServiceContext } from "../service.ts";
 import { isTrusted } from "../volumes/context.ts";
@@ -20,10 +21,18 @@ async function readBackups({ catalog }: Stored): Promise<Backups> {
   return (uid) => copies?.[uid] ?? (copies === undefined && success !== undefined ? "unknown" : "none");
 }
 
-async function volumesOn(stored: Stored, node: string, backupOf: Backups): Promise<readonly LostVolume[]> {
+async function volumesOn(
+  stored: Stored,
+  node: string,
+  claims: readonly PersistentVolumeClaim[],
+  backupOf: Backups,
+): Promise<readonly LostVolume[]> {
+  const homes = new Map(claims.map((claim) => [claim.metadata.uid, nodeOfClaim(claim)]));
+  // A volume that allows several nodes has its data where its claim's first pod ran.
+  const homeOf = (one: PersistentVolume): string | undefined => nodeOfVolume(one) ?? homes.get(one.spec?.claimRef?.uid);
   const all = await listAll<PersistentVolume>(stored, { group: "", kind: "PersistentVolume" });
   const lost = all
-    .filter((one) => one.spec?.claimRef !== undefined && pathOfVolume(one) !== undefined && nodeOfVolume(one) === node)
+    .filter((one) => one.spec?.claimRef !== undefined && pathOfVolume(one) !== undefined && homeOf(one) === node)
     .map(({ metadata, spec, status }): LostVolume => {
       const { namespace = "default", name = "" } = spec?.claimRef ?? {};
       const claim = status?.phase === "Released" ? undefined : { namespace, name };
@@ -35,7 +44,8 @@ async function volumesOn(stored: Stored, node: string, backupOf: Backups): Promi
 
 /** The local volumes that have data on a node. */
 export async function lostVolumes(stored: Stored, node: string): Promise<readonly LostVolume[]> {
-  return volumesOn(stored, node, await readBackups(stored));
+  const claims = await listAll<PersistentVolumeClaim>(stored, { group: "", kind: "PersistentVolumeClaim" });
+  return volumesOn(stored, node, claims, await readBackups(stored));
 }
 
 export async function ownVolumes(context: ServiceContext): Promise<readonly LostVolume[]> {
@@ -51,7 +61,7 @@ export async function ownVolumes(context: ServiceContext): Promise<readonly Lost
       logger.debug("a voter did not tell the backups of this node's volumes", { error: String(error) });
     }
   }
-  return volumesOn(stored, node.name, () => "unknown");
+  return volumesOn(stored, node.name, [], () => "unknown");
 }
 
 export async function answerOwnVolumes(context: ServiceContext, peer: NodeId): Promise<Uint8Array> {

@@ -21,9 +21,14 @@ function needOfPod({ metadata, spec, status }: Pod, { nodes, wallMs }: Situation
   const { cause, remedy } = splitRemedy(condition?.message ?? "");
   const isOnLiveNode = nodes.some(({ name, isAlive }) => isAlive && name === spec.nodeName);
   if (!isOnLiveNode && (spec.nodeName || remedy !== undefined)) return remedy;
+  if (cause.includes("is being restored")) return undefined;
+  // A new machine under the old name lacks the data. A tenant can word such a message, so its command is not passed on.
+  const lacksData = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ state }) => splitRemedy(state?.waiting?.message ?? "").remedy !== undefined,
+  );
   const fitsNowhere = /^0\/\d+ nodes/.test(cause) && status?.nominatedNodeName === undefined;
   const sinceMs = timeOf(condition?.lastTransitionTime ?? metadata.creationTimestamp) ?? wallMs;
-  if (!fitsNowhere && wallMs - sinceMs < startMs) return undefined;
+  if (!fitsNowhere && !lacksData && wallMs - sinceMs < startMs) return undefined;
   return `A pod does not start. For the cause, run: revoada describe pod ${metadata.name} --namespace ${metadata.namespace}`;
 }
 
