@@ -99,7 +99,7 @@ export class WatchGroup {
         const least = this.#source.newest();
         let current: number | undefined;
         while (this.#members.size > 0 && (current === undefined || this.revision < current)) {
-          const revision = await this.#advance(least);
+          const revision = await this.#advance(current ?? least);
           if (revision !== undefined) current ??= Math.max(least, revision);
         }
         for (const member of members) member.oweProgress(this.revision);
