@@ -46,6 +46,13 @@ class Site extends DatabaseCluster {
     return (await Promise.all([command(), hold()]))[0];
   }
 
+  withoutTar<T>(command: () => Promise<T>): Promise<T> {
+    const tar = join(this.folder, "bin/tar");
+    const working = readFileSync(tar);
+    writeFileSync(tar, "#!/bin/sh\nexit 2");
+    return command().finally(() => writeFileSync(tar, working));
+  }
+
   /** A program that appends to `ticks` in its volume, and that one failed probe would restart. */
   async runTicker(master: Machine, node: string, annotations: object = {}): Promise<void> {
     const container = {
@@ -126,11 +133,7 @@ test.skipIf(!canRun)(
     expect((await site.holding("--create.*claims", () => c.run("backup create", 1), cancel)).err).toContain(
       "CANCELLED",
     );
-    const tar = join(site.folder, "bin/tar");
-    const workingTar = readFileSync(tar);
-    writeFileSync(tar, "#!/bin/sh\nexit 2");
-    expect((await c.run("backup status", 1)).out).toContain("cannot copy the volumes of w: tar");
-    writeFileSync(tar, workingTar);
+    expect((await site.withoutTar(() => c.run("backup status", 1))).out).toContain("cannot copy the volumes of w: tar");
     await c.run("backup status");
     await c.run("backup verify");
 
