@@ -199,8 +199,8 @@ const settings: Record<string, Setting> = {
 };
 
 const examples = readdirSync(docs)
-  // That page has a test of its own.
-  .filter((page) => page.endsWith(".md") && page !== "getting-started.md")
+  // These pages have tests of their own.
+  .filter((page) => page.endsWith(".md") && !["database.md", "getting-started.md"].includes(page))
   .flatMap((page) => {
     const [, language, text] = /^```(sh|ts|yaml)\n(.*?)^```$/ms.exec(readFileSync(join(docs, page), "utf8")) ?? [];
     return text === undefined ? [] : [{ page, language, text }];
