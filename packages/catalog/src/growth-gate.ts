@@ -1,5 +1,6 @@
 import type { CatalogTransaction, Clock, DiskRoom, Metrics, SpaceTransaction, StoreReader } from "@revoada/fabric";
 import { decodeSpaceRequest, isSpaceWrite } from "@revoada/fabric/key-space";
+import { findResourceRef } from "@revoada/fabric/objects";
 import { checkTransaction } from "./core/check-transaction.ts";
 import { type Change, evaluate } from "./core/evaluate.ts";
 import { readEntry } from "./core/read.ts";
@@ -60,7 +61,8 @@ export class GrowthGate {
   spaceRequest<T>(request: Uint8Array, ask: () => Promise<T>): Promise<T> {
     if (!isSpaceWrite(request)) return ask();
     const room = this.#options.room();
-    if (room.level === "full") return this.#ifAllowed(() => !growsSpace(request), ask);
+    const isBurst = request.length >= minCountedBytes && this.#pendingBytes > room.burstBytes;
+    if (room.level === "full" || isBurst) return this.#ifAllowed(() => !growsSpace(request), ask);
     return this.#counted(request.length, room, ask);
   }
 
@@ -89,9 +91,11 @@ export class GrowthGate {
     const { store, state, clock } = this.#options;
     const evaluation = evaluate(store, state(), transaction, false);
     const changes = "refusal" in evaluation ? [] : evaluation.changes;
-    const growth = this.#growthOf(changes);
+    const { growth, replacedBytes } = this.#measure(changes);
+    // Stopping a Nomad job updates it, and stores its versions beside it.
+    const maxGrowth = maxUpdateGrowthBytes + (changes.length > 1 ? 2 * replacedBytes : 0);
     const writer = writerOf(transaction);
-    if (writer === "client" && growth > (changes.every(createsLastingKey) ? 0 : maxUpdateGrowthBytes)) return false;
+    if (writer === "client" && growth > (changes.every(createsLastingKey) ? 0 : maxGrowth)) return false;
     const atMs = clock.monotonicMs();
     const left = this.#allowances.get(writer) ?? {
       growthBytes: allowedGrowthBytes,
@@ -106,15 +110,17 @@ export class GrowthGate {
   }
 
   /** Deleted values are not read, because there may be many. */
-  #growthOf(changes: readonly Change[]): number {
+  #measure(changes: readonly Change[]): { readonly growth: number; readonly replacedBytes: number } {
     const { store, state } = this.#options;
     let growth = 0;
+    let replacedBytes = 0;
     for (const change of changes) {
       if (change.type === "delete") continue;
       const before = readEntry(store, state(), change.key);
+      replacedBytes += before?.value.length ?? 0;
       growth += change.value.length + (before === undefined ? change.key.length : -before.value.length);
     }
-    return growth;
+    return { growth, replacedBytes };
   }
 }
 
@@ -124,8 +130,10 @@ function putBytes(operations: CatalogTransaction["then"]): number {
   return bytes;
 }
 
+/** A request, such as the `UnitRequest` that stops a unit, is deleted once it is answered. */
 function createsLastingKey(change: Change): boolean {
-  return change.type === "put" && change.version === 1 && change.lease === undefined;
+  if (change.type === "delete" || change.version > 1 || change.lease !== undefined) return false;
+  return findResourceRef(change.key)?.kind.endsWith("Request") !== true;
 }
 
 function writerOf(transaction: CatalogTransaction): Writer {

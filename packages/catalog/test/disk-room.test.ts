@@ -1,7 +1,7 @@
 import { catalog, catalogMachine, memoryStore } from "@revoada/catalog";
 import type { ApplyContext, CatalogOperation, DiskRoom, MachineStore, Term } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
-import { privateKey } from "@revoada/fabric/objects";
+import { privateKey, resourceKey } from "@revoada/fabric/objects";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { put, remove, text } from "./support.ts";
 
@@ -60,6 +60,15 @@ describe("on full disks", () => {
     expect(await write({ type: "put", key: privateKey("node", text("session")), value: text(large) })).toBe("done");
     await clock.advanceAsync(1_000);
     expect(await write(put("key", large))).toBe("done");
+  });
+
+  test("jobs and units can be stopped, though that adds keys", async () => {
+    const { room, write } = setUp();
+    await write(put("job", large));
+    room.level = "full";
+    expect(await write(put("job", large), put("version", large))).toBe("done");
+    const key = resourceKey({ kind: "UnitRequest", name: "one" });
+    expect(await write({ type: "put", key, value: text("stop") })).toBe("done");
   });
 
   test("deleted values are freed, however young", async () => {

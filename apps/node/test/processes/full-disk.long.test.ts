@@ -112,6 +112,7 @@ describe.skipIf(!canRun)("small disks (needs root and kubectl)", { timeout: 300_
     const running = kubectl(stateOfKept);
     const quiet = "get --raw /api/v1/namespaces/default/configmaps";
     expect(kubectl("create configmap old")).toContain("created");
+    const ownVersion = kubectl("get configmap old -o jsonpath={.metadata.resourceVersion}");
     const { resourceVersion } = JSON.parse(kubectl(quiet)).metadata;
     expect(kubectl("create configmap elsewhere -n kube-system")).toContain("created");
 
@@ -138,6 +139,9 @@ describe.skipIf(!canRun)("small disks (needs root and kubectl)", { timeout: 300_
     expect(await call("kv/put", pair)).toContain("database space exceeded");
     expect(await call("maintenance/alarm", {})).toContain("NOSPACE");
     expect(kubectl(`${quiet}?watch=1&timeoutSeconds=1&resourceVersion=${resourceVersion}`)).toBe("");
+    const fromObject = `${quiet}?watch=1&timeoutSeconds=1&resourceVersion=${ownVersion}`;
+    expect(kubectl(fromObject)).toContain("Expired");
+    expect(kubectl(`${fromObject}&fieldSelector=metadata.name%3Dold`)).toBe("");
 
     rmSync(join(disk, "filler"));
     await untilHealthy(node);

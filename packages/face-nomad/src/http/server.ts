@@ -1,5 +1,5 @@
 import { once, setMaxListeners } from "node:events";
-import { rename, writeFile } from "node:fs/promises";
+import { readFile, rename, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
@@ -40,8 +40,11 @@ async function tlsServer({ context, settings }: Api): Promise<Server> {
   acceptRequestBeforeDrain(server);
   const authorityFile = join(node.directory, "ca.pem");
   await keepCertificate({ ...context, names: [...names] }, async ({ cert, key, ca }) => {
-    await writeFile(`${authorityFile}.new`, ca);
-    await rename(`${authorityFile}.new`, authorityFile);
+    // Only if it has changed, so that the API starts on a full disk.
+    if ((await readFile(authorityFile, "utf8").catch(() => undefined)) !== ca) {
+      await writeFile(`${authorityFile}.new`, ca);
+      await rename(`${authorityFile}.new`, authorityFile);
+    }
     server.setSecureContext({ cert, key });
   });
   return server;
