@@ -26,7 +26,14 @@ import { encodeOutcome, type CommandOutcome, type Refusal } from "./core/result.
 import { type Skip, skipByClock, skipUnrecorded } from "./core/skipping.ts";
 import { applyInTrees } from "./core/space-trees/apply.ts";
 import { applySpaceRequests, type SpaceEffects } from "./core/spaces/apply.ts";
-import { allowSpaceTrees, dropRuns, spaceFormat, usesSpaces, usesSpaceTrees } from "./core/spaces/counters.ts";
+import {
+  allowSpaceTrees,
+  dropRuns,
+  hasSkipped,
+  requiredFormat,
+  usesSpaces,
+  usesSpaceTrees,
+} from "./core/spaces/counters.ts";
 import { skipSpaceRevisions } from "./core/spaces/restoring.ts";
 import { addedTrees, allTrees, metaTree, stateKey } from "./core/store-keys.ts";
 import { UnindexedRevisions } from "./core/unindexed-revisions.ts";
@@ -58,7 +65,7 @@ export interface CatalogMachine extends SubMachine {
 }
 
 function writeState(transaction: StoreTransaction, state: CatalogState): void {
-  transaction.put(metaTree, stateKey, encodeState(state, spaceFormat(transaction)));
+  transaction.put(metaTree, stateKey, encodeState(state, requiredFormat(transaction)));
 }
 
 function refused(refusal: Refusal): CommandOutcome {
@@ -269,14 +276,15 @@ export function catalogMachine(): CatalogMachine {
     addedTrees,
     usesSpaces,
     usesSpaceTrees,
+    hasSkipped,
     apply: (transaction, command, context) => applyAll(transaction, [{ command, context }], "full")[0] as Uint8Array,
     skipRevisions(transaction, count, wallMs) {
       const skip: Skip = wallMs === undefined ? (known) => known + count : skipByClock(wallMs);
       const state = readState(transaction);
       const revision = skip(state.revision);
-      writeState(transaction, { ...state, revision, floor: revision });
       skipSpaceRevisions(transaction, skip);
       if (wallMs !== undefined) skipUnrecorded(transaction, skip);
+      writeState(transaction, { ...state, revision, floor: revision });
       changed = true;
     },
     committed() {

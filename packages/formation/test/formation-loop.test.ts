@@ -106,14 +106,15 @@ describe("the loop of the leader", () => {
     expectChainVerifies(kit, kit.founder);
   });
 
-  test.each([17, 18])(
-    "gives no vote to an older release once key spaces use kind %i, until it is upgraded",
+  test.each([17, 18, 19])(
+    "gives no vote to an older release once the log has kind %i, until it is upgraded",
     async (kind) => {
       const { kit, nodes } = await formed("b", "c", "d");
       const spare = nodes.find(({ name }) => !configured(kit).includes(nodeId(name)))!;
       const { membership } = spare.cluster.running();
-      vi.spyOn(kit.founder.cluster.running().machine, "usesSpaces").mockReturnValue(true);
+      vi.spyOn(kit.founder.cluster.running().machine, "usesSpaces").mockReturnValue(kind < 19);
       vi.spyOn(kit.founder.cluster.running().machine, "usesSpaceTrees").mockReturnValue(kind === 18);
+      vi.spyOn(kit.founder.cluster.running().machine, "hasSkipped").mockReturnValue(kind === 19);
       await kit.clock.advanceAsync(6000);
       membership.set("commands", String(kind - 1));
       kit.gossip.say(

@@ -141,6 +141,8 @@ export interface SubMachine {
   usesSpaces?(store: StoreReader): boolean;
   /** The same for key spaces in trees of their own. */
   usesSpaceTrees?(store: StoreReader): boolean;
+  /** True once revisions were skipped by the clock. Nodes of releases that cannot do so then get no replica. */
+  hasSkipped?(store: StoreReader): boolean;
   /** Called once after the transaction that held the applied commands has committed: the moment to wake watchers. */
   committed(): void;
   /** Called after a snapshot replaced the store, and once before the first apply. Must rebuild caches. */

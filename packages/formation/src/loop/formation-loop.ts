@@ -382,10 +382,10 @@ export class FormationLoop {
   #findOutdated(): readonly NodeId[] {
     const { machine, membership, logger } = this.#options;
     const known = this.#outdated;
-    const needed = machine.usesSpaceTrees() ? "spaceTrees" : "spaces";
-    this.#outdated = machine.usesSpaces() ? membersWithout(needed, membership.view()) : [];
+    const needed = machine.hasSkipped() ? "timedSkip" : machine.usesSpaceTrees() ? "spaceTrees" : "spaces";
+    this.#outdated = machine.hasSkipped() || machine.usesSpaces() ? membersWithout(needed, membership.view()) : [];
     for (const id of this.#outdated.filter((one) => !known.includes(one)))
-      logger.warn("a node's release cannot read this cluster's key spaces, so it cannot vote; upgrade it", {
+      logger.warn("a node's release cannot read this cluster's data, so it cannot vote; upgrade it", {
         node: shortId(id),
       });
     return this.#outdated;

@@ -98,6 +98,11 @@ export class ClusterMachine implements StateMachine<Uint8Array, Uint8Array> {
     return this.#catalog.usesSpaceTrees?.(this.#store) === true;
   }
 
+  /** True once revisions were skipped by the clock. */
+  hasSkipped(): boolean {
+    return this.#catalog.hasSkipped?.(this.#store) === true;
+  }
+
   flushedIndex(): LogIndex {
     return this.#flushed;
   }

@@ -37,7 +37,7 @@ export function usesSpaces(reader: StoreReader): boolean {
 }
 
 /** 0 without spaces, 1 while they are stored in ordinary keys, and 2 once they may have trees of their own. */
-export function spaceFormat(reader: StoreReader): number {
+function spaceFormat(reader: StoreReader): number {
   return reader.get(metaTree, inUseKey)?.[0] ?? 0;
 }
 
@@ -58,6 +58,17 @@ function newSpace(reader: StoreReader): SpaceCounters {
   const revision = stored === undefined ? 1 : readCounter(stored, 0);
   if (revision === undefined) throw new InvariantError("catalog: the first revision of key spaces cannot be read");
   return { revision, base: revision, changedAt: 0, bytes: 0, leases: 0, replacedBytes: 0 };
+}
+
+/** True once revisions were skipped by the clock. */
+export function hasSkipped(reader: StoreReader): boolean {
+  return reader.get(metaTree, firstRevisionKey) !== undefined;
+}
+
+/** The format that a release must know to read this state. Earlier ones would begin a new space at revision 1 after a skip, and so diverge. */
+export function requiredFormat(reader: StoreReader): number {
+  const format = spaceFormat(reader);
+  return format < treeFormat && hasSkipped(reader) ? treeFormat : format;
 }
 
 /** A space that has no counters here may have had revisions in a history that was lost. */
