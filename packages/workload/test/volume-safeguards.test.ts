@@ -51,12 +51,12 @@ describe("binding", () => {
     expect(await boundVolume(cluster)).toBe("disk");
   });
 
-  test("without a default class, a claim gets no directory but a volume without a class", async () => {
+  test("without a default class, a claim gets a volume without a class, or else a directory", async () => {
     const builtIn = storage("StorageClass", "local-path", local);
-    await using cluster = await StorageCluster.start(builtIn, claim("data", unstated), pod("a"));
-    expect(await cluster.conditions()).toContain("no storageclass is the default");
-    await cluster.settle(share(unstated));
+    await using cluster = await StorageCluster.start(builtIn, share(unstated), claim("data", unstated), pod("a"));
     expect(await boundVolume(cluster)).toBe("disk");
+    await using without = await StorageCluster.start(builtIn, claim("data", unstated), pod("a"));
+    expect(await home(without)).toBeDefined();
   });
 
   test("a claim leaves a shared volume to others if one with fewer access modes fits", async () => {

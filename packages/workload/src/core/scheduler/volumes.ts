@@ -9,7 +9,6 @@ import {
   pathOfVolume,
   type PersistentVolume,
   selectedNodeAnnotation,
-  statedClassOf,
   storageClassRef,
   whyNoDirectory,
 } from "../../contract/local-volume.ts";
@@ -26,7 +25,6 @@ import type { StorageView } from "../storage/external-uses.ts";
 import { availableFor, intendedVolumes, volumeFor, waitsForPod, whyMismatched } from "../storage/matching.ts";
 import {
   awaitedProvisioner,
-  defaultClassOf,
   externalClassOf,
   isUnbound,
   missingDefaultClass,
@@ -82,8 +80,6 @@ export function whyNotProvisioned(view: StorageView, claim: PersistentVolumeClai
   const ref = storageClassRef(claim);
   const item = view.index.get(ref);
   if (item?.ignored === "invalid") return `needs storageclass "${ref.name}", which is invalid: see its events`;
-  if ((statedClassOf(claim) ?? defaultClassOf(view)) === undefined)
-    return "has no storageClassName, and no storageclass is the default";
   return whyNoDirectory(claim, item?.object);
 }
 
