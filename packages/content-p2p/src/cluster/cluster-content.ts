@@ -1,5 +1,5 @@
 import type { RequestListener } from "node:http";
-import type { Catalog, PrivateCatalog } from "@revoada/fabric";
+import type { Catalog, PrivateCatalog, Revision } from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { messageOf, sleepOrThrow } from "@revoada/fabric/util";
 import type { ContentOptions, PeerContent } from "../api.ts";
@@ -24,7 +24,7 @@ import { OldValues, valueBlobs } from "./values.ts";
 /** The options of {@link openClusterContent}. */
 export interface ClusterContentOptions extends Omit<ContentOptions, "peers" | "isNear" | "isRetained"> {
   /** The cluster's whole catalog. Names, tags and holds are kept under private keys. */
-  readonly catalog: PrivateCatalog & Pick<Catalog, "compactedRevision"> & Partial<Pick<Catalog, "compact">>;
+  readonly catalog: PrivateCatalog & Pick<Catalog, "compactedRevision"> & { compact?(revision: Revision): unknown };
   /** The nodes that store blobs, this one included. */
   readonly members: () => readonly ContentMember[];
   /** The registries to pull through: each host, as in an image name, with its URL. */

@@ -6,7 +6,9 @@ import type { BlobRef, BlobWriter } from "../store/blob-writer.ts";
 import type { Records } from "./records.ts";
 import type { Replicator } from "./replicator.ts";
 
-type ValueCatalog = Pick<Catalog, "revision" | "range" | "compactedRevision"> & Partial<Pick<Catalog, "compact">>;
+type ValueCatalog = Pick<Catalog, "revision" | "range" | "compactedRevision"> & {
+  compact?(revision: Revision): unknown;
+};
 
 export function valueBlobs(node: ContentNode, replicator: Replicator, old: OldValues): ValueBlobs {
   return {
