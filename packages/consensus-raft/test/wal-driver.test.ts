@@ -120,6 +120,10 @@ describe("the only voter", () => {
     world.network.down(one.id);
     const plan = await planWalRepair(disk);
     expect(plan).toMatchObject({ action: "accept-loss", configuration: { voters: [{ id: one.id }] } });
+    disk.setCapacity(6 << 20);
+    await expect(repairWal(disk, { random: seededRandom(1), aside: "wal.aside" })).rejects.toThrow(/free \d+ MiB/);
+    expect(await disk.list("wal.aside")).toEqual([]);
+    disk.setCapacity(1 << 30);
     const repaired = await repairWal(disk, { random: seededRandom("repair"), aside: "wal.aside" });
     expect(repaired.groups).toHaveLength(1);
     expect(await disk.list("wal.aside")).toEqual(expect.arrayContaining([expect.stringMatching(/\.wal$/)]));

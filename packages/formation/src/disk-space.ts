@@ -34,7 +34,8 @@ export interface DiskReport {
 
 const mebibyte = 1_048_576;
 const idleCheckMs = 5_000;
-const fullCheckMs = 1_000;
+/** While entries are applied, or room is short. */
+const busyCheckMs = 1_000;
 /** While entries are applied, the next check comes before writes at this rate could reach the reserve. */
 const fastestBytesPerMs = mebibyte / 2;
 const minCheckMs = 20;
@@ -93,8 +94,8 @@ export class DiskSpace {
     void this.#trimLog();
     void this.#shrinkStore();
     this.#checkDueMs =
-      clock.monotonicMs() + Math.min(fullCheckMs, Math.max(minCheckMs, spareBytes / fastestBytesPerMs));
-    this.#cancel = clock.schedule(this.#level === "full" ? fullCheckMs : idleCheckMs, () => void this.start());
+      clock.monotonicMs() + Math.min(busyCheckMs, Math.max(minCheckMs, spareBytes / fastestBytesPerMs));
+    this.#cancel = clock.schedule(this.#level === "ok" ? idleCheckMs : busyCheckMs, () => void this.start());
   }
 
   /** Call after entries were applied. */

@@ -224,6 +224,8 @@ function fullDisksOf({ disks }: HealthInput): Pick<ClusterHealth, "fullDisks"> {
 /** Combines the reports of all layers. */
 export function describeHealth(input: HealthInput): ClusterHealth {
   const { declaration, face, status, view, formation, state } = input;
+  // A write that waits for room looks like a slow sync.
+  const slowDisks = input.findings.slowDisks.filter(({ node }) => input.disks?.full.includes(node) !== true);
   const counts = face.counts();
   const condition = conditionOf(input);
   const reason = condition === "degraded" ? degradedBy(input) : undefined;
@@ -244,7 +246,7 @@ export function describeHealth(input: HealthInput): ClusterHealth {
     state: input.isRemoved ? "removed" : (formation.nodes.get(input.node)?.state ?? "joining"),
     ...(input.disk === undefined ? {} : { disk: input.disk }),
     ...fullDisksOf(input),
-    ...(input.findings.slowDisks.length === 0 ? {} : { slowDisks: input.findings.slowDisks }),
+    ...(slowDisks.length === 0 ? {} : { slowDisks }),
     ...(condition === "forming" ? awaitedBy(input) : {}),
     resources: counts.resources,
     subscribers: counts.subscribers,

@@ -1,4 +1,4 @@
-import type { Configuration, Disk, LogIndex, Random } from "@revoada/fabric";
+import { type Configuration, type Disk, FabricError, type LogIndex, type Random } from "@revoada/fabric";
 import { decodeConfiguration } from "../core/configuration-codec.ts";
 import type { WalRecord } from "./batch-decoder.ts";
 import { LogCorruptError } from "./errors.ts";
@@ -113,6 +113,7 @@ export async function repairWal(disk: Disk, options: RepairOptions): Promise<Wal
       fault?.reason ?? "no segment can be read",
     );
   }
+  await requireRoom(disk, directory);
   await copyAside(disk, directory, options.aside);
   const { random } = options;
   if (plan.report.shared) {
@@ -131,6 +132,20 @@ export async function repairWal(disk: Disk, options: RepairOptions): Promise<Wal
 }
 
 const chunkBytes = 1 << 20;
+
+/** The repaired log continues in a new segment. */
+const newSegmentBytes = 5 << 20;
+
+/** Checked first, because half a copy would look like a whole one. */
+async function requireRoom(disk: Disk, directory: string): Promise<void> {
+  let neededBytes = newSegmentBytes;
+  for (const name of await disk.list(directory)) neededBytes += (await disk.size(`${directory}/${name}`)) ?? 0;
+  const missing = Math.ceil((neededBytes - (await disk.freeBytes())) / 2 ** 20);
+  if (missing <= 0) return;
+  throw new FabricError("DISK_FULL", `no room for a copy of the log; free ${missing} MiB more and try again`, {
+    retryable: true,
+  });
+}
 
 async function copyAside(disk: Disk, directory: string, aside: string): Promise<void> {
   await disk.makeDirectory(aside);

@@ -112,6 +112,8 @@ const repairCommand: CommandSpec = {
       const judgement = judge(plan, log.id);
       const does = judgement === "may be repaired" && invocation.has("accept-data-loss") && !invocation.has("dry-run");
       const aside = `wal.before-repair-${Math.floor(systemClock().wallMs())}`;
+      // The copy of the log may need its room. The node writes it again.
+      if (does) await log.disk.remove("ballast");
       if (does) await markRolledBack(dataPaths(log.directory));
       const repair = does ? await repairWal(log.disk, { random: systemRandom(), aside }) : plan;
       if (does) await auditOffline(dataPaths(log.directory), "wal.repair");
