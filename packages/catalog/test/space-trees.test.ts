@@ -193,7 +193,10 @@ describe("a space in the first format", () => {
     await fill(space, 1_500, 1n).then(compact);
     await write(space, put("m/10000"));
     await expect(space.dropHistory!(2)).rejects.toMatchObject({ code: "CATALOG_SPACES_UNSUPPORTED" });
-    await expect(write(space, put("k".repeat(901)))).rejects.toMatchObject({ code: "CATALOG_TOO_LARGE" });
+    await expect(write(space, put("k".repeat(901)))).rejects.toMatchObject({
+      code: "CATALOG_TOO_LARGE",
+      message: expect.stringContaining("until all members are upgraded"),
+    });
     const read = () => clock.run(Promise.all([space.range({ ...all, revision: 2, limit: 3 }), history(space, 3)]));
     const before = await read();
     gossip.hasTrees = true;

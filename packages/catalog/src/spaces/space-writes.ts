@@ -1,11 +1,13 @@
-import { type Clock, InvalidValueError, type SpaceTransaction, type WaitOptions } from "@revoada/fabric";
+import { type Clock, FabricError, InvalidValueError, type SpaceTransaction, type WaitOptions } from "@revoada/fabric";
 import {
   decodeSpaceAnswer,
   decodeSpaceRequest,
+  encodeSpaceRefusal,
   encodeSpaceRequest,
   isSpaceCompaction,
   type SpaceTallies,
 } from "@revoada/fabric/key-space";
+import { decodeCanonical } from "../core/cbor.ts";
 import { isOverflowing } from "../core/space-trees/sweep.ts";
 import { rangeConditions, tallySteps, updateSteps } from "../core/space-trees/tallies.ts";
 import type { TreeSpace } from "../core/space-trees/tree-space.ts";
@@ -23,10 +25,20 @@ interface SpaceWritesOptions {
 }
 
 const maxPostponedMs = 30_000;
+const maxRefusalBytes = 256;
 const maxSweepMs = 600_000;
 
 function hasDeletions(trees: TreeSpace, upToRevision: number): boolean {
   return (trees.deletions[0]?.revision ?? Infinity) <= upToRevision;
+}
+
+/** The manual states the limits of a space with trees, so a refusal by the first format says why it differs. */
+function explained(answer: Uint8Array): Uint8Array {
+  const fields = answer.length <= maxRefusalBytes ? decodeCanonical(answer) : undefined;
+  if (!Array.isArray(fields) || fields[0] !== "CATALOG_TOO_LARGE") return answer;
+  return encodeSpaceRefusal(
+    new FabricError(fields[0], `${fields[1]}; limits are lower until all members are upgraded`),
+  );
 }
 
 /** Sees the writes to one space through, also those that take more than one command. */
@@ -41,8 +53,10 @@ export class SpaceWrites {
 
   async write(request: Uint8Array, options: WaitOptions): Promise<Uint8Array> {
     if (isSpaceCompaction(request)) return this.#compact(request, options);
+    const hasTrees = this.#options.space.trees() !== undefined;
     const answer = await this.#options.queue.add(request, options);
-    return answer.length > 0 ? answer : this.#repeat(request, options);
+    if (answer.length === 0) return this.#repeat(request, options);
+    return hasTrees ? answer : explained(answer);
   }
 
   /** Compacts all history, if there are `minBytes` of it. The newest large transaction has until the next call to read its results. */
