@@ -62,7 +62,7 @@ export function choosePool(
   return { object: { ...savedObject, spec } as KubernetesObject, notes: isWitnessLost ? [note] : [] };
 }
 
-export function ingressOf({ status }: Service): readonly string[] {
+function ingressOf({ status }: Service): readonly string[] {
   const { ingress } = (status?.loadBalancer ?? {}) as { readonly ingress?: readonly { readonly ip?: string }[] };
   return (ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
