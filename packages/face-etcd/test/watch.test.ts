@@ -102,6 +102,23 @@ test("without a leader, only calls that require one fail", async () => {
   expect((await lenient.next()).events).toHaveLength(1);
 });
 
+test.for([
+  [60, { created: true }],
+  [121, { message: "etcdserver: no leader" }],
+] as const)(
+  "if the first leader comes %i s after the start, a watch that requires one gets %j",
+  async ([seconds, expected]) => {
+    const { stream, context, clock } = await startFace();
+    const leader = vi.spyOn(context.nodes, "leader").mockReturnValue(undefined);
+    const watch = stream("watch", { create_request: everything }, { "grpc-metadata-hasleader": "true" });
+    await expect.poll(() => leader).toHaveBeenCalled();
+    await clock.advanceAsync(seconds * 1_000);
+    leader.mockRestore();
+    await clock.advanceAsync(250);
+    expect(await watch.next()).toMatchObject(expected);
+  },
+);
+
 test("a watch that requires a leader ends if the node knows one and cannot reach it", async () => {
   const { stream, put, space, clock } = await startFace();
   const watch = stream("watch", { create_request: everything }, { "grpc-metadata-hasleader": "true" });

@@ -1,5 +1,5 @@
 import type { ServedFaceContext } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import { sleep, unlessAborted, whenAborted } from "@revoada/fabric/util";
 import { Caller } from "../core/caller.ts";
 import { capacityOf, maxAnonymousBytes, maxAnonymousCalls } from "../core/limits.ts";
 import { errors, StatusError } from "../core/status.ts";
@@ -11,6 +11,9 @@ import type { ServerCall } from "./call.ts";
 const sweepMs = 1_000;
 /** As etcd does, streams that require a leader sit out an election. */
 const leaderlessSweeps = 3;
+/** For this long after a start, a watch that requires a leader waits for the first one. */
+const firstLeaderMs = 120_000;
+const firstLeaderRetryMs = 250;
 const requestTimeoutMs = 30_000;
 const deadlineExceeded = new StatusError("DeadlineExceeded", "context deadline exceeded");
 const everybody = new Caller(undefined, ["etcd:readwrite"], Infinity);
@@ -31,6 +34,8 @@ export class Calls {
   /** Calls by method and code since the last sweep. Counting each on its own would cost a message to the node. */
   readonly #counts = new Map<string, Map<string, number>>();
   #cancelSweep: (() => void) | undefined;
+  readonly #startedMs: number;
+  #firstLeader: Promise<void> | undefined;
   #sweepsWithoutLeader = 0;
   #probe: "answered" | "waiting" | "failed" = "answered";
 
@@ -39,6 +44,7 @@ export class Calls {
     const capacity = capacityOf(context);
     this.#budget = { freeBytes: capacity.receivedBytes };
     this.#maxCalls = capacity.calls;
+    this.#startedMs = context.clock.monotonicMs();
     this.#context = context;
     this.#authenticator = authenticator;
     const unsubscribe = authenticator && context.access.onChange?.(() => void this.#authenticateAgain(authenticator));
@@ -50,7 +56,7 @@ export class Calls {
 
   /** Never rejects. */
   async serve(call: ServerCall): Promise<void> {
-    const { clock, nodes } = this.#context;
+    const { clock } = this.#context;
     const isPublic = call.route.method.access !== undefined;
     const calls = isPublic ? this.#public : this.#protected;
     let cancelDeadline: (() => void) | undefined;
@@ -60,7 +66,6 @@ export class Calls {
       else if (calls.size >= this.#maxCalls) throw errors.tooManyRequests;
       calls.add(call);
       if ("unary" in call.route.method) this.#unread.set(call, clock.monotonicMs());
-      else if (call.requiresLeader) this.#requiringLeader.add(call);
       this.#scheduleSweep();
       const timeoutMs = timeoutMsOf(call.exchange.headers["grpc-timeout"]);
       if (timeoutMs !== undefined) cancelDeadline = clock.schedule(timeoutMs, () => call.fail(deadlineExceeded));
@@ -69,7 +74,7 @@ export class Calls {
         call.caller.require("read");
         this.#nextExpiryMs = Math.min(this.#nextExpiryMs, call.caller.expiresMs);
       }
-      if (call.requiresLeader && nodes.leader() === undefined) throw errors.noLeader;
+      if (call.requiresLeader) await this.#requireLeader(call);
       await call.run(isPublic ? { freeBytes: maxAnonymousBytes } : this.#budget);
     } catch (error) {
       call.fail(error);
@@ -82,6 +87,21 @@ export class Calls {
     this.#requiringLeader.delete(call);
     const counts = this.#counts.get(call.route.verb) ?? new Map<string, number>();
     this.#counts.set(call.route.verb, counts.set(code, (counts.get(code) ?? 0) + 1));
+  }
+
+  async #requireLeader(call: ServerCall): Promise<void> {
+    // etcd serves nobody until it has had a leader. Clients repeat other calls, but give up a watch that is refused.
+    if (call.route.verb === "Watch") await unlessAborted((this.#firstLeader ??= this.#reachLeader()), call.signal);
+    if (this.#context.nodes.leader() === undefined) throw errors.noLeader;
+    if ("stream" in call.route.method) this.#requiringLeader.add(call);
+  }
+
+  async #reachLeader(): Promise<void> {
+    const { clock, nodes, space, signal } = this.#context;
+    while (!signal.aborted && clock.monotonicMs() - this.#startedMs < firstLeaderMs) {
+      if (nodes.leader() !== undefined && (await space?.status().catch(() => undefined)) !== undefined) return;
+      await sleep(firstLeaderRetryMs, this.#context);
+    }
   }
 
   /** Ends the oldest public call, so that idle ones cannot keep users from logging in. */
