@@ -9,7 +9,7 @@ import {
   type ReadOptions,
 } from "@revoada/fabric";
 import { mapAsync, waitAtMost } from "@revoada/fabric/util";
-import { nameKey, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
+import { nameKey, NameLostError, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
 import { sleep } from "@revoada/workload/controller";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError } from "./errors.ts";
@@ -144,10 +144,9 @@ export class NameKeeper {
     if (signal.aborted) return;
     const names = cluster.names();
     await names.refresh().catch(() => undefined);
-    // A leader of an earlier release takes the removal for a change of name.
-    if (names.isRemoved(id)) {
-      const message =
-        "this node was removed while it was dead: run revoada reset, which keeps the volumes, and join again";
+    // A leader of an earlier release takes the removal for a change of name, and this node's replica may not have it yet.
+    if (names.isRemoved(id) || refusal.message.includes(new NameLostError(name.value, "removal").message)) {
+      const message = `this node was removed while it was dead: run revoada reset, which keeps the volumes, and join with --name ${name.value}`;
       return onRefused(new NodeFailedError("CLUSTER_NAME_LOST", message));
     }
     const isDisplaced = refusal.code === "CLUSTER_NAME_LOST";
@@ -158,7 +157,7 @@ export class NameKeeper {
     }
     const advice =
       isDisplaced || name.isStored
-        ? "run revoada reset, which keeps the volumes, and join with a --name that is free"
+        ? "run revoada reset, which keeps the volumes, and join with another --name"
         : "start this node with another --name";
     onRefused(new NodeFailedError(refusal.code, `${refusal.message}: ${advice}`));
   }

@@ -6,28 +6,40 @@ import { NameKeeper } from "../src/node-name.ts";
 import type { DataDirectory } from "../src/data-directory/data-directory.ts";
 
 /** A keeper whose leader answers as `leader.answer` says. */
-function keeper(answer: "confirms" | "silent" | "displaced") {
+function keeper(answer: "confirms" | "silent" | "displaced" | "removed") {
   const [clock, stop] = [virtualClock(), new AbortController()];
   onTestFinished(() => stop.abort());
   const leader = { answer };
   const refusals: string[] = [];
+  const messages: string[] = [];
   const claim = async (): Promise<number> => {
     if (leader.answer === "confirms") return clock.monotonicMs();
-    throw leader.answer === "silent" ? new Error("no leader") : new NameLostError("db");
+    throw leader.answer === "silent"
+      ? new Error("no leader")
+      : new NameLostError("db", leader.answer === "removed" ? "removal" : "takeover");
   };
   const names = { claim, of: () => "db", isRemoved: () => false, refresh: async () => undefined };
   const cluster = { names: () => names, gossip: () => ({ set: () => undefined }) } as unknown as ClusterMember;
   const catalog = new NameKeeper({
     ...{ cluster, clock, logger: silentLogger, signal: stop.signal },
     ...{ id: "a" as NodeId, name: { value: "db", isStored: true }, data: {} as DataDirectory },
-    onRefused: ({ code }) => refusals.push(code),
+    onRefused: ({ code, message }) => {
+      refusals.push(code);
+      messages.push(message);
+    },
   }).guard(memoryCatalog() as unknown as Catalog);
   const readAfter = (waitMs: number): Promise<unknown> =>
     clock.run(
       new Promise<void>((resolve) => void clock.schedule(waitMs, resolve)).then(() => catalog.get(Uint8Array.of(1))),
     );
-  return { leader, refusals, readAfter };
+  return { leader, refusals, messages, readAfter };
 }
+
+test("a removed node is told to join under its own name, also before its replica has caught up", async () => {
+  const { messages, readAfter } = keeper("removed");
+  await expect(readAfter(0)).rejects.toMatchObject({ code: "RAFT_NO_QUORUM" });
+  expect(messages).toEqual([expect.stringContaining("join with --name db")]);
+});
 
 test("an agent reads nothing until the name is confirmed", async () => {
   const { leader, readAfter } = keeper("silent");

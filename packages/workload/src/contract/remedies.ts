@@ -8,7 +8,7 @@ export function ifGone(node: string): string {
 /** The way out of a wait for the data of a claim. */
 export function toRestore(claim: { readonly namespace?: string | undefined; readonly name: string }): string {
   const { namespace = "default", name } = claim;
-  return `If the data is lost, run: revoada backup restore latest --claim ${name} --namespace ${namespace} --replace`;
+  return `If the data is lost and has no backup, delete the claim; to restore it, run: revoada backup restore latest --claim ${name} --namespace ${namespace} --replace`;
 }
 
 const word = "[a-z0-9][a-z0-9.-]*";
