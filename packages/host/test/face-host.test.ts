@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo } from "node:net";
 import { once } from "node:events";
-import type { FacePlugin } from "@revoada/fabric";
+import { FabricError, type FacePlugin } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FaceHost } from "../src/faces/face-host.ts";
@@ -40,6 +40,18 @@ test("a face whose port is in use is reported, and served once the port is free"
     15_000,
   );
   expect(serving).toEqual(["web"]);
+});
+
+test("a face that waits for the cluster to form is starting, and is soon tried again however long that takes", async () => {
+  let error = new FabricError("CATALOG_READ_ONLY", "still forming");
+  const { faces, clock } = await host([{ name: "web", serve: () => Promise.reject(error) }]);
+  expect(await faces.awaitStart("web")).toMatchObject({ state: "starting", error: "still forming" });
+  for (let attempt = 0; attempt < 8; attempt++) {
+    error = new FabricError(attempt < 7 ? "CATALOG_READ_ONLY" : "CATALOG_INTERNAL", `attempt ${attempt}`);
+    clock.advance(4_000);
+    await vi.waitFor(() => expect(faces.reports()[0]?.error).toBe(`attempt ${attempt}`), 15_000);
+  }
+  expect(faces.reports()[0]?.state).toBe("failed");
 });
 
 test("awaitStart reports the outcome of a face's first start, and nothing for other names", async () => {

@@ -52,7 +52,7 @@ async function awaitServers(services: NodeServices): Promise<readonly Server[]> 
   const own = serversOf(services).length > 0 ? undefined : await services.faces?.awaitStart("kubernetes");
   const servers = serversOf(services);
   if (servers.length > 0) return servers;
-  if (own?.state === "starting") throw new NoKubernetesError("it is still starting on this node", true);
+  if (own?.state === "starting") throw new NoKubernetesError(own.error ?? "it is still starting on this node", true);
   if (own?.state === "failed") throw new NoKubernetesError(`it failed to start on this node: ${own.error}`, true);
   throw new NoKubernetesError();
 }

@@ -12,6 +12,8 @@ import type { TaskServices } from "../thread/task.ts";
 
 /** The back-off after failures. It begins anew once a face has run for `stableMs`. */
 const [firstRetryMs, maxRetryMs, stableMs] = [500, 30_000, 60_000];
+/** Other nodes may join at any time, and the face should be served soon after. */
+const maxFormingRetryMs = 4_000;
 const startWaitMs = 10_000;
 
 /** A face's entry in `revoada status`. */
@@ -73,6 +75,8 @@ class HostedFace {
   #endpoints: readonly string[] | undefined;
   #lastPort: string | undefined;
   #error: string | undefined;
+  /** Its last start was refused because the cluster is still forming, which is no failure of the face. */
+  #awaitsCluster = false;
 
   constructor(plugin: FacePlugin, options: FaceHostOptions) {
     this.plugin = plugin;
@@ -102,7 +106,7 @@ class HostedFace {
       }
       if (clock.monotonicMs() - startedMs > stableMs) retryMs = firstRetryMs;
       await sleep(retryMs, { clock, signal });
-      retryMs = Math.min(2 * retryMs, maxRetryMs);
+      retryMs = Math.min(2 * retryMs, this.#awaitsCluster ? maxFormingRetryMs : maxRetryMs);
     }
     this.#firstOutcome.resolve();
   }
@@ -133,6 +137,7 @@ class HostedFace {
     if (message.includes("EADDRINUSE")) this.#lastPort = undefined;
     this.#endpoints = undefined;
     this.#error = message;
+    this.#awaitsCluster = isFabricError(error, "CATALOG_READ_ONLY");
     this.#firstOutcome.resolve();
   }
 
@@ -145,7 +150,10 @@ class HostedFace {
       watch: (...call) => catalog.watch(...call),
       range: (...call) =>
         catalog.range(...call).catch((error: unknown) => {
-          if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) this.#error = error.message;
+          if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) {
+            this.#error = error.message;
+            this.#awaitsCluster = false;
+          }
           throw error;
         }),
     };
@@ -171,7 +179,7 @@ class HostedFace {
   #state(): FaceReport["state"] {
     if (this.plugin.serve === undefined) return "loaded";
     if (this.#endpoints !== undefined) return "serving";
-    return this.#error === undefined ? "starting" : "failed";
+    return this.#error === undefined || this.#awaitsCluster ? "starting" : "failed";
   }
 
   async stop(): Promise<void> {
