@@ -20,24 +20,26 @@ async function fits(work: Promise<void>): Promise<boolean> {
   }
 }
 
-async function deleteUnusedPacks(restic: Restic): Promise<void> {
-  if (!isDirectory(restic.location)) return restic.prune(0);
-  if (await fits(restic.prune(0))) return;
+/** False if a directory is still too full for its index, which the next backup then repairs. */
+async function deleteUnusedPacks(restic: Restic): Promise<boolean> {
+  if (!isDirectory(restic.location)) return restic.prune(0).then(() => true);
+  if (await fits(restic.prune(0))) return true;
   if (!(await fits(restic.pruneFromOutside({ sharesLocks: true })))) {
     // No other restic can write a lock either.
     await restic.pruneFromOutside({ sharesLocks: false });
   }
-  await restic.repairIndex();
+  return fits(restic.repairIndex());
 }
 
 async function reclaimWithoutRoom(restic: Restic, ids: readonly string[]): Promise<void> {
   if (isDirectory(restic.location)) await forgetDirectly(restic.location, ids);
   else await restic.forget(ids, { prunes: false });
-  await deleteUnusedPacks(restic);
+  if (!(await deleteUnusedPacks(restic))) return;
   if (await fits(restic.prune())) return;
   // A prune that has run out of room leaves its new packs behind.
   await deleteUnusedPacks(restic);
-  for (const limit of repackLimits) if (!(await fits(restic.prune(limit)))) return deleteUnusedPacks(restic);
+  for (const limit of repackLimits) if (!(await fits(restic.prune(limit)))) break;
+  await deleteUnusedPacks(restic);
 }
 
 /** Also frees what failed backups have left. `isFull` skips the attempt that needs room. */

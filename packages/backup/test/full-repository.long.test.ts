@@ -42,6 +42,10 @@ test.skipIf(!canRun)(
     for (const [at, id] of ["expired", "abandoned", "kept"].entries()) await store(id, at);
     const [expired, abandoned] = await restic.list();
 
+    // Nothing can go, which is no error.
+    fill();
+    await reclaim(restic, [], true);
+
     // Its snapshot makes room for a lock, and not for an index.
     fill();
     await reclaim(restic, [expired!]);
