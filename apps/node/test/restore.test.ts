@@ -164,6 +164,18 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     expect(rowsIn(former)).toBe("later");
   });
 
+  test("has no pod on the former data once its namespace is restored", async () => {
+    await backUp("again");
+    const container = { name: "main", command: ["sh", "-c", "trap '' TERM; echo ready; sleep 600"] };
+    await apply(inShop("Pod", "slow", { spec: { terminationGracePeriodSeconds: 1, containers: [container] } }));
+    await shows("logs slow -n shop", /ready/);
+    const { uid } = JSON.parse(await run("get pod slow -n shop -o json")).metadata;
+    await restore("-n shop --replace --allow-unsound");
+    expect(await run("get pods -n shop -o json")).not.toContain(uid);
+    await run("delete pod slow -n shop");
+    await startsOn("again");
+  });
+
   test("comes back after its namespace was deleted", async () => {
     await backUp("third");
     const { path } = await volume();

@@ -53,12 +53,20 @@ function passedOver(own: readonly StoredBackup[], chosen: StoredBackup, wants: W
   const others = newestCopies(own).filter(
     ({ name, backup }) => wants?.(name) && backup !== chosen && !later.includes(backup),
   );
+  const newer = new Map(
+    newestCopies(later)
+      .filter(({ name, isEmpty }) => !isEmpty && wants?.(name))
+      .map(({ name, backup }) => [name, backup.summary.id]),
+  );
   const kindOf = ({ uid, isUnsound }: StoredCopy): string => {
     if (!chosen.copies?.some((copy) => copy.uid === uid)) return "an earlier volume";
     return isUnsound ? "the last files" : "the last sound files";
   };
   return [
     ...later.map(({ summary }) => `the later backup ${summary.id} is ${summary.state}`),
+    ...[...newer].map(
+      ([name, id]) => `${name} has a newer copy; run: revoada backup restore ${id} --claim ${name} --replace`,
+    ),
     ...others.map((copy) => `backup ${copy.backup.summary.id} has ${kindOf(copy)} of the claim ${copy.name}`),
   ];
 }

@@ -1,7 +1,7 @@
 /** Restores one namespace. Its volumes are unpacked first; then its objects are written, and its pods start anew. */
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, sleep } from "@revoada/fabric/util";
 import { usableObject, uuidOf } from "@revoada/workload/controller";
 import { readAddressPool, volumeHoldKind, whyHeld } from "@revoada/workload/internal";
 import {
@@ -35,6 +35,9 @@ import { chooseNodes, nodeFor, requireRoom, silentNodeNotes } from "./placement.
 import { saveResources, stage, sweep, waitingNotes } from "./staging.ts";
 
 const maxAttempts = 8;
+const pollMs = 200;
+/** A pod chooses its grace period, and must not keep the lock for that long. */
+const maxStopMs = 120_000;
 
 type Order = RestoreOrder & { readonly namespace: string };
 
@@ -121,13 +124,14 @@ async function stageVolumes(job: Job, { backup, volumes, order }: Source): Promi
   return places;
 }
 
-/** Ends the pods that have started on the former data or configuration. The programs of other faces follow their own objects. */
+/** Ends and returns the pods that have started on the former data or configuration. The programs of other faces follow their own objects. */
 async function restartPods(
   host: BackupHost,
   { order, volumes }: Source,
   plan: NamespacePlan,
   revision: number,
-): Promise<void> {
+): Promise<readonly Pod[]> {
+  const ending = new Set<Pod>();
   const written = new Set(plan.groups.flat().map(({ metadata }) => metadata.uid));
   const copies = volumes.filter(({ copy }) => copy !== undefined);
   for (const pod of await listObjects<Pod>(host, "Pod")) {
@@ -137,15 +141,42 @@ async function restartPods(
     await updateObject(host.objects, refOf(pod), (stored) => {
       if (stored === undefined || stored.createRevision > revision) return "keep";
       const now = usableObject<Pod>(stored);
+      ending.add(pod);
       if (isPodFinished(now) || now.metadata.deletionTimestamp !== undefined) return "keep";
       const next = displacedPod(now, "its namespace was restored", host.clock.wallMs());
       return next === undefined ? "delete" : valueOf(next);
     });
   }
+  return [...ending];
+}
+
+/** Until then, clients still reach the former data. Returns a note if some have not stopped. */
+async function untilStopped({ host, signal }: Job, pods: readonly Pod[]): Promise<readonly string[]> {
+  const { clock, nodes, objects } = host;
+  const runs = async (pod: Pod): Promise<boolean> => {
+    if (!nodes.list().some(({ name, isAlive }) => isAlive && name === pod.spec.nodeName)) return false;
+    const stored = await objects.get(refOf(pod));
+    const now = stored && usableObject<Pod>(stored);
+    return now !== undefined && now.metadata.uid === pod.metadata.uid && !isPodFinished(now);
+  };
+  const deadlineMs = clock.monotonicMs() + maxStopMs;
+  for (const pod of pods) {
+    while (await runs(pod).catch(() => true)) {
+      if (signal.aborted || clock.monotonicMs() > deadlineMs)
+        return [`warning: pods such as ${nameOf(pod)} are still stopping, and use the former data until then`];
+      await sleep(pollMs, { clock, signal });
+    }
+  }
+  return [];
 }
 
 /** Not cancelled halfway. Each attempt plans anew, so it also completes the work of an earlier one. */
-async function commit(host: BackupHost, source: Source, places: Relocation["places"], { fence }: Lock): Promise<void> {
+async function commit(
+  host: BackupHost,
+  source: Source,
+  places: Relocation["places"],
+  { fence }: Lock,
+): Promise<readonly Pod[]> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       const { plan, present } = await compare(host, source, places);
@@ -209,7 +240,9 @@ export async function restoreNamespace(job: Job, order: Order, takeLock: () => P
 
   // A write that fails may still take effect, so from here on only the next restore deletes what was staged.
   job.begin("writing the objects");
-  await commit(host, source, places, lock);
+  const ending = await commit(host, source, places, lock);
+  job.begin("stopping its pods");
+  notes.push(...(await untilStopped(job, ending)));
   host.logger.info("restored a namespace", { id: source.backup.summary.id, namespace: order.namespace });
   await sweep(job, lock);
   return report(host, source, [...notes, ...waitingNotes(volumes, places, order)]);
