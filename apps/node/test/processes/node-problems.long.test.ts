@@ -91,7 +91,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with small disks", { timeou
     await cluster.c.startContainerd();
   });
 
-  test("when the disk of the controllers' node is full, they move and the node still serves reads", async () => {
+  test("when the disk of the controllers' node is full, pods go elsewhere and it still serves reads", async () => {
     const runsControllers = async (name: NodeName) =>
       (await cluster.ask(name, (node) => node.status())).duties.some(
         (one) => one.duty === "workloads" && one.state === "running",
@@ -130,6 +130,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with small disks", { timeou
     for (const name of names) await cluster.apply(pod(`on-${name}`, name, idle));
     for (const name of names) await cluster.readyPods(`on-${name}`, 1);
     const ids = (pods: Pod[]) => pods.map(({ status }) => status?.containerStatuses?.[0]?.containerID);
-    expect(ids(await cluster.readyPods("bystander", 3))).toEqual(ids(bystanders));
+    const now = await cluster.readyPods("bystander", 3);
+    expect(ids(now), JSON.stringify(now.map(({ status }) => status))).toEqual(ids(bystanders));
   });
 });
