@@ -2,12 +2,16 @@
 import { mkdir, opendir, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeDurably } from "@revoada/fabric/node";
+import { parseMountTable } from "@revoada/fabric/runtime";
 import type { PersistentVolume } from "@revoada/workload/internal";
 
 async function mountPointOf(path: string): Promise<string> {
   let point = await realpath(path);
   const { dev } = await stat(point);
-  while (point !== "/" && (await stat(dirname(point))).dev === dev) point = dirname(point);
+  // A bind mount can have the device of its parent. Only Linux has this table.
+  const table = await readFile("/proc/self/mountinfo", "utf8").catch(() => "");
+  const mounted = new Set(parseMountTable(table).map((mount) => mount.path));
+  while (point !== "/" && !mounted.has(point) && (await stat(dirname(point))).dev === dev) point = dirname(point);
   return point;
 }
 
