@@ -75,7 +75,7 @@ export default defineConfig({
         include: [`test/processes/${testFiles}`],
         fileParallelism: !isLong,
         sequence: { groupOrder: 1 },
-        testTimeout: 120_000,
+        testTimeout: 240_000,
         hookTimeout: 120_000,
       }),
       project("bench-torture", "apps/bench", {

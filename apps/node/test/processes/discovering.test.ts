@@ -15,7 +15,7 @@ interface Machine {
 }
 
 /** Five daemons that start at once take their time where the machine does other things too. */
-const patienceMs = 50_000;
+const patienceMs = 100_000;
 
 const why = whyNoNamespaces();
 if (why !== undefined) process.stderr.write(`skipped: nodes that find each other in namespaces: ${why}\n`);

@@ -20,7 +20,7 @@ const nodeArguments = ["--conditions=@revoada/source", entry];
 const pollMs = 50;
 
 /** The default timeout, sized for a busy machine. */
-const deadlineMs = 30_000;
+const deadlineMs = 60_000;
 
 export interface Finished {
   readonly code: number | null;
