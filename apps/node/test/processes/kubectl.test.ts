@@ -56,8 +56,8 @@ async function start() {
     await daemon.ended();
     await (await processRuntime({ directory: processDirectory(directory), address: "127.0.0.1" })).kill();
   });
-  // `revoada kubeconfig` waits for a face that is still starting.
-  await daemon.until(({ faces }) => faces.length > 0);
+  // `revoada kubeconfig` waits only 10 s for a face, which a busy machine can exceed.
+  await daemon.until(({ faces }) => faces.some(({ endpoints }) => endpoints.length > 0));
   const kubeconfig = join(folder, "kubeconfig");
   const { out } = await revoada("kubeconfig", "--data-dir", directory);
   writeFileSync(kubeconfig, out);

@@ -42,7 +42,10 @@ test("a singleton runs through a key rotation, and ends with a removal or a rese
   );
   expect([starts("worker"), isRunning(onWorker)]).toEqual([[onWorker], true]);
 
-  expect(await revoada("node", "remove", "worker", "--data-dir", master.directory)).toMatchObject({ code: 0, err: "" });
+  expect(await revoada("node", "remove", "worker", "--data-dir", master.directory)).toMatchObject({
+    code: 0,
+    err: "these pods have no controller, and are deleted: default/worker\n",
+  });
   await until("the removed node to stop its pod", async () => (isRunning(onWorker) ? undefined : true));
 
   await master.stop();
