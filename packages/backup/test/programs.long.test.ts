@@ -26,7 +26,8 @@ test.skipIf(!hasRestic)(
     for (const path of [manifest, join(host.directory, "backup-work/cache")]) rmSync(path, { recursive: true });
     writeFileSync(manifest, Buffer.alloc(300, 1));
 
-    const [job, lock] = [{ host, restic, signal, begin: () => undefined }, { confirm: () => undefined }];
+    const job = { host, restic, signal, begin: () => undefined };
+    const lock = { confirm: () => undefined };
     const { error } = await retain(job as never, lock as never, { isConfigured: true, made: "new" });
     expect(snapshots()).toHaveLength(2);
     expect(error).toContain("restic snapshots failed");

@@ -18,7 +18,8 @@ export function bounded(value: number, most: number = Number.MAX_SAFE_INTEGER): 
 function parseRecords(text: string): ReadonlyMap<string, string> {
   const records = new Map<string, string>();
   for (let at = 0; at < text.length;) {
-    const [space, equals] = [text.indexOf(" ", at), text.indexOf("=", at)];
+    const space = text.indexOf(" ", at);
+    const equals = text.indexOf("=", at);
     const end = at + Number(text.slice(at, space));
     if (!(at < space && space < equals && equals < end)) throw damaged();
     records.set(text.slice(space + 1, equals), text.slice(equals + 1, end - 1));
