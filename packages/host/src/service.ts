@@ -35,6 +35,8 @@ export interface ServiceInstance {
   readonly duties?: readonly Duty[];
   /** Wraps the catalog of this node's replica (`local`), or the one that works without a replica too (`shared`). */
   wrapCatalog?<T extends Catalog>(catalog: T, which: "local" | "shared"): T;
+  /** The size that a stored value stands for, if its wrapper keeps the data elsewhere. It counts towards the bound of history. */
+  valueBytes?(value: Uint8Array): number;
   /** What it offers to the node and the other services. */
   readonly provides?: Provided;
   /** What is wrong now. Called for each `health`, `status` and scrape once the service has started, so it answers from memory. */

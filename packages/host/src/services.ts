@@ -115,6 +115,12 @@ export class NodeServices implements AsyncDisposable {
     return this.#instances.reduce((inner, service) => service.wrapCatalog?.(inner, which) ?? inner, catalog);
   }
 
+  valueBytes(value: Uint8Array): number {
+    let bytes = value.length;
+    for (const service of this.#instances) bytes = Math.max(bytes, service.valueBytes?.(value) ?? 0);
+    return bytes;
+  }
+
   /** The catalog of the native face, through which snapshots are restored. */
   faceCatalog(catalog: Catalog): Catalog {
     return keepingMachines(catalog, this.#started.promise);

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { withLargeValues, withLargeWrites } from "@revoada/content-p2p/large-values";
+import { valueBytes, withLargeValues, withLargeWrites } from "@revoada/content-p2p/large-values";
 import { contentProtocol, FabricError, type Catalog, type Control } from "@revoada/fabric";
 import type { Provided, ServiceContext, ServiceInstance } from "../service.ts";
 import type { ContentService } from "./content-service.ts";
@@ -26,6 +26,10 @@ export class NodeContent implements ServiceInstance, AsyncDisposable {
   wrapCatalog<T extends Catalog>(catalog: T, which: "local" | "shared"): T {
     const wrap = which === "local" ? withLargeValues : withLargeWrites;
     return wrap(catalog, async () => (await this.#load()).content.values);
+  }
+
+  valueBytes(value: Uint8Array): number {
+    return valueBytes(value);
   }
 
   start(context: ServiceContext): this {

@@ -1,6 +1,5 @@
 import { controllersDuty, ClusterDeclaration, type ClusterLayers, type ConsensusParts } from "@revoada/formation";
 import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
-import { valueBytes } from "@revoada/content-p2p/large-values";
 import { remoteFace } from "@revoada/face-pure-raft";
 import type { Ballast } from "../disk/ballast.ts";
 import { encryptedFace } from "../faces/encrypted-face.ts";
@@ -54,6 +53,7 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     consensus: (parts) => consensusLayer(options, parts),
     catalog() {
       const layer = layers.catalog({ ...environment, clusterId: origin.genesis.clusterId });
+      const valueBytes = (value: Uint8Array): number => services.valueBytes(value);
       return {
         machine: layer.machine,
         create: (parts) => services.wrapCatalog(layer.create({ ...parts, valueBytes }), "local"),
