@@ -22,6 +22,7 @@ const folders = ["packages", "apps", "examples", "tools", "docs", ".ci", ".chang
 const rootFiles = [
   "README.md",
   "AGENTS.md",
+  "CHANGELOG.md",
   "CONTRIBUTING.md",
   "SECURITY.md",
   "package.json",

@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { withRelease } from "./changelog.ts";
+import { publishedPackages, readSource } from "./workspace.ts";
+
+function releasesIn(path: string): readonly string[] {
+  return readSource(path).match(/(?<=^## )\d+\.\d+\.\d+$/gm) ?? [];
+}
+
+test("a release goes above the earlier ones, with each changeset under its largest bump", () => {
+  const changesets = [
+    { summary: "A fix.", releases: [{ type: "patch" }] },
+    { summary: "A feature\nof two lines.\n", releases: [{ type: "patch" }, { type: "minor" }] },
+  ];
+  expect(withRelease("# Changelog\n\n## 1.0.0\n\nOld.\n", "1.1.0", changesets)).toBe(
+    "# Changelog\n\n## 1.1.0\n\n### New\n\n- A feature\n  of two lines.\n\n### Fixed\n\n- A fix.\n\n## 1.0.0\n\nOld.\n",
+  );
+});
+
+test("all published packages have the version that heads the changelog", () => {
+  const versions = new Set(publishedPackages().map(({ manifest }) => manifest.version));
+  expect([...versions]).toEqual(releasesIn("CHANGELOG.md").slice(0, 1));
+});
+
+test("the upgrade notes name releases of the changelog, in its order", () => {
+  const noted = releasesIn("docs/upgrading.md");
+  expect(releasesIn("CHANGELOG.md").filter((release) => noted.includes(release))).toEqual(noted);
+});
