@@ -224,6 +224,9 @@ importers:
       publint:
         specifier: 'catalog:'
         version: 0.3.25
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
       sherif:
         specifier: 'catalog:'
         version: 1.13.0

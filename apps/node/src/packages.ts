@@ -1,19 +1,23 @@
-import { createRequire, isBuiltin } from "node:module";
+import { createRequire, isBuiltin, type ModuleHooks, registerHooks, type ResolveHookSync } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
 const packageName = /^(?:@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/;
+
+/** Where `npm install --global` puts packages, with Node from its makers and from a distribution. The packaged program is not beside them. */
+const globalPrefixes = ["/usr/local/lib", "/usr/lib"];
+let sharing: ModuleHooks | undefined;
 
 /** Whether a string is a valid package name and not a Node builtin. */
 export function isPackageName(name: string): boolean {
   return packageName.test(name) && !isBuiltin(name);
 }
 
-/** Resolves a package from `directory`, then from the node's installation. */
+/** Resolves a package from `directory`, then from the node's installation, then from npm's global folders. */
 export function locatePackage(name: string, directory: string = process.cwd()): string | undefined {
-  for (const base of [join(directory, "noop.js"), import.meta.filename]) {
+  for (const base of [directory, import.meta.dirname, ...globalPrefixes]) {
     try {
-      return createRequire(base).resolve(name);
+      return createRequire(join(base, "noop.js")).resolve(name);
     } catch {
       // Try the next location.
     }
@@ -21,7 +25,21 @@ export function locatePackage(name: string, directory: string = process.cwd()): 
   return undefined;
 }
 
+/** A plugin gets the program's own `@revoada` packages, whether or not it has copies: classes and module state must exist once. */
+const resolveShared: ResolveHookSync = (specifier, context, nextResolve) => {
+  // The lookup below comes back here, with this module as the parent.
+  if (!specifier.startsWith("@revoada/") || context.parentURL === import.meta.url)
+    return nextResolve(specifier, context);
+  try {
+    return { url: pathToFileURL(createRequire(import.meta.url).resolve(specifier)).href, shortCircuit: true };
+  } catch {
+    return nextResolve(specifier, context);
+  }
+};
+
 /** Loads the module at a path that {@link locatePackage} gave. Rejects with what loading it throws. */
 export async function importPackage(path: string): Promise<Readonly<Record<string, unknown>>> {
+  // The hook stays, because a plugin imports its parts later.
+  sharing ??= registerHooks({ resolve: resolveShared });
   return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
 }
