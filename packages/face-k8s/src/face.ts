@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
 import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
+import { kubernetesVersion } from "@revoada/workload/internal";
 import { Authenticator } from "@revoada/workload/rbac";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
@@ -34,7 +35,6 @@ import { Aggregator } from "./serve/aggregator.ts";
 import { RequestMetrics } from "./serve/request-metrics.ts";
 import type { ResourceDependencies } from "./serve/resources.ts";
 import { resourceRoutes } from "./serve/routes.ts";
-import { apiVersion } from "./serve/version.ts";
 import { Watcher } from "./serve/watch.ts";
 import { type KubernetesSettings, parseSettings } from "./settings.ts";
 import { ObjectReader } from "./write/read-object.ts";
@@ -44,7 +44,11 @@ import { Writer } from "./write/writer.ts";
 export function servedFace(settings: ServedFaceSettings): ServedFace {
   const parsed = parseSettings(settings);
   return {
-    manifest: { name: "kubernetes", api: `Kubernetes ${apiVersion.major}.${apiVersion.minor}`, auditsRequests: true },
+    manifest: {
+      name: "kubernetes",
+      api: `Kubernetes ${kubernetesVersion.major}.${kubernetesVersion.minor}`,
+      auditsRequests: true,
+    },
     start: (context) => startFace(parsed, context),
   };
 }

@@ -9,6 +9,7 @@ export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dorm
 export {
   fencingAnnotation, fencingModes, grantedAnnotation, isVolumeGranted, isVolumeInUse, uniqueVolumeName,
 } from "./contract/external-volume.ts";
+export { gitVersionOf, kubernetesVersion } from "./contract/kubernetes-version.ts";
 export {
   choosesVolume, isDefaultClass, isLocalClass, isPlaceholder, isReclaimable, localClass, localProvisioner, localVolume,
   localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume, selectedNodeAnnotation,

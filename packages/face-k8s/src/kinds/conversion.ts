@@ -23,6 +23,24 @@ function renamed(object: KubeObject, names: ReadonlyMap<string, string>): KubeOb
 const coreNames = new Map(eventFields.map(([core, own]) => [own, core]));
 const ownNames = new Map(eventFields);
 
+/** The time of an event that was written without `eventTime`, in that field's format. */
+function impliedEventTime(event: KubeObject): string {
+  const time = textAt(event, "firstTimestamp") || textAt(event, "metadata", "creationTimestamp");
+  return (time || "1970-01-01T00:00:00Z").replace(/(:\d\d)Z$/, "$1.000000Z");
+}
+
+/** The schema requires `eventTime`, and a generated client cannot read a list in which one event has none. */
+function toEventsV1(event: KubeObject): KubeObject {
+  return { ...renamed(event, ownNames), eventTime: event["eventTime"] ?? impliedEventTime(event) };
+}
+
+/** An event with a time of its own also has an action, so the implied time is recognized and not stored. */
+function toCoreEvent(given: KubeObject): KubeObject {
+  const event = renamed(given, coreNames);
+  const { eventTime, ...withoutTime } = event;
+  return eventTime === impliedEventTime(event) && textAt(event, "action") === "" ? withoutTime : event;
+}
+
 const annotations = {
   metrics: "autoscaling.alpha.kubernetes.io/metrics",
   conditions: "autoscaling.alpha.kubernetes.io/conditions",
@@ -117,8 +135,8 @@ const conversions: Readonly<
 > = {
   "events.k8s.io/v1 Event": {
     stored: "v1",
-    toStored: (object) => renamed(object, coreNames),
-    from: (object) => renamed(object, ownNames),
+    toStored: toCoreEvent,
+    from: toEventsV1,
   },
   "autoscaling/v1 HorizontalPodAutoscaler": {
     stored: "autoscaling/v2",

@@ -22,4 +22,5 @@ export { openApiV2, openApiV3 } from "./openapi/document.ts";
 export { encodeOpenApiV2 } from "./openapi/protobuf.ts";
 export { decodeProtobuf } from "./protobuf-decode.ts";
 export { compareQuantities, readQuantity } from "@revoada/workload/objects";
-export { completeShape, shapeBody } from "./shape.ts";
+export { completeShape } from "./complete-shape.ts";
+export { shapeBody } from "./shape.ts";

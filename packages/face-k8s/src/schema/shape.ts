@@ -137,7 +137,7 @@ class Shaper {
 }
 
 /** Go's zero value. */
-function emptyScalar(name: ScalarName): unknown {
+export function emptyScalar(name: ScalarName): unknown {
   if (name === "string" || name === "bytes") return "";
   if (name === "bool") return false;
   if (name === "Quantity") return "0";
@@ -157,41 +157,4 @@ export function shapeBody(type: string, value: unknown): ShapedBody {
   const shaper = new Shaper();
   const object = shaper.struct(type, value, { path: "", struct: "", depth: 0 });
   return { object, unknownFields: shaper.unknownFields };
-}
-
-/** Adds the always-serialized fields below a value. */
-function completeValue(type: TypeReference, value: unknown): unknown {
-  if (type.kind === "struct") return isMap(value) ? completeStruct(type.name, value) : value;
-  if (type.kind === "scalar") return value;
-  if (type.kind === "list")
-    return Array.isArray(value) ? value.map((item) => completeValue(type.element, item)) : value;
-  if (!isMap(value) || type.element.kind === "scalar") return value;
-  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, completeValue(type.element, item)]));
-}
-
-function emptyValue(type: TypeReference): unknown {
-  if (type.kind === "struct") return completeStruct(type.name, {});
-  if (type.kind !== "scalar") return undefined;
-  return emptyScalar(type.name) ?? undefined;
-}
-
-function completeStruct(name: string, value: Json): Json {
-  const result: Json = { ...value };
-  for (const field of apiTypes.struct(name).fields.values()) {
-    const given = value[field.name];
-    if (given !== undefined && given !== null) result[field.name] = completeValue(field.type, given);
-    else if (field.always && !field.pointer) {
-      const empty = emptyValue(field.type);
-      if (empty !== undefined) result[field.name] = empty;
-    }
-  }
-  return result;
-}
-
-/**
- * Adds the fields that Kubernetes writes even when they are empty: `status: {}`, `resources: {}`. Lists and times that are
- * missing stay so; Kubernetes writes them as null.
- */
-export function completeShape(type: string, object: Json): Json {
-  return completeStruct(type, object);
 }

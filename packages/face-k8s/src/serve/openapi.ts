@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
+import { kubernetesVersion } from "@revoada/workload/internal";
 import { mediaRanges } from "../api/accept.ts";
 import type { Json } from "../api/object.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { apiVersionOf, type Kind } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import { encodeOpenApiV2, openApiV2, openApiV3 } from "../schema/index.ts";
-import { apiVersion } from "./version.ts";
 
 interface Document {
   /** The described kinds. The document is rebuilt when they change. */
@@ -78,7 +78,7 @@ export class OpenApi {
 
   #all(exchange: Exchange): true {
     const kinds = this.#registry.all;
-    const make = (): Json => openApiV2(kinds, apiVersion.text);
+    const make = (): Json => openApiV2(kinds, kubernetesVersion.text);
     const [best] = mediaRanges(exchange.header("accept") ?? "");
     const isProtobuf = best?.type.startsWith(protobufType) === true;
     if (!isProtobuf)
@@ -96,7 +96,7 @@ export class OpenApi {
   }
 
   #groupVersion(path: string, kinds: readonly Kind[]): Document {
-    return this.#document(path, kinds, () => JSON.stringify(openApiV3(kinds, apiVersion.text)));
+    return this.#document(path, kinds, () => JSON.stringify(openApiV3(kinds, kubernetesVersion.text)));
   }
 
   #document(name: string, kinds: readonly Kind[], make: () => string | Uint8Array): Document {

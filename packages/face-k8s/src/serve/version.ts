@@ -1,13 +1,12 @@
-/** The version of the Kubernetes API that is served. */
-export const apiVersion = { major: "1", minor: "36", text: "v1.36.0" };
+import { gitVersionOf, kubernetesVersion } from "@revoada/workload/internal";
 
 /** The response of `/version`. */
 export function versionDocument(nodeVersion: string): Readonly<Record<string, string>> {
   const platform = `${process.platform}/${process.arch === "x64" ? "amd64" : process.arch}`;
   return {
-    major: apiVersion.major,
-    minor: apiVersion.minor,
-    gitVersion: `${apiVersion.text}+revoada.${nodeVersion.replaceAll(/[^0-9A-Za-z.-]/g, "-")}`,
+    major: kubernetesVersion.major,
+    minor: kubernetesVersion.minor,
+    gitVersion: gitVersionOf(nodeVersion),
     // Clients expect hexadecimal digits. A package does not know its commit, and zeros are git's id for none.
     gitCommit: "0".repeat(40),
     gitTreeState: "clean",

@@ -20,7 +20,7 @@ import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";
 import type { Converter } from "../kinds/conversion-webhook.ts";
-import { completeCustomValue, pruneStored } from "../schema/index.ts";
+import { completeCustomValue, completeShape, pruneStored } from "../schema/index.ts";
 import { Listable } from "./listable.ts";
 
 /** An object and its revision. */
@@ -102,7 +102,11 @@ export class Store {
   /** The API representation of a stored object. Nested values are shared: copy before changing them. */
   present(kind: Kind, stored: CatalogObject, revision: Revision = stored.revision): KubeObject {
     const { custom } = kind;
-    if (custom === undefined) return withRawFields(kind, inVersion(kind, this.#withMetadata(kind, stored, revision)));
+    if (custom === undefined) {
+      // Controllers, agents and `revoada apply` leave out empty fields, some of which generated clients require.
+      const object = completeShape(kind.type, inVersion(kind, this.#withMetadata(kind, stored, revision)));
+      return withRawFields(kind, object as KubeObject);
+    }
     const converted = this.#converted.get(stored)?.get(kind.version);
     const given = this.#withMetadata(kind, stored, revision, converted);
     const object = inVersion(kind, converted === undefined ? withStoredDefaults(kind, given) : given);

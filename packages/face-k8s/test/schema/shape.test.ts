@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 
-import { completeShape, shapeBody } from "../../src/schema/shape.ts";
+import { completeShape } from "../../src/schema/complete-shape.ts";
+import { shapeBody } from "../../src/schema/shape.ts";
 
 const deployment = (container: object): object => ({
   apiVersion: "apps/v1",

@@ -25,7 +25,7 @@ import {
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
 import { type FaceWorkerModule, retry, type TaskContext } from "@revoada/workload/controller";
-import { claimRefsOf, withRuntimeProblem } from "@revoada/workload/internal";
+import { claimRefsOf, gitVersionOf, withRuntimeProblem } from "@revoada/workload/internal";
 import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { AddressOptions } from "../addresses/options.ts";
@@ -361,8 +361,8 @@ export class PodRunner implements AsyncDisposable {
         strategy: () => cluster.declaration.strategy.sessions,
       },
       nodeInfo: {
-        kubeletVersion: `revoada-${version}`,
-        ...(containers === undefined ? {} : { containerRuntimeVersion: containers.version }),
+        kubeletVersion: gitVersionOf(version),
+        containerRuntimeVersion: containers?.version ?? "",
       },
       objects,
       issueToken: podTokenIssuer(access, clock),

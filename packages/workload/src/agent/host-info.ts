@@ -13,9 +13,22 @@ function distribution(releaseFile: string): string | undefined {
   }
 }
 
+/** Empty if the file cannot be read. */
+function firstLineOf(file: string): string {
+  try {
+    return readFileSync(file, "utf8").split("\n", 1).join("").trim();
+  } catch {
+    return "";
+  }
+}
+
 /** This machine's part of a Node's `status.nodeInfo`. */
 export function hostInfo(releaseFile = "/etc/os-release"): Readonly<Record<string, string>> {
+  const machineId = firstLineOf("/etc/machine-id") || firstLineOf("/var/lib/dbus/machine-id");
   return {
+    machineID: machineId,
+    // Only root can read the firmware's id, and boards such as the Raspberry Pi have none.
+    systemUUID: firstLineOf("/sys/class/dmi/id/product_uuid") || machineId,
     bootID: bootId(),
     kernelVersion: release(),
     operatingSystem: type().toLowerCase(),
@@ -26,9 +39,5 @@ export function hostInfo(releaseFile = "/etc/os-release"): Readonly<Record<strin
 
 /** Changes with every boot. Empty on systems other than Linux. */
 export function bootId(): string {
-  try {
-    return readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
-  } catch {
-    return "";
-  }
+  return firstLineOf("/proc/sys/kernel/random/boot_id");
 }
