@@ -44,6 +44,7 @@ export {
   UnknownFaceError,
 } from "./errors.ts";
 export { withheldReasons, type BrokenInvariant, type ClusterCondition, type ClusterHealth } from "./health.ts";
+export { pendingUpgrade, releaseOf, type PendingUpgrade } from "./releases.ts";
 export { declarationId } from "./active-declaration.ts";
 export type { Decision } from "./machine/decision.ts";
 export { commandCodec, commandKinds, openEnvelope, sealEnvelope, type CommandKind } from "./machine/envelope.ts";

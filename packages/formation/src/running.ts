@@ -48,6 +48,7 @@ import { SuccessionServer } from "./operator/succession-server.ts";
 import type { CatalogLayer, CatalogParts, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { protocols } from "./protocols.ts";
+import { upgradeKeys } from "./releases.ts";
 import { RevisionSkipper } from "./revision-skipper.ts";
 import { StallDetector } from "./stall-detector.ts";
 import { StateCheck } from "./state-check.ts";
@@ -339,7 +340,7 @@ export class RunningCluster {
         [commandsKey, knownCommands],
         ...(store.upgrade === undefined ? [] : [[storeFormatKey, String(store.upgrade.format)] as const]),
         [declaredKey, this.activeDeclaration.mark()],
-        ...(origin.upgradeVersion === undefined ? [] : [[memberKeys.upgradeVersion, origin.upgradeVersion] as const]),
+        ...upgradeKeys(origin, this.formationView.formation().nodes.get(transport.localId)),
       ]),
       isKnown: (id) => this.formationView.isKnown(id),
       peers: () => [...this.formationView.formation().nodes.keys()],

@@ -281,6 +281,52 @@ describe("an upgrade", () => {
     expect(moves[2]?.transitions).toEqual([{ verb: "demote", node: nodeId(1) }]);
   });
 
+  const inPlace = (made: FormationModel, ...numbers: readonly number[]): void => {
+    newer(made, ...numbers);
+    for (const n of numbers) {
+      made.say(nodeId(n), "in-place", "1");
+      made.say(nodeId(n), "upgrade-version", "1");
+    }
+  };
+  const sixNodes = (): FormationModel => {
+    const made = formed(3, { topology: quorum3m() });
+    for (const n of [4, 5, 6]) made.admit(n, "z");
+    made.settle();
+    return made;
+  };
+
+  test.each([[[4, 5, 6, 1, 2, 3]], [[2, 4, 5, 3, 6, 1]], [[1, 2, 3, 4, 5, 6]]])(
+    "in place, in the order %j, moves no vote and no role",
+    (order) => {
+      const made = sixNodes();
+      for (const n of order) {
+        inPlace(made, n);
+        made.settle();
+        expect(voters(made)).toEqual([1, 2, 3].map(nodeId));
+        expect(made.rolesOf("master")).toEqual([1, 2, 3].map(nodeId));
+      }
+    },
+  );
+
+  test("by new nodes leaves the vote of a node that was upgraded in place", () => {
+    const made = sixNodes();
+    inPlace(made, 2);
+    newer(made, 4, 5, 6);
+    made.settle();
+    expect(voters(made).filter((id) => id <= nodeId(3))).toEqual([nodeId(2)]);
+  });
+
+  test("moves no vote while a voter restarts", () => {
+    const made = sixNodes();
+    made.say(nodeId(2), "restarting", "1");
+    newer(made, 4, 5, 6);
+    made.settle();
+    expect(voters(made)).toEqual([1, 2, 3].map(nodeId));
+    made.say(nodeId(2), "restarting", "");
+    made.settle();
+    expect(voters(made)).toEqual([4, 5, 6].map(nodeId));
+  });
+
   test("gives a lost vote to an upgraded node if no other is available", () => {
     const made = formed(3, { topology: quorum3m() });
     made.admit(4, "z");

@@ -12,12 +12,16 @@ export interface Migration {
   readonly outdated: readonly NodeId[];
 }
 
+/** True for a node that runs a newer version than it joined with. */
+export function isUpgradedInPlace(id: NodeId, { view }: Observation): boolean {
+  return view.members.get(id)?.keys.get(memberKeys.upgradedInPlace) === "1";
+}
+
 /** The version that a node gossips, else that of its admission. */
-export function versionOf(id: NodeId, formation: Formation, { view }: Observation): string {
-  const keys = view.members.get(id)?.keys;
-  return (
-    keys?.get(memberKeys.upgradeVersion) ?? keys?.get(memberKeys.version) ?? formation.nodes.get(id)?.version ?? ""
-  );
+export function versionOf(id: NodeId, formation: Formation, observation: Observation): string {
+  const keys = observation.view.members.get(id)?.keys;
+  const override = isUpgradedInPlace(id, observation) ? undefined : keys?.get(memberKeys.upgradeVersion);
+  return override ?? keys?.get(memberKeys.version) ?? formation.nodes.get(id)?.version ?? "";
 }
 
 /** The numeric parts of a version: `1.10.2-rc.1` gives 1, 10, 2. Non-numeric parts count as 0. */
@@ -38,7 +42,7 @@ export function compareVersions(a: string, b: string): number {
 
 /**
  * The upgrade that is in progress among the nodes that could vote; undefined if all have the same version, or the strategy ignores versions. Newer
- * nodes count once they are settled.
+ * nodes count once they are settled. Those that were upgraded in place never do: the voters are about to be upgraded too, and should keep their seats.
  */
 export function migrationOf(context: PolicyContext, candidates: readonly Candidate[]): Migration | undefined {
   const { draft, observation, limits } = context;
@@ -50,10 +54,9 @@ export function migrationOf(context: PolicyContext, candidates: readonly Candida
   if (oldest === undefined || newest === undefined || compareVersions(version(oldest), version(newest)) === 0)
     return undefined;
   const isNewest = (candidate: Candidate): boolean => compareVersions(version(candidate), version(newest)) === 0;
-  const counted = eligible.filter(
-    (candidate) =>
-      isNewest(candidate) && (candidate.replica === "voter" || isSettled(candidate.id, observation, limits)),
-  );
+  const counted = eligible
+    .filter((candidate) => isNewest(candidate) && !isUpgradedInPlace(candidate.id, observation))
+    .filter(({ id, replica }) => replica === "voter" || isSettled(id, observation, limits));
   const ready = counted.length >= quorumSizeOf(observation.strategy);
   const voters = order.filter(({ replica }) => replica === "voter");
   const inPower = voters[Math.floor((voters.length - 1) / 2)] ?? oldest;

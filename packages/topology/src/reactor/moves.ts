@@ -1,11 +1,11 @@
 import { shortId, type Candidate, type NodeId } from "@revoada/fabric";
 import type { PolicyContext } from "../policies/policy.ts";
 import { recordOf } from "./desired-shape.ts";
-import { migrationOf, versionOf } from "./migration.ts";
+import { isUpgradedInPlace, migrationOf, versionOf } from "./migration.ts";
 import { failureDomainOf } from "./placement.ts";
 import { votersByDomain } from "./ranking.ts";
 import { byPreference, exchange, lostVoters, seatedVoters, takesSeat, type SeatPlan } from "./seats.ts";
-import { isSettled, unlimited } from "./situation.ts";
+import { isAlive, isSettled, memberKeys, unlimited } from "./situation.ts";
 
 /** A seat that should go from one living node to another, which has to replicate first. */
 export interface Move {
@@ -43,7 +43,9 @@ function migrate(context: PolicyContext, plan: SeatPlan): Move | undefined {
   const migration = migrationOf(context, plan.candidates);
   if (migration === undefined || !migration.ready) return undefined;
   const version = (id: NodeId): string => versionOf(id, draft.formation, observation);
-  const newer = heirs(context, plan).filter(({ id }) => version(id) === migration.wanted);
+  const newer = heirs(context, plan).filter(
+    ({ id }) => version(id) === migration.wanted && !isUpgradedInPlace(id, observation),
+  );
   // The leader comes last: it transfers its leadership, and the next leader moves its seat.
   const outdated = migration.outdated.filter((id) => id !== observation.leader);
   for (const from of outdated.length > 0 ? outdated : migration.outdated) {
@@ -87,6 +89,14 @@ function relocate(context: PolicyContext, plan: SeatPlan): Move | undefined {
   return undefined;
 }
 
+/** A voter that restarts keeps its seat. A move meanwhile would need every other voter, old and new, and could take the seat that it returns to. */
+function areVotersPresent(context: PolicyContext): boolean {
+  const { observation } = context;
+  return seatedVoters(context).every(
+    ({ id }) => isAlive(id, observation) && observation.view.members.get(id)?.keys.get(memberKeys.restarting) !== "1",
+  );
+}
+
 function moveOf(
   context: PolicyContext,
   plan: SeatPlan,
@@ -108,7 +118,7 @@ function moveOf(
   return {
     to: to.id,
     make(): void {
-      if (!to.caughtUp) return;
+      if (!to.caughtUp || !areVotersPresent(context)) return;
       draft.decide({
         kind,
         transitions: leads ? [{ verb: "demote", node: from }] : transitions,

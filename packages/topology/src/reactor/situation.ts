@@ -37,6 +37,8 @@ export const memberKeys = {
   version: "version",
   /** The version to use for upgrades, if it differs from the node's version. */
   upgradeVersion: "upgrade-version",
+  /** `"1"` from a node that runs a newer version than it joined with. Its `upgradeVersion` is then meant for older leaders only. */
+  upgradedInPlace: "in-place",
   /** Which declaration a node follows: the beginning of its hash. */
   declared: "declared",
   /** `"1"` from a node that is about to restart and should keep its place. */
