@@ -149,6 +149,16 @@ const shown: NodeStatus = {
   uptimeMs: 3_700_000,
 };
 
+test("the status text shows each member's release, and an unfinished upgrade", () => {
+  const summary = "the upgrade to 0.4.0 waits for attic (0.3.0)";
+  const members = shown.members.map((one) => ({ ...one, version: one.id === self ? "0.4.0" : "0.3.0" }));
+  const upgrade = { version: "0.4.0", behind: [{ id: other, version: "0.3.0" }], waiting: [], summary };
+  const text = renderStatus({ ...shown, version: "0.4.0", members, upgrade }, (_style, content) => content);
+  expect(text).toContain(`releases    ${summary}\n`);
+  expect(text).toContain("version 0.4.0, zone");
+  expect(text).toMatch(/VERSION.*\n.*aaaaaaaaaaaa.* 0\.4\.0 .*\n.*bbbbbbbbbbbb.* 0\.3\.0 /);
+});
+
 test("the status text shows the leader and restarting members", () => {
   const plain: Paint = (_style, content) => content;
   const text = renderStatus(shown, plain);
@@ -156,7 +166,7 @@ test("the status text shows the leader and restarting members", () => {
   expect(text).toContain("leader in term 3, leader aaaaaaaaaaaa, quorum yes");
   expect(text).toContain("switching   from raw/x/solo to raw/x/pair: 1 nodes vote, expected 3");
   expect(text).toContain("next start  takes up consensus.electionTimeoutMs");
-  expect(text).toContain("up          1h1m, version 0.1.0, zone default");
+  expect(text).toContain("up          1h1m, version <0.4.0, zone default");
   expect(text).toContain("duties      api, controllers (token 3/41)\n");
   expect(text).toMatch(/^\* {2}aaaaaaaaaaaa {2}alive +active +master +voter, leads/m);
   expect(text).toMatch(/^ {3}bbbbbbbbbbbb {2}restarting +active +worker +learner/m);

@@ -73,12 +73,17 @@ function Meters({ load }: { readonly load: Load | undefined }) {
   );
 }
 
-function Roles({ of: { role, replica, isLeader } }: { readonly of: Machine }) {
+function Roles({ of: { role, replica, isLeader, version } }: { readonly of: Machine }) {
   return (
     <span class="chips">
       {isLeader && <span class="tag leader">leader</span>}
       <span class={role === "master" ? "tag accent" : "tag"}>{role}</span>
       {replica !== "none" && <span class={replica === "voter" ? "tag accent" : "tag"}>{replica}</span>}
+      {version && (
+        <span class="tag" title="Release">
+          {version}
+        </span>
+      )}
     </span>
   );
 }
@@ -207,13 +212,14 @@ function wordsOf({
   role,
   replica,
   state,
+  version,
   isLeader,
   addresses,
   floating,
   instances,
 }: Shown): readonly string[] {
   const programs = instances.map(({ program }) => program.name);
-  return [name, zone, role, replica, state, isLeader ? "leader" : "", ...addresses, ...floating, ...programs];
+  return [name, zone, role, replica, state, version, isLeader ? "leader" : "", ...addresses, ...floating, ...programs];
 }
 
 export function Machines({ cluster, summary }: ClusterProps) {

@@ -73,6 +73,7 @@ export function ClusterNotices({ summary: { node, stale, health, unread } }: Clu
           )}
         </Notice>
       )}
+      {health?.upgrade && <Notice tone="idle" title={sentence(health.upgrade)} />}
       {unread.length > 0 && (
         <Notice tone="warning" title={`Missing or old, until ${node} has read them: ${unread.join(", ")}.`} />
       )}

@@ -35,6 +35,7 @@ export {
 export type { FaceReport } from "./faces/face-host.ts";
 export { readBounded } from "./files.ts";
 export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } from "./monitoring/status.ts";
+export type { UpgradeReport } from "./monitoring/upgrade.ts";
 export type { LastBackup, LostVolume, RemovalPlan, RemovalTarget } from "./removal/reports.ts";
 export type { NetworkPolicyReport, RuntimeReport, ServiceProblem } from "./service.ts";
 export type { RestartReport } from "./thread/task-runner.ts";

@@ -35,6 +35,7 @@ import type { TaskRunner } from "./thread/task-runner.ts";
 import { problemGauges } from "./monitoring/problems.ts";
 import { measureProcess } from "./monitoring/process-metrics.ts";
 import { describeStatus, restartingKey, type NodeStatus } from "./monitoring/status.ts";
+import { collectReleases } from "./monitoring/upgrade.ts";
 import { type AdminEndpoint, collectGauges, healthFacts } from "./monitoring/admin-endpoint.ts";
 import { admitBootstrapNodes, meetCluster, startDiscovery, writeFirstToken } from "./start/founder.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
@@ -162,6 +163,7 @@ export class NodeProcess implements HostedNode {
     this.#taken.defer(consensus.onChange((status) => this.#watchReplica(status.role)));
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
+    metrics.collect(() => collectReleases(cluster, metrics));
     metrics.collect(problemGauges(() => services.problems()));
     admin.health = () => healthFacts(cluster, services.certificateProblems(), services.problems());
     const keeper = this.#keepName();

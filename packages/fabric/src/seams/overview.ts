@@ -9,6 +9,8 @@ export interface OverviewHealth {
   readonly problems: readonly string[];
   /** Present while this node reaches no quorum. Roles, objects, incidents, addresses, volumes and backups are then old; liveness is not. */
   readonly stale?: { readonly sinceMs?: number | undefined; readonly remedy: string } | undefined;
+  /** While members run different releases: which ones are behind, and what waits for them. */
+  readonly upgrade?: string | undefined;
 }
 
 /** The state of the cluster's backups. */

@@ -45,7 +45,7 @@ export function readMachines(nodes: ClusterNodes, cache: Cache): readonly Machin
       role: record?.state === "failed" ? "evicted" : (record?.role ?? record?.state ?? "joining"),
       replica: record?.replica ?? "none",
       isLeader: isAlive && id === leader,
-      version: facts.get("version") ?? record?.version ?? "",
+      version: facts.get("version") ?? "",
       labels: labelsOf(cache.get({ kind: "Node", name })?.value),
       servesPage: facts.has("face.ui"),
     };

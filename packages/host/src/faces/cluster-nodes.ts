@@ -1,4 +1,4 @@
-import { nameKey, type ClusterMember, type NodeNames } from "@revoada/formation";
+import { nameKey, releaseOf, type ClusterMember, type NodeNames } from "@revoada/formation";
 import {
   isFabricError,
   type Clock,
@@ -162,6 +162,8 @@ function describe(
   // It cannot serve that API, and the Service `kubernetes` would send the requests of pods to it.
   if (limitedTo !== undefined) facts.delete("face.kubernetes");
   if (committed !== undefined) facts.set(nameKey, committed);
+  const release = releaseOf(member);
+  if (release !== undefined) facts.set("version", release);
   return {
     id,
     name: facts.get(nameKey) ?? defaultNodeName("node", id),

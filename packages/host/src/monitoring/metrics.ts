@@ -6,6 +6,8 @@ type Labels = Readonly<Record<string, string>>;
 export interface MetricsRegistry extends Required<Metrics> {
   /** Registers a collector that runs at each scrape. */
   collect(source: (metrics: Metrics) => void): void;
+  /** Drops all series of a metric, for one whose labels change. */
+  forget(name: string): void;
   render(): string;
 }
 
@@ -76,6 +78,10 @@ class Registry implements MetricsRegistry {
 
   collect(source: (metrics: Metrics) => void): void {
     this.#sources.add(source);
+  }
+
+  forget(name: string): void {
+    this.#metrics.delete(name);
   }
 
   beforeRead(update: () => void): () => void {

@@ -1,6 +1,7 @@
 import type { AuditStatus } from "@revoada/audit";
 import type { BackupStatus } from "@revoada/backup";
 import {
+  releaseOf,
   withheldReasons,
   type ClusterHealth,
   type ClusterMember,
@@ -13,6 +14,7 @@ import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
 import type { RestartReport } from "../thread/task-runner.ts";
 import type { NetworkPolicyReport, RuntimeReport, ServiceProblem } from "../service.ts";
+import { describeUpgrade, type UpgradeReport } from "./upgrade.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
 export interface MemberStatusLine {
@@ -28,6 +30,8 @@ export interface MemberStatusLine {
   readonly rack?: string;
   /** The node's name, which commands accept instead of its id. */
   readonly name?: string;
+  /** The release that it runs. Absent for a node that has not been heard, and in the status of daemons before 0.4.0. */
+  readonly version?: string;
   readonly addresses: readonly string[];
   readonly leader: boolean;
   readonly restarting: boolean;
@@ -43,7 +47,10 @@ export interface NodeStatus extends Pick<
   readonly id: NodeId;
   readonly cluster: string;
   readonly declaration: string;
+  /** Every release before 0.4.0 reports 0.1.0. */
   readonly version: string;
+  /** Present while members run different releases. */
+  readonly upgrade?: UpgradeReport;
   readonly pid: number;
   readonly dataDir: string;
   /** Where the node looks for packages. Earlier releases do not report it. */
@@ -140,11 +147,13 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
   const { refusal } = cluster.adoption();
   const waitingShifts = cluster.waitingShifts();
   const record = formation.nodes.get(health.node);
+  const upgrade = describeUpgrade(cluster);
   return {
     id: health.node,
     cluster: health.clusterId,
     declaration: health.id,
     version: facts.version,
+    ...(upgrade && { upgrade }),
     pid: process.pid,
     ...(facts.audit && { audit: facts.audit }),
     ...(facts.backup && { backup: facts.backup }),
@@ -208,6 +217,7 @@ function describeMembers(
   const ids = [...new Set([...formation.nodes.keys(), ...members.keys()])].toSorted();
   return ids.map((id) => {
     const [record, member, fullRights] = [formation.nodes.get(id), members.get(id), reasons.get(id)];
+    const version = releaseOf(member);
     return {
       id,
       status: member?.status ?? "unknown",
@@ -216,6 +226,7 @@ function describeMembers(
       replica: record?.replica ?? "none",
       zone: record?.zone ?? member?.keys.get("zone") ?? "",
       ...nameOf(id, member, names),
+      ...(version === undefined ? {} : { version }),
       addresses: member?.addresses ?? [],
       leader: id === leader,
       restarting: member?.keys.get(restartingKey) === "1",

@@ -14,6 +14,7 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { backupStateKey } from "../backup/node-backups.ts";
 import type { Observer } from "../incidents/observer.ts";
 import { IncidentReader } from "../incidents/reader.ts";
+import { describeUpgrade } from "../monitoring/upgrade.ts";
 import type { ServiceContext } from "../service.ts";
 
 const readTimeoutMs = 10_000;
@@ -66,6 +67,7 @@ function healthOf(context: ServiceContext, observer: Observer, reported: readonl
     condition: stale === undefined ? condition : "no-quorum",
     problems: [...new Set(problems.filter((problem) => problem !== undefined))],
     stale,
+    upgrade: describeUpgrade(cluster)?.summary,
   };
 }
 

@@ -165,6 +165,11 @@ function policiesText({ mode, policies, isolatedPods, problems }: NonNullable<No
   return mode === "enforced" && problems.length === 0 ? text : { text, style: "yellow" };
 }
 
+/** All releases before 0.4.0 call themselves 0.1.0. */
+function versionText(reported: string): string {
+  return reported === "0.1.0" ? "<0.4.0" : reported;
+}
+
 /** Renders `revoada status`. */
 export function renderStatus(status: NodeStatus, paint: Paint): string {
   const { consensus, chain } = status;
@@ -180,6 +185,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ["condition", conditionCell(status)],
       ...problemFacts(status.problems?.filter(({ message }) => message !== status.backup?.problem)),
       ...(status.awaits === undefined ? [] : [["waiting", { text: status.awaits, style: "yellow" }] as const]),
+      ...(status.upgrade ? [["releases", { text: status.upgrade.summary, style: "yellow" }] as const] : []),
       ...declarationFacts(status),
       ...fullRightsFacts(status),
       ...slowDiskFacts(status.id, status.slowDisks),
@@ -203,7 +209,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ...(status.networkPolicies === undefined ? [] : [["policies", policiesText(status.networkPolicies)] as const]),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
-      ["up", `${formatSpan(status.uptimeMs)}, version ${status.version}, zone ${status.zone}`],
+      ["up", `${formatSpan(status.uptimeMs)}, version ${versionText(status.version)}, zone ${status.zone}`],
     ],
     paint,
   );
@@ -218,9 +224,10 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
     member.leader ? { text: `${member.replica}, leads`, style: "bold" } : member.replica,
     member.zone,
     member.name ?? "-",
+    member.version ?? "-",
     member.addresses.join(", "),
   ]);
-  return `${facts}\n${renderTable(["", "NODE", "GOSSIP", "STATE", "ROLE", "REPLICA", "ZONE", "NAME", "ADDRESSES"], rows, paint)}`;
+  return `${facts}\n${renderTable(["", "NODE", "GOSSIP", "STATE", "ROLE", "REPLICA", "ZONE", "NAME", "VERSION", "ADDRESSES"], rows, paint)}`;
 }
 
 /** A node's flags and role limits. */
@@ -238,12 +245,12 @@ function renderFormation(report: FormationReport, paint: Paint): string {
     node.role ?? "-",
     node.replica,
     node.zone,
-    node.version,
+    versionText(node.version),
     notesOf(node),
     node.lastShiftMs === 0 ? "-" : new Date(node.lastShiftMs).toISOString(),
   ]);
   const table = renderTable(
-    ["NODE", "STATE", "ROLE", "REPLICA", "ZONE", "VERSION", "FLAGS", "LAST SHIFT"],
+    ["NODE", "STATE", "ROLE", "REPLICA", "ZONE", "JOINED WITH", "FLAGS", "LAST SHIFT"],
     rows,
     paint,
   );
