@@ -60,6 +60,13 @@ export class ServiceError extends FabricError {
   }
 }
 
+/** `service upgrade` has left the daemon running. */
+export class UpgradeDeferredError extends FabricError {
+  constructor(why: string, remedy = "Once that has passed, run: revoada service upgrade") {
+    super("NODE_UPGRADE_DEFERRED", `the daemon was not restarted: ${why}. ${remedy}`);
+  }
+}
+
 /** `init` or `join` cannot work on this machine as it is. */
 export class SetupRefusedError extends FabricError {
   constructor(why: string) {

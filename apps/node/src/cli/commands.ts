@@ -34,7 +34,7 @@ import { getCommand } from "./commands/get.ts";
 import { listCommand, watchCommand } from "./commands/list.ts";
 import { logsCommand } from "./commands/logs.ts";
 import { manifestCommand } from "./commands/manifest.ts";
-import { serviceInstallCommand, serviceRemoveCommand } from "./commands/service.ts";
+import { serviceInstallCommand, serviceRemoveCommand, serviceUpgradeCommand } from "./commands/service.ts";
 import { initCommand, joinCommand } from "./commands/setup.ts";
 import { snapshotListCommand, snapshotRestoreCommand, snapshotSaveCommand } from "./commands/snapshot.ts";
 import { reloadCommand } from "./commands/reload.ts";
@@ -134,6 +134,7 @@ export const commands: readonly CommandSpec[] = [
   leaveCommand,
   reloadCommand,
   serviceInstallCommand,
+  serviceUpgradeCommand,
   serviceRemoveCommand,
   ...configCommands,
   keyCreateCommand,

@@ -20,7 +20,8 @@ export interface ServiceHost {
   readonly command: readonly string[];
 }
 
-function unitPath(root: string): string {
+/** Where the unit is, below a root directory. */
+export function unitPath(root: string): string {
   return join(root, "etc", "systemd", "system", unitName);
 }
 

@@ -2,9 +2,14 @@ import { resolve } from "node:path";
 import { loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { serviceConfigFile } from "../../config/settings.ts";
+import { ServiceError } from "../../errors.ts";
+import { configFileOf } from "../../service/installed-unit.ts";
+import { readIfPresent } from "../../service/system.ts";
 import { ownCommand } from "../../service/unit.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
-import { sourcesOf } from "./common.ts";
+import { durationFlag, sourcesOf } from "./common.ts";
+
+const defaultPatienceMs = 30_000;
 
 const flags: readonly FlagSpec[] = [
   {
@@ -37,8 +42,8 @@ function hostOf(invocation: Invocation): { readonly root: string; readonly comma
   return { root: resolve(invocation.value("root") ?? "/"), command: ownCommand() };
 }
 
-function configOf(invocation: Invocation): string {
-  return resolve(invocation.io.workingDirectory, invocation.value("config") ?? serviceConfigFile);
+function configOf(invocation: Invocation, fallback: string = serviceConfigFile): string {
+  return resolve(invocation.io.workingDirectory, invocation.value("config") ?? fallback);
 }
 
 /** `revoada service install`. */
@@ -63,6 +68,50 @@ export const serviceInstallCommand: CommandSpec = {
   },
 };
 
+/** `revoada service upgrade`. */
+export const serviceUpgradeCommand: CommandSpec = {
+  path: ["service", "upgrade"],
+  summary: "restart the service with this release, once that does not cost the quorum",
+  details: [
+    "Installing the package runs this. It checks the settings, points the unit at this program and restarts the daemon; programs keep running.",
+    "Nodes that hold a copy of the log take turns, so it may run on all machines at once. A service that is stopped stays stopped.",
+  ],
+  flags: [
+    { name: "timeout", value: "DURATION", summary: "how long to wait for a missing voter (default: 30s)" },
+    { name: "force", summary: "restart without checking the quorum or the settings" },
+    { name: "allow-downgrade", summary: "also replace a daemon of a newer release" },
+    { name: "no-restart", summary: "only update the unit" },
+  ],
+  examples: [
+    { command: "revoada service upgrade", meaning: "after npm install, or if the package said that it waits" },
+    { command: "revoada service upgrade --timeout 1h", meaning: "restart when a voter that is down has come back" },
+  ],
+  run: async (invocation) => {
+    const { io } = invocation;
+    const patienceMs = durationFlag(invocation, "timeout") ?? defaultPatienceMs;
+    const { installedUnit, unitName } = await import("../../service/install.ts");
+    const unit = installedUnit();
+    if (unit === undefined) throw new ServiceError(`there is no ${unitName}: run revoada init or revoada join`);
+    if (process.getuid?.() !== 0) throw new ServiceError("only root can upgrade the service");
+    const config = configFileOf(unit);
+    if (config === undefined) throw new ServiceError(`${unitName} names no --config: restart it yourself`);
+    const { requireValidSettings, upgradeService } = await import("../../service/upgrade.ts");
+    if (!invocation.has("force")) requireValidSettings(ownCommand(), config);
+    await upgradeService({
+      unit,
+      config,
+      command: ownCommand(),
+      dataDirectory: (await settingsOf(invocation, config)).dataDir,
+      patienceMs,
+      force: invocation.has("force"),
+      allowsDowngrade: invocation.has("allow-downgrade"),
+      mayRestart: !invocation.has("no-restart"),
+      say: (line) => io.stdout.write(`${line}\n`),
+      signal: io.signal,
+    });
+  },
+};
+
 /** `revoada service remove`. */
 export const serviceRemoveCommand: CommandSpec = {
   path: ["service", "remove"],
@@ -71,8 +120,9 @@ export const serviceRemoveCommand: CommandSpec = {
   flags: [...flags, { name: "purge", summary: "also delete the data directory, with the volumes in it" }],
   examples: [{ command: "revoada service remove --purge", meaning: "keeps only the configuration file" }],
   run: async (invocation) => {
-    const { removeService } = await import("../../service/install.ts");
-    const config = await settingsOf(invocation, configOf(invocation));
+    const { removeService, unitPath } = await import("../../service/install.ts");
+    const installed = readIfPresent(unitPath(hostOf(invocation).root)) ?? "";
+    const config = await settingsOf(invocation, configOf(invocation, configFileOf(installed)));
     const purge = invocation.has("purge");
     const { unit } = await removeService(config, hostOf(invocation), { purge });
     invocation.io.stdout.write(`${unit} is removed; ${config.dataDir} is ${purge ? "deleted" : "left as it is"}\n`);
