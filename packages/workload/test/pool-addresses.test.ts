@@ -69,6 +69,18 @@ test("a requested address is shared only on other ports, and follows the pods of
   expect(new Set(Object.values(await cluster.outcomes()))).toEqual(new Set(["NoPool"]));
 });
 
+test("Services with the policy Local share an address while they have the same selector", async () => {
+  await using cluster = await PoolCluster.start(api, first);
+  const local = { loadBalancerIP: first, externalTrafficPolicy: "Local", selector: { app: "dns", release: "one" } };
+  const udp = { ...local, ports: [{ port: 53, protocol: "UDP" }], selector: { release: "one", app: "dns" } };
+  await cluster.expose("tcp", 53, local);
+  await cluster.expose("udp", 53, udp);
+  await cluster.expose("web", 80, { ...local, selector: { app: "web" } });
+  expect(await cluster.outcomes()).toEqual({ tcp: first, udp: first, web: "AddressInUse" });
+  await cluster.expose("web", 80, local);
+  expect(await cluster.outcomes()).toEqual({ tcp: first, udp: first, web: first });
+});
+
 test("a load balancer that is turned off takes its addresses back and leaves those of others", async () => {
   await using cluster = await PoolCluster.start(api, first);
   await cluster.expose("web", 80);

@@ -1,9 +1,11 @@
 /** Chooses the floating address of a load balancer. */
 import type { AddressPool } from "../../contract/address-pool.ts";
+import { isSame } from "../../helpers/canonical.ts";
 import { refOf } from "../../helpers/objects.ts";
 import type { Service } from "../../types/service.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { loadBalancersByAddress } from "../engine/lookups.ts";
+import { selectsPods } from "./endpoints.ts";
 import { ingressOf, portsOf } from "./load-balancer.ts";
 
 /** An address, or why there is none. */
@@ -16,6 +18,12 @@ export interface Assignment {
 function otherUsers(address: string, service: Service, { index }: ClusterView): readonly Service[] {
   const own = index.get(refOf(service));
   return index.find(loadBalancersByAddress, address).flatMap((item) => (item === own ? [] : item.object));
+}
+
+/** Then a node that has a pod of one has a pod of the other, and one address can follow both. */
+function selectSamePods(one: Service, other: Service): boolean {
+  const isSameNamespace = one.metadata.namespace === other.metadata.namespace;
+  return isSameNamespace && selectsPods(one) && isSame(one.spec?.selector, other.spec?.selector);
 }
 
 function whyNotShared(address: string, service: Service, pool: AddressPool, view: ClusterView): string | undefined {
@@ -31,8 +39,9 @@ function whyNotShared(address: string, service: Service, pool: AddressPool, view
     if (port !== undefined) return `port ${port} of ${address} is used by ${user}`;
     if (!isApi && other.metadata.namespace !== service.metadata.namespace)
       return `${address} belongs to ${user}, in another namespace`;
-    if ([service, other].every(({ spec }) => spec?.externalTrafficPolicy === "Local"))
-      return `${address} already follows the pods of ${user}`;
+    const areLocal = [service, other].every(({ spec }) => spec?.externalTrafficPolicy === "Local");
+    if (areLocal && !selectSamePods(service, other))
+      return `${address} already follows the pods of ${user}, which has another selector`;
   }
   return undefined;
 }
