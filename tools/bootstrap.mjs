@@ -1,5 +1,5 @@
 /**
- * What `npm start`, `npm test` and `npm run pack` run: brings the pinned Node and pnpm, installs the locked dependencies, does the job.
+ * What `npm start`, `npm test`, `npm run pack` and `npm run package` run: brings the pinned Node and pnpm, installs the locked dependencies, does the job.
  *
  * Plain JavaScript without dependencies, so that a fresh clone needs nothing but Node 20 and npm. Everything that is set
  * up is told on standard error: standard output belongs to the job.
@@ -21,6 +21,7 @@ const jobs = {
   test: [join("node_modules", "vitest", "vitest.mjs"), "run"],
   verify: [join("tools", "verify.ts")],
   pack: [join("tools", "pack.ts")],
+  package: [join("tools", "package", "main.ts")],
   compile: [join("node_modules", "typescript", "bin", "tsc"), "-b", join("apps", "node", "tsconfig.src.json")],
 };
 

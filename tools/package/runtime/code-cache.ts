@@ -46,6 +46,7 @@ export function codeCacheDirectory(installation: string, environment: NodeJS.Pro
 
 /** Applies to the modules that this thread loads from now on. Node's own variables for its cache take precedence. */
 export function keepCodeCache(installation: string): void {
+  if (process.env["NODE_DISABLE_COMPILE_CACHE"] !== undefined) return;
   if (process.env["NODE_COMPILE_CACHE"] === undefined) {
     const directory = codeCacheDirectory(installation, process.env);
     if (directory === undefined) return;

@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import { packagedCommand } from "./packaged-command.ts";
 
 /** Options of the systemd unit. */
 export interface UnitOptions {
@@ -26,6 +27,8 @@ export function stateDirectoryOf(dataDirectory: string): string | undefined {
 
 /** The command that starts this installation. From source, it has this process's Node options. */
 export function ownCommand(): readonly string[] {
+  const packaged = packagedCommand(process.execPath, import.meta.filename);
+  if (packaged !== undefined) return [packaged];
   const main = fileURLToPath(new URL("../main.js", import.meta.url));
   const entry = import.meta.url.endsWith(".ts") ? [...process.execArgv, main.replace(/\.js$/, ".ts")] : [main];
   return [process.execPath, ...entry];
@@ -53,7 +56,7 @@ export function renderUnit({ command, config, dataDirectory, isRoot }: UnitOptio
     "[Service]",
     `ExecStart=${program} up --config ${quote(config)}`,
     `ExecReload=${program} reload --data-dir ${quote(dataDirectory)}`,
-    ...(isRoot ? [] : ["User=revoada", "DynamicUser=yes"]),
+    ...(isRoot ? [] : ["User=revoada", "DynamicUser=yes", "CacheDirectory=revoada"]),
     ...(state === undefined ? [] : [`StateDirectory=${quote(state)}`, "StateDirectoryMode=0700"]),
     "UMask=0077",
     "LimitNOFILE=1048576",

@@ -1,0 +1,13 @@
+if [ "$1" = configure ]; then
+  # Before the switch, since a command may just be starting from the release that is current.
+  delete_unused_releases
+  mkdir -p -m 755 "$program/releases"
+  release=$(mktemp -d "$program/releases/@VERSION@-XXXXXX")
+  # Not every file system has hard links.
+  cp -al "$program/package/." "$release" 2>/dev/null || cp -a --remove-destination "$program/package/." "$release"
+  chmod 755 "$release"
+  # After a power cut, the link must not lead to half a release.
+  sync -f "$release"
+  ln -sfn "releases/${release##*/}" "$program/next"
+  mv -T "$program/next" "$program/current"
+fi

@@ -1,0 +1,43 @@
+/** The Node that a package brings, from the npm registry. */
+import { hash } from "node:crypto";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "../workspace.ts";
+import { PackagingError, runProgram } from "./programs.ts";
+
+/** The same as in `bootstrap.mjs`, so that the packages run what the tests ran. */
+export const nodeVersion = "24.21.0";
+
+/** From `npm view node-linux-ARCHITECTURE@VERSION dist.integrity`. */
+const integrities = {
+  x64: "sha512-3nULszZ5X0fciYpG0t6TrdApJzAn8+FlINP6OiMX7V8HrvpATPN936U1LlReOJriLRa4e8yEqQBYCnLyPNAs7Q==",
+  arm64: "sha512-FpJRPEz2OvvTLfjIOlNGFY9JLPMKgl5m+d4oGYBLg24kJ1mmvN1Zl/HPJgF4HDaJ51ISev1l1cRZ/DM+keXW5g==",
+};
+
+/** By Node's names. */
+export type Architecture = keyof typeof integrities;
+
+export const architectures = Object.keys(integrities) as readonly Architecture[];
+
+/** Resolves with a directory that has `bin/node` and `LICENSE`. Downloads them once for each clone. */
+export async function fetchNode(architecture: Architecture): Promise<string> {
+  const cache = join(root, "node_modules/.cache/node-binaries");
+  const name = `node-linux-${architecture}`;
+  const directory = join(cache, `${name}-${nodeVersion}`);
+  if (existsSync(directory)) return directory;
+  mkdirSync(cache, { recursive: true });
+  const cwd = mkdtempSync(join(cache, "download-"));
+  try {
+    await runProgram("npm", ["pack", "--prefer-offline", "--loglevel=error", `${name}@${nodeVersion}`], { cwd });
+    const tarball = join(cwd, `${name}-${nodeVersion}.tgz`);
+    const integrity = `sha512-${hash("sha512", readFileSync(tarball), "base64")}`;
+    if (integrity !== integrities[architecture])
+      throw new PackagingError(`${name}@${nodeVersion} has ${integrity}, expected ${integrities[architecture]}`);
+    await runProgram("tar", ["-xzf", tarball, "--no-same-owner", "package/bin/node", "package/LICENSE"], { cwd });
+    // Another build may have finished its download meanwhile.
+    if (!existsSync(directory)) renameSync(join(cwd, "package"), directory);
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
+  return directory;
+}
