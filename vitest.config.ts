@@ -18,6 +18,15 @@ const isLong = process.env["LONG_TESTS"] === "1";
 const testFiles = isLong ? "**/*.long.test.ts" : "**/*.test.ts";
 const excluded = ["**/node_modules/**", ...(isLong ? [] : ["**/*.long.test.ts"])];
 
+/** These assert that something happens in time, or that nothing times out, so each has the machine to itself. */
+const timedTests = ["addresses", "faulty-face", "outage"].map((name) => `test/processes/${name}.long.test.ts`);
+
+const withDaemons = {
+  globalSetup: [join(root, "tools/bundle-for-tests.ts")],
+  testTimeout: 240_000,
+  hookTimeout: 120_000,
+};
+
 function project(
   name: string,
   folder: string,
@@ -70,13 +79,18 @@ export default defineConfig({
     projects: [
       ...workspaceProjects(),
       project("tools", "tools", { include: [testFiles], testTimeout: 120_000 }),
-      // Real processes share the machine's cores and timing: they run after everything else, the long ones one at a time.
+      // Real processes share the machine's cores and timing: they run after everything else.
       project("node-processes", "apps/node", {
+        ...withDaemons,
         include: [`test/processes/${testFiles}`],
-        fileParallelism: !isLong,
+        exclude: [...excluded, ...timedTests],
         sequence: { groupOrder: 1 },
-        testTimeout: 240_000,
-        hookTimeout: 120_000,
+      }),
+      project("node-timing", "apps/node", {
+        ...withDaemons,
+        include: timedTests,
+        fileParallelism: false,
+        sequence: { groupOrder: 2 },
       }),
       project("bench-torture", "apps/bench", {
         include: [`test/torture/${testFiles}`],

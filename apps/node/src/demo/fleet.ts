@@ -20,6 +20,8 @@ export interface FleetOptions {
   /** Number of masters and voters in the topology and strategy. Default: 3. */
   readonly masters?: number;
   readonly extraArguments?: readonly string[];
+  /** The command that stands for `revoada`, unless a daemon's host names one. */
+  readonly program?: readonly string[];
   /** The host of each daemon, by index. Default: loopback. */
   readonly hostOf?: (index: number) => DaemonHost;
 }
@@ -54,11 +56,11 @@ export class Fleet implements AsyncDisposable {
 
   constructor(options: FleetOptions) {
     this.#options = options;
-    this.daemons = Array.from(
-      { length: options.size },
-      (_, index) =>
-        new Daemon(`node-${index + 1}`, join(options.directory, `node-${index + 1}`), options.hostOf?.(index)),
-    );
+    const common = options.program === undefined ? {} : { program: options.program };
+    this.daemons = Array.from({ length: options.size }, (_, index) => {
+      const name = `node-${index + 1}`;
+      return new Daemon(name, join(options.directory, name), { ...common, ...options.hostOf?.(index) });
+    });
   }
 
   get founder(): Daemon {

@@ -7,8 +7,8 @@ import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
 import { type Daemon, Fleet, stablePort, until } from "../../src/demo/fleet.ts";
 import { captureIo } from "../helpers.ts";
+import { program } from "../program.ts";
 
-const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
 const serving = 'for n in $(seq 600); do echo "GET /orders/$n 200"; sleep 1; done';
 
 export function deployment(namespace: string, name: string, replicas: number, spec = {}, script = serving): object {

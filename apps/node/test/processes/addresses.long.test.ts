@@ -6,8 +6,8 @@ import { type AddressOrder, type AddressReport, toPlain } from "@revoada/host/cl
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
+import { program } from "../program.ts";
 
-const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
 const names = ["a", "b", "c"] as const;
 type Name = (typeof names)[number] | "d";
 const [api, web, local, taken] = ["192.0.2.100", "192.0.2.101", "192.0.2.102", "192.0.2.103"];

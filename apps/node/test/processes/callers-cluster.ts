@@ -3,16 +3,16 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
+import { program } from "../program.ts";
 import { patientStrategy } from "./revoada.ts";
 
 export const master = "192.0.2.1";
 const addresses = { master, worker: "192.0.2.2", standby: "192.0.2.3", outside: "192.0.2.4" };
 const node = `${process.execPath} --conditions=@revoada/source`;
-const program = `${node} ${join(import.meta.dirname, "../../src/main.ts")}`;
 
 /** Shell functions for every script. `kube` sends a placeholder for a missing token, or kubectl would ask for a password. */
 const functions = `
-revoada() { ${program} "$@"; }
+revoada() { ${program.join(" ")} "$@"; }
 eventually() { for try in $(seq 60); do "$@" >/dev/null 2>&1 && return; sleep 0.5; done; "$@"; }
 kube() { kubectl --server https://${master}:6443 --insecure-skip-tls-verify --cache-dir "" --token "\${KUBE_TOKEN:-none}" "$@"; }
 nomad_api() { curl -fsSk -H "X-Nomad-Token: $NOMAD_TOKEN" "https://${master}:4646/v1/$1" -d "$2"; }
@@ -135,7 +135,7 @@ export class CallersCluster implements AsyncDisposable {
     this.#masterId = await this.#run(
       "master",
       `(umask 077; echo example >password)
-      ${program} up --bootstrap --strategy ${patientStrategy(this.#directory, "solo")} --name master --listen ${master}:7400 --processes on --containers off \\
+      ${program.join(" ")} up --bootstrap --strategy ${patientStrategy(this.#directory, "solo")} --name master --listen ${master}:7400 --processes on --containers off \\
         --admin-listen 127.0.0.1:7401 --registry 127.0.0.1:5000 ${faces.map((face) => `--face '${face}'`).join(" ")} >~/log 2>&1 &
       eventually curl -fsk https://${master}:6443/readyz
       revoada identity -o json | sed -n 's/.*"node": *"\\([^"]*\\)".*/\\1/p'`,
@@ -146,7 +146,7 @@ export class CallersCluster implements AsyncDisposable {
     const { token } = JSON.parse(await this.#run("master", `revoada token create ${limit} -o json`));
     await this.#run(
       name,
-      `${program} up --join ${token} --name ${name} --listen ${addresses[name]}:7400 --containers off ${flags} >~/log 2>&1 &
+      `${program.join(" ")} up --join ${token} --name ${name} --listen ${addresses[name]}:7400 --containers off ${flags} >~/log 2>&1 &
       eventually test -S own/control.sock; eventually revoada get nodes`,
     ).catch((cause) => {
       throw new Error(readFileSync(join(this.#machines[name].directory, "log"), "utf8"), { cause });

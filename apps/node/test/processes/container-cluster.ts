@@ -6,9 +6,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
 import { connectNode, type NodeClient } from "../../src/client.ts";
+import { program } from "../program.ts";
 import { patientStrategy, until } from "./revoada.ts";
-
-const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
 
 /** `a` and `b` share a subnet and route directly. `c` is behind the router and needs VXLAN. */
 export const addresses = { a: "192.0.2.11", b: "192.0.2.12", c: "198.51.100.13" };

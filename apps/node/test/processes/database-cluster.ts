@@ -5,6 +5,7 @@ import { expect, onTestFinished } from "vitest";
 import type { NodeStatus } from "@revoada/host/client";
 import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon } from "../../src/demo/process.ts";
+import { program } from "../program.ts";
 import { patientStrategy, revoada, until, workspace, type Finished } from "./revoada.ts";
 
 export const postgres: string | undefined = (
@@ -17,7 +18,6 @@ export const postgres: string | undefined = (
 export const canRunDatabase: boolean =
   postgres !== undefined && process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;
 
-const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
 const withinMs = 90_000;
 const nobody = 65_534;
 

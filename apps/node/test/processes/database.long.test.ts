@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { buildImage, Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { programInGuest } from "../program.ts";
 import { postgres } from "./database-cluster.ts";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
 import { patientStrategy } from "./revoada.ts";
@@ -15,7 +16,7 @@ const patiently = { timeout: 90_000, interval: 1000 };
 const restic = "/usr/bin/restic";
 
 const install = `
-  printf '#!/bin/sh\\nexec /opt/node --conditions=@revoada/source /opt/revoada/apps/node/src/main.ts "$@"' >/usr/local/bin/revoada
+  printf '#!/bin/sh\\nexec ${programInGuest} "$@"' >/usr/local/bin/revoada
   chmod +x /usr/local/bin/revoada
   for image in /mnt/*.tar; do ctr --namespace k8s.io images import $image; done
   apt() { cp /mnt/$3 /usr/bin; }`;

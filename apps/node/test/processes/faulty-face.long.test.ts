@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
+import { program } from "../program.ts";
 import { revoada, workspace } from "./revoada.ts";
 
 /** The faults are repeated for this long; by default, each happens once. */
@@ -15,7 +16,6 @@ async function startFleet(): Promise<Fleet> {
   mkdirSync(join(directory, "faulty"));
   writeFileSync(join(directory, "faulty/package.json"), '{ "type": "module" }');
   writeFileSync(join(directory, "faulty/plugin.js"), `export * from "${faultyFace.href}";`);
-  const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
   const fleet = new Fleet({
     directory,
     size: 3,

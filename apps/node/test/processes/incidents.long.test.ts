@@ -3,6 +3,7 @@ import type { Incident } from "@revoada/fabric";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
+import { program } from "../program.ts";
 import { patientStrategy, revoada, until, workspace } from "./revoada.ts";
 
 type Line = Incident & { readonly summary: string; readonly proof: IncidentVerdict };
@@ -27,7 +28,7 @@ async function deploy(daemon: Daemon, name: string, placement: object): Promise<
 test("the loss of the leader's machine is told live, with observed times, and is read without a quorum after a restart", async () => {
   const directory = workspace();
   const strategy = patientStrategy(directory, "homelab");
-  await using fleet = new Fleet({ directory, strategy, size: 4, extraArguments: ["--processes", "own-user"] });
+  await using fleet = new Fleet({ directory, program, strategy, size: 4, extraArguments: ["--processes", "own-user"] });
   await fleet.form();
   const { daemon: victim, status } = await fleet.whole({ alive: 4 });
   const heir = fleet.byId(status.members.find(({ replica }) => replica !== "voter")!.id);

@@ -3,12 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Fleet, until } from "@revoada/node/unstable/fleet";
 import { expect, test } from "vitest";
+import { program } from "../program.ts";
 
 test("with --lease-reads the leader holds a lease, and answers no read once it has expired", async () => {
   const directory = await mkdtemp(join(tmpdir(), "revoada-lease-reads-"));
   await using stack = new AsyncDisposableStack();
   stack.defer(() => rm(directory, { recursive: true, force: true }));
-  const fleet = stack.use(new Fleet({ directory, size: 3, topology: "quorum_3m", extraArguments: ["--lease-reads"] }));
+  const fleet = stack.use(
+    new Fleet({ directory, program, size: 3, topology: "quorum_3m", extraArguments: ["--lease-reads"] }),
+  );
   await fleet.form();
   await fleet.whole({ alive: 3 });
   const { daemon: leader } = await fleet.leader();

@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { expect, test, vi } from "vitest";
+import { program } from "../program.ts";
 
 vi.setConfig({ maxConcurrency: 3 });
 
@@ -23,9 +24,9 @@ const node = `${process.execPath} --conditions=@revoada/source`;
 /** The programs of the examples. `revoada up` goes to the background, as if it had a terminal of its own. */
 const programs = {
   revoada: `
-    [ "$1" = up ] || exec ${node} ${app}/src/main.ts "$@"
+    [ "$1" = up ] || exec ${program.join(" ")} "$@"
     directory=$(echo "$*" | sed -n 's/.*--data-dir \\([^ ]*\\).*/\\1/p')
-    ${node} ${app}/src/main.ts "$@" >>daemon.log 2>&1 &
+    ${program.join(" ")} "$@" >>daemon.log 2>&1 &
     eventually test -S "\${directory:-revoada-data}/control.sock"
     eventually sh -c "revoada status --data-dir \${directory:-revoada-data} -o json | grep -q quorum"
     case "$*" in *--face*) eventually grep -q 'serving a face' daemon.log;; esac`,

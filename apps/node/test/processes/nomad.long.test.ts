@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
+import { program } from "../program.ts";
 
 const withinMs = 120_000;
 
@@ -61,6 +62,7 @@ test(
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     await using fleet = new Fleet({
       directory,
+      program,
       size: 3,
       extraArguments: ["--processes", "own-user", "--face", "nomad?listen=127.0.0.1:0&acl=off"],
     });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { prescribedHomelab } from "@revoada/fabric";
 import { Fleet, readEntries, until, Writers } from "@revoada/node/unstable/fleet";
 import { expect, test } from "vitest";
+import { program } from "../program.ts";
 
 /** Real processes share the machine with other tests: what is tested is what survives, not how fast. */
 const patient = {
@@ -18,7 +19,7 @@ test("every write that five nodes acknowledged is on every replica after all of 
   stack.defer(() => rm(directory, { recursive: true, force: true }));
   const strategy = join(directory, "strategy.json");
   await writeFile(strategy, JSON.stringify(patient));
-  const fleet = stack.use(new Fleet({ directory, size: 5, strategy }));
+  const fleet = stack.use(new Fleet({ directory, program, size: 5, strategy }));
   await fleet.form();
   await fleet.whole({ alive: 5 });
 

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { program } from "../program.ts";
 import { addresses, ContainerCluster, patienceMs } from "./container-cluster.ts";
 import { patientStrategy } from "./revoada.ts";
 
@@ -108,13 +109,7 @@ describe.skipIf(isMissing)("Prometheus", { timeout: 2 * patienceMs }, () => {
     );
     const token = (await cluster.revoada("a", "token", "create", "--role", "worker")).trim();
     const worker = `up --name w --listen ${addresses.b}:7401 --containers off --join ${token} --data-dir`;
-    await cluster.b.startService("w", [
-      process.execPath,
-      "--conditions=@revoada/source",
-      join(app, "src/main.ts"),
-      ...worker.split(" "),
-      join(cluster.directory, "w"),
-    ]);
+    await cluster.b.startService("w", [...program, ...worker.split(" "), join(cluster.directory, "w")]);
     file("kubeconfig", await cluster.revoada("a", "kubeconfig"));
     await kubectl("create serviceaccount prometheus");
     await kubectl(

@@ -14,9 +14,8 @@ import { connectNode, type NodeClient } from "../../src/client.ts";
 import { stablePort } from "../../src/demo/ports.ts";
 import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
 import { captureIo } from "../helpers.ts";
+import { nodeArguments, program } from "../program.ts";
 
-const entry = new URL("../../src/main.ts", import.meta.url).pathname;
-const nodeArguments = ["--conditions=@revoada/source", entry];
 const pollMs = 50;
 
 /** The default timeout, sized for a busy machine. */
@@ -64,7 +63,7 @@ export class Daemon {
     this.directory = directory;
     this.#process = new DaemonProcess(directory, directory, {
       launcher: namespace === undefined ? [] : ["ip", "netns", "exec", namespace],
-      program: [process.execPath, ...nodeArguments],
+      program,
       logFile: join(workspace(), "daemon.log"),
       detached: false,
     });

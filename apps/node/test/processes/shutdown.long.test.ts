@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { describe, test } from "vitest";
+import { programInGuest } from "../program.ts";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
 
 const patiently = { timeout: 90_000, interval: 200 };
@@ -87,7 +88,7 @@ function share(directory: string): void {
     buildImage(join(directory, `${index}.tar`), { name, config });
 }
 
-const defineCommand = 'revoada() { /opt/node --conditions=@revoada/source /opt/revoada/apps/node/src/main.ts "$@"; }';
+const defineCommand = `revoada() { ${programInGuest} "$@"; }`;
 
 const setUp = (driver: string): string => `
   cat >/etc/containerd/config.toml <<END

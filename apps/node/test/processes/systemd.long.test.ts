@@ -1,17 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
+import { program } from "../program.ts";
 import { patientStrategy, revoadaInto, workspace } from "./revoada.ts";
 
-const canRun = ["systemctl", "perl"].every((program) => spawnSync(program, ["--version"]).status === 0);
-const program = [
-  process.execPath,
-  "--conditions=@revoada/source",
-  fileURLToPath(new URL("../../src/main.ts", import.meta.url)),
-];
+const canRun = ["systemctl", "perl"].every((name) => spawnSync(name, ["--version"]).status === 0);
 const eventually = (what: string, holds: () => boolean) => until(what, 90_000, async () => holds() || undefined);
 
 async function succeed(daemon: Daemon, ...words: string[]): Promise<string> {

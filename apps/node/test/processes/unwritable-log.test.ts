@@ -3,14 +3,16 @@ import { once } from "node:events";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { nodeArguments } from "../program.ts";
 import { revoada, until, workspace } from "./revoada.ts";
 
 test.skipIf(process.platform !== "linux")("a daemon keeps running when its log file is on a full disk", async () => {
   const place = ["--data-dir", join(workspace(), "node")];
   const solo = ["--bootstrap", "--topology", "solo", "--strategy", "solo", "--listen", "127.0.0.1:0"];
-  const main = ["--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
   await using full = await open("/dev/full", "w");
-  const daemon = spawn(process.execPath, [...main, "up", ...place, ...solo], { stdio: ["ignore", "ignore", full.fd] });
+  const daemon = spawn(process.execPath, [...nodeArguments, "up", ...place, ...solo], {
+    stdio: ["ignore", "ignore", full.fd],
+  });
   onTestFinished(() => void daemon.kill("SIGKILL"));
   const exit = once(daemon, "exit");
   await until("a healthy daemon", async () => (await revoada("health", ...place)).code === 0 || undefined);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
+import { program } from "../program.ts";
 import { revoada } from "./revoada.ts";
 
 const run = promisify(execFile);
@@ -56,7 +57,6 @@ function workload(kind: string, name: string, spec: object): object {
 describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_000 }, () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
-    const program = [process.execPath, "--conditions=@revoada/source", join(import.meta.dirname, "../../src/main.ts")];
     const face = ["--face", "kubernetes?listen=127.0.0.1:0"];
     fleet = new Fleet({
       directory: folder,
