@@ -17,6 +17,7 @@ import { containerState, type ContainerStatus } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";
 import { commandStream } from "./cri/streams.ts";
 import { ExecSessions } from "./exec-sessions.ts";
+import { wasKilledForMemory } from "./oom-kills.ts";
 import type { PodLogs } from "./pod-logs.ts";
 import { killContainer, signalContainer } from "./watchdog/cgroup.ts";
 import type { Watchdog } from "./watchdog/watchdog.ts";
@@ -107,10 +108,12 @@ export class Container implements RunEnd {
       this.#files.message,
       join(this.#directory, `${this.status.run}.message`),
     );
-    if (this.isOver()) return;
     const { exitCode = killedExitCode, finishedAt = Date.now() * 1e6, reason } = response?.status ?? {};
+    const isUnexplained = response !== undefined && exitCode === killedExitCode && !this.#isStopping;
+    const isOutOfMemory = reason === "OOMKilled" || (isUnexplained && (await wasKilledForMemory(this.id)));
+    if (this.isOver()) return;
     const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
-    const cause = this.#causeOfExit(reason);
+    const cause = this.#causeOfExit(isOutOfMemory);
     this.status = {
       ...this.status,
       state: "exited",
@@ -202,9 +205,9 @@ export class Container implements RunEnd {
     await this.#context.client.call("ReopenContainerLog", { id: this.id });
   }
 
-  #causeOfExit(reason: string | undefined): RunStatus["cause"] {
+  #causeOfExit(isOutOfMemory: boolean): RunStatus["cause"] {
     if (this.#context.watchdog.release(this.id)) return "session-ended";
-    if (reason === "OOMKilled") return "out-of-memory";
+    if (isOutOfMemory) return "out-of-memory";
     return this.#isStopping ? "stopped" : undefined;
   }
 
