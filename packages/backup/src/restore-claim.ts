@@ -1,5 +1,6 @@
 import { nodeOfClaim } from "@revoada/workload/internal";
 import { objectOf } from "@revoada/workload/objects";
+import { requireReplace } from "./consent.ts";
 import { reportOf, volumePart } from "./core/manifest.ts";
 import { formerDataNote, type Place } from "./core/relocation.ts";
 import type { BackupReport, RestoreOrder } from "./core/types.ts";
@@ -42,16 +43,16 @@ export async function restoreClaim(
   const places = new Map<string, Place>();
   const former = (await listVolumes(host)).filter((one) => one.name === volume.name && one.path !== undefined);
   const { bytes } = volume.copy;
-  const report = (): BackupReport =>
+  const report = (notes: readonly string[] = []): BackupReport =>
     reportOf({ ...summary, bytes }, { ...manifest, volumes, blobs: [], lostBlobs: [], omitted: [] }, [
       ...backup.notes,
       ...former.map(formerDataNote),
       ...waitingNotes(volumes, places, order),
       ...silentNodeNotes(host, [home]),
+      ...notes,
     ]);
-  if (order.dryRun === true) return requireRoom(job, volumes).then(report);
-  if (home !== undefined && order.replace !== true)
-    throw new BackupError("BACKUP_REFUSED", `this replaces the present data of ${volume.name}; confirm with --replace`);
+  const warnings = requireReplace(order, home !== undefined, `the present data of ${volume.name}`);
+  if (order.dryRun === true) return requireRoom(job, volumes).then(() => report(warnings));
   // First: a running backup takes room for its local copies.
   await takeLock();
   await requireRoom(job, volumes);

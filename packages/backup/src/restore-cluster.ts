@@ -6,6 +6,7 @@ import { workloadKeys } from "@revoada/workload";
 import { uuidOf } from "@revoada/workload/controller";
 import { claimRange, patienceRange } from "@revoada/workload/internal";
 import { ifGone, isPodFinished, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
+import { requireReplace } from "./consent.ts";
 import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { kindOf } from "./core/kinds.ts";
 import { contentPart, reportOf, resourcesPart, type VolumeEntry, withoutVolumes } from "./core/manifest.ts";
@@ -38,7 +39,11 @@ interface Plan {
   readonly volumes: readonly VolumeEntry[];
 }
 
-async function requireConsent(host: BackupHost, { summary }: OpenedBackup, order: RestoreOrder): Promise<void> {
+async function requireConsent(
+  host: BackupHost,
+  { summary }: OpenedBackup,
+  order: RestoreOrder,
+): Promise<readonly string[]> {
   const all = await listObjects<Pod>(host, "Pod");
   const pods = all.filter(({ metadata }) => metadata.annotations?.[mirrorAnnotation] === undefined);
   const busy = new Set(pods.filter((pod) => !isPodFinished(pod)).map(({ spec }) => spec.nodeName));
@@ -48,11 +53,12 @@ async function requireConsent(host: BackupHost, { summary }: OpenedBackup, order
       "BACKUP_REFUSED",
       `node ${silent.name} is down and may still run pods. ${ifGone(silent.name)}`,
     );
-  if (order.replace === true || order.dryRun === true) return;
+  if (order.replace === true) return [];
   const has = async (kind: string): Promise<boolean> =>
     (await host.objects.list({ group: "", kind }, { limit: 1, count: false })).items.length > 0;
-  if (summary.cluster === host.clusterId || pods.length > 0 || (await has("PersistentVolume")) || (await has("Secret")))
-    throw new BackupError("BACKUP_REFUSED", "this replaces all resources of a cluster in use; confirm with --replace");
+  const isInUse =
+    summary.cluster === host.clusterId || pods.length > 0 || (await has("PersistentVolume")) || (await has("Secret"));
+  return requireReplace(order, isInUse, "all resources of a cluster in use");
 }
 
 async function stageContent({ host }: Job, backup: OpenedBackup, { lease }: Lock): Promise<void> {
@@ -139,7 +145,7 @@ export async function restoreCluster(
   const { host, signal } = job;
   const backup = await openBackup(job, order.id);
   const manifest = withoutVolumes(backup.manifest, order.skip);
-  await requireConsent(host, backup, order);
+  const warnings = await requireConsent(host, backup, order);
   const nodes = await chooseNodes(host, manifest, order);
   // Earlier releases list some volumes of pods here, without a PersistentVolume, and do not know of others.
   const volumes = manifest.volumes
@@ -159,7 +165,7 @@ export async function restoreCluster(
     reportOf(backup.summary, { ...manifest, volumes, omitted }, [...notes, ...waitingNotes(volumes, places, order)]);
   if (order.dryRun === true) {
     await requireRoom(job, volumes);
-    return report((await adaptationOf(host, plan)).notes);
+    return report([...(await adaptationOf(host, plan)).notes, ...warnings]);
   }
 
   const lock = await takeLock();

@@ -15,6 +15,7 @@ import {
   workerAnnotation,
 } from "@revoada/workload/objects";
 import { displacedPod } from "@revoada/workload/unstable/volumes";
+import { requireReplace } from "./consent.ts";
 import { kindOf, nameOf, ofKind, someOf } from "./core/kinds.ts";
 import { reportOf, totalBytes, type VolumeEntry, volumePart, withoutVolumes } from "./core/manifest.ts";
 import { isLeftBy } from "./core/namespace-claims.ts";
@@ -102,12 +103,8 @@ async function compare(host: BackupHost, source: Source, places: Relocation["pla
   return { present, plan, notes };
 }
 
-function requireConsent({ replaces }: NamespacePlan, { namespace, replace, dryRun }: Order): void {
-  if (replaces && replace !== true && dryRun !== true)
-    throw new BackupError(
-      "BACKUP_REFUSED",
-      `this replaces objects and data in namespace ${namespace}; confirm with --replace`,
-    );
+function requireConsent({ replaces }: NamespacePlan, order: Order): readonly string[] {
+  return requireReplace(order, replaces, `objects and data in namespace ${order.namespace}`);
 }
 
 async function stageVolumes(job: Job, { backup, volumes, order }: Source): Promise<ReadonlyMap<string, Place>> {
@@ -216,10 +213,10 @@ export async function restoreNamespace(job: Job, order: Order, takeLock: () => P
     .filter(({ copy }) => copy !== undefined)
     .map(({ name, node = "" }) => [name, { node, path: "" }] as const);
   const preview = await compare(host, source, new Map(intended));
-  requireConsent(preview.plan, order);
+  const warnings = requireConsent(preview.plan, order);
   if (order.dryRun === true) {
     await requireRoom(job, volumes);
-    return report(host, source, [...preview.notes, ...waitingNotes(volumes, new Map(), order)]);
+    return report(host, source, [...preview.notes, ...waitingNotes(volumes, new Map(), order), ...warnings]);
   }
 
   const lock = await takeLock();
