@@ -54,9 +54,32 @@ test("the scripts of the other shells name every command", () => {
 });
 
 describe("help", () => {
-  test("lists every command and what the exit codes mean", async () => {
+  test("begins with the everyday commands, and names each first word once", async () => {
     const io = captureIo();
     expect(await runCli([], commands, io)).toBe(0);
+    const wordsOf = (text = "") => Array.from(text.matchAll(/^ {2}(\S+)/gm), ([, word]) => word);
+    expect(wordsOf(io.out().split("\n\n")[1]).join(" ")).toBe(
+      "init join doctor status kubeconfig ui apply get describe logs exec delete",
+    );
+    expect(wordsOf(io.out()).toSorted()).toEqual([...new Set(commands.map(({ path }) => path[0]))].toSorted());
+  });
+
+  test("lists a command that no group names under Other", async () => {
+    const io = captureIo();
+    const added = { path: ["kite", "fly"], summary: "", flags: [], examples: [], run: async () => undefined };
+    await runCli(["--help"], [...commands, added], io);
+    expect(io.out().split("Other:")[1]).toMatch(/^ {2}kite +fly$/m);
+  });
+
+  test.for(["backup", "formation"])("of %s names its subcommands", async (word) => {
+    const io = captureIo();
+    await runCli([word, "--help"], commands, io);
+    for (const { path } of commands) if (path[0] === word) expect(io.out()).toContain(path.join(" "));
+  });
+
+  test("with --all lists every command and what the exit codes mean", async () => {
+    const io = captureIo();
+    expect(await runCli(["help", "--all"], commands, io)).toBe(0);
     for (const { path, summary } of commands) expect(io.out()).toContain(`${path.join(" ")} `.trimEnd() && summary);
     expect(io.out()).toContain("Exit codes:");
   });

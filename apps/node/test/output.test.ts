@@ -129,7 +129,8 @@ describe("a picture that is shown again and again", () => {
 
 describe("help", () => {
   const all = (width?: number): readonly string[] => [
-    renderOverview(commands, [], width),
+    renderOverview(commands, false, width),
+    renderOverview(commands, true, width),
     ...commands.map((command) => renderCommandHelp(command, width)),
   ];
 

@@ -76,7 +76,7 @@ const completionCommand: CommandSpec = {
   },
 };
 
-/** Every command, in the order of the help. */
+/** Every command. `help-groups.ts` gives each first word its place in the help. */
 export const commands: readonly CommandSpec[] = [
   initCommand,
   joinCommand,

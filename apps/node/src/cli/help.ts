@@ -1,6 +1,9 @@
 import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
 import { exitCodeTable } from "./exit-codes.ts";
+import { familySummaries, helpGroups } from "./help-groups.ts";
 import { commonFlags } from "./parse.ts";
+
+type Row = readonly [left: string, right: string];
 
 /** The maximum line width. */
 const widestText = 120;
@@ -20,8 +23,8 @@ function wrap(text: string, width: number): readonly string[] {
 }
 
 /** Two columns, the second broken between words where the terminal is too narrow for it. */
-function columns(rows: readonly (readonly [string, string])[], width: number): readonly string[] {
-  const widest = Math.max(0, ...rows.map(([left]) => left.length)) + 4;
+function columns(rows: readonly Row[], width: number, alignedWith: readonly Row[] = rows): readonly string[] {
+  const widest = Math.max(0, ...alignedWith.map(([left]) => left.length)) + 4;
   const indent = width - widest < leastColumn ? 8 : widest;
   return rows.flatMap(([left, right]) => {
     const first = `  ${left}`;
@@ -52,37 +55,72 @@ function usageOf(command: CommandSpec): string {
   return `revoada ${commandName(command)}${argumentsText}${command.flags.length > 0 ? " [flags]" : ""}`;
 }
 
-/** Renders the top-level help, wrapped to `width`. */
+function rowOf(command: CommandSpec): Row {
+  return [commandName(command), command.summary];
+}
+
+/** One row for all commands that begin with a word. */
+function familyRow(word: string, family: readonly CommandSpec[]): Row {
+  const own = family.find(({ path }) => path.length === 1)?.summary;
+  return [word, familySummaries.get(word) ?? own ?? family.map(({ path }) => path[1]).join(", ")];
+}
+
+/** The front page, with one line for each first word. With `isFull`, it has one for each command, and the exit codes. */
 export function renderOverview(
   commands: readonly CommandSpec[],
-  group: readonly string[] = [],
+  isFull = false,
   width: number = Number.POSITIVE_INFINITY,
 ): string {
-  const shown = commands.filter(({ path }) => group.every((word, index) => path[index] === word));
+  const families = Map.groupBy(commands, ({ path }) => path[0] ?? "");
+  const placed = [...helpGroups.values()].flat();
+  const unplaced = [...families.keys()].filter((word) => !placed.includes(word));
+  const sections = Array.from(helpGroups, ([title, words]) => ({
+    title,
+    rows: [...words, ...(title === "Other" ? unplaced : [])].flatMap((word) => {
+      const family = families.get(word) ?? [];
+      return isFull || family.length === 0 ? family.map(rowOf) : [familyRow(word, family)];
+    }),
+  })).filter(({ rows }) => rows.length > 0);
+  const allRows = sections.flatMap(({ rows }) => rows);
   const lines = [
-    ...(group.length === 0
-      ? wrap("revoada: machines that are equal at boot become one cluster whose shape is a declaration", width)
-      : [`revoada ${group.join(" ")}`]),
+    ...wrap("revoada: machines that are equal at boot become one cluster whose shape is a declaration", width),
     "",
-    "Commands:",
-    ...columns(
-      shown.map((command) => [commandName(command), command.summary]),
-      width,
-    ),
-    "",
+    ...sections.flatMap(({ title, rows }) => [`${title}:`, ...columns(rows, width, allRows), ""]),
+    ...(isFull ? ["Exit codes:", ...columns(exitCodeTable, width), ""] : []),
+    "Try revoada COMMAND --help for subcommands, flags and examples.",
+    ...(isFull ? [] : ["Try revoada help --all for every subcommand, and the exit codes."]),
   ];
-  if (group.length === 0) {
-    lines.push("Exit codes:", ...columns(exitCodeTable, width), "");
-  }
-  lines.push("Try revoada COMMAND --help for flags and examples.");
   return `${lines.join("\n")}\n`;
 }
 
-/** The help of one command, in lines of at most `width` characters. */
-export function renderCommandHelp(command: CommandSpec, width: number = Number.POSITIVE_INFINITY): string {
+/** The help of a word that has only subcommands. */
+export function renderFamily(
+  commands: readonly CommandSpec[],
+  word: string,
+  width: number = Number.POSITIVE_INFINITY,
+): string {
+  const lines = [
+    `revoada ${word}`,
+    "",
+    "Commands:",
+    ...columns(commands.filter(({ path }) => path[0] === word).map(rowOf), width),
+    "",
+    `Try revoada ${word} COMMAND --help for flags and examples.`,
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+/** The help of one command, in lines of at most `width` characters. It names its subcommands among `commands`. */
+export function renderCommandHelp(
+  command: CommandSpec,
+  width: number = Number.POSITIVE_INFINITY,
+  commands: readonly CommandSpec[] = [],
+): string {
   const lines = [...wrap(command.summary, width), "", `Usage: ${usageOf(command)}`];
   // Details are joined and rewrapped to the terminal's width.
   if (command.details !== undefined) lines.push("", ...wrap(command.details.join(" "), Math.min(width, widestText)));
+  const below = commands.filter((other) => commandName(other).startsWith(`${commandName(command)} `));
+  if (below.length > 0) lines.push("", "Commands:", ...columns(below.map(rowOf), width));
   const flags = [...command.flags, ...commonFlags];
   lines.push(
     "",

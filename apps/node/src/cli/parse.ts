@@ -8,7 +8,12 @@ import { commandName, type CommandSpec, type FlagSpec } from "./command.ts";
 export const commonFlags: readonly FlagSpec[] = [{ name: "help", short: "h", summary: "show this help" }];
 
 export type ParsedLine =
-  | { readonly type: "help"; readonly command?: CommandSpec; readonly group?: readonly string[] }
+  | {
+      readonly type: "help";
+      readonly command?: CommandSpec;
+      readonly group?: readonly string[];
+      readonly isFull?: boolean;
+    }
   | { readonly type: "version" }
   | {
       readonly type: "run";
@@ -23,6 +28,7 @@ export type ParsedLine =
  */
 export function parseCommandLine(words: readonly string[], commands: readonly CommandSpec[]): ParsedLine {
   const [first] = words;
+  if (["help", "--help", "-h"].includes(first ?? "") && words[1] === "--all") return { type: "help", isFull: true };
   if (first === undefined || first === "--help" || first === "-h") return { type: "help" };
   if (first === "--version" || first === "-V") return { type: "version" };
   if (first === "help") return helpFor(words.slice(1), commands);

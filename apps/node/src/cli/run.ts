@@ -1,7 +1,7 @@
 import { version } from "@revoada/host/client";
 import type { CommandSpec, Invocation } from "./command.ts";
 import { exitCodeOf, exitCodes } from "./exit-codes.ts";
-import { renderCommandHelp, renderOverview } from "./help.ts";
+import { renderCommandHelp, renderFamily, renderOverview } from "./help.ts";
 import type { CliIo, CliOutput } from "./io.ts";
 import { renderError, type OutputFormat } from "./output.ts";
 import { parseCommandLine, type ParsedLine } from "./parse.ts";
@@ -31,13 +31,14 @@ async function dispatch(parsed: ParsedLine, commands: readonly CommandSpec[], io
 }
 
 function helpOf(
-  { command, group }: Extract<ParsedLine, { type: "help" }>,
+  { command, group: [word] = [], isFull }: Extract<ParsedLine, { type: "help" }>,
   commands: readonly CommandSpec[],
   { isTerminal, columns }: CliOutput,
 ): string {
   // In a pipe lines are not wrapped, so that they can be searched.
   const width = isTerminal ? columns : Number.POSITIVE_INFINITY;
-  return command === undefined ? renderOverview(commands, group, width) : renderCommandHelp(command, width);
+  if (command !== undefined) return renderCommandHelp(command, width, commands);
+  return word === undefined ? renderOverview(commands, isFull, width) : renderFamily(commands, word, width);
 }
 
 function invocationOf(parsed: Extract<ParsedLine, { type: "run" }>, io: CliIo): Invocation {

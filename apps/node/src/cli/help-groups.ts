@@ -1,0 +1,43 @@
+/**
+ * Where commands stand in the help, by their first word. A further subcommand of a known word needs no entry, and an unknown word is listed
+ * under "Other".
+ */
+export const helpGroups: ReadonlyMap<string, readonly string[]> = new Map([
+  [
+    "Everyday commands",
+    ["init", "join", "doctor", "status", "kubeconfig", "ui", "apply", "get", "describe", "logs", "exec", "delete"],
+  ],
+  ["Resources and programs", ["list", "watch", "systemctl", "manifest", "lease", "address", "network-policy"]],
+  ["Data", ["backup", "snapshot", "volume", "image", "content"]],
+  ["The cluster", ["health", "incidents", "node", "token", "formation", "strategy", "duty"]],
+  ["This node", ["up", "config", "reload", "service", "leave", "identity", "key"]],
+  ["Security", ["credential", "encryption", "audit", "chain", "operator"]],
+  ["Repair", ["recover", "wal", "reset"]],
+  ["Other", ["completion", "version"]],
+]);
+
+/** The one line of a word that has subcommands. Without an entry, the help lists their names. */
+export const familySummaries: ReadonlyMap<string, string> = new Map([
+  ["address", "set and list floating addresses"],
+  ["audit", "show who called what, and verify the log"],
+  ["backup", "configure, create, verify and restore backups"],
+  ["chain", "show, export and verify the signed history of role changes"],
+  ["config", "show and validate settings"],
+  ["content", "store and fetch files by their hash"],
+  ["credential", "create, revoke and rotate users' tokens and certificates"],
+  ["duty", "list the duties of masters"],
+  ["encryption", "show, rotate and import the keys that encrypt Secrets"],
+  ["formation", "show and change the roles of nodes"],
+  ["image", "import, list and remove container images"],
+  ["key", "create or rotate the node's key"],
+  ["lease", "grant, renew and revoke leases"],
+  ["network-policy", "enforce or pause NetworkPolicies"],
+  ["node", "remove or restrict nodes"],
+  ["operator", "manage the keys that approve role changes"],
+  ["service", "install or remove the systemd service"],
+  ["snapshot", "save and restore all resources"],
+  ["strategy", "show or change the timings and the number of voters"],
+  ["token", "create, list and revoke join tokens"],
+  ["volume", "list volumes, and move them between nodes"],
+  ["wal", "inspect and repair the write-ahead log of a stopped node"],
+]);
