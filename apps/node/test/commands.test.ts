@@ -147,7 +147,8 @@ describe("a node on the command line", () => {
   test("refuses to remove itself or an unknown node", async () => {
     const { run } = await desk();
     const { node } = JSON.parse((await run("identity -o json")).out) as { readonly node: string };
-    expect((await run(`node remove ${node}`)).err).toContain("error CLUSTER_REMOVE_REFUSED");
+    for (const flags of ["", " --dry-run"])
+      expect((await run(`node remove ${node}${flags}`)).err).toContain("error CLUSTER_REMOVE_REFUSED");
     const unknown = await run(`node remove ${"0".repeat(64)}`);
     expect([unknown.code, unknown.err.split(":")[0]]).toEqual([4, "error NODE_UNKNOWN_ID"]);
   });
@@ -156,6 +157,10 @@ describe("a node on the command line", () => {
     const { run } = await desk();
     const refused = await run("leave");
     expect([refused.code, refused.err.split(":")[0]]).toEqual([1, "error CLUSTER_LEAVE_REFUSED"]);
+    expect(await run("leave --dry-run")).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("CLUSTER_LEAVE_REFUSED"),
+    });
     expect((await run("status")).code).toBe(0);
   });
 

@@ -57,11 +57,11 @@ describe("help", () => {
   test("begins with the everyday commands, and names each first word once", async () => {
     const io = captureIo();
     expect(await runCli([], commands, io)).toBe(0);
-    const wordsOf = (text = "") => Array.from(text.matchAll(/^ {2}(\S+)/gm), ([, word]) => word);
+    const wordsOf = (text = "") => Array.from(text.matchAll(/^ {2}(\S+)/gm), ([, word = ""]) => word);
     expect(wordsOf(io.out().split("\n\n")[1]).join(" ")).toBe(
       "init join doctor status kubeconfig ui apply get describe logs exec delete",
     );
-    expect(wordsOf(io.out()).toSorted()).toEqual([...new Set(commands.map(({ path }) => path[0]))].toSorted());
+    expect(wordsOf(io.out()).toSorted()).toEqual([...new Set(commands.map(({ path }) => path[0] ?? ""))].toSorted());
   });
 
   test("lists a command that no group names under Other", async () => {

@@ -1,5 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { createNode } from "@revoada/cluster";
 import { prescribedDatacenter, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
@@ -7,6 +8,7 @@ import { commands } from "../src/cli/commands.ts";
 import { runCli } from "../src/cli/run.ts";
 import { configSchema } from "../src/config/schema.ts";
 import { settings } from "../src/config/settings.ts";
+import { declare } from "../src/daemon/declare.ts";
 import { captureIo, temporaryDirectory } from "./helpers.ts";
 
 const schemaFile = new URL("../src/config/revoada.schema.json", import.meta.url);
@@ -69,11 +71,41 @@ describe("config validate", () => {
     ["faces: [{package: nomda}]", "not installed"],
     ["faces: [{package: nomad, lisen: x}]", "lisen"],
     ["faces: [{package: nomad, acl: maybe}]", "on or off"],
+    ["addressInterface: lo", "an address hook"],
+    ["listen: 0.0.0.0:7400\nadminListen: 127.0.0.1:7400", "--listen has 7400/tcp already"],
     ["join: rvd1abc", "TOKEN_INVALID"],
     ["bootstrap: true\noperatorKeys: [a.pub]", "requires no operator signatures"],
   ] as const)("refuses %j, as a node would", async ([file, reason]) => {
     const { code, err } = await run("config validate --config revoada.yaml", { file });
     expect([code === 0, err]).toEqual([false, expect.stringContaining(reason)]);
+  });
+
+  test.for([
+    [3, "sixteen bytes or more", "2 nodes are listed, 3 are expected"],
+    [2, "short", "the secret has 5 bytes"],
+    [2, "sixteen bytes or more", "no discovery is configured"],
+  ] as const)("refuses to expect %i nodes with the secret %j, as a node would", async ([count, secret, reason]) => {
+    const folder = temporaryDirectory();
+    writeFileSync(join(folder, "peers"), Buffer.from(`\uFEFF${"a".repeat(64)}\r\n${"b".repeat(64)}\r\n`, "utf16le"));
+    writeFileSync(join(folder, "secret"), secret);
+    const flags = `--bootstrap-expect ${count} --expect-peers ${folder}/peers --expect-secret ${folder}/secret`;
+    expect((await run(`config validate ${flags}`)).err).toContain(reason);
+  });
+
+  test("refuses settings that contradict the node in the data directory", async () => {
+    const directory = temporaryDirectory();
+    await (
+      await createNode({
+        directory,
+        name: "a",
+        listen: "127.0.0.1:0",
+        declaration: await declare({ strategy: "solo" }),
+      })
+    ).stop();
+    const errorOf = async (flags: string) => (await run(`config validate --data-dir ${directory} ${flags}`)).err;
+    expect(await errorOf("--name a --strategy solo")).toBe("");
+    expect(await errorOf("--name b")).toContain("NODE_NAME_CHANGED");
+    expect(await errorOf("--strategy homelab")).toContain("CLUSTER_DECLARATION_MISMATCH");
   });
 
   test("only warns about a token file that this machine lacks", async () => {
@@ -181,6 +213,14 @@ describe("strategy show with a name", () => {
     writeFileSync(file, shown.out.replace("homelab-3node", "ours"));
     expect((await run(`strategy show ${file}`)).out).toMatch(/^name +ours$/m);
     expect((await run(`config validate --strategy ${file}`)).out).toContain("would declare raw/ours/cluster_3m_nw");
+  });
+
+  test("refuses timings that a node would refuse", async () => {
+    const template = (await run("strategy show homelab -o yaml")).out;
+    const file = template.replace(/(failureDetectorTimeoutMs).*/, "$1: 1500");
+    const shown = await run("strategy show revoada.yaml", { file });
+    expect(shown).toMatchObject({ code: 2, out: "", err: expect.stringContaining("error STRATEGY_") });
+    expect((await run("config validate --strategy revoada.yaml", { file })).err).toBe(shown.err);
   });
 
   test("reports the location of a strategy error, and lists the known strategies", async () => {

@@ -17,7 +17,7 @@ export type {
   StoreParts,
   TransportParts,
 } from "./layers.ts";
-export { parseExpectedNodes, type ExpectedNode } from "./start/expect/expectation.ts";
+export { checkExpectation, parseExpectedNodes, type ExpectedNode } from "./start/expect/expectation.ts";
 export type { AskedExpectation } from "./start/expect/together.ts";
 export { hostNode, type HostParts } from "./start/host-node.ts";
 export { openIdentity, parseJoinToken } from "./start/prepare.ts";

@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import type { BackupProgress, BackupRepository, Backups } from "@revoada/backup";
 import { FabricError } from "@revoada/fabric";
 import { toPlain } from "@revoada/host/client";
+import { textOf } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
 import type { FlagSpec, Invocation } from "./command.ts";
 import { withNode } from "./commands/common.ts";
@@ -37,9 +38,13 @@ export const repositoryFlags: readonly FlagSpec[] = [
   },
 ];
 
+function readBytes(invocation: Invocation, file: string): Promise<Uint8Array> {
+  return file === "-" ? readStdin(invocation, maxFileBytes) : readInput(invocation, file, maxFileBytes);
+}
+
 /** Trims and decodes as restic does with a password file, so that the same file opens the repository there. */
-async function readText(invocation: Invocation, file: string): Promise<string> {
-  const bytes = await (file === "-" ? readStdin(invocation, maxFileBytes) : readInput(invocation, file, maxFileBytes));
+async function readPassword(invocation: Invocation, file: string): Promise<string> {
+  const bytes = await readBytes(invocation, file);
   try {
     const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8";
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).trim();
@@ -49,7 +54,9 @@ async function readText(invocation: Invocation, file: string): Promise<string> {
 }
 
 async function readVariables(invocation: Invocation, file: string): Promise<Record<string, string>> {
-  const lines = (await readText(invocation, file)).split(/\r?\n/).map((line) => line.trim());
+  const lines = textOf(await readBytes(invocation, file), file)
+    .split("\n")
+    .map((line) => line.trim());
   const wrong = lines.findIndex((line) => !/^(#|$|(export )?\w+=.)/.test(line));
   if (wrong >= 0) throw new CliValueError(`${file}:${wrong + 1}: expected NAME=VALUE`);
   // Unlike in Node's `parseEnv`, a `#` in a secret begins no comment.
@@ -61,7 +68,7 @@ async function repositoryOf(invocation: Invocation): Promise<BackupRepository | 
   const [location, passwordFile, variables] = repositoryFlags.map(({ name }) => invocation.value(name));
   if ((location ?? passwordFile ?? variables) === undefined) return undefined;
   if (!location || passwordFile === undefined) throw new CliValueError("give both --repository and --password-file");
-  const password = await readText(invocation, passwordFile);
+  const password = await readPassword(invocation, passwordFile);
   if (password === "") throw new CliValueError(`--password-file: ${passwordFile} is empty`);
   const isRemote = /^(?!local:)[^/]+:/.test(location);
   return {

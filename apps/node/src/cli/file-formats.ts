@@ -10,6 +10,7 @@ import {
   type ResourceFormat,
 } from "@revoada/fabric";
 import { decodeText, defaultFormats, FormatInvalidError, isEmptyBody, maxDocumentBytes } from "@revoada/format";
+import { withLineFeeds } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
 import type { Invocation } from "./command.ts";
 import { readInput } from "./files.ts";
@@ -131,7 +132,7 @@ export class FileFormats {
     const { warnings = [], ...content } = await reader.read({
       source,
       path,
-      text: format.isLossy ? lossyText(file) : decodeText(bytes, source),
+      text: withLineFeeds(format.isLossy ? lossyText(file) : decodeText(bytes, source)),
       environment: this.#invocation.io.environment,
       namespace: this.#invocation.value("namespace"),
       variables: () => readVariables(this.#invocation),
@@ -163,7 +164,7 @@ async function readVariables(invocation: Invocation): ReturnType<FaceFile["varia
   });
   const files = invocation.values("var-file").map(async (source) => {
     const bytes = await readInput(invocation, source, maxDocumentBytes);
-    return { source, text: decodeText(bytes, source) };
+    return { source, text: withLineFeeds(decodeText(bytes, source)) };
   });
   return { values: Object.fromEntries(pairs), files: await Promise.all(files) };
 }

@@ -1,10 +1,9 @@
 import { hint, messageOf } from "@revoada/fabric/util";
-import { decodeText } from "@revoada/format";
-import { readBounded } from "@revoada/host/client";
-import { isMap, isNode, isScalar, LineCounter, parseDocument, type Document, type Node } from "yaml";
+import { isMap, isNode, isScalar, LineCounter, parseAllDocuments, parseDocument, type Document, type Node } from "yaml";
 import { ConfigInvalidError } from "../errors.ts";
 import type { FileValue } from "./node-config.ts";
 import { settings, type SettingName } from "./settings.ts";
+import { readTextFile } from "./text-file.ts";
 
 /** The settings whose text may look like a number. */
 const names: ReadonlySet<string> = new Set(["name", "zone", "rack"]);
@@ -16,11 +15,11 @@ const maxFileBytes = 1024 * 1024;
  * Rejects with `CLI_FILE_UNAVAILABLE`, `CLI_FILE_TOO_LARGE`, or `CONFIG_INVALID` with file, line and column.
  */
 export async function readConfigFile(shownPath: string, path: string): Promise<ReadonlyMap<SettingName, FileValue>> {
-  const { document, placeOf } = parseYaml(shownPath, await readBounded(path, maxFileBytes, shownPath));
+  const { document, placeOf } = parseYaml(shownPath, await readTextFile(path, maxFileBytes, shownPath));
   const values = new Map<SettingName, FileValue>();
   const { contents } = document;
-  if (contents === null) return values;
-  if (!isMap(contents)) throw new ConfigInvalidError(placeOf(contents), "expected an object of settings");
+  if (isBlank(document)) return values;
+  if (!isMap(contents)) throw new ConfigInvalidError(placeOf(contents as Node), "expected an object of settings");
   for (const { key, value } of contents.items) {
     const name = isScalar(key) ? String(key.value) : "";
     const source = placeOf((value ?? key) as Node);
@@ -45,7 +44,7 @@ export async function readConfigFile(shownPath: string, path: string): Promise<R
 
 /** Reads a file that holds one plain value, such as a strategy. Rejects as {@link readConfigFile} does. */
 export async function readPlainFile(shownPath: string, path: string): Promise<FileValue> {
-  const { document, placeOf } = parseYaml(shownPath, await readBounded(path, maxFileBytes, shownPath));
+  const { document, placeOf } = parseYaml(shownPath, await readTextFile(path, maxFileBytes, shownPath));
   return {
     value: plainOf(document, document.contents, shownPath),
     source: shownPath,
@@ -76,21 +75,28 @@ function plainOf(document: Document, node: Node | null, source: string): unknown
 
 function parseYaml(
   shownPath: string,
-  bytes: Uint8Array,
+  text: string,
 ): { readonly document: Document; readonly placeOf: (node: Node) => string } {
   const lines = new LineCounter();
   const placeAt = (offset: number): string => {
     const { line, col } = lines.linePos(offset);
     return `${shownPath}:${line}:${col}`;
   };
-  let text: string;
-  try {
-    text = decodeText(bytes, shownPath);
-  } catch {
-    throw new ConfigInvalidError(shownPath, "it is not UTF-8 text");
-  }
-  const document = parseDocument(text, { lineCounter: lines, strict: true, uniqueKeys: true, prettyErrors: false });
-  const [fault] = document.errors;
+  const documents = parseAllDocuments(text, {
+    lineCounter: lines,
+    strict: true,
+    uniqueKeys: true,
+    prettyErrors: false,
+  });
+  const [fault] = "empty" in documents ? documents.errors : documents.flatMap(({ errors }) => errors);
   if (fault !== undefined) throw new ConfigInvalidError(placeAt(fault.pos[0]), fault.message);
+  const [document = parseDocument(""), second] = documents.filter((one) => !isBlank(one));
+  if (second !== undefined)
+    throw new ConfigInvalidError(placeAt(second.range[0]), 'a second document begins here; remove the line "---"');
   return { document, placeOf: (node) => placeAt(node.range?.[0] ?? 0) };
+}
+
+/** True for a document with only comments, such as what follows a last `---`. */
+export function isBlank({ contents }: Document): boolean {
+  return contents === null || (isScalar(contents) && contents.value === null && contents.source === "");
 }

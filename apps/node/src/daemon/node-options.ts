@@ -18,6 +18,7 @@ import {
 } from "@revoada/host/plugins";
 import { looksLikePath } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
+import { readTextFile } from "../config/text-file.ts";
 import { declare } from "./declare.ts";
 
 const maxPeersFileBytes = 64 * 1024;
@@ -33,11 +34,7 @@ export async function entranceOf(config: NodeConfig): Promise<Pick<NodeOptions, 
 
 /** The text of a token, given as itself or as a path. */
 export async function readToken(given: string): Promise<string> {
-  const text = looksLikePath(given)
-    ? Buffer.from(await readBounded(given, maxTokenFileBytes))
-        .toString()
-        .trim()
-    : given;
+  const text = looksLikePath(given) ? (await readTextFile(given, maxTokenFileBytes)).trim() : given;
   parseJoinToken(text);
   return text;
 }
@@ -46,7 +43,7 @@ export async function readToken(given: string): Promise<string> {
 async function readExpectation(config: NodeConfig): Promise<AskedExpectation | undefined> {
   const { bootstrapExpect, expectPeers, expectSecret } = config;
   if (bootstrapExpect === undefined || expectPeers === undefined || expectSecret === undefined) return undefined;
-  const text = Buffer.from(await readBounded(expectPeers, maxPeersFileBytes)).toString("utf8");
+  const text = await readTextFile(expectPeers, maxPeersFileBytes);
   const secret = Buffer.from(await readBounded(expectSecret, maxSecretFileBytes))
     .toString("latin1")
     .trim();

@@ -6,13 +6,14 @@ import { hasProgram } from "../service/system.ts";
 import {
   containerdConfig,
   containerdSocket,
-  containerdSteps,
   findCniPlugins,
   hasCniPlugins,
   inspectStarted,
+  needsConfiguring,
   runtimeSocket,
 } from "../setup/containerd.ts";
-import { failed, type Finding, needsRoot, orOk } from "./finding.ts";
+import { openFilesDropIn, unfitOpenFiles } from "../setup/open-files.ts";
+import { failed, type Finding, needsRoot, orOk, warning } from "./finding.ts";
 import { type Subject, usesContainers, usesPodNetwork } from "./subject.ts";
 
 const missingPlugins = failed("the CNI plugins are not installed", "apt install containernetworking-plugins");
@@ -25,7 +26,7 @@ export async function checkContainers({ config, isRoot }: Subject): Promise<read
     return [failed("containerd is not installed", remedy)];
   }
   if (!isRoot) return [needsRoot("ask the container runtime")];
-  if ((await containerdSteps(config)).length > 0) {
+  if (await needsConfiguring(config)) {
     const plugins = usesPodNetwork(config) && findCniPlugins() === undefined ? [missingPlugins] : [];
     const rivals = await checkRivals(config, { hasForeignPods: false, cniConfigDirectory: "/etc/cni/net.d" });
     return orOk([...plugins, ...rivals], "containerd is installed; init and join configure it");
@@ -40,7 +41,15 @@ export async function checkContainers({ config, isRoot }: Subject): Promise<read
         : "start the runtime, or correct --containers";
     return [failed(messageOf(error), remedy)];
   }
-  return orOk([...checkPlugins(config, info), ...(await checkRivals(config, info))], `${info.name} ${info.version}`);
+  const problems = [...checkPlugins(config, info), ...(await checkRivals(config, info))];
+  return orOk([...problems, ...(socket === containerdSocket ? checkOpenFiles() : [])], `${info.name} ${info.version}`);
+}
+
+function checkOpenFiles(): readonly Finding[] {
+  const limit = unfitOpenFiles();
+  if (limit === undefined) return [];
+  const remedy = `init and join set it; or write LimitNOFILE=1048576 under [Service] in ${openFilesDropIn}, then: systemctl daemon-reload && systemctl restart containerd`;
+  return [warning(`containers get a limit of ${limit} open files, which breaks some programs`, remedy)];
 }
 
 function checkPlugins(config: NodeConfig, { cniPluginDirectories: searched = [] }: RuntimeInfo): readonly Finding[] {

@@ -23,12 +23,13 @@ export function portsOf(config: NodeConfig): readonly Port[] {
     const parsed = typeof address === "string" ? parseAddress(address) : undefined;
     return parsed === undefined || parsed.port === 0 ? [] : [{ ...parsed, protocol, flag }];
   };
+  const served = faces.filter(({ serve }) => serve !== false && serve !== "false");
   const tunnelPort = podNetwork === "wireguard" ? 7398 : 4789;
   const hasTunnel = usesPodNetwork(config) && podNetwork !== "direct";
   return [
     ...at("--listen", listen),
     ...at("--listen", listen, "udp"),
-    ...faces.flatMap((face) => at("--face", face["listen"])),
+    ...served.flatMap((face) => at("--face", face["listen"])),
     ...registry.flatMap((address) => at("--registry", address)),
     ...at("--admin-listen", config.adminListen),
     ...at("--metrics-listen", config.metricsListen),
@@ -37,7 +38,20 @@ export function portsOf(config: NodeConfig): readonly Port[] {
   ];
 }
 
-export function portName({ port, protocol }: Port): string {
+/** Two settings that name the same port. */
+export function clashOf(ports: readonly Port[]): { readonly flag: string; readonly why: string } | undefined {
+  const overlap = (a: string, b: string): boolean =>
+    a === b || a === "::" || b === "::" || ([a, b].includes("0.0.0.0") && !isIPv6(a) && !isIPv6(b));
+  for (const [index, one] of ports.entries()) {
+    const other = ports
+      .slice(0, index)
+      .find((each) => portName(each) === portName(one) && overlap(each.host, one.host));
+    if (other !== undefined) return { flag: one.flag, why: `${other.flag} has ${portName(one)} already` };
+  }
+  return undefined;
+}
+
+function portName({ port, protocol }: Port): string {
   return `${port}/${protocol}`;
 }
 
@@ -81,6 +95,8 @@ async function checkDnsPort(): Promise<readonly Finding[]> {
 export async function checkPorts({ config, isRunning, status }: Subject): Promise<readonly Finding[]> {
   const ports = portsOf(config);
   const names = ports.map(portName).join(", ");
+  const clash = clashOf(ports);
+  if (clash !== undefined) return [failed(clash.why, `give ${clash.flag} another port`)];
   if (isRunning) {
     const errors = (status?.faces ?? []).flatMap(({ error }) => (error?.includes("EADDRINUSE") ? [error] : []));
     const remedy = 'stop the program that "ss -lnp --tcp" shows on that port, or change --face';

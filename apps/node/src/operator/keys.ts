@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { blake3Attestor, identityFromSeed, loadIdentity, seedLength } from "@revoada/attest-blake3";
 import { parseNodeId, type Attestor, type NodeId } from "@revoada/fabric";
 import { readBounded } from "@revoada/host/client";
+import { textOf } from "../config/text-file.ts";
 import { ConfigInvalidError } from "../errors.ts";
 
 const maxKeyFileBytes = 4096;
@@ -24,9 +25,9 @@ export function publicFileOf(path: string): string {
 /** Reads the public key from a public or private key file. */
 export async function readOperatorKey(path: string, shownPath: string = path): Promise<NodeId> {
   const bytes = Buffer.from(await readBounded(path, maxKeyFileBytes, shownPath));
-  const text = bytes.toString("latin1").trim();
-  if (/^[0-9a-f]{64}$/.test(text)) return text as NodeId;
   if (bytes.subarray(0, 6).toString("latin1") === "RVDKEY") return (await loadIdentity(path)).identity.id;
+  const text = textOf(bytes, shownPath).trim();
+  if (/^[0-9a-f]{64}$/.test(text)) return text as NodeId;
   throw new ConfigInvalidError(shownPath, "expected an operator's key file, or one line of 64 hex characters");
 }
 

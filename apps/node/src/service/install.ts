@@ -60,15 +60,21 @@ export function runsAsRoot({ processes = "off", containers = "off", podNetwork =
   return processes !== "off" || containers !== "off" || (podNetwork !== "off" && podNetwork !== "auto");
 }
 
-function checkedUser(settings: NodeConfig, config: string, host: ServiceHost): { readonly isRoot: boolean } {
+/** Throws `NODE_SERVICE_FAILED` if the service could not run. The settings file need not exist yet. */
+export function checkService(settings: NodeConfig, config: string, host: ServiceHost): { readonly isRoot: boolean } {
   if (runsAsRoot(settings)) return { isRoot: true };
-  for (const path of [...host.command.filter((word) => word.startsWith("/")), join(host.root, config)]) {
+  const files = [...host.command.filter((word) => word.startsWith("/")), join(host.root, config)];
+  for (const path of files.filter((file) => existsSync(file))) {
     const closed = closedPart(path);
     if (closed !== undefined)
       throw new ServiceError(
         `the service does not run as root and cannot read ${path}: ${closed} is closed to other users`,
       );
   }
+  if (stateDirectoryOf(settings.dataDir) === undefined)
+    throw new ServiceError(
+      `dataDir is ${settings.dataDir}: a service that does not run as root keeps its data below /var/lib`,
+    );
   return { isRoot: false };
 }
 
@@ -78,11 +84,7 @@ export function installService(
   configFile: string,
   host: ServiceHost,
 ): { readonly unit: string; readonly isStarted: boolean; readonly isRoot: boolean } {
-  const { isRoot } = checkedUser(config, configFile, host);
-  if (!isRoot && stateDirectoryOf(config.dataDir) === undefined)
-    throw new ServiceError(
-      `dataDir is ${config.dataDir}: a service that does not run as root keeps its data below /var/lib`,
-    );
+  const { isRoot } = checkService(config, configFile, host);
   const path = unitPath(host.root);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(

@@ -5,7 +5,9 @@ import { join } from "node:path";
 
 /** The `PATH` that systemd gives a service. That of the operator's shell does not matter to the node. */
 const servicePath = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
-const timeoutMs = 10_000;
+const timeoutMs = 30_000;
+/** The rules of thousands of Services fit. */
+const maxBuffer = 256 * 2 ** 20;
 
 export function hasProgram(name: string): boolean {
   return servicePath.some((directory) => existsSync(join(directory, name)));
@@ -14,7 +16,7 @@ export function hasProgram(name: string): boolean {
 /** The output of a program; undefined if it is missing or fails. */
 export function outputOf(program: string, ...words: readonly string[]): string | undefined {
   const env = { PATH: servicePath.join(":") };
-  const { status, stdout } = spawnSync(program, words, { env, encoding: "utf8", timeout: timeoutMs });
+  const { status, stdout } = spawnSync(program, words, { env, encoding: "utf8", timeout: timeoutMs, maxBuffer });
   return status === 0 ? stdout.trim() : undefined;
 }
 

@@ -9,8 +9,10 @@ import { containerDirectory } from "@revoada/host";
 import { inspectRuntime, type RuntimeInfo } from "@revoada/runtime-cri";
 import type { NodeConfig } from "../config/node-config.ts";
 import { systemctl } from "../service/install.ts";
-import { hasProgram, readIfPresent, runsWith } from "../service/system.ts";
-import { type Step, waitFor } from "./step.ts";
+import { hasProgram, readIfPresent, runsWith, unitProperty } from "../service/system.ts";
+import { openFilesDropIn, openFilesSteps } from "./open-files.ts";
+import type { Step } from "./step.ts";
+import { isWorking, waitFor } from "./waiting.ts";
 
 export const containerdSocket = "/run/containerd/containerd.sock";
 export const containerdConfig = "/etc/containerd/config.toml";
@@ -85,20 +87,40 @@ ${debianOpt}
 `;
 }
 
-/** Nothing is done to a runtime that may have pods: they would not survive a change of the cgroup driver. */
+const restart: Step = {
+  summary: `restart ${unit}; containers keep running`,
+  async run(options) {
+    systemctl("/", "daemon-reload");
+    systemctl("/", "enable", unit);
+    systemctl("/", "restart", unit);
+    const pid = Number(unitProperty(unit, "MainPID"));
+    await waitFor("containerd", () => inspectRuntime(containerdSocket), { ...options, isBusy: () => isWorking(pid) });
+  },
+};
+
+/** False also for a containerd that serves another orchestrator. */
+async function usesOwnContainerd(config: NodeConfig): Promise<boolean> {
+  if (runtimeSocket(config) !== containerdSocket || !hasProgram("containerd")) return false;
+  return (await inspectStarted(containerdSocket).catch(() => undefined))?.hasForeignPods !== true;
+}
+
+/** Whether `init` and `join` would give containerd another configuration than the one that it runs with. */
+export async function needsConfiguring(config: NodeConfig): Promise<boolean> {
+  return (await usesOwnContainerd(config)) && configSteps(config).length > 0;
+}
+
 export async function containerdSteps(config: NodeConfig): Promise<readonly Step[]> {
-  if (runtimeSocket(config) !== containerdSocket || !hasProgram("containerd")) return [];
-  const info = await inspectStarted(containerdSocket).catch(() => undefined);
-  if (info?.hasForeignPods === true || existsSync(join(containerDirectory(config.dataDir), "socket-path"))) return [];
-  const [present, wanted] = [readIfPresent(containerdConfig), renderConfig()];
-  const restart: Step = {
-    summary: `restart ${unit}; containers keep running`,
-    async run(signal) {
-      systemctl("/", "enable", unit);
-      systemctl("/", "restart", unit);
-      await waitFor("containerd", () => inspectStarted(containerdSocket), signal);
-    },
-  };
+  if (!(await usesOwnContainerd(config))) return [];
+  const steps = [...openFilesSteps(), ...configSteps(config)];
+  const isStale = existsSync(openFilesDropIn) && !runsWith(unit, openFilesDropIn);
+  return steps.length > 0 || isStale ? [...steps.filter((step) => step !== restart), restart] : [];
+}
+
+/** The configuration of a runtime that may have pods stays: they would not survive a change of the cgroup driver. */
+function configSteps(config: NodeConfig): readonly Step[] {
+  if (existsSync(join(containerDirectory(config.dataDir), "socket-path"))) return [];
+  const present = readIfPresent(containerdConfig);
+  const wanted = renderConfig();
   if (present === wanted) return runsWith(unit, containerdConfig) ? [] : [restart];
   if (!isStockConfig(present ?? "")) return [];
   const backup = `${containerdConfig}.before-revoada`;

@@ -1,5 +1,6 @@
 import { BlockList, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
+import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
 import { readIfPresent } from "../service/system.ts";
 
 export interface HostAddress {
@@ -25,6 +26,13 @@ export function contains(cidr: string, addressOrRange: string): boolean {
   const network = new BlockList();
   network.addSubnet(base, Number(bits));
   return isIPv4(address) && network.check(address);
+}
+
+/** `192.0.2.0/24` for `192.0.2.11/24`. */
+export function networkOf(cidr: string): string {
+  const [address = "", bits] = cidr.split("/");
+  const number = ipv4Number(address);
+  return `${formatIpv4(number - (number % 2 ** (32 - Number(bits))))}/${bits}`;
 }
 
 /** The address in the network of one of `neighbours`, else on the link of the default route, else the only one. */

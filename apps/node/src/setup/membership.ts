@@ -2,26 +2,19 @@
 import { existsSync, readdirSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ClusterDeclaration, createNode } from "@revoada/cluster";
-import { FabricError, isFabricError, type JoinToken, shortId } from "@revoada/fabric";
+import { createNode } from "@revoada/cluster";
+import { FabricError, isFabricError, type JoinToken } from "@revoada/fabric";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { readNodeFile, refuseForeignDirectory } from "@revoada/host";
-import {
-  dataPaths,
-  foundedMark,
-  NameChangedError,
-  type NodeFile,
-  NodeLeftError,
-  OtherClusterError,
-} from "@revoada/host/client";
+import { dataPaths, foundedMark, type NodeFile, OtherClusterError } from "@revoada/host/client";
 import { keyProbe } from "@revoada/transport-tls";
 import type { NodeConfig } from "../config/node-config.ts";
+import { checkMember } from "../daemon/check-settings.ts";
 import { checkDeclaration, declare, foundingOperators } from "../daemon/declare.ts";
 import { plainOptionsOf } from "../daemon/node-options.ts";
-import { knownTopologies, namedOnly } from "../daemon/topologies.ts";
+import { knownTopologies } from "../daemon/topologies.ts";
 import { SetupRefusedError } from "../errors.ts";
 import { unsignedAttestor } from "../operator/keys.ts";
-import { readIfPresent } from "../service/system.ts";
 
 const probeTimeoutMs = 5_000;
 
@@ -37,16 +30,10 @@ export async function presentMembership(
     if (existsSync(dataDir)) await refuseForeignDirectory(dataDir);
     return undefined;
   }
-  if (file.left === true) throw new NodeLeftError(dataDir, shortId(file.cluster));
-  if (token !== undefined && token.clusterId !== file.cluster)
-    throw new OtherClusterError(dataDir, file.cluster, token.clusterId);
-  const genesis = unsignedAttestor().openGenesis(file.genesis);
-  if (token === undefined && genesis.storeId !== file.store)
+  const isFounder = unsignedAttestor().openGenesis(file.genesis).storeId === file.store;
+  if (token === undefined && !isFounder && file.left !== true)
     throw new OtherClusterError(dataDir, file.cluster, "one that this machine founded");
-  const name = readIfPresent(paths.name)?.trim();
-  if (name !== undefined && config.name !== undefined && name !== config.name)
-    throw new NameChangedError(name, config.name);
-  await checkDeclaration(config, ClusterDeclaration.decode(file.declaration ?? genesis.declaration, namedOnly));
+  await checkMember(config, file, token);
   return file;
 }
 

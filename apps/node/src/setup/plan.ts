@@ -5,11 +5,12 @@ import { messageOf, splitAddress } from "@revoada/fabric/util";
 import { parseJoinToken } from "@revoada/host";
 import type { ConfigSources } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
+import { checkCombination } from "../daemon/check-settings.ts";
 import { findSubject } from "../doctor/examine.ts";
 import type { Subject } from "../doctor/subject.ts";
 import { ConfigInvalidError, SetupRefusedError } from "../errors.ts";
 import { facePlugin } from "../face-packages.ts";
-import { installedUnit, installService, systemctl, unitName } from "../service/install.ts";
+import { checkService, installedUnit, installService, systemctl, unitName } from "../service/install.ts";
 import { hasSystemd, isActive, runsWith, unitProperty } from "../service/system.ts";
 import { ownCommand, readsConfig } from "../service/unit.ts";
 import { containerdSteps } from "./containerd.ts";
@@ -43,6 +44,8 @@ export async function planSetup(
   // A member stays where its peers know it.
   const settings = await machineSettings(sources, { ...machine, listen: member?.listen ?? machine.listen });
   const { config } = settings;
+  checkCombination(config);
+  if (unit === undefined) checkService(config, settings.path, { root: "/", command: ownCommand() });
   checkPool(pool, config, peers);
   checkFiles(config);
   await checkFaces(config);
@@ -63,11 +66,10 @@ export async function planSetup(
   };
 }
 
-/** A dry run works without these. */
-export function requireRootAndSystemd(): void {
-  if (process.getuid?.() !== 0) throw new SetupRefusedError("only root can install a service");
-  if (!hasSystemd())
-    throw new SetupRefusedError("systemd does not run here: let your service manager run revoada up instead");
+/** Why this user cannot set this machine up. A dry run works all the same, and says so. */
+export function whyCannotSetUp(): string | undefined {
+  if (process.getuid?.() !== 0) return "only root can install a service";
+  return hasSystemd() ? undefined : "systemd does not run here: let your service manager run revoada up instead";
 }
 
 function checkFiles(config: NodeConfig): void {
@@ -94,7 +96,7 @@ function nodeSteps(
   const written = { ...additions };
   const enter: Step = {
     summary: `${entrance}, at ${config.advertise ?? config.listen} with the data in ${config.dataDir}`,
-    async run(signal) {
+    async run({ signal }) {
       const { isLimited } = await enterCluster(config, order.token, signal);
       // Such a node may serve no API.
       if (isLimited && written.faces !== undefined)

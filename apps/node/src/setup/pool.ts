@@ -35,6 +35,18 @@ async function ask(node: NodeClient, method: string, order = {}): Promise<Addres
   return (await node.control.call(method, order)) as unknown as AddressReport;
 }
 
+/** What to say where a pool was asked for and may not be set. */
+export function missingPoolNote(pool: readonly string[]): string {
+  return `the pool may not be set: repeat this command, or run revoada address set --pool ${pool.join(",")}`;
+}
+
+/** What to say where no pool was given. Undefined if the cluster has one, or the node cannot tell. */
+export async function noPoolNote(node: NodeClient): Promise<string | undefined> {
+  const report = await ask(node, "address.list").catch(() => undefined);
+  if (report?.pool.length !== 0) return undefined;
+  return "the cluster has no pool of floating addresses; revoada address set --pool RANGE gives it one";
+}
+
 /** Sets the pool of a cluster that never had one: an old join line must not undo what an operator has set since. Resolves with the outcome. */
 export async function offerPool(node: NodeClient, pool: readonly string[]): Promise<string> {
   let made: AddressReport | undefined;

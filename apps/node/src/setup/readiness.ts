@@ -1,9 +1,10 @@
+import { isFabricError } from "@revoada/fabric";
 import type { NodeStatus } from "@revoada/host/client";
 import { connectNode } from "../client.ts";
 import { SetupUnfinishedError } from "../errors.ts";
 import { unitName } from "../service/install.ts";
 import { outputOf, unitProperty } from "../service/system.ts";
-import { waitFor } from "./step.ts";
+import { isWorking, waitFor, type WaitOptions } from "./waiting.ts";
 
 /** Undefined once the node does all that it can: in a cluster that lacks machines, that is to wait for them. */
 function whyNotReady(status: NodeStatus): string | undefined {
@@ -24,17 +25,25 @@ function lastWords(): string {
   return log || "see journalctl -u revoada";
 }
 
+/** Waiting for the node counts its work as progress. */
+export function whileServiceWorks(options: WaitOptions): WaitOptions {
+  const pid = Number(unitProperty(unitName, "MainPID"));
+  return { ...options, isBusy: () => isWorking(pid) };
+}
+
 /** Waits for the service. If it exits, rejects with the end of its log. */
-export function awaitService(directory: string, signal: AbortSignal): Promise<NodeStatus> {
+export function awaitService(directory: string, options: WaitOptions): Promise<NodeStatus> {
   const attempt = async (): Promise<NodeStatus> => {
-    await using node = await connectNode(directory, { signal }).catch((error: unknown) => {
-      const isRunning = unitProperty(unitName, "SubState") === "running";
-      throw isRunning ? error : new SetupUnfinishedError(`${unitName} has stopped: ${lastWords()}`);
+    await using node = await connectNode(directory, { signal: options.signal }).catch((error: unknown) => {
+      // On a machine that is slow enough, systemd does not answer either.
+      const state = unitProperty(unitName, "SubState") ?? "running";
+      if (state !== "running") throw new SetupUnfinishedError(`${unitName} has stopped: ${lastWords()}`);
+      throw isFabricError(error, "NODE_UNREACHABLE") ? new Error("the service is starting", { cause: error }) : error;
     });
     const status = await node.status();
     const reason = whyNotReady(status);
     if (reason !== undefined) throw new Error(reason);
     return status;
   };
-  return waitFor("the node", attempt, signal);
+  return waitFor("the node", attempt, options);
 }

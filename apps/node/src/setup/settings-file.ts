@@ -1,19 +1,20 @@
 /** Works out the settings of a machine from its file, the command line and the defaults of a cluster of several machines. */
-import { existsSync, realpathSync, statSync } from "node:fs";
+import { lstatSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { writeDurably } from "@revoada/fabric/node";
 import { splitAddress } from "@revoada/fabric/util";
 import { defaultPort } from "@revoada/host/client";
-import { parseDocument } from "yaml";
+import { type Document, parseAllDocuments, parseDocument, YAMLMap } from "yaml";
+import { isBlank } from "../config/config-file.ts";
 import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig } from "../config/config.ts";
 import { parseFaces } from "../config/face-setting.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { foundingSettings, serviceConfigFile, serviceDataDirectory, type SettingName } from "../config/settings.ts";
+import { textOf } from "../config/text-file.ts";
 import { topologyPackageOf } from "../daemon/topologies.ts";
 import { ConfigInvalidError } from "../errors.ts";
-import { readIfPresent } from "../service/system.ts";
 import { chooseAddress } from "./host-address.ts";
 
 export const machineDefaults: Partial<NodeConfig> = {
@@ -40,6 +41,15 @@ async function explicitSettings(sources: ConfigSources): Promise<readonly Explai
   return (await explainConfig(sources)).filter(({ layer }) => layer !== "default");
 }
 
+/** A broken link, or a file in a closed directory, is no absent file: reading it says what is wrong. */
+function isAbsent(path: string): boolean {
+  try {
+    return lstatSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false;
+  }
+}
+
 /** Where a new node listens, given addresses that it should share a network with. */
 export function defaultListenOf(neighbours: readonly string[]): string | undefined {
   const address = chooseAddress(neighbours);
@@ -53,7 +63,7 @@ export async function machineSettings(
 ): Promise<MachineSettings> {
   const { REVOADA_CONFIG: named, ...environment } = sources.environment;
   const path = resolve(sources.workingDirectory, sources.flag("config") ?? (named || serviceConfigFile));
-  const file = existsSync(path) ? path : undefined;
+  const file = isAbsent(path) ? undefined : path;
   const ofService = { flag: () => undefined, environment: { REVOADA_CONFIG: file }, workingDirectory: "/" };
   const stored = await explicitSettings(ofService);
   const flag: ConfigSources["flag"] = (name) => (name === "config" ? undefined : sources.flag(name));
@@ -97,15 +107,20 @@ function conflictOf(
 
 /** Adds settings to the text of a file, and keeps its comments. JSON stays JSON. */
 export function withSettings(text: string, additions: Partial<NodeConfig>): string {
-  const document = parseDocument(text);
+  const parsed = parseAllDocuments(text);
+  // Only a single document keeps the comments of a file that has nothing else.
+  const documents = parsed.length === 0 ? [parseDocument(text)] : parsed;
+  const document: Document = documents.find((one) => !isBlank(one)) ?? (documents[0] as Document);
+  if (isBlank(document))
+    document.contents = Object.assign(new YAMLMap(), { commentBefore: document.contents?.comment });
   for (const [name, value] of Object.entries(additions)) document.set(name, value);
-  const isJson = /^\s*\{\s*["}]/.test(text);
-  return isJson ? `${JSON.stringify(document, undefined, 2)}\n` : document.toString({ lineWidth: 0 });
+  if (/^\s*\{\s*["}]/.test(text)) return `${JSON.stringify(document, undefined, 2)}\n`;
+  return documents.map((one) => one.toString({ lineWidth: 0 })).join("");
 }
 
 /** A new file is readable by all, for `revoada doctor`, unless the settings of a face may hold a secret. */
 export async function addSettings(path: string, additions: Partial<NodeConfig>): Promise<void> {
-  const present = readIfPresent(path);
+  const present = isAbsent(path) ? undefined : textOf(readFileSync(path), path);
   const bytes = Buffer.from(withSettings(present ?? "", additions));
   const hasSecret = /password|secret|token/i.test(JSON.stringify(additions.faces ?? []));
   const mode = (present === undefined ? 0o644 : statSync(path).mode) & (hasSecret ? 0o770 : 0o777);

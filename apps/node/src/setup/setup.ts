@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { FabricError, isFabricError, shortId } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { parseJoinToken } from "@revoada/host";
@@ -7,13 +8,14 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { serviceDataDirectory } from "../config/settings.ts";
 import { examine } from "../doctor/examine.ts";
 import type { CheckName, NamedFinding } from "../doctor/finding.ts";
-import { SetupUnfinishedError } from "../errors.ts";
+import { SetupRefusedError, SetupUnfinishedError } from "../errors.ts";
 import { readIfPresent } from "../service/system.ts";
 import { joinLine } from "./join-line.ts";
-import { planSetup, requireRootAndSystemd, type SetupOrder } from "./plan.ts";
-import { offerPool } from "./pool.ts";
-import { awaitService } from "./readiness.ts";
-import { type Step, waitFor } from "./step.ts";
+import { planSetup, type SetupOrder, whyCannotSetUp } from "./plan.ts";
+import { missingPoolNote, noPoolNote, offerPool } from "./pool.ts";
+import { awaitService, whileServiceWorks } from "./readiness.ts";
+import type { Step } from "./step.ts";
+import { waitFor } from "./waiting.ts";
 
 /** The least time for which a printed token stays valid. */
 const tokenMarginMs = 3_600_000;
@@ -29,7 +31,8 @@ export interface SetupOptions extends SetupOrder {
 export async function setUpMachine(options: SetupOptions): Promise<void> {
   const { say, pool } = options;
   const { subject, steps } = await planSetup(options);
-  if (!options.isDryRun) requireRootAndSystemd();
+  const obstacle = whyCannotSetUp();
+  if (obstacle !== undefined && !options.isDryRun) throw new SetupRefusedError(obstacle);
   const findings = await examine(subject, options.checks);
   options.onFindings(findings);
   if (options.isDryRun) {
@@ -37,6 +40,7 @@ export async function setUpMachine(options: SetupOptions): Promise<void> {
       say(`would ${summary}\n${content.replaceAll(/^(?=.)/gm, "    ")}`.trimEnd());
     if (pool.length > 0)
       say(`would give the cluster the pool ${pool.join(", ")} once it has formed, unless it has one`);
+    if (obstacle !== undefined) say(`\nwithout --dry-run, this is refused: ${obstacle}`);
   }
   const failed = [...new Set(findings.filter(({ state }) => state === "failed").map(({ check }) => check))];
   if (failed.length > 0)
@@ -46,30 +50,54 @@ export async function setUpMachine(options: SetupOptions): Promise<void> {
     );
   if (steps.length === 0) say("this machine is already set up");
   if (options.isDryRun) return;
-  for (const step of steps) await runStep(step, options);
-  await finish(subject.config, options);
+  try {
+    for (const step of steps) await runStep(step, options);
+    await finish(subject.config, options);
+  } catch (error) {
+    // Unless the machine became a member, the whole command must be repeated anyway.
+    if (pool.length > 0 && existsSync(dataPaths(subject.config.dataDir).node))
+      say(await rescuePool(subject.config, options));
+    throw error;
+  }
+}
+
+/** A node whose face or runtime fails can still give the cluster its pool. */
+async function rescuePool({ dataDir }: NodeConfig, { signal, pool }: SetupOptions): Promise<string> {
+  try {
+    await using node = await connectNode(dataDir, { signal });
+    return await offerPool(node, pool);
+  } catch {
+    return missingPoolNote(pool);
+  }
 }
 
 async function runStep(step: Step, { say, signal }: SetupOptions): Promise<void> {
   signal.throwIfAborted();
   say(step.summary);
-  await step.run(signal).catch((error: unknown) => {
+  await step.run({ say, signal }).catch((error: unknown) => {
     signal.throwIfAborted();
     throw isFabricError(error) ? error : new SetupUnfinishedError(messageOf(error));
   });
 }
 
 async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOptions): Promise<void> {
-  const { id, cluster, members, condition, awaits } = await awaitService(config.dataDir, signal);
+  const waiting = whileServiceWorks({ say, signal });
+  const { id, cluster, members, condition, awaits } = await awaitService(config.dataDir, waiting);
   const name = members.find((member) => member.id === id)?.name ?? shortId(id);
   say(`\n${name} runs in cluster ${shortId(cluster)}: ${awaits ?? condition}`);
   if (config.dataDir !== serviceDataDirectory) say(`other commands find it with --data-dir ${config.dataDir}`);
   await using node = await connectNode(config.dataDir, { signal });
   // A forming cluster takes no writes. The join line carries the pool to the machine that completes it.
-  if (pool.length > 0 && condition !== "forming") say(await waitFor("the pool", () => offerPool(node, pool), signal));
-  else if (pool.length > 0) say("the join that completes the cluster sets the pool");
+  if (condition === "forming") {
+    if (pool.length > 0) say("the pool is not set yet: the join that completes the cluster sets it, if it has --pool");
+  } else {
+    const note = await (pool.length === 0
+      ? noPoolNote(node)
+      : waitFor("the pool", () => offerPool(node, pool), waiting));
+    if (note !== undefined) say(note);
+  }
   if (token !== undefined) return;
-  const secret = await waitFor("a join token", () => joinToken(node, config.dataDir), signal);
+  const secret = await waitFor("a join token", () => joinToken(node, config.dataDir), waiting);
   say("\nRun this as root on each other machine. Keep it secret: for up to a day, it lets any machine join.\n");
   say(joinLine(secret, config, pool));
 }

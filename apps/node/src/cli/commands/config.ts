@@ -1,12 +1,12 @@
 import type { ClusterDeclaration } from "@revoada/cluster";
 import { FabricError, isFabricError } from "@revoada/fabric";
-import { toPlain } from "@revoada/host/client";
+import { dataPaths, toPlain } from "@revoada/host/client";
 import { type ConfigSources, explainConfig, type ExplainedSetting, loadConfig } from "../../config/config.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { configSchema } from "../../config/schema.ts";
 import { settings } from "../../config/settings.ts";
 import { declare, foundingOperators } from "../../daemon/declare.ts";
-import { ConfigInvalidError, FaceDoesNotListenError } from "../../errors.ts";
+import { ConfigInvalidError } from "../../errors.ts";
 import { facePlugin } from "../../face-packages.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { outputFlag, renderTable, type Cell } from "../output.ts";
@@ -98,16 +98,21 @@ async function checkFaces(sources: ConfigSources): Promise<void> {
 }
 
 /** The checks with which `up` begins. Tokens and keys may be on the node's machine only, so a missing file is a warning. */
-async function checkStart({ io }: Invocation, config: NodeConfig, declared: ClusterDeclaration): Promise<void> {
-  if (config.faceListen !== undefined) throw new FaceDoesNotListenError(declared.face.name);
-  const { entranceOf } = await import("../../daemon/node-options.ts");
-  try {
-    const { declaration } = await entranceOf(config);
-    if (declaration !== undefined) await foundingOperators(config, declaration);
-  } catch (error) {
-    if (!isFabricError(error, "CLI_FILE_UNAVAILABLE")) throw error;
-    io.stderr.write(`warning: not checked: ${error.message}\n`);
-  }
+async function checkStart({ io }: Invocation, config: NodeConfig): Promise<void> {
+  const { checkExpectation, parseJoinToken, readNodeFile } = await import("@revoada/host");
+  const { checkCombination, checkMember } = await import("../../daemon/check-settings.ts");
+  const { discoveryOf, entranceOf } = await import("../../daemon/node-options.ts");
+  checkCombination(config);
+  const warn = (error: unknown): undefined => {
+    const isClosed = (error as NodeJS.ErrnoException).code === "EACCES";
+    if (!isClosed && !isFabricError(error, "CLI_FILE_UNAVAILABLE")) throw error;
+    io.stderr.write(`warning: not checked: ${(error as Error).message}\n`);
+  };
+  const { declaration, expect, join } = (await entranceOf(config).catch(warn)) ?? {};
+  const member = await readNodeFile(dataPaths(config.dataDir)).catch(warn);
+  if (member !== undefined) return checkMember(config, member, join === undefined ? undefined : parseJoinToken(join));
+  if (declaration !== undefined) await foundingOperators(config, declaration).catch(warn);
+  if (expect !== undefined) checkExpectation(expect, discoveryOf(config).length > 0);
 }
 
 const validateCommand: CommandSpec = {
@@ -115,6 +120,7 @@ const validateCommand: CommandSpec = {
   summary: "check the settings; exits with 2 if one is invalid",
   details: [
     "A topology and a strategy are checked together, and each face checks its own settings. Mistakes are reported with file, line and column.",
+    "If the data directory has a node, the settings must fit it. Whether the machine fits them is for revoada doctor to tell.",
   ],
   flags: [...settingFlags, outputFlag],
   examples: [{ command: "revoada config validate --config revoada.yaml", meaning: "before it is rolled out" }],
@@ -122,7 +128,7 @@ const validateCommand: CommandSpec = {
     const sources = sourcesOf(invocation);
     const declared = await declaredBy(sources);
     await checkFaces(sources);
-    await checkStart(invocation, await loadConfig(sources), declared);
+    await checkStart(invocation, await loadConfig(sources));
     const declaration = declared.id();
     show(invocation, { ok: true, declaration }, () => `valid; a founder would declare ${declaration}\n`);
   },

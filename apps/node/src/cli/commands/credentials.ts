@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { dayMs, keyKinds, type CredentialLine, type KeyReport, type RevocationReport } from "@revoada/access";
 import { toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
+import { textOf } from "../../config/text-file.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { makeOutputDirectory, readInput, readStdin, writeOutput } from "../files.ts";
@@ -69,7 +70,7 @@ function rowOf({ id, type, user, groups, audiences, issuedMs, expiresMs, state }
 
 async function readText(invocation: Invocation, file: string): Promise<string> {
   const bytes = await (file === "-" ? readStdin(invocation, maxFileBytes) : readInput(invocation, file, maxFileBytes));
-  return Buffer.from(bytes).toString();
+  return textOf(bytes, file);
 }
 
 /** Makes a key, has the cluster sign its certificate, and writes both with the authority's. */

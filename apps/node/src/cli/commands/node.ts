@@ -1,4 +1,4 @@
-import { type FormationCommand, isFabricError, shortId } from "@revoada/fabric";
+import { FabricError, type FormationCommand, isFabricError, shortId } from "@revoada/fabric";
 import { type LostVolume, type RemovalPlan, toPlain } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import { CliValueError } from "../../errors.ts";
@@ -35,6 +35,20 @@ async function askPlan<Plan>(
   }
 }
 
+/** Rejects if a vote would be lost. Leaving and removal first move the node's seat as a quarantine does, which has a dry run. */
+async function checkSeat(node: NodeClient, id: string, code: string): Promise<void> {
+  const { condition, members } = await node.status();
+  const member = members.find((one) => one.id === id);
+  if (condition === "no-quorum" || member?.replica !== "voter" || member.status !== "alive") return;
+  try {
+    await node.propose({ verb: "quarantine", node: id, dryRun: true });
+  } catch (error) {
+    if (isFabricError(error, "CLUSTER_SHIFT_REFUSED")) throw new FabricError(code, error.message, { cause: error });
+    // Such as a node that is in quarantine already. That does not stop the real command.
+    if (!isFabricError(error)) throw error;
+  }
+}
+
 /** `revoada leave`. */
 export const leaveCommand: CommandSpec = {
   path: ["leave"],
@@ -55,7 +69,10 @@ export const leaveCommand: CommandSpec = {
     const plan = await askPlan<{ readonly volumes: readonly LostVolume[] }>(invocation, node, "node.planLeave", {});
     const volumes = plan?.volumes ?? [];
     const losses = volumesText("this machine", volumes, true);
-    if (invocation.has("dry-run")) return show(invocation, { volumes }, () => losses);
+    if (invocation.has("dry-run")) {
+      show(invocation, { volumes }, () => losses);
+      return checkSeat(node, (await node.status()).id, "CLUSTER_LEAVE_REFUSED");
+    }
     if (volumes.length > 0) invocation.io.stderr.write(losses);
     if (plan === undefined || volumes.length > 0) await confirm(invocation, "Leave anyway?");
     const warning = await removalWarning(invocation, node);
@@ -78,7 +95,15 @@ async function removeNode(
   const id = plan?.id ?? (await node.status()).members.find(({ name }) => name === given)?.id ?? given;
   const label = plan?.name ?? given;
   const losses = plan === undefined ? "" : planText(`node ${label}`, plan, isGone);
-  if (invocation.has("dry-run")) return show(invocation, { ...plan }, () => losses || "no volume is lost\n");
+  if (invocation.has("dry-run")) {
+    show(invocation, { ...plan }, () => losses || "no volume is lost\n");
+    if (id === (await node.status()).id)
+      throw new FabricError(
+        "CLUSTER_REMOVE_REFUSED",
+        "a node does not remove itself: it leaves, or another removes it",
+      );
+    return checkSeat(node, id, "CLUSTER_REMOVE_REFUSED");
+  }
   stderr.write(losses);
   if (isGone) await confirm(invocation, "A machine that still runs can corrupt data. Is it switched off for good?");
   else if (plan?.volumes.length !== 0) await confirm(invocation, "Remove it anyway?");

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { prescribedStrategies, type FabricStrategy } from "@revoada/fabric";
+import { prescribedStrategies, proveLiveness, type FabricStrategy } from "@revoada/fabric";
 import type { DeclarationReport } from "@revoada/host/client";
 import { looksLikeFile } from "../../config/parsers.ts";
 import { askedStrategy, strategyInFile } from "../../daemon/declare.ts";
@@ -91,6 +91,7 @@ function renderDeclaration(report: DeclarationReport, paint: Paint): string {
 
 async function showNamed(invocation: Invocation, name: string): Promise<void> {
   const strategy = await strategyNamed(invocation, name);
+  proveLiveness(strategy);
   show(invocation, strategy, (paint) => renderFacts(flat(strategy, ""), paint));
 }
 

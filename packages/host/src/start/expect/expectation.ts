@@ -44,6 +44,29 @@ export function parseExpectedNodes(text: string, path: string): readonly Expecte
   return nodes;
 }
 
+/** Checks what does not depend on which of the nodes this is. Throws `NODE_EXPECT_INVALID`. */
+export function checkExpectation(
+  {
+    count,
+    nodes,
+    secret,
+  }: { readonly count: number; readonly nodes: readonly ExpectedNode[]; readonly secret: Uint8Array },
+  hasDiscovery: boolean,
+): void {
+  if (nodes.length === 0 || nodes.length > maxNodes)
+    throw new ExpectInvalidError(`${nodes.length} nodes are listed, expected 1 to ${maxNodes}`);
+  const twice = nodes.find(({ id }, index) => nodes.findIndex((other) => other.id === id) < index);
+  if (twice !== undefined) throw new ExpectInvalidError(`node ${twice.id} is listed twice`);
+  if (nodes.length !== count) throw new ExpectInvalidError(`${nodes.length} nodes are listed, ${count} are expected`);
+  if (secret.length < leastSecretBytes)
+    throw new ExpectInvalidError(`the secret has ${secret.length} bytes, at least ${leastSecretBytes} are needed`);
+  // One of them may be this node.
+  if (!hasDiscovery && nodes.filter(({ addresses }) => addresses.length === 0).length > 1)
+    throw new ExpectInvalidError(
+      "nodes are listed without an address, and no discovery is configured: see --seed and --discover",
+    );
+}
+
 /**
  * The shared state of bootstrap nodes: their ids and a secret. The lowest id is the founder. Every message is bound to
  * the ids, the secret and the connection.
@@ -68,20 +91,12 @@ export class Expectation {
   }) {
     const { self, count, nodes, secret } = given;
     const sorted = nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-    const [first] = sorted;
-    if (first === undefined || sorted.length > maxNodes)
-      throw new ExpectInvalidError(`${sorted.length} nodes are listed, expected 1 to ${maxNodes}`);
-    const twice = sorted.find(({ id }, index) => sorted[index + 1]?.id === id);
-    if (twice !== undefined) throw new ExpectInvalidError(`node ${twice.id} is listed twice`);
-    if (sorted.length !== count)
-      throw new ExpectInvalidError(`${sorted.length} nodes are listed, ${count} are expected`);
+    checkExpectation({ count, nodes, secret }, true);
     if (!sorted.some(({ id }) => id === self))
       throw new ExpectInvalidError(`this node, ${self}, is not among those that are listed`);
-    if (secret.length < leastSecretBytes)
-      throw new ExpectInvalidError(`the secret has ${secret.length} bytes, at least ${leastSecretBytes} are needed`);
     this.self = self;
     this.nodes = sorted;
-    this.founder = first.id;
+    this.founder = (sorted[0] as ExpectedNode).id;
     this.#secret = secret;
     this.#context = encodeCanonical(sorted.map(({ id }) => id));
     this.#key = this.#derive("words", 32);

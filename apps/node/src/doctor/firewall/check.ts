@@ -1,0 +1,120 @@
+/** Follows the packets that a node depends on through the rules of the machine's firewalls. */
+import { hasProgram, outputOf, readIfPresent } from "../../service/system.ts";
+import { contains, type HostAddress, hostAddresses } from "../../setup/host-address.ts";
+import { failed, type Finding, needsRoot, orOk, warning } from "../finding.ts";
+import { type Subject, usesPodNetwork } from "../subject.ts";
+import { parseIptables } from "./iptables.ts";
+import { type Need, needsOf, originsOf, ownAddress } from "./needs.ts";
+import { type Backend, parseNftables } from "./nftables.ts";
+import { forwardingRemedy, openingRemedy } from "./remedies.ts";
+import { type Packet, type Table, tableDropping } from "./rules.ts";
+
+interface Firewalls {
+  readonly tables: readonly Table[];
+  readonly backends: readonly Backend[];
+}
+
+function readFirewalls(): Firewalls {
+  const listing = outputOf("nft", "--json", "list", "ruleset");
+  if (listing === undefined) throw new Error("nft list ruleset failed");
+  const { tables, backends } = parseNftables(listing);
+  // nft does not show the extensions of iptables.
+  const complete = tables.map((table) => {
+    const isOpaque = table.name === "ip filter" && table.listing.includes('"xt"');
+    const rules = isOpaque ? outputOf("iptables-nft", "--list-rules") : undefined;
+    return rules === undefined ? table : parseIptables(table.name, rules);
+  });
+  // Asking for a table that is not loaded would load it.
+  const isLoaded = readIfPresent("/proc/net/ip_tables_names")?.includes("filter") === true;
+  const legacy = isLoaded ? outputOf("iptables-legacy", "--list-rules") : undefined;
+  return {
+    tables: legacy === undefined ? complete : [...complete, parseIptables("iptables-legacy", legacy)],
+    backends,
+  };
+}
+
+/** Only what certainly cuts pods off from each other is a failure. */
+function checkForwarding(subject: Subject, own: HostAddress, tables: readonly Table[]): readonly Finding[] {
+  const { pods, anywhere } = originsOf(subject, own);
+  const [pod = ""] = pods.samples;
+  const [outside = ""] = anywhere.samples;
+  const base = { hook: "forward", protocol: "tcp", port: 443, isTranslated: false } as const;
+  const outgoing = { ...base, source: pod, inLink: pods.link, outLink: own.link };
+  const incoming = { ...base, destination: pod, inLink: own.link, outLink: pods.link, isTranslated: true };
+  const routes: readonly (readonly [string, Packet])[] = [
+    ["pods cannot reach other machines", { ...outgoing, destination: pod }],
+    ["pods cannot reach the internet", { ...outgoing, destination: outside }],
+    ["clients cannot reach the Services of containers", { ...incoming, source: own.address }],
+  ];
+  for (const [index, [effect, packet]] of routes.entries()) {
+    const table = tableDropping(tables, packet);
+    if (table === undefined) continue;
+    const isFatal = index === 0 && tableDropping(tables, packet, true) !== undefined;
+    const detail = `the table "${table.name}" drops forwarded packets, so ${effect}`;
+    return [(isFatal ? failed : warning)(detail, forwardingRemedy(table.listing, pods.network))];
+  }
+  return [];
+}
+
+/** The networks, or single nodes outside them, to which a table closes the ports. */
+function closedTo(need: Need, own: HostAddress, table: Table): readonly string[] {
+  const { protocol, ports, origin, isTranslated = false, behind } = need;
+  const isDropped = (source: string, port: number, changes = {}): boolean => {
+    const route = { hook: "input", destination: own.address, inLink: origin.link, outLink: "" } as const;
+    return tableDropping([table], { ...route, protocol, source, port, isTranslated, ...changes }) !== undefined;
+  };
+  if (need.isForMonitoring === true && new RegExp(`\\b${ports[0]}\\b`).test(table.listing)) return [];
+  const refused = origin.samples
+    .filter((source) => behind === undefined || !isDropped(source, behind, { isTranslated: false }))
+    .filter((source) => ports.some((port) => isDropped(source, port)));
+  return [...new Set(refused.map((source) => (contains(origin.network, source) ? origin.network : source)))];
+}
+
+function describeNeeds(needs: readonly Need[]): string {
+  const names = Map.groupBy(needs, ({ purpose }) => purpose)
+    .entries()
+    .map(([purpose, group]) => {
+      const ports = group.map(({ protocol, ports: ends }) => `${ends.join("-")}/${protocol}`);
+      return `${ports.join(", ")} (${purpose})`;
+    });
+  return [...names].join(", ");
+}
+
+/** Only warnings: a single machine, or one whose clients are elsewhere, may not need a port. */
+function checkInput(needs: readonly Need[], own: HostAddress, table: Table): readonly Finding[] {
+  const closed = new Map<string, Need[]>();
+  for (const need of needs) {
+    for (const network of closedTo(need, own, table)) {
+      const known = closed.get(network) ?? [];
+      const isSame = ({ protocol, ports }: Need): boolean => protocol === need.protocol && ports[0] === need.ports[0];
+      if (!known.some(isSame)) closed.set(network, [...known, need]);
+    }
+  }
+  return Array.from(closed, ([network, group]) =>
+    warning(
+      `the table "${table.name}" drops packets from ${network} to ${describeNeeds(group)}`,
+      openingRemedy(table.listing, network, group),
+    ),
+  );
+}
+
+/** The problems of a node with these firewalls. */
+export function judgeFirewalls(
+  subject: Subject,
+  { tables, backends }: Firewalls,
+  addresses: readonly HostAddress[] = hostAddresses(),
+): readonly Finding[] {
+  const own = ownAddress(subject, addresses);
+  if (own === undefined) return [];
+  const needs = needsOf(subject, own, backends);
+  return [
+    ...(usesPodNetwork(subject.config) ? checkForwarding(subject, own, tables) : []),
+    ...tables.flatMap((table) => checkInput(needs, own, table)),
+  ];
+}
+
+export function checkFirewall(subject: Subject): readonly Finding[] {
+  if (!subject.isRoot) return [needsRoot("read the firewall")];
+  if (!hasProgram("nft")) return [{ state: "skipped", detail: "nft is missing", remedy: "apt install nftables" }];
+  return orOk(judgeFirewalls(subject, readFirewalls()), "found none that drops the cluster's packets");
+}

@@ -1,0 +1,137 @@
+/** The connections that a node must accept. */
+import { splitAddress } from "@revoada/fabric/util";
+import { defaultListen, defaultPodRange } from "@revoada/host/client";
+import { chooseAddress, type HostAddress, networkOf } from "../../setup/host-address.ts";
+import { portsOf } from "../ports.ts";
+import { type Subject, usesPodNetwork } from "../subject.ts";
+import type { Backend } from "./nftables.ts";
+import type { Packet } from "./rules.ts";
+
+/** Where connections come from. */
+export interface Origin {
+  /** For a firewall's rule. */
+  readonly network: string;
+  /** Addresses that stand for it. */
+  readonly samples: readonly string[];
+  readonly link: string;
+}
+
+/** Ports that must be open to an origin. */
+export interface Need {
+  readonly protocol: Packet["protocol"];
+  /** One port, or the ends of a range. */
+  readonly ports: readonly number[];
+  readonly purpose: string;
+  readonly origin: Origin;
+  /** The node itself has changed the destination. */
+  readonly isTranslated?: boolean;
+  /** For a monitoring server, which may be anywhere: a rule that names the port is enough. */
+  readonly isForMonitoring?: boolean;
+  /** Needed only if this port is open to the origin. */
+  readonly behind?: number;
+}
+
+const protocols = ["tcp", "udp"] as const;
+const processPorts = [20_000, 29_999] as const;
+const nodePorts = [30_000, 32_767] as const;
+const kubeletPort = 10_250;
+const dnsPort = 10_053;
+const mdnsPort = 5353;
+
+/** The address at which other machines reach the node. Undefined if they do not. */
+export function ownAddress({ config }: Subject, addresses: readonly HostAddress[]): HostAddress | undefined {
+  const { host } = splitAddress(config.listen ?? defaultListen);
+  if (host.startsWith("127.")) return undefined;
+  const named = [host, splitAddress(config.advertise ?? defaultListen).host];
+  const chosen = named.find((one) => addresses.some(({ address }) => address === one)) ?? chooseAddress([], addresses);
+  return addresses.find(({ address }) => address === chosen);
+}
+
+/** Those who connect to the node at `own`. Until it knows other nodes, the local network stands for them. */
+export function originsOf(
+  { config, status }: Subject,
+  own: HostAddress,
+): Readonly<Record<"local" | "nodes" | "pods" | "anywhere", Origin>> {
+  const { link } = own;
+  const local = { network: networkOf(own.cidr), samples: [own.address], link };
+  const peers = (status?.members ?? [])
+    .filter(({ id, state }) => id !== status?.id && state !== "removed")
+    .flatMap(({ addresses }) => addresses.slice(0, 1).map((address) => splitAddress(address).host))
+    .filter((host) => /^[\d.]+$/.test(host));
+  const { podRange = defaultPodRange } = config;
+  return {
+    local,
+    nodes: peers.length === 0 ? local : { ...local, samples: peers },
+    pods: { network: podRange, samples: [podRange.replace(/\d+\/\d+$/, "2")], link: "revoada0" },
+    anywhere: { network: "0.0.0.0/0", samples: ["203.0.113.1"], link },
+  };
+}
+
+/** A node without containers joins the pod network for the sake of floating addresses. */
+export function hasPodNetwork({ config, hasPool }: Subject): boolean {
+  return usesPodNetwork(config) || (hasPool && config.podNetwork !== "off");
+}
+
+/** The ports that the settings name or imply. */
+function fixedNeeds(subject: Subject, own: HostAddress): readonly Need[] {
+  const { config } = subject;
+  const { local, nodes, pods } = originsOf(subject, own);
+  const needs: Need[] = portsOf(config)
+    .filter(({ host }) => !/^(127\.|localhost$|::1$)/.test(host))
+    .map(({ port, protocol, flag }) => ({
+      protocol,
+      ports: [port],
+      purpose: flag,
+      origin: flag === "--face" || flag === "--registry" ? local : nodes,
+      isForMonitoring: flag === "--admin-listen" || flag === "--metrics-listen",
+    }));
+  if ((config.metricsListen ?? "auto") === "auto" && (hasPodNetwork(subject) || runsProcesses(subject)))
+    needs.push({ protocol: "tcp", ports: [kubeletPort], purpose: "metrics", origin: local, isForMonitoring: true });
+  if (config.discover?.includes("mdns") === true)
+    needs.push({ protocol: "udp", ports: [mdnsPort], purpose: "mDNS", origin: local });
+  if (usesPodNetwork(config))
+    for (const protocol of protocols)
+      needs.push({ protocol, ports: [dnsPort], purpose: "cluster DNS", origin: pods, isTranslated: true });
+  return needs;
+}
+
+function runsProcesses({ config }: Subject): boolean {
+  return (config.processes ?? "off") !== "off";
+}
+
+/** A Service changes the port before the firewall sees it, so opening the Service's own port is not enough for a program on the host. */
+function serviceNeeds(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
+  const { local, nodes, pods, anywhere } = originsOf(subject, own);
+  const purpose = "Services of processes";
+  const isProcessPort = (port: number): boolean => processPorts[0] <= port && port <= processPorts[1];
+  const onHost = backends.filter(({ address }) => address === own.address);
+  const targets: Omit<Need, "origin">[] = [
+    ...(runsProcesses(subject) ? protocols.map((protocol) => ({ protocol, ports: processPorts, purpose })) : []),
+    ...onHost
+      .filter(({ port }) => !isProcessPort(port))
+      .map(({ protocol, port }) => ({ protocol, ports: [port], purpose: "a Service's target" })),
+  ];
+  // Another node has translated the address already, and the firewall here cannot tell.
+  const needs: Need[] = targets.map((target) => ({ ...target, origin: nodes }));
+  if (!hasPodNetwork(subject) && runsProcesses(subject))
+    for (const protocol of protocols) needs.push({ protocol, ports: nodePorts, purpose: "node ports", origin: local });
+  if (usesPodNetwork(subject.config))
+    for (const target of targets) needs.push({ ...target, origin: pods, isTranslated: true });
+  for (const { protocol, port, externalPort } of onHost) {
+    if (externalPort === undefined) continue;
+    const ports = isProcessPort(port) ? processPorts : [port];
+    const target = {
+      protocol,
+      ports,
+      purpose: isProcessPort(port) ? purpose : "a Service's target",
+      isTranslated: true,
+    };
+    needs.push({ ...target, origin: local }, { ...target, origin: anywhere, behind: externalPort });
+  }
+  return needs;
+}
+
+/** `backends` are those of all Services. */
+export function needsOf(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
+  return [...fixedNeeds(subject, own), ...serviceNeeds(subject, own, backends)];
+}
