@@ -397,6 +397,9 @@ importers:
       '@example/config-http':
         specifier: workspace:^
         version: link:../../examples/face-config-http
+      '@example/disk-watch':
+        specifier: workspace:^
+        version: link:../../examples/service-disk-watch
       '@example/three-regions':
         specifier: workspace:^
         version: link:../../examples/topology-three-regions
@@ -534,6 +537,21 @@ importers:
         specifier: workspace:^
         version: link:../../packages/fabric
     devDependencies:
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  examples/service-disk-watch:
+    devDependencies:
+      '@revoada/cluster':
+        specifier: workspace:^
+        version: link:../../packages/cluster
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2

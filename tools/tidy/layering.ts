@@ -79,6 +79,7 @@ const narrowed: Readonly<Record<string, readonly string[]>> = {
   "examples/durable-cluster": ["fabric", "cluster"],
   "examples/kubernetes-in-tests": ["cluster", "face-k8s"],
   "examples/face-config-http": ["fabric"],
+  "examples/service-disk-watch": ["fabric", "cluster"],
   "examples/topology-three-regions": ["fabric", "topology"],
 };
 

@@ -80,3 +80,10 @@ export class SetupUnfinishedError extends FabricError {
     super("NODE_SETUP_UNFINISHED", `${why}; once that is corrected, repeat this command`);
   }
 }
+
+/** A package that is named as a service cannot be used as one. */
+export class ServicePackageError extends FabricError {
+  constructor(name: string, why: string, cause?: unknown) {
+    super("SERVICE_PACKAGE_INVALID", `package ${name} cannot be used as a service: ${why}`, { cause });
+  }
+}

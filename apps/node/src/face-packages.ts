@@ -12,9 +12,7 @@ import type { FaceWorkerModule } from "@revoada/workload/controller";
 import { builtinFaces } from "./builtins.ts";
 import type { FaceSetting } from "./config/face-setting.ts";
 import { withFastResolution } from "./tuning/module-resolution.ts";
-import { importPackage, isPackageName, locatePackage } from "./packages.ts";
-
-const importTimeoutMs = 5000;
+import { importPackage, isPackageName, loadInTime, locatePackage } from "./packages.ts";
 
 /**
  * One plugin for each entry, then the other built-in faces, which are not served and have no `package`.
@@ -102,17 +100,13 @@ function latePlugin(name: string, load: () => Promise<FacePlugin>): FacePlugin {
   return late;
 }
 
-/** Runs code of a package, and names the package in its errors. It gets a deadline, since a top-level `await` may never finish. */
+/** Runs code of a package, and names the package in its errors. */
 async function guarded<Result>(name: string, run: () => Promise<Result>): Promise<Result> {
-  const { promise, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error(`it has not loaded after ${importTimeoutMs} ms`)), importTimeoutMs);
   try {
-    return await Promise.race([run(), promise]);
+    return await loadInTime(run);
   } catch (error) {
     if (isFabricError(error)) throw error;
     throw new FacePackageError(name, error instanceof Error ? error.message : String(error), error);
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -6,6 +6,7 @@ const packageName = /^(?:@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/;
 
 /** Where `npm install --global` puts packages, with Node from its makers and from a distribution. The packaged program is not beside them. */
 const globalPrefixes = ["/usr/local/lib", "/usr/lib"];
+const loadTimeoutMs = 5000;
 let sharing: ModuleHooks | undefined;
 
 /** Whether a string is a valid package name and not a Node builtin. */
@@ -42,4 +43,18 @@ export async function importPackage(path: string): Promise<Readonly<Record<strin
   // The hook stays, because a plugin imports its parts later.
   sharing ??= registerHooks({ resolve: resolveShared });
   return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
+}
+
+/** Runs code of a package with a deadline, since a top-level `await` may never finish. */
+export async function loadInTime<Result>(
+  run: () => Promise<Result>,
+  timeoutMs: number = loadTimeoutMs,
+): Promise<Result> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  const timer = setTimeout(() => reject(new Error(`it has not loaded after ${timeoutMs} ms`)), timeoutMs);
+  try {
+    return await Promise.race([run(), promise]);
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -67,6 +67,7 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     },
     ended: (restarts ? runAgain(run, stopped.signal) : run()).catch((error: unknown) => ({ reason: "failed", error })),
     status: () => current.status(),
+    service: (key) => current.service(key),
     ready: ({ timeoutMs = 60_000 } = {}) => awaitReady(() => current.status(), timeoutMs),
     kubeconfig: (order) => current.kubeconfig(order),
     addresses: () => current.addresses(),

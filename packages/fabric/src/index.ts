@@ -117,6 +117,12 @@ export type {
   ServedFacePackage, ServedFaceSettings, ServerCertificate, StartedFace,
 } from "./seams/served-face.ts";
 export type {
+  AuditFacts, MethodAudit, NodeService, ServiceCall, ServiceInstance, ServiceMethod, ServiceModule, ServiceProblem,
+  ServiceStatus, StopReason,
+} from "./seams/service.ts";
+export type { ServiceCluster, ServiceHost } from "./seams/service-host.ts";
+export { type ServiceKey, serviceKey, type ServiceOffer } from "./seams/service-key.ts";
+export type {
   TopologyPackage, TopologyPackageOptions, TopologyStrategy, TopologyViolation,
 } from "./seams/topology-strategy.ts";
 export type {

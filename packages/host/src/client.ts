@@ -38,6 +38,7 @@ export type { FormationLine, FormationReport, MemberStatusLine, NodeStatus } fro
 export type { UpgradeReport } from "./monitoring/upgrade.ts";
 export type { LastBackup, LostVolume, RemovalPlan, RemovalTarget } from "./removal/reports.ts";
 export type { NetworkPolicyReport, RuntimeReport, ServiceProblem } from "./service.ts";
+export type { MethodReport, ServiceReport } from "./service-set.ts";
 export type { RestartReport } from "./thread/task-runner.ts";
 export { localSnapshots, type LocalSnapshot } from "./snapshots/files.ts";
 export { version } from "./version.ts";

@@ -164,3 +164,17 @@ export class NoKubernetesError extends FabricError {
     super("FACE_NO_KUBERNETES", `no node serves the Kubernetes API: ${reason}`, { retryable });
   }
 }
+
+/** A service could not be created or started, or one of its steps failed. */
+export class ServiceFailedError extends FabricError {
+  constructor(name: string, why: string, cause?: unknown) {
+    super("SERVICE_FAILED", `the service ${name} failed: ${why}`, { cause });
+  }
+}
+
+/** No service of the node offers an API that was asked for. */
+export class ServiceMissingError extends FabricError {
+  constructor(key: string) {
+    super("SERVICE_MISSING", `no service of this node offers ${key}`);
+  }
+}

@@ -12,6 +12,7 @@ import {
   type ClusterOverview,
   type FabricError,
   type NodeId,
+  type ServiceKey,
 } from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
 import type { AddressOrder, AddressReport } from "./addresses/report.ts";
@@ -23,7 +24,7 @@ import type { UserOrder } from "./control/credential-control.ts";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import type { NodeFile } from "./data-directory/node-file.ts";
 import { tokenDefaults } from "./defaults.ts";
-import { NodeFailedError } from "./errors.ts";
+import { NodeFailedError, ServiceMissingError } from "./errors.ts";
 import type { NodeEnvironment } from "./layers.ts";
 import { archiveOf, topologiesOf, type NodeOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
@@ -57,6 +58,8 @@ export interface HostedNode {
   /** Incidents, health, backups, addresses and volumes. Needs no quorum. */
   readonly overview: ClusterOverview;
   status(): NodeStatus;
+  /** What one of the node's services offers under a key. Ask when you use it: a restart replaces it. Throws `SERVICE_MISSING`. */
+  service<Api>(key: ServiceKey<Api>): Api;
   /** Transfers leadership and stops. The node stays a member, and its programs keep running. Idempotent. */
   stop(): Promise<void>;
   /** Stops the programs too, and hands nothing over: for a cluster that is thrown away. */
@@ -112,6 +115,8 @@ export interface NodeParts extends NodeEnvironment {
   readonly admin: AdminEndpoint;
   readonly services: NodeServices;
   readonly tasks: TaskRunner;
+  /** Abandons the start. */
+  readonly signal: AbortSignal;
   readonly audit?: { readonly log: AuditLog; readonly onCall: ControlServerOptions["onCall"] } | undefined;
 }
 
@@ -171,7 +176,15 @@ export class NodeProcess implements HostedNode {
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);
     await this.#awaitOwnPlace();
     const control = controlRegistry();
-    this.#taken.use(services).start({ ...this.#parts, options: config, control, guard: (one) => keeper.guard(one) });
+    // The node's own methods come first, so that a service which takes one of their names is the one that fails.
+    this.#registerControl(control);
+    await this.#taken.use(services).start({
+      ...this.#parts,
+      options: config,
+      control,
+      guard: (catalog) => keeper.guard(catalog),
+      signal: AbortSignal.any([this.#parts.signal, this.#abort.signal]),
+    });
     serveAudit(this.#auditNode(), control);
     void this.#endProgramsOnRemoval();
     this.#taken.use(await this.#openControl(control));
@@ -252,6 +265,12 @@ export class NodeProcess implements HostedNode {
     return issueKubeconfig(this.#parts.services, this.#file.cluster, order);
   }
 
+  service<Api>(key: ServiceKey<Api>): Api {
+    const api = this.#parts.services.set.find(key);
+    if (api === undefined) throw new ServiceMissingError(key.name);
+    return api;
+  }
+
   get overview(): ClusterOverview {
     return this.#parts.services.overview;
   }
@@ -295,6 +314,7 @@ export class NodeProcess implements HostedNode {
       advertise: advertisedAddresses(config.advertise, node.transport.listening()),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
+      services: services.set.statuses(),
       problems: services.problems(),
       backup: services.backups?.status(),
       audit: this.#parts.audit?.log.status(),
@@ -323,10 +343,12 @@ export class NodeProcess implements HostedNode {
   async leave(options: { readonly timeoutMs: number }): Promise<void> {
     const { cluster, logger } = this.#parts;
     logger.info("leaving the cluster");
-    const undo = await this.#parts.services.context.provided.programs?.prepareLeave?.();
-    await cluster.leave(options).catch((error: unknown) => {
-      undo?.();
-      throw error;
+    await this.#parts.services.set.aroundLeave(async () => {
+      const undo = await this.#parts.services.context.provided.programs?.prepareLeave?.();
+      await cluster.leave(options).catch((error: unknown) => {
+        undo?.();
+        throw error;
+      });
     });
     await this.#save({ left: true });
     // Let the response go out before the socket closes.
@@ -426,11 +448,12 @@ export class NodeProcess implements HostedNode {
     }
   }
 
-  /** Opens the control socket, which serves the face's verbs and the node's control methods. */
-  async #openControl(control: ReturnType<typeof controlRegistry>): Promise<AsyncDisposable> {
-    const { cluster, config, services, data, node, clock, logger } = this.#parts;
+  #registerControl(control: ReturnType<typeof controlRegistry>): void {
+    const { cluster, config, services, node, clock } = this.#parts;
     registerControl(control, {
-      ...{ cluster, services, attestor: node.attestor },
+      cluster,
+      services,
+      attestor: node.attestor,
       status: () => this.status(),
       leave: (options) => this.leave(options),
       rotateKey: (options) => this.rotateKey(options),
@@ -438,6 +461,11 @@ export class NodeProcess implements HostedNode {
       wallMs: () => clock.wallMs(),
       archiveTo: (directory) => archiveOf(config, directory),
     });
+  }
+
+  /** Opens the control socket, which serves the face's verbs and the node's control methods. */
+  async #openControl(control: ReturnType<typeof controlRegistry>): Promise<AsyncDisposable> {
+    const { cluster, data, logger } = this.#parts;
     // Resolved per call: the face changes when the node gains or loses its replica.
     return controlServer({
       path: await data.chooseSocket(),

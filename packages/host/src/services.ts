@@ -12,6 +12,7 @@ import {
   type FacePlugin,
   type NodePolicy,
   sessionTimings,
+  type StopReason,
 } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { askWitness } from "@revoada/fabric/runtime";
@@ -40,9 +41,9 @@ import type {
   Provided,
   RuntimeReport,
   ServiceContext,
-  ServiceInstance,
   ServiceProblem,
 } from "./service.ts";
+import { ServiceSet } from "./service-set.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
 import { version } from "./version.ts";
@@ -55,6 +56,8 @@ export interface ServiceOptions extends NodeEnvironment {
   readonly metrics: MetricsRegistry;
   readonly tasks: TaskRunner;
   readonly audit?: { readonly log: AuditLog } | undefined;
+  /** Abandons the start. */
+  readonly signal: AbortSignal;
   /** Wraps the catalogs of services, so that no pod runs under a name that is not this node's. */
   readonly guard: (catalog: Catalog) => Catalog;
 }
@@ -81,7 +84,7 @@ export class NodeServices implements AsyncDisposable {
     return this.#overview[method](argument);
   });
   #overview: ClusterOverview | undefined;
-  readonly #instances: readonly ServiceInstance[];
+  readonly set: ServiceSet<ServiceContext> = new ServiceSet();
   readonly #plugins: readonly FacePlugin[];
   readonly #provided: Provided = {};
   readonly #started = Promise.withResolvers<StartedServices>();
@@ -91,34 +94,35 @@ export class NodeServices implements AsyncDisposable {
   #ending: Promise<void> | undefined;
   readonly #release = new ReleaseStack();
 
-  private constructor(instances: readonly ServiceInstance[], plugins: readonly FacePlugin[]) {
-    this.#instances = instances;
+  private constructor(plugins: readonly FacePlugin[]) {
     this.#plugins = plugins;
-    for (const { provides } of instances) Object.assign(this.#provided, provides);
   }
 
   /** Faces need the controllers and the agents' calls, so they bring `workloads()` with them. */
   static async create(given: readonly NodeService[], faces: readonly FacePlugin[]): Promise<NodeServices> {
-    const instances = await Promise.all(given.map(async (service) => service.create()));
-    if (faces.length > 0 && instances.every(({ provides }) => provides?.programs === undefined))
-      instances.push(await workloads().create());
-    return new NodeServices(instances, faces);
+    const services = new NodeServices(faces);
+    await services.#add(given);
+    if (faces.length > 0 && services.#provided.programs === undefined) await services.#add([workloads()]);
+    return services;
+  }
+
+  #add(given: readonly NodeService[]): Promise<void> {
+    const noted = given.map((service) => ({
+      name: service.name,
+      isOptional: service.isOptional ?? false,
+      create: async () => {
+        const instance = await service.create();
+        Object.assign(this.#provided, instance?.provides);
+        return instance;
+      },
+    }));
+    return this.set.add(noted);
   }
 
   /** The master duties of these services. They wait until the services have started. */
   duties(): readonly Duty[] {
     const ofFaces = this.#plugins.length > 0 ? [formationObjects(this.#started.promise, this.#formats)] : [];
-    return [...this.#instances.flatMap(({ duties = [] }) => duties), ...ofFaces];
-  }
-
-  wrapCatalog<T extends Catalog>(catalog: T, which: "local" | "shared"): T {
-    return this.#instances.reduce((inner, service) => service.wrapCatalog?.(inner, which) ?? inner, catalog);
-  }
-
-  valueBytes(value: Uint8Array): number {
-    let bytes = value.length;
-    for (const service of this.#instances) bytes = Math.max(bytes, service.valueBytes?.(value) ?? 0);
-    return bytes;
+    return [...this.set.duties(), ...ofFaces];
   }
 
   /** The catalog of the native face, through which snapshots are restored. */
@@ -133,7 +137,7 @@ export class NodeServices implements AsyncDisposable {
   }
 
   /** Starts the services in order, then the faces. A face that fails to start is retried in the background. */
-  start(parts: ServiceOptions): void {
+  async start(parts: ServiceOptions): Promise<void> {
     const { cluster, node, control, guard, tasks, clock, random, logger, metrics } = parts;
     const { directory, advertise, adminListen } = parts.options;
     const { transport, formerIds } = node;
@@ -162,13 +166,11 @@ export class NodeServices implements AsyncDisposable {
       catalog: guard(catalog),
       objects: objectCatalog(guard(this.encryption.agentCatalog(cluster.catalog())), codec),
       provided: this.#provided,
+      service: (key) => this.set.find(key),
       renderMetrics: () => metrics.render(),
       auditor: (name) => parts.audit?.log.auditor(name),
     };
-    for (const service of this.#instances) {
-      const started = service.start(context);
-      if (started !== undefined) this.#release.use(started);
-    }
+    await this.#release.use(this.set).start(context, parts.signal);
     const agents = this.#provided.programs?.agents;
     const faces =
       agents &&
@@ -230,20 +232,8 @@ export class NodeServices implements AsyncDisposable {
     return this.#parts?.access.certificateProblems() ?? [];
   }
 
-  /** What the services report. One that throws is a problem itself, and hides no other. */
   problems(): readonly ServiceProblem[] {
-    if (this.#parts === undefined) return [];
-    return this.#instances.flatMap((service) => {
-      try {
-        return service.problems?.() ?? [];
-      } catch (error) {
-        return {
-          subject: "service",
-          message: `a service cannot report its state: ${String(error)}`,
-          failsHealth: true,
-        };
-      }
-    });
+    return this.set.problems();
   }
 
   get faces(): FaceHost | undefined {
@@ -268,13 +258,15 @@ export class NodeServices implements AsyncDisposable {
   }
 
   /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
-  async beforeStop(reason: "stopped" | "left" | "rotated" | "failed"): Promise<void> {
+  async beforeStop(reason: StopReason): Promise<void> {
+    await this.set.beforeStop(reason);
     if (reason === "left" || this.#ending !== undefined) await this.endPrograms();
     else if (reason !== "failed") await this.#provided.programs?.prepareStop();
   }
 
   /** Stops all programs of this node for good. Their volumes stay. */
   async endPrograms(): Promise<void> {
+    await this.set.afterLeave();
     await (this.#ending ??= this.#provided.programs?.end());
   }
 

@@ -4,6 +4,7 @@ import { addressCommands } from "./commands/addresses.ts";
 import { applyCommand } from "./commands/apply.ts";
 import { auditCommands } from "./commands/audit.ts";
 import { backupCommands } from "./commands/backup.ts";
+import { callCommand } from "./commands/call.ts";
 import { chainArchiveCommand } from "./commands/chain-archive.ts";
 import { chainConvertCommand, chainExportCommand } from "./commands/chain-export.ts";
 import { chainShowCommand } from "./commands/chain.ts";
@@ -133,6 +134,7 @@ export const commands: readonly CommandSpec[] = [
   resetCommand,
   leaveCommand,
   reloadCommand,
+  callCommand,
   serviceInstallCommand,
   serviceUpgradeCommand,
   serviceRemoveCommand,

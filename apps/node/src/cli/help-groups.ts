@@ -10,7 +10,7 @@ export const helpGroups: ReadonlyMap<string, readonly string[]> = new Map([
   ["Resources and programs", ["list", "watch", "systemctl", "manifest", "lease", "address", "network-policy"]],
   ["Data", ["backup", "snapshot", "volume", "image", "content"]],
   ["The cluster", ["health", "incidents", "node", "token", "formation", "strategy", "duty"]],
-  ["This node", ["up", "config", "reload", "service", "leave", "identity", "key"]],
+  ["This node", ["up", "config", "reload", "call", "service", "leave", "identity", "key"]],
   ["Security", ["credential", "encryption", "audit", "chain", "operator"]],
   ["Repair", ["recover", "wal", "reset"]],
   ["Other", ["completion", "version"]],

@@ -1,5 +1,6 @@
 import type { AutopilotStrategy } from "@revoada/fabric";
 import type { FaceSetting } from "./face-setting.ts";
+import type { ServiceSetting } from "./service-setting.ts";
 
 /** How traffic between pods crosses nodes. */
 export const podNetworkModes = ["auto", "direct", "vxlan", "wireguard", "off"] as const;
@@ -51,6 +52,7 @@ export interface NodeConfig {
   readonly metricsListen?: string;
   readonly name?: string;
   readonly faces?: readonly FaceSetting[];
+  readonly services?: readonly ServiceSetting[];
   /** Default: `off`. */
   readonly processes?: ProcessMode;
   readonly diskReserve?: number;

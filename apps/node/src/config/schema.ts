@@ -88,6 +88,21 @@ const strategySchema: Schema = object(
   ["autopilot", "sessions"],
 );
 
+const packageList: Schema = {
+  type: "array",
+  maxItems: 16,
+  items: {
+    anyOf: [
+      { type: "string", minLength: 1, maxLength: 400 },
+      {
+        type: "object",
+        required: ["package"],
+        properties: { package: { type: "string", minLength: 1, maxLength: 214 } },
+      },
+    ],
+  },
+};
+
 /** The settings whose schema does not follow from a common type of value. */
 const shapes: Readonly<Partial<Record<SettingName, Schema>>> = {
   topology: { type: "string", minLength: 1, maxLength: 214, examples: topologyNames },
@@ -98,20 +113,8 @@ const shapes: Readonly<Partial<Record<SettingName, Schema>>> = {
     ],
   },
   autopilot: { oneOf: [{ type: "string", minLength: 1, maxLength: 512 }, autopilotSchema] },
-  faces: {
-    type: "array",
-    maxItems: 16,
-    items: {
-      anyOf: [
-        { type: "string", minLength: 1, maxLength: 400 },
-        {
-          type: "object",
-          required: ["package"],
-          properties: { package: { type: "string", minLength: 1, maxLength: 214 } },
-        },
-      ],
-    },
-  },
+  faces: packageList,
+  services: packageList,
   processIds: { anyOf: [{ type: "string" }, { type: "integer" }, { type: "array", examples: [[33, "100-999"]] }] },
 };
 

@@ -3,6 +3,7 @@ import { parseSeed } from "@revoada/discovery";
 import { defaultListen, defaultStateCheckSeconds, nodeNamePattern, snapshotDefaults } from "@revoada/host/client";
 import type { FlagSpec } from "../cli/command.ts";
 import { parseFaces } from "./face-setting.ts";
+import { parseServices } from "./service-setting.ts";
 import { logLevels, type NodeConfig, podNetworkModes, processModes } from "./node-config.ts";
 import {
   address,
@@ -219,6 +220,11 @@ export const settings: Settings = {
     "face",
     { value: "PACKAGE[?SETTING=VALUE]", repeatable: true, parse: parseFaces },
     "an API to serve here, such as kubernetes?listen=127.0.0.1:6443; repeatable",
+  ),
+  services: setting(
+    "service",
+    { value: "PACKAGE[?SETTING=VALUE]", repeatable: true, parse: parseServices },
+    "an installed package whose service runs in this node; repeatable",
   ),
   faceMemory: setting(
     "face-memory",

@@ -7,6 +7,7 @@ import type { NodeService } from "@revoada/host/plugins";
 import type { LogLevel, NodeConfig } from "../config/node-config.ts";
 import { FaceDoesNotListenError } from "../errors.ts";
 import { facePlugins } from "../face-packages.ts";
+import { packageServices } from "../service-packages.ts";
 import { withFastResolution } from "../tuning/module-resolution.ts";
 import { checkDeclaration, checkOperators, foundingOperators, rawFace } from "./declare.ts";
 import { discoveryOf, entranceOf, plainOptionsOf, servicesOf } from "./node-options.ts";
@@ -67,11 +68,17 @@ export async function startNode(options: StartOptions): Promise<RunningNode> {
       },
     }),
   };
+  const builtIn = [...servicesOf(config), settings];
   const nodeOptions: CreateNodeOptions = {
-    ...{ ...plainOptionsOf(config), declaration, join, expect, logger, signal },
+    ...plainOptionsOf(config),
+    declaration,
+    join,
+    expect,
+    logger,
+    signal,
     operators: (founded) => foundingOperators(config, founded),
     faces: await facePlugins(config.faces ?? []),
-    services: [...servicesOf(config), settings],
+    services: [...builtIn, ...(await packageServices(config.services ?? [], builtIn))],
     topologies: () => knownTopologies(config.topology, config.topologyPackages),
     async accept(committed, genesis) {
       await checkDeclaration(config, committed);

@@ -14,6 +14,7 @@ const sharedSettings = [
   "addressHook",
   "kubeletDir",
   "faces",
+  "services",
   "topologyPackages",
   "registryMirrors",
   "historyRevisions",

@@ -10,6 +10,7 @@ import { findSubject } from "../doctor/examine.ts";
 import type { Subject } from "../doctor/subject.ts";
 import { ConfigInvalidError, SetupRefusedError } from "../errors.ts";
 import { facePlugin } from "../face-packages.ts";
+import { packageService } from "../service-packages.ts";
 import { checkService, installedUnit, installService, systemctl, unitName } from "../service/install.ts";
 import { hasSystemd, isActive, runsWith, unitProperty } from "../service/system.ts";
 import { ownCommand, readsConfig } from "../service/unit.ts";
@@ -49,6 +50,7 @@ export async function planSetup(
   checkPool(pool, config, peers);
   checkFiles(config);
   await checkFaces(config);
+  await checkServicePackages(config);
   if (member === undefined) await checkEntrance(config, token, signal);
   const subject = await findSubject(config);
   if (subject.isRunning && !isActive(unitName))
@@ -84,6 +86,14 @@ async function checkFaces({ faces = [] }: NodeConfig): Promise<void> {
     for (const face of faces) await (await facePlugin(face)).serve?.();
   } catch (error) {
     throw new ConfigInvalidError("faces", messageOf(error));
+  }
+}
+
+async function checkServicePackages({ services = [] }: NodeConfig): Promise<void> {
+  try {
+    for (const service of services) await packageService(service);
+  } catch (error) {
+    throw new ConfigInvalidError("services", messageOf(error));
   }
 }
 

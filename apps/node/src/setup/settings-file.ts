@@ -118,11 +118,11 @@ export function withSettings(text: string, additions: Partial<NodeConfig>): stri
   return documents.map((one) => one.toString({ lineWidth: 0 })).join("");
 }
 
-/** A new file is readable by all, for `revoada doctor`, unless the settings of a face may hold a secret. */
+/** A new file is readable by all, for `revoada doctor`, unless the settings of a face or service may hold a secret. */
 export async function addSettings(path: string, additions: Partial<NodeConfig>): Promise<void> {
   const present = isAbsent(path) ? undefined : textOf(readFileSync(path), path);
   const bytes = Buffer.from(withSettings(present ?? "", additions));
-  const hasSecret = /password|secret|token/i.test(JSON.stringify(additions.faces ?? []));
+  const hasSecret = /password|secret|token/i.test(JSON.stringify([additions.faces, additions.services]));
   const mode = (present === undefined ? 0o644 : statSync(path).mode) & (hasSecret ? 0o770 : 0o777);
   await mkdir(dirname(path), { recursive: true });
   await writeDurably(present === undefined ? path : realpathSync(path), [bytes], { mode });

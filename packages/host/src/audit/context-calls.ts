@@ -9,20 +9,9 @@ import type {
   ServedFaceContext,
   StartedFace,
 } from "@revoada/fabric";
+import { auditAgentCall, auditFields, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { Recorder, Rule } from "./call.ts";
-import {
-  agentFacts,
-  at,
-  faceRules,
-  keyRules,
-  leaseRules,
-  named,
-  ofName,
-  ofRef,
-  refNames,
-  revisionOf,
-  words,
-} from "./facts.ts";
+import { faceRules, keyRules, leaseRules, ofName, ofRef, refNames, revisionOf } from "./facts.ts";
 import { HttpRequests } from "./http-requests.ts";
 import { audited, auditedMethods, overlay } from "./intercept.ts";
 
@@ -36,13 +25,13 @@ const objectRules: Partial<Record<keyof ObjectCatalog, Rule>> = {
   watch: faceRules.watch,
   write: {
     input(transaction) {
-      const writes = at(transaction, "writes");
+      const writes = fieldOf(transaction, "writes");
       const isDeletion =
-        Array.isArray(writes) && writes.length > 0 && writes.every((one) => at(one, "type") === "delete");
+        Array.isArray(writes) && writes.length > 0 && writes.every((one) => fieldOf(one, "type") === "delete");
       return { verb: isDeletion ? "delete" : "write", resource: refNames(writes) };
     },
     result: (result) =>
-      at(result, "succeeded") === true ? revisionOf(result) : { outcome: "failed", code: "CATALOG_CONFLICT" },
+      fieldOf(result, "succeeded") === true ? revisionOf(result) : { outcome: "failed", code: "CATALOG_CONFLICT" },
   },
 };
 
@@ -52,11 +41,11 @@ const spaceRules = {
   revoke: leaseRules.revoke,
   dropHistory: { verb: "keys.compact" },
 };
-const order: Rule = { input: (verb, node) => ({ ...ofName(node), verb: `node.${words([verb])}` }) };
-const open: Rule = { input: (_, call) => agentFacts(call) };
+const order: Rule = { input: (verb, node) => ({ ...ofName(node), verb: `node.${joinWords([verb])}` }) };
+const open: Rule = { input: (_, call) => auditAgentCall(call) };
 const accessRules: Partial<Record<keyof ClusterAccess, Rule>> = {
-  issueToken: { input: named("sub", "groups") },
-  signClient: { input: (_, user) => named("name", "groups")(user) },
+  issueToken: { input: auditFields("sub", "groups") },
+  signClient: { input: (_, user) => auditFields("name", "groups")(user) },
 };
 
 /** Starts a face that does not record its requests, and records its use of the context instead. */
@@ -92,7 +81,7 @@ function checks(access: ClusterAccess, requests: HttpRequests, auditor: Auditor)
       const claims = await access.verifyToken(token);
       note(
         ({ rawHeaders }) => rawHeaders.some((text) => text.includes(token)),
-        claims && { name: words([claims["sub"]]) },
+        claims && { name: joinWords([claims["sub"]]) },
       );
       return claims;
     },

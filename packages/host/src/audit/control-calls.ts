@@ -1,17 +1,14 @@
+import type { MethodAudit } from "@revoada/fabric";
+import { auditAgentCall, auditFields, auditVerb, auditedName, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { ControlServerOptions } from "@revoada/face-pure-raft";
 import { AuditedCall, type Facts, type Recorder, type Rule } from "./call.ts";
-import { agentFacts, at, faceRules, leaseRules, named, refName, words } from "./facts.ts";
+import { faceRules, leaseRules } from "./facts.ts";
 
 /** For the native face, and for the commands of operators. */
 export type Recorders = Readonly<Record<"face" | "control", Recorder>>;
 
-/** For a method that takes its verb as a parameter. */
-function verbOf(prefix: string, rest: (parameters: unknown) => Facts): (parameters: unknown) => Facts {
-  return (parameters) => ({ ...rest(parameters), verb: words([prefix, at(parameters, "verb")], ".") ?? prefix });
-}
-
 function withInput(rule: Rule, field: string): Rule {
-  return { ...rule, input: (parameters) => rule.input?.(at(parameters, field)) ?? {} };
+  return { ...rule, input: (parameters) => rule.input?.(fieldOf(parameters, field)) ?? {} };
 }
 
 /** A method without a rule is recorded by its name alone. */
@@ -27,45 +24,90 @@ const rules = new Map<string, Rule>(
     "face.lease.revoke": withInput(leaseRules.revoke, "lease"),
     "face.lease.timeToLive": withInput(leaseRules.timeToLive, "lease"),
     "face.lease.resources": withInput(leaseRules.resources, "lease"),
-    "token.create": { input: named("role") },
-    "token.revoke": { result: named("revoked") },
-    kubeconfig: { input: named("user", "groups") },
-    "ui.link": { input: named("user", "groups") },
-    "credential.create": { input: named("user", "groups") },
-    "credential.sign": { input: named("user", "groups") },
-    "credential.revoke": { input: named("user", "ids") },
-    "credential.rotate": { input: named("key") },
-    "node.remove": { input: named("node") },
-    "node.removeGone": { input: named("name", "id") },
-    "node.restrict": { input: named("nodes") },
-    "formation.propose": { input: verbOf("formation", named("node", "role")) },
-    "formation.switch": { input: named("topology") },
-    "chain.archive": { input: named("to") },
-    "chain.approve": { input: named("operator") },
-    "operator.order": { input: verbOf("operator", named("key")) },
-    "key.rotate": { result: named("to") },
-    "networkPolicy.set": { input: named("mode") },
-    "volume.move": { input: (order) => ({ resource: words([refName(at(order, "claim")), at(order, "to")]) }) },
-    "pod.open": { input: (order) => agentFacts(at(order, "call")), opens: "item" },
-    "content.call": { input: verbOf("content", named("blob", "name", "access")) },
-    "content.stream": { input: verbOf("content", named("blob", "name")) },
+    "token.create": { input: auditFields("role") },
+    "token.revoke": { result: auditFields("revoked") },
+    kubeconfig: { input: auditFields("user", "groups") },
+    "ui.link": { input: auditFields("user", "groups") },
+    "credential.create": { input: auditFields("user", "groups") },
+    "credential.sign": { input: auditFields("user", "groups") },
+    "credential.revoke": { input: auditFields("user", "ids") },
+    "credential.rotate": { input: auditFields("key") },
+    "node.remove": { input: auditFields("node") },
+    "node.removeGone": { input: auditFields("name", "id") },
+    "node.restrict": { input: auditFields("nodes") },
+    "formation.propose": { input: auditVerb("formation", auditFields("node", "role")) },
+    "formation.switch": { input: auditFields("topology") },
+    "chain.archive": { input: auditFields("to") },
+    "chain.approve": { input: auditFields("operator") },
+    "operator.order": { input: auditVerb("operator", auditFields("key")) },
+    "key.rotate": { result: auditFields("to") },
+    "networkPolicy.set": { input: auditFields("mode") },
+    "volume.move": {
+      input: (order) => ({ resource: joinWords([auditedName(fieldOf(order, "claim")), fieldOf(order, "to")]) }),
+    },
+    "pod.open": { input: (order) => auditAgentCall(fieldOf(order, "call")), opens: "item" },
+    "content.call": { input: auditVerb("content", auditFields("blob", "name", "access")) },
+    "content.stream": { input: auditVerb("content", auditFields("blob", "name")) },
     backup: {
-      input: verbOf("backup", (call) => named("id", "ids", "namespace", "claim")(at(call, "order"))),
-      result: (last) => named("id")(at(last, "result")),
+      input: auditVerb("backup", (call) => auditFields("id", "ids", "namespace", "claim")(fieldOf(call, "order"))),
+      result: (last) => auditFields("id")(fieldOf(last, "result")),
     },
   }),
 );
 
 /** Probes, and the parts of calls that have a record already. */
-const unrecorded = new Set(["status", "health", "formation", "formation.progress", "pod.send", "face.lease.keepAlive"]);
+const unrecorded = new Set([
+  "status",
+  "health",
+  "formation",
+  "formation.progress",
+  "service.methods",
+  "pod.send",
+  "face.lease.keepAlive",
+]);
 const facePrefix = "face.";
 
-export function auditControl({ face, control }: Recorders): NonNullable<ControlServerOptions["onCall"]> {
+/** A service's rule is a stranger's code. If it throws, the call is still recorded. */
+function guarded<Result>(read: ((value: unknown) => Result) | undefined, value: unknown): Result | undefined {
+  try {
+    return read?.(value);
+  } catch {
+    return undefined;
+  }
+}
+
+function ruleOf({ input, result, isEndless }: MethodAudit = {}): Rule {
+  const pick = (read: MethodAudit["input"], value: unknown): Facts => {
+    const facts = guarded(read, value);
+    const count = (given: unknown): number | undefined => (typeof given === "number" ? given : undefined);
+    const verb = joinWords([facts?.verb]);
+    return {
+      ...(verb === undefined ? {} : { verb }),
+      resource: joinWords([facts?.resource]),
+      revision: count(facts?.revision),
+      bytes: count(facts?.bytes),
+    };
+  };
+  return {
+    input: (parameters) => pick(input, parameters),
+    result: (answer) => pick(result, answer),
+    ...(isEndless === true ? { opens: "item" } : {}),
+  };
+}
+
+/** `auditOf` gives the rule of a service's method. */
+export function auditControl(
+  { face, control }: Recorders,
+  auditOf: (method: string) => MethodAudit | undefined,
+): NonNullable<ControlServerOptions["onCall"]> {
   return (method, parameters) => {
-    if (unrecorded.has(method) || (method === "content.call" && at(parameters, "verb") === "write")) return undefined;
-    const rule = rules.get(method) ?? {};
-    return method.startsWith(facePrefix)
-      ? new AuditedCall(face, method.slice(facePrefix.length), rule, [parameters])
-      : new AuditedCall(control, method, rule, [parameters]);
+    if (unrecorded.has(method) || (method === "content.call" && fieldOf(parameters, "verb") === "write"))
+      return undefined;
+    const rule = rules.get(method);
+    if (method.startsWith(facePrefix))
+      return new AuditedCall(face, method.slice(facePrefix.length), rule ?? {}, [parameters]);
+    const declared = auditOf(method);
+    if (guarded(declared?.skips, parameters) === true) return undefined;
+    return new AuditedCall(control, method, rule ?? ruleOf(declared), [parameters]);
   };
 }

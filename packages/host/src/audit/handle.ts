@@ -1,13 +1,14 @@
 import type { Backups } from "@revoada/backup";
 import type { Catalog, Face } from "@revoada/fabric";
+import { auditFields, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { ClusterOperations } from "@revoada/formation";
 import type { HostedNode } from "../node-process.ts";
 import type { Recorder, Rule } from "./call.ts";
 import type { Recorders } from "./control-calls.ts";
-import { at, faceRules, keyRules, leaseRules, named, ofName, words } from "./facts.ts";
+import { faceRules, keyRules, leaseRules, ofName } from "./facts.ts";
 import { audited, auditedMethods, overlay } from "./intercept.ts";
 
-const createToken: Rule = { verb: "token.create", input: named("limitedTo") };
+const createToken: Rule = { verb: "token.create", input: auditFields("limitedTo") };
 
 /** The verbs are those of the control socket. */
 const orderRules: Partial<Record<keyof ClusterOperations, Rule>> = {
@@ -18,22 +19,27 @@ const orderRules: Partial<Record<keyof ClusterOperations, Rule>> = {
   nameSuccessor: { verb: "key.rotate", input: ofName },
   leave: {},
   handOver: {},
-  shift: { input: (order) => ({ ...named("node", "role")(order), verb: `formation.${words([at(order, "verb")])}` }) },
+  shift: {
+    input: (order) => ({
+      ...auditFields("node", "role")(order),
+      verb: `formation.${joinWords([fieldOf(order, "verb")])}`,
+    }),
+  },
   switchTo: {
     verb: "formation.switch",
     input: (wanted, options) =>
-      named("name")({ name: at(at(wanted, "topology"), "name"), dryRun: at(options, "dryRun") }),
+      auditFields("name")({ name: fieldOf(fieldOf(wanted, "topology"), "name"), dryRun: fieldOf(options, "dryRun") }),
   },
-  approve: { verb: "chain.approve", input: (_, approval) => named("operator")(approval) },
-  orderKey: { input: (verb, key) => ({ ...ofName(key), verb: `operator.${words([verb])}` }) },
+  approve: { verb: "chain.approve", input: (_, approval) => auditFields("operator")(approval) },
+  orderKey: { input: (verb, key) => ({ ...ofName(key), verb: `operator.${joinWords([verb])}` }) },
   cosign: { verb: "chain.cosign" },
-  archive: { verb: "chain.archive", input: named() },
+  archive: { verb: "chain.archive", input: auditFields() },
 };
 
 const nodeRules: Partial<Record<keyof HostedNode, Rule>> = {
   leave: {},
   rotateKey: { verb: "key.rotate", result: ofName },
-  kubeconfig: { input: named("user", "groups") },
+  kubeconfig: { input: auditFields("user", "groups") },
   setAddresses: { verb: "address.set" },
   joinToken: createToken,
   searchAudit: { verb: "audit.show" },
@@ -52,7 +58,7 @@ const backupVerbs = [
 const backupRules = Object.fromEntries(
   backupVerbs.map((verb): [string, Rule] => [
     verb,
-    { verb: `backup.${verb}`, input: named("id", "ids"), result: named("id") },
+    { verb: `backup.${verb}`, input: auditFields("id", "ids"), result: auditFields("id") },
   ]),
 );
 

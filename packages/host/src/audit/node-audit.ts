@@ -12,7 +12,7 @@ interface NodeAudit extends NonNullable<NodeParts["audit"]> {
 /** Opens a node's log. A sink that fails does not fail the start. */
 export function openNodeAudit(
   sink: Exclude<AuditOptions["sink"], "none" | undefined>,
-  { config, data, node, clock, logger, metrics }: Omit<NodeParts, "cluster">,
+  { config, data, node, services, clock, logger, metrics }: Omit<NodeParts, "cluster">,
 ): NodeAudit {
   const maxBytes = config.audit?.maxBytes;
   const options = { key: node.identity.identity, formerKeys: node.formerIds, clock, logger, metrics };
@@ -24,5 +24,6 @@ export function openNodeAudit(
     face: { auditor: log.auditor("pure-raft"), clock, caller },
     control: { auditor: log.auditor("control"), clock, caller },
   });
-  return { log, onCall: auditControl(recorders("local")), handle: (own) => auditedHandle(own, recorders("library")) };
+  const onCall = auditControl(recorders("local"), (method) => services.set.auditOf(method));
+  return { log, onCall, handle: (own) => auditedHandle(own, recorders("library")) };
 }

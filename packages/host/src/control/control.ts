@@ -61,6 +61,7 @@ export function registerControl(control: Control, host: ControlHost): void {
     const problems = host.services.problems();
     return { ...health, ...problemFields(problems), ok: health.ok && !problems.some((one) => one.failsHealth) };
   });
+  answer("service.methods", () => host.services.set.methods());
   answer("formation", () => describeFormation(cluster.formation()));
   answer("incident.list", () => host.services.overview.incidents());
   answer("incident.evidence", (id) => {

@@ -14,6 +14,7 @@ import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
 import type { RestartReport } from "../thread/task-runner.ts";
 import type { NetworkPolicyReport, RuntimeReport, ServiceProblem } from "../service.ts";
+import type { ServiceReport } from "../service-set.ts";
 import { describeUpgrade, type UpgradeReport } from "./upgrade.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
@@ -105,6 +106,8 @@ export interface NodeStatus extends Pick<
   readonly clock?: ClusterHealth["clock"];
   /** Why this node cannot apply the active declaration, if so. */
   readonly refusal?: string;
+  /** The lines of the services that have one. Earlier releases leave it out. */
+  readonly services?: readonly ServiceReport[];
   /** What the node's services report. Earlier releases leave it out. */
   readonly problems?: readonly ServiceProblem[];
   /** On the masters of a cluster that uses backups. */
@@ -123,6 +126,7 @@ export type NodeFacts = Pick<
   | "listen"
   | "advertise"
   | "uptimeMs"
+  | "services"
   | "problems"
   | "backup"
   | "audit"
@@ -157,6 +161,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     pid: process.pid,
     ...(facts.audit && { audit: facts.audit }),
     ...(facts.backup && { backup: facts.backup }),
+    services: facts.services ?? [],
     problems: facts.problems ?? [],
     dataDir: facts.dataDir,
     workingDirectory: process.cwd(),

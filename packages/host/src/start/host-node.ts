@@ -42,7 +42,7 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
   const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
     const { faces = [] } = config;
-    const services = [...(config.services ?? []), snapshotService(config.snapshots), removalService(), diskService()];
+    const services = [snapshotService(config.snapshots), removalService(), diskService(), ...(config.services ?? [])];
     const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
       ? undefined
       : await declaredFace?.(face);

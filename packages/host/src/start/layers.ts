@@ -53,13 +53,13 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     consensus: (parts) => consensusLayer(options, parts),
     catalog() {
       const layer = layers.catalog({ ...environment, clusterId: origin.genesis.clusterId });
-      const valueBytes = (value: Uint8Array): number => services.valueBytes(value);
+      const valueBytes = (value: Uint8Array): number => services.set.valueBytes(value);
       return {
         machine: layer.machine,
-        create: (parts) => services.wrapCatalog(layer.create({ ...parts, valueBytes }), "local"),
+        create: (parts) => services.set.wrapCatalog(layer.create({ ...parts, valueBytes }), "local"),
       };
     },
-    sharedCatalog: (parts) => services.wrapCatalog(layers.sharedCatalog({ ...parts, ...environment }), "shared"),
+    sharedCatalog: (parts) => services.set.wrapCatalog(layers.sharedCatalog({ ...parts, ...environment }), "shared"),
     nodePolicy: services.nodePolicy(),
     formats: layers.formats,
     ...encryptedFace(native, encryption),

@@ -8,6 +8,7 @@ import { settings } from "../../config/settings.ts";
 import { declare, foundingOperators } from "../../daemon/declare.ts";
 import { ConfigInvalidError } from "../../errors.ts";
 import { facePlugin } from "../../face-packages.ts";
+import { packageService } from "../../service-packages.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { outputFlag, renderTable, type Cell } from "../output.ts";
 import { show, sourcesOf } from "./common.ts";
@@ -97,6 +98,17 @@ async function checkFaces(sources: ConfigSources): Promise<void> {
   }
 }
 
+/** Loads each service with its settings, without creating it. */
+async function checkServices(sources: ConfigSources): Promise<void> {
+  const { services = [] } = await loadConfig(sources);
+  try {
+    for (const service of services) await packageService(service);
+  } catch (error) {
+    const source = (await explainConfig(sources)).find(({ name }) => name === "services")?.source;
+    throw new ConfigInvalidError(source ?? "--service", (error as Error).message);
+  }
+}
+
 /** The checks with which `up` begins. Tokens and keys may be on the node's machine only, so a missing file is a warning. */
 async function checkStart({ io }: Invocation, config: NodeConfig): Promise<void> {
   const { checkExpectation, parseJoinToken, readNodeFile } = await import("@revoada/host");
@@ -119,7 +131,7 @@ const validateCommand: CommandSpec = {
   path: ["config", "validate"],
   summary: "check the settings; exits with 2 if one is invalid",
   details: [
-    "A topology and a strategy are checked together, and each face checks its own settings. Mistakes are reported with file, line and column.",
+    "A topology and a strategy are checked together, and each face and service checks its own settings. Mistakes are reported with file, line and column.",
     "If the data directory has a node, the settings must fit it. Whether the machine fits them is for revoada doctor to tell.",
   ],
   flags: [...settingFlags, outputFlag],
@@ -128,6 +140,7 @@ const validateCommand: CommandSpec = {
     const sources = sourcesOf(invocation);
     const declared = await declaredBy(sources);
     await checkFaces(sources);
+    await checkServices(sources);
     await checkStart(invocation, await loadConfig(sources));
     const declaration = declared.id();
     show(invocation, { ok: true, declaration }, () => `valid; a founder would declare ${declaration}\n`);

@@ -207,6 +207,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ...backupFacts(status),
       ...auditFacts(status),
       ...(status.networkPolicies === undefined ? [] : [["policies", policiesText(status.networkPolicies)] as const]),
+      ...(status.services ?? []).map(({ name, summary }) => [name, summary] as const),
       ["listens", status.listen.join(", ")],
       ["admin", status.admin],
       ["up", `${formatSpan(status.uptimeMs)}, version ${versionText(status.version)}, zone ${status.zone}`],
