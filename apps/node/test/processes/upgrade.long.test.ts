@@ -222,6 +222,22 @@ describe.skipIf(!canRun)("a cluster of the previous release", { timeout: 300_000
     expect(await programs()).toEqual(expect.arrayContaining([...programsAtFirst]));
   });
 
+  test("keeps its daemon under settings that would not start, an older program, and an installation without systemd", async () => {
+    const [, b] = guests;
+    const pid = await b.run(mainPid);
+    const settings = readFileSync(shared("b.yaml"), "utf8");
+    writeFileSync(shared("b.yaml"), settings.replace("{", '{"faces": ["face-that-is-gone"],'));
+    await expect(b.run("revoada service upgrade")).rejects.toThrow(/NODE_UPGRADE_DEFERRED[^]*face-that-is-gone/);
+    writeFileSync(shared("b.yaml"), settings);
+    const older = `cp -al /usr/lib/revoada/package /opt/older
+      sed -i 's/"${version}"/"0.3.9"/' /opt/older/node_modules/@revoada/host/package.json
+      /opt/older/revoada service upgrade`;
+    await expect(b.run(older)).rejects.toThrow(/NODE_UPGRADE_DEFERRED.*0\.3\.9.*--allow-downgrade/);
+    const withoutSystemd = "mount -t tmpfs run /run; /var/lib/dpkg/info/revoada.postinst configure";
+    expect(await b.run(`unshare --mount sh -ec '${withoutSystemd}'`)).toContain("from its next start");
+    expect(await b.run(mainPid)).toBe(pid);
+  });
+
   test("loses the programs and the unit of a machine whose package is purged, but not its data", async () => {
     const c = guests[2];
     const key = readFileSync(shared("c", "identity.key"));

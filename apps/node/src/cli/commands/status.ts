@@ -1,5 +1,11 @@
 import { isFabricError, shortId, type NodeId } from "@revoada/fabric";
-import type { FormationReport, HealthReport, NodeStatus, ServiceProblem } from "@revoada/host/client";
+import {
+  type FormationReport,
+  type HealthReport,
+  type NodeStatus,
+  type ServiceProblem,
+  version,
+} from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -170,6 +176,17 @@ function versionText(reported: string): string {
   return reported === "0.1.0" ? "<0.4.0" : reported;
 }
 
+/** What is left of an upgrade, on this machine and in the cluster. */
+function releaseFacts({ version: running, upgrade }: NodeStatus): readonly (readonly [string, Cell])[] {
+  const facts: (readonly [string, Cell])[] = [];
+  if (running !== version) {
+    const text = `${version}, but the daemon runs ${versionText(running)}: see revoada service upgrade --help`;
+    facts.push(["installed", { text, style: "yellow" }]);
+  }
+  if (upgrade !== undefined) facts.push(["releases", { text: upgrade.summary, style: "yellow" }]);
+  return facts;
+}
+
 /** Renders `revoada status`. */
 export function renderStatus(status: NodeStatus, paint: Paint): string {
   const { consensus, chain } = status;
@@ -185,7 +202,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ["condition", conditionCell(status)],
       ...problemFacts(status.problems?.filter(({ message }) => message !== status.backup?.problem)),
       ...(status.awaits === undefined ? [] : [["waiting", { text: status.awaits, style: "yellow" }] as const]),
-      ...(status.upgrade ? [["releases", { text: status.upgrade.summary, style: "yellow" }] as const] : []),
+      ...releaseFacts(status),
       ...declarationFacts(status),
       ...fullRightsFacts(status),
       ...slowDiskFacts(status.id, status.slowDisks),
