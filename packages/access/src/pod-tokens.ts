@@ -1,5 +1,6 @@
 import type { Clock } from "@revoada/fabric";
 import type { NodeAgentOptions } from "@revoada/workload/agent";
+import { durationMs } from "@revoada/workload/objects";
 import type { ClusterKeys } from "./cluster-access.ts";
 
 const defaultSeconds = 3600;
@@ -16,11 +17,11 @@ export function podTokenIssuer(
     const { namespace = "default", name, uid = "" } = metadata;
     const nowMs = clock.wallMs();
     for (const [key, { dropMs }] of cache) if (dropMs <= nowMs) cache.delete(key);
-    const key = JSON.stringify([uid, audience, expirationSeconds]);
+    const ttlMs = durationMs(expirationSeconds);
+    const key = JSON.stringify([uid, audience, ttlMs]);
     const cached = cache.get(key);
     if (cached !== undefined && nowMs < cached.renewMs && (await keys.isCurrentToken(cached.token)))
       return cached.token;
-    const ttlMs = expirationSeconds * 1000;
     try {
       const { token, expiresMs } = await keys.issuePodToken({ namespace, name, uid, audience, ttlMs });
       // An extended token lasts a year, which is too long to remember a pod that is gone.

@@ -15,8 +15,9 @@ export {
   StoredNewerError,
 } from "./errors.ts";
 export { jsonFormat, writeJson } from "./json.ts";
+export { readJson } from "./json-integers.ts";
 export { nativeFormat } from "./native.ts";
-export { maxDepth, maxDocumentBytes, maxDocuments } from "./plain.ts";
+export { doubleOf, integerOf, maxDepth, maxDocumentBytes, maxDocuments } from "./plain.ts";
 export { defaultFormats, formatRegistry } from "./registry.ts";
 export { inNamespace } from "./in-namespace.ts";
 export { storedObjectCodec } from "./object-codec.ts";

@@ -1,6 +1,6 @@
 import { describeValue, type PlainValue } from "@revoada/fabric";
 import { FormatInvalidError } from "./errors.ts";
-import { doubleOf, integerOf, maxDepth, setField, textFault } from "./plain.ts";
+import { maxDepth, numberOfLiteral, setField, textFault } from "./plain.ts";
 import { positionOf } from "./text.ts";
 
 /** Files that were joined have a byte-order mark each. */
@@ -150,11 +150,7 @@ export class JsonReader {
   }
 
   #number(digits: string, offset: number): number | bigint {
-    const value = Number(digits);
-    if (!Number.isFinite(value)) return this.#refuse(`${describeValue(digits)} is larger than a double can be`, offset);
-    if (Number.isSafeInteger(value)) return doubleOf(value);
-    // Longer ones take more than 64 bits.
-    const integer = /^-?[0-9]{1,20}$/.test(digits) ? integerOf(BigInt(digits)) : undefined;
-    return integer ?? doubleOf(value);
+    if (Number.isFinite(Number(digits))) return numberOfLiteral(digits);
+    return this.#refuse(`${describeValue(digits)} is larger than a double can be`, offset);
   }
 }

@@ -1,15 +1,12 @@
 import type { FormatAdapter, PlainValue, ResourceDocument } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
-import { encodeUtf8 } from "@revoada/fabric/util";
+import { encodeUtf8, stringifyJson } from "@revoada/fabric/util";
 import { FormatEmptyError, FormatInvalidError } from "./errors.ts";
 import { isNativeJson, parseJsonNatively } from "./json-native.ts";
 import { JsonReader } from "./json-text.ts";
 import { checkCount, PlainFault, toPlain } from "./plain.ts";
 import { resourcesOf } from "./resource-identity.ts";
 import { decodeText, positionOf } from "./text.ts";
-
-/** `JSON.rawJSON`, which Node has and the types of TypeScript lack. */
-const { rawJSON } = JSON as typeof JSON & { readonly rawJSON: (text: string) => unknown };
 
 /** `JSON.parse` has no limit on nesting, so its input is bounded. */
 const maxNativeLength = 262_144;
@@ -24,13 +21,7 @@ export function jsonFormat(): FormatAdapter {
 
 /** Writes a value as `JSON.stringify` does, and whole numbers beyond 2^53 - 1 with all their digits. */
 export function writeJson(value: PlainValue, indent = 0): string {
-  // A replacer disables the fast path of `JSON.stringify`.
-  if (!hasBigInt(value)) return JSON.stringify(value, undefined, indent);
-  return JSON.stringify(value, (_, item: unknown) => (typeof item === "bigint" ? rawJSON(String(item)) : item), indent);
-}
-
-function hasBigInt(value: unknown): boolean {
-  return typeof value === "object" && value !== null ? Object.values(value).some(hasBigInt) : typeof value === "bigint";
+  return stringifyJson(value, indent);
 }
 
 /** The `decode` of {@link jsonFormat}. */

@@ -35,6 +35,15 @@ export function doubleOf(value: number): number | bigint {
   return Math.abs(value) < 1e21 ? (integerOf(BigInt(String(value))) ?? value) : value;
 }
 
+/** The value of a JSON number that a double can hold. */
+export function numberOfLiteral(digits: string): number | bigint {
+  const value = Number(digits);
+  if (Number.isSafeInteger(value)) return doubleOf(value);
+  // Longer ones take more than 64 bits.
+  const integer = /^-?[0-9]{1,20}$/.test(digits) ? integerOf(BigInt(digits)) : undefined;
+  return integer ?? doubleOf(value);
+}
+
 /** Sets an own field, whatever its name: an assignment to `__proto__` would change the prototype. */
 export function setField(target: Record<string, PlainValue>, key: string, value: PlainValue): void {
   if (key !== "__proto__") target[key] = value;

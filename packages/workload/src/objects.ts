@@ -31,6 +31,7 @@ export {
 export { qosClassOf } from "./helpers/qos-class.ts";
 export { parseQuantity } from "./helpers/quantity.ts";
 export { formatSelector, hasLabels, type Labels, matchesLabels } from "./helpers/selectors.ts";
+export { counterOf, durationMs } from "./helpers/int64.ts";
 export { timeOf, timestamp } from "./helpers/time.ts";
 export type {
   ControllerRevision, DaemonSet, DaemonSetSpec, DaemonSetStatus, Deployment, DeploymentSpec, DeploymentStatus,

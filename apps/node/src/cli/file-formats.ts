@@ -9,6 +9,7 @@ import {
   isFabricError,
   type ResourceFormat,
 } from "@revoada/fabric";
+import { stringifyJson } from "@revoada/fabric/util";
 import { decodeText, defaultFormats, FormatInvalidError, isEmptyBody, maxDocumentBytes } from "@revoada/format";
 import { withLineFeeds } from "../config/text-file.ts";
 import { CliValueError } from "../errors.ts";
@@ -140,7 +141,7 @@ export class FileFormats {
     const isConverted = "objects" in content;
     const json = defaultFormats().get("json");
     const documents = isConverted
-      ? json.decode(Buffer.from(JSON.stringify(content.objects)), source)
+      ? json.decode(Buffer.from(stringifyJson(content.objects)), source)
       : content.documents;
     return { source, format: "json", documents, isConverted, warnings, chooseNames: reader.chooseNames };
   }

@@ -1,4 +1,5 @@
 import type { PlainValue, ResourceRef, Revision, StoredResource } from "@revoada/fabric";
+import { stringifyJson } from "@revoada/fabric/util";
 import type { Pod } from "@revoada/workload/objects";
 import { objectOf, type KnownKind } from "./kinds.ts";
 import type { ListPrinter } from "./list-printers.ts";
@@ -96,5 +97,5 @@ export class ResourceTable implements ListPrinter<TableRow> {
 /** A cell as text. */
 export function textOf(cell: unknown): string {
   if (cell === undefined || cell === null) return "";
-  return typeof cell === "string" ? cell : JSON.stringify(cell);
+  return typeof cell === "string" ? cell : stringifyJson(cell);
 }

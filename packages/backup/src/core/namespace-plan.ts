@@ -4,6 +4,7 @@ import { formatResourceRef } from "@revoada/fabric/objects";
 import { localClass, storageClassRef } from "@revoada/workload/internal";
 import {
   controllerOf,
+  counterOf,
   type KubernetesObject,
   type OwnerReference,
   refOf,
@@ -109,7 +110,7 @@ function inPlaceOf(object: KubernetesObject, now: KubernetesObject | undefined):
     throw new BackupError("BACKUP_REFUSED", `${idOf(now)} is being deleted; try again once it is gone`);
   return {
     ...object,
-    metadata: { ...object.metadata, ...(uid && { uid }), ...(generation && { generation: generation + 1 }) },
+    metadata: { ...object.metadata, ...(uid && { uid }), ...(generation && { generation: counterOf(generation) + 1 }) },
   };
 }
 

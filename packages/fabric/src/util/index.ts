@@ -17,6 +17,7 @@ export { fromHex, toHex, writeHex } from "./hex.ts";
 export { HintFeed } from "./hint-feed.ts";
 export { formatAddress, type HostPort, parseAddress, splitAddress } from "./host-port.ts";
 export { formatIpv4, ipv4Number } from "./ipv4.ts";
+export { stringifyJson } from "./json.ts";
 export { KeyedMutex } from "./keyed-mutex.ts";
 export { mapAsync } from "./map-async.ts";
 export { Notifier } from "./notifier.ts";

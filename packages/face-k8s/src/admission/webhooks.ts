@@ -1,5 +1,6 @@
 import { isFabricError, type Logger } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
+import { readJson } from "@revoada/format";
 import { equal, isMap, type Json, type KubeObject, listAt, mapAt, numberAt, textAt } from "../api/object.ts";
 import { jsonPatch } from "../api/patch-json.ts";
 import { badRequest, internalError, StatusError } from "../api/status.ts";
@@ -110,7 +111,7 @@ export class Webhooks implements AdmissionPlugin {
     if (asked === undefined || patch === "") return undefined;
     try {
       // Go encodes a list that was never appended to as null.
-      const operations: unknown = JSON.parse(Buffer.from(patch, "base64").toString()) ?? [];
+      const operations = readJson(Buffer.from(patch, "base64").toString()) ?? [];
       if (equal(operations, [])) return undefined;
       const changed = jsonPatch(asked.object, operations) as KubeObject;
       if (hidesName && !changed.metadata.name) changed.metadata = { ...changed.metadata, name };

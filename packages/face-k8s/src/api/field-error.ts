@@ -1,3 +1,4 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
 
 /** Kubernetes' types of field errors. */
@@ -25,7 +26,7 @@ export interface FieldError {
 /** The value of a field as messages show it: text in quotes, everything else as JSON. */
 export function showValue(value: unknown): string {
   if (value === undefined) return "null";
-  return typeof value === "bigint" ? String(value) : JSON.stringify(value);
+  return stringifyJson(value);
 }
 
 /** Errors are charged by their size, because each may quote a large value. */

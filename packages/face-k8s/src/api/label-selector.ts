@@ -149,9 +149,9 @@ function meets(labels: Labels, { key, operator, values }: Requirement): boolean 
     case "!=":
       return value !== wanted;
     case ">":
-      return value !== undefined && /^-?\d+$/.test(value) && Number(value) > Number(wanted);
+      return value !== undefined && /^-?\d+$/.test(value) && BigInt(value) > BigInt(wanted);
     case "<":
-      return value !== undefined && /^-?\d+$/.test(value) && Number(value) < Number(wanted);
+      return value !== undefined && /^-?\d+$/.test(value) && BigInt(value) < BigInt(wanted);
   }
 }
 

@@ -1,4 +1,4 @@
-import { spend } from "@revoada/format";
+import { doubleOf, integerOf, spend } from "@revoada/format";
 import type { KubernetesObject, OwnerReference } from "@revoada/workload/objects";
 
 /** A JSON object. Objects from the store are shared: copy one before changing it. */
@@ -14,7 +14,7 @@ export interface ObjectMeta {
   generation?: number;
   creationTimestamp?: string | null;
   deletionTimestamp?: string;
-  deletionGracePeriodSeconds?: number;
+  deletionGracePeriodSeconds?: number | bigint;
   labels?: Record<string, string>;
   annotations?: Record<string, string>;
   finalizers?: string[];
@@ -42,6 +42,11 @@ export function untyped(object: KubernetesObject): KubeObject {
 /** True for maps, not for lists, null or bytes. */
 export function isMap(value: unknown): value is Json {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
+}
+
+/** True for a JSON number. One that is whole and beyond 2^53 - 1 is a `bigint` if an int64 can hold it. */
+export function isNumeric(value: unknown): value is number | bigint {
+  return typeof value === "number" || typeof value === "bigint";
 }
 
 /** The value at a path; undefined if any step is missing. */
@@ -75,15 +80,13 @@ export function textAt(value: unknown, ...path: readonly (string | number)[]): s
 
 /** Converts a scalar to a string; returns `otherwise` for other values. */
 export function scalarText(value: unknown, otherwise = ""): string {
-  return typeof value === "string" || typeof value === "number" || typeof value === "boolean"
-    ? String(value)
-    : otherwise;
+  return typeof value === "string" || isNumeric(value) || typeof value === "boolean" ? String(value) : otherwise;
 }
 
-/** The number at a path, or `otherwise`. */
+/** The number at a path, or `otherwise`. Rounds beyond 2^53. */
 export function numberAt(value: unknown, path: readonly (string | number)[], otherwise = 0): number {
   const found = at(value, ...path);
-  return typeof found === "number" ? found : otherwise;
+  return isNumeric(found) ? Number(found) : otherwise;
 }
 
 /** A deep copy without undefined fields. */
@@ -127,10 +130,11 @@ export function equalityKey(value: unknown): string {
     .join()}}`;
 }
 
-/** Converts a YAML or CEL value, which may hold big integers and Maps, to JSON. */
+/** Converts a YAML or CEL value, which may hold Maps and small integers as `bigint`, to JSON. */
 export function jsonValue(value: unknown): unknown {
   spend(2);
-  if (typeof value === "bigint") return Number(value);
+  if (typeof value === "bigint") return integerOf(value) ?? Number(value);
+  if (typeof value === "number") return doubleOf(value);
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(jsonValue);
   const entries = value instanceof Map ? [...(value as Map<string, unknown>)] : Object.entries(value);

@@ -1,5 +1,6 @@
+import { integerOf } from "@revoada/format";
 import { forbidden, invalid, required, tooLong, unsupported, type FieldError } from "./field-error.ts";
-import { isMap, type Json } from "./object.ts";
+import { isMap, isNumeric, type Json } from "./object.ts";
 import { flag } from "./request-info.ts";
 import { badRequest, invalidObject } from "./status.ts";
 
@@ -19,7 +20,7 @@ export type PropagationPolicy = "Foreground" | "Background" | "Orphan";
 
 export interface DeleteOptions {
   readonly isDryRun: boolean;
-  readonly gracePeriodSeconds?: number;
+  readonly gracePeriodSeconds?: number | bigint;
   readonly propagationPolicy?: PropagationPolicy;
   readonly uid?: string;
   readonly resourceVersion?: string;
@@ -44,12 +45,20 @@ function refuse(kind: string, errors: readonly FieldError[]): void {
 }
 
 /** An integer query parameter; undefined if absent. Throws a 400 if it is malformed. */
-function integer(query: URLSearchParams, name: string): number | undefined {
+function int64(query: URLSearchParams, name: string): number | bigint | undefined {
   const text = query.get(name);
   if (text === null || text === "") return undefined;
-  if (!/^[+-]?\d{1,15}$/.test(text))
-    throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
-  return Number(text);
+  const failure = (why: string): Error => badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`);
+  if (!/^[+-]?\d+$/.test(text)) throw failure("invalid syntax");
+  const value = BigInt(text);
+  if (BigInt.asIntN(64, value) !== value) throw failure("value out of range");
+  return integerOf(value);
+}
+
+/** Like {@link int64}, for a limit that is never reached if it is that large. */
+function integer(query: URLSearchParams, name: string): number | undefined {
+  const value = int64(query, name);
+  return typeof value === "bigint" ? Math.sign(Number(value)) * Number.MAX_SAFE_INTEGER : value;
 }
 
 function dryRunErrors(values: readonly string[]): readonly FieldError[] {
@@ -125,11 +134,11 @@ export function deleteOptions(query: URLSearchParams, body: unknown): DeleteOpti
     errors.push(unsupported("propagationPolicy", policy, [...policies, "nil"]));
   errors.push(...dryRunErrors(dryRun));
   refuse("DeleteOptions", errors);
-  const grace = fromQuery ? integer(query, "gracePeriodSeconds") : given["gracePeriodSeconds"];
+  const grace = fromQuery ? int64(query, "gracePeriodSeconds") : given["gracePeriodSeconds"];
   const chosen = policy ?? (typeof orphans === "boolean" ? (orphans ? "Orphan" : "Background") : undefined);
   return {
     isDryRun: dryRun.length > 0,
-    ...(typeof grace === "number" ? { gracePeriodSeconds: grace } : {}),
+    ...(isNumeric(grace) ? { gracePeriodSeconds: grace } : {}),
     ...(typeof chosen === "string" ? { propagationPolicy: chosen as PropagationPolicy } : {}),
     ...(typeof preconditions["uid"] === "string" ? { uid: preconditions["uid"] } : {}),
     ...(typeof preconditions["resourceVersion"] === "string"

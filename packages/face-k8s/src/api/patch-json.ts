@@ -1,3 +1,4 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
 import { checkDepth } from "../write/body.ts";
 import { copy, equal, isMap, type Json } from "./object.ts";
@@ -26,7 +27,7 @@ function rejected(cause: string): StatusError {
 
 function segmentsOf(pointer: unknown): readonly string[] {
   if (typeof pointer !== "string" || (pointer !== "" && !pointer.startsWith("/")))
-    throw rejected(`${JSON.stringify(pointer)} is not a JSON pointer`);
+    throw rejected(`${stringifyJson(pointer)} is not a JSON pointer`);
   return pointer
     .split("/")
     .slice(1)
@@ -103,7 +104,7 @@ function perform(document: unknown, operation: Json): unknown {
       if (equal(readOrNull(document, path), operation["value"] ?? null)) return document;
       throw rejected(`testing value ${path.join("/")} failed`);
     default:
-      throw rejected(`unexpected kind ${JSON.stringify(operation["op"])}`);
+      throw rejected(`unexpected kind ${stringifyJson(operation["op"])}`);
   }
 }
 
@@ -123,7 +124,7 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
     if (operation["op"] === "copy") {
       const source = read(document, segmentsOf(operation["from"]));
       checkDepth(source);
-      copiedBytes += JSON.stringify(source ?? null).length;
+      copiedBytes += stringifyJson(source ?? null).length;
     }
     if (copiedBytes > maxCopiedBytes) throw rejected(`copy operations add more than ${maxCopiedBytes} bytes`);
     document = perform(document, operation);

@@ -10,6 +10,7 @@ import {
 import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/internal";
 import {
   type Condition,
+  counterOf,
   groupOf,
   type HorizontalPodAutoscaler,
   objectOf,
@@ -194,7 +195,7 @@ class Autoscalers {
     if (current === undefined || !equal(at(current.value, "spec"), at(measured.value, "spec"))) return false;
     const next = scaled(kind, untyped(objectOf(current)), { spec: { replicas } });
     delete next.metadata.resourceVersion;
-    next.metadata.generation = (next.metadata.generation ?? 0) + 1;
+    next.metadata.generation = counterOf(next.metadata.generation ?? 0) + 1;
     const write: ObjectWrite = { type: "put", ref: current.ref, value: valueOf(typed(next)) };
     return (await objects.write({ expect: [current], writes: [write] }, { signal })).succeeded;
   }

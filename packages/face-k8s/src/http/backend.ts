@@ -1,6 +1,7 @@
 /** HTTP requests from the API server to webhooks, extension servers and pods. */
 import type { IncomingMessage, RequestOptions } from "node:http";
-import { collectChunks, messageOf } from "@revoada/fabric/util";
+import { collectChunks, messageOf, stringifyJson } from "@revoada/fabric/util";
+import { readJson } from "@revoada/format";
 import { nodeHttp } from "./node-http.ts";
 import { isIP } from "node:net";
 import type { Duplex } from "node:stream";
@@ -35,6 +36,16 @@ export function secure(socket: Duplex, options: ConnectionOptions): Duplex {
   return connect({ ...options, socket }).once("close", () => socket.destroy());
 }
 
+function serverOf(url: URL): ConnectionOptions {
+  const host = url.hostname.replaceAll(/[[\]]/g, "");
+  return isIP(host) === 0 ? { host, servername: host } : { host };
+}
+
+/** Connects to the host of an https URL. */
+export function connectUrl(url: URL, tls: ConnectionOptions = {}): Duplex {
+  return connect({ ...tls, ...serverOf(url), port: Number(url.port || 443) });
+}
+
 /** Connects to the URL or Service of `config` and verifies the server against its `caBundle`. */
 export async function connectBackend(
   config: unknown,
@@ -43,16 +54,10 @@ export async function connectBackend(
   tls: ConnectionOptions = {},
 ): Promise<Duplex> {
   const url = backendUrl(config);
-  const host = url.hostname.replaceAll(/[[\]]/g, "");
   const authority = textAt(config, "caBundle");
-  const options = {
-    ...tls,
-    host,
-    ...(isIP(host) === 0 ? { servername: host } : {}),
-    ...(authority === "" ? {} : { ca: Buffer.from(authority, "base64") }),
-  };
-  if (textAt(config, "url") !== "") return connect({ ...options, port: Number(url.port || 443) });
-  return secure(await dial(serviceOf(config), signal), options);
+  const options = { ...tls, ...(authority === "" ? {} : { ca: Buffer.from(authority, "base64") }) };
+  if (textAt(config, "url") !== "") return connectUrl(url, options);
+  return secure(await dial(serviceOf(config), signal), { ...options, ...serverOf(url) });
 }
 
 function send(connection: Duplex, options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
@@ -68,11 +73,11 @@ function send(connection: Duplex, options: RequestOptions, body: string | undefi
 /** Sends one request, expects a JSON object in response, and closes the connection. */
 export async function requestJson(connection: Duplex, options: RequestOptions, body?: Json): Promise<Json> {
   try {
-    const response = await send(connection, options, body && JSON.stringify(body));
+    const response = await send(connection, options, body && stringifyJson(body));
     const tooLarge = (): Error => new Error(`the response exceeds ${maxResponseBytes} bytes`);
     const text = Buffer.concat(await collectChunks(response, maxResponseBytes, tooLarge)).toString();
     if (response.statusCode !== 200) throw new Error(`bad status ${response.statusCode}: ${text.slice(0, 200)}`);
-    const parsed: unknown = JSON.parse(text);
+    const parsed = readJson(text);
     if (!isMap(parsed)) throw new Error("the response is not a JSON object");
     return parsed;
   } finally {

@@ -4,6 +4,7 @@ import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Duplex, Writable } from "node:stream";
 import type { PlainValue } from "@revoada/fabric";
+import { formatAddress, stringifyJson } from "@revoada/fabric/util";
 import { Budget, writeYaml } from "@revoada/format";
 import { anonymous, type User } from "@revoada/workload/rbac";
 import { copy } from "../api/object.ts";
@@ -114,6 +115,12 @@ export class Exchange {
     return this.request.method ?? "GET";
   }
 
+  /** The host and port that the client has asked for, or else those that it has reached. HTTP/2 has no Host header. */
+  get authority(): string {
+    const { localAddress = "localhost", localPort = 443 } = this.request.socket;
+    return this.header(":authority") ?? this.header("host") ?? formatAddress(localAddress, localPort);
+  }
+
   /** The authenticated or impersonated user. */
   get user(): User {
     const user = this.#actsAs ?? this.#user;
@@ -183,7 +190,7 @@ export class Exchange {
       const bytes = encodeProtobuf(object);
       if (bytes !== undefined) return this.#end(status, bytes, "application/vnd.kubernetes.protobuf");
     }
-    const text = this.isPretty ? JSON.stringify(object, undefined, 2) : JSON.stringify(object);
+    const text = stringifyJson(object, this.isPretty ? 2 : undefined);
     this.sendText(status, `${text}\n`, "application/json");
   }
 

@@ -1,3 +1,4 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { at, copy, isMap, type Json, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { apiVersionOf, type Kind } from "./kind.ts";
 
@@ -72,7 +73,7 @@ function annotated(object: KubeObject, added: Readonly<Record<string, string | u
 }
 
 const text = (value: unknown): string | undefined =>
-  value === undefined || (Array.isArray(value) && value.length === 0) ? undefined : JSON.stringify(value);
+  value === undefined || (Array.isArray(value) && value.length === 0) ? undefined : stringifyJson(value);
 
 /** Fields that v1 lacks are kept in annotations, so that a round trip is lossless. */
 function toAutoscalerV1(object: KubeObject): KubeObject {

@@ -2,6 +2,7 @@
  * Strategic merge patch, with the directives `$patch`, `$retainKeys`, `$setElementOrder` and
  * `$deleteFromPrimitiveList`.
  */
+import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
 import { apiTypes } from "../schema/api-types.ts";
 import { isMap, type Json } from "../api/object.ts";
@@ -40,15 +41,15 @@ function plainValue(value: unknown): unknown {
 }
 
 function keyOf(item: unknown, mergeKey: string): unknown {
-  if (!isMap(item)) throw new PatchInvalidError(`expected a map, but received ${JSON.stringify(item)}`, 500);
+  if (!isMap(item)) throw new PatchInvalidError(`expected a map, but received ${stringifyJson(item)}`, 500);
   const value = item[mergeKey];
   if (value !== undefined) return value;
-  throw new PatchInvalidError(`map: ${JSON.stringify(item)} does not contain declared merge key: ${mergeKey}`, 500);
+  throw new PatchInvalidError(`map: ${stringifyJson(item)} does not contain declared merge key: ${mergeKey}`, 500);
 }
 
 function unknownDirective(directive: unknown, patch: Json): PatchInvalidError {
   return new PatchInvalidError(
-    `unknown patch type: ${typeof directive === "string" ? directive : JSON.stringify(directive)} in map: ${JSON.stringify(patch)}`,
+    `unknown patch type: ${typeof directive === "string" ? directive : stringifyJson(directive)} in map: ${stringifyJson(patch)}`,
     500,
   );
 }
@@ -81,7 +82,7 @@ function mergeMaps(
     if (place === undefined) places.set(key, merged.push(plainValue(item)) - 1);
     else {
       // Items with one key are merged one after the other, each into the whole result of those before it.
-      if (patched.has(key)) spend(2 * JSON.stringify(merged[place]).length);
+      if (patched.has(key)) spend(2 * stringifyJson(merged[place]).length);
       merged[place] = mergeMap(merged[place] as Json, item, element);
     }
     patched.add(key);
@@ -135,7 +136,7 @@ function checkOrder({ items = [], order }: ListPatch, mergeKey: string | undefin
     if (isMap(item) && patchDirective in item) continue;
     place = names.indexOf(identify(item), place) + 1;
     if (place === 0) {
-      const shown = `${JSON.stringify(items)}\n doesn't match $setElementOrder list:\n${JSON.stringify(order)}\n`;
+      const shown = `${stringifyJson(items)}\n doesn't match $setElementOrder list:\n${stringifyJson(order)}\n`;
       throw new PatchInvalidError(`The order in patch list:\n${shown}`, 500);
     }
   }

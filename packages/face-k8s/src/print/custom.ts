@@ -1,6 +1,7 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { ifBrief } from "@revoada/format";
 import type { CustomKind, PrinterColumn } from "../kinds/kind.ts";
-import type { KubeObject } from "../api/object.ts";
+import { isNumeric, type KubeObject } from "../api/object.ts";
 import { since } from "./format.ts";
 import { parseJsonPath, readJsonPath } from "./json-path.ts";
 import type { Column, Printer } from "./table.ts";
@@ -12,15 +13,16 @@ function cellOf(type: string, value: unknown, nowMs: number): unknown {
   if (value === undefined || value === null) return null;
   switch (type) {
     case "integer":
+      if (typeof value === "bigint") return value;
       return typeof value === "number" ? Math.trunc(value) : null;
     case "number":
-      return typeof value === "number" ? value : null;
+      return isNumeric(value) ? value : null;
     case "boolean":
       return typeof value === "boolean" ? value : null;
     case "date":
       return typeof value !== "string" ? null : Number.isNaN(Date.parse(value)) ? "<invalid>" : since(value, nowMs);
     default:
-      return typeof value === "string" ? value : JSON.stringify(value);
+      return typeof value === "string" ? value : stringifyJson(value);
   }
 }
 

@@ -1,5 +1,5 @@
-import { spend } from "@revoada/format";
-import { isMap } from "../api/object.ts";
+import { integerOf, spend } from "@revoada/format";
+import { isMap, isNumeric } from "../api/object.ts";
 
 interface Comparison {
   readonly path: readonly Step[];
@@ -26,6 +26,7 @@ const comparisonPattern = /^\s*@(?<path>.*?)\s*(?:(?<operator>[=!]=|[<>]=?)\s*(?
 
 function literal(text: string): unknown {
   if (/^(["']).*\1$/s.test(text)) return text.slice(1, -1);
+  if (/^-?\d{16,19}$/.test(text)) return integerOf(BigInt(text));
   return text === "true" ? true : text === "false" ? false : Number(text);
 }
 
@@ -69,9 +70,12 @@ function holds(item: unknown, { path, operator, value }: Comparison): boolean {
   const [found] = readJsonPath(item, path);
   if (operator === "") return found !== undefined;
   if (operator === "==" || operator === "!=") return (found === value) === (operator === "==");
-  if (typeof found !== typeof value || (typeof found !== "number" && typeof found !== "string")) return false;
+  const areOrdered = isNumeric(found) ? isNumeric(value) : typeof found === "string" && typeof value === "string";
+  if (!areOrdered) return false;
   const isEqual = found === value;
-  return (operator.endsWith("=") && isEqual) || (!isEqual && found < (value as typeof found) === (operator[0] === "<"));
+  return (
+    (operator.endsWith("=") && isEqual) || (!isEqual && (found as number) < (value as number) === (operator[0] === "<"))
+  );
 }
 
 const below = (value: unknown): readonly unknown[] =>

@@ -1,5 +1,5 @@
 import { formatSelector } from "@revoada/workload/objects";
-import { at, listAt, mapAt, numberAt, textAt, type KubeObject, scalarText } from "../api/object.ts";
+import { at, isNumeric, type KubeObject, listAt, mapAt, numberAt, scalarText, textAt } from "../api/object.ts";
 import { autoscalerTargets } from "./autoscaler.ts";
 import {
   balancerAddresses,
@@ -44,7 +44,7 @@ function read(path: string, show: (value: unknown, nowMs: number) => unknown): C
 
 const text = (path: string, otherwise = ""): Cell => read(path, (value) => textAt(value) || otherwise);
 const scalar = (path: string, otherwise: string): Cell => read(path, (value) => scalarText(value, otherwise));
-const integer = (path: string): Cell => read(path, (value) => number(value));
+const integer = (path: string): Cell => read(path, (value) => (isNumeric(value) ? value : 0));
 const flag = (path: string): Cell => read(path, (value) => value === true);
 const list = (path: string, show: (items: readonly unknown[]) => unknown): Cell =>
   read(path, (value) => show(listAt(value)));

@@ -2,7 +2,7 @@
  * Reads the bodies that kubectl and client-go send as `application/vnd.kubernetes.protobuf`.
  */
 import { writeDuration } from "@revoada/fabric/util";
-import { spend } from "@revoada/format";
+import { integerOf, readJson, spend } from "@revoada/format";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { BodyInvalidError } from "./errors.ts";
@@ -41,13 +41,17 @@ function plainMessage(bytes: Uint8Array): ReadonlyMap<number, bigint | Uint8Arra
   return fields;
 }
 
-function integerOf(value: bigint | Uint8Array | undefined): number {
-  return typeof value === "bigint" ? Number(BigInt.asIntN(64, value)) : 0;
+function int64Of(value: bigint | Uint8Array | undefined): bigint {
+  return typeof value === "bigint" ? BigInt.asIntN(64, value) : 0n;
+}
+
+function numberOf(value: bigint | Uint8Array | undefined): number {
+  return Number(int64Of(value));
 }
 
 /** RFC 3339 has the years 0 to 9999. */
 function secondsOf(value: bigint | Uint8Array | undefined): number {
-  const seconds = integerOf(value);
+  const seconds = numberOf(value);
   if (seconds < -62_167_219_200 || seconds > 253_402_300_799)
     throw new BodyInvalidError(`the time ${seconds} is out of range`);
   return seconds;
@@ -62,7 +66,7 @@ function jsonOf(value: bigint | Uint8Array | undefined): unknown {
   if (text === "") return null;
   spend(4 * text.length);
   try {
-    return JSON.parse(text) as unknown;
+    return readJson(text);
   } catch (error) {
     throw new BodyInvalidError(`a field that holds JSON cannot be read: ${(error as Error).message}`, { cause: error });
   }
@@ -75,15 +79,15 @@ function scalarMessage(name: ScalarName, bytes: Uint8Array, depth: number): unkn
     case "Quantity":
       return textOf(fields.get(1));
     case "IntOrString":
-      return integerOf(fields.get(1)) === 1 ? textOf(fields.get(3)) : integerOf(fields.get(2));
+      return numberOf(fields.get(1)) === 1 ? textOf(fields.get(3)) : numberOf(fields.get(2));
     case "Time":
       return bytes.length === 0 ? null : writeSeconds(secondsOf(fields.get(1)));
     case "MicroTime":
-      return bytes.length === 0 ? null : writeMicroseconds(secondsOf(fields.get(1)), integerOf(fields.get(2)) | 0);
+      return bytes.length === 0 ? null : writeMicroseconds(secondsOf(fields.get(1)), numberOf(fields.get(2)) | 0);
     case "Duration":
-      return writeDuration(BigInt(integerOf(fields.get(1))));
+      return writeDuration(int64Of(fields.get(1)));
     case "JSONSchemaPropsOrBool":
-      if (!fields.has(2)) return integerOf(fields.get(1)) === 1;
+      if (!fields.has(2)) return numberOf(fields.get(1)) === 1;
       return schemaOf(fields.get(2), depth);
     case "JSONSchemaPropsOrArray":
       return fields.has(1) ? schemaOf(fields.get(1), depth) : repeatedSchemas(bytes, depth);
@@ -124,7 +128,7 @@ function decodeValue(type: TypeReference, reader: ProtobufReader, wire: WireType
   if (type.name === "float64") return reader.double();
   if (wire === 0) {
     const value = reader.varint();
-    return type.name === "bool" ? value !== 0n : Number(BigInt.asIntN(64, value));
+    return type.name === "bool" ? value !== 0n : integerOf(int64Of(value));
   }
   return scalarMessage(type.name, reader.bytes(), depth);
 }

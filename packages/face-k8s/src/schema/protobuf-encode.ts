@@ -1,5 +1,5 @@
 /** Encodes responses for clients that accept only protobuf. */
-import { readDuration } from "@revoada/fabric/util";
+import { readDuration, stringifyJson } from "@revoada/fabric/util";
 import { typeOfKind } from "./api-resources.ts";
 import { apiTypes } from "./api-types.ts";
 import { isMap, type Json } from "../api/object.ts";
@@ -48,7 +48,7 @@ function scalarMessage(name: ScalarName, value: unknown): Uint8Array {
         if (!Array.isArray(value)) return writer.bytes(1, schemaMessage(value));
         return value.forEach((item) => writer.text(2, String(item)));
       default:
-        return writer.text(1, JSON.stringify(value));
+        return writer.text(1, stringifyJson(value));
     }
   });
 }
@@ -65,7 +65,7 @@ function writeValue(writer: ProtobufWriter, number: number, type: TypeReference,
   if (type.kind === "map") return undefined;
   if (type.name === "string") return writer.text(number, String(value));
   if (type.name === "bytes") return writer.bytes(number, Buffer.from(String(value), "base64"));
-  if (type.name === "float64") return writer.double(number, value as number);
+  if (type.name === "float64") return writer.double(number, Number(value));
   if (type.name === "bool") return writer.varint(number, value === true ? 1n : 0n);
   if (type.name === "int32" || type.name === "int64") return writer.varint(number, BigInt(value as number));
   return writer.bytes(number, scalarMessage(type.name, value));

@@ -1,7 +1,8 @@
 /** Parsing and normalization of scalar types. */
-import { readDuration, writeDuration } from "@revoada/fabric/util";
+import { readDuration, stringifyJson, writeDuration } from "@revoada/fabric/util";
+import { doubleOf } from "@revoada/format";
 import { BodyInvalidError } from "./errors.ts";
-import { isMap } from "../api/object.ts";
+import { isMap, isNumeric } from "../api/object.ts";
 import { readQuantity, writeQuantity } from "@revoada/workload/objects";
 import { normalMicroTime, normalTime } from "./times.ts";
 import type { ScalarName } from "./type-table.ts";
@@ -22,20 +23,27 @@ function jsonTypeName(value: unknown): string {
 
 /** Go's error for a type mismatch. */
 export function wrongType(value: unknown, goType: string, place: DescribePlace): BodyInvalidError {
-  const shown = typeof value === "number" ? `number ${value}` : jsonTypeName(value);
-  const found = typeof value === "number" && goType === "string" ? "number" : shown;
+  const shown = isNumeric(value) ? `number ${value}` : jsonTypeName(value);
+  const found = isNumeric(value) && goType === "string" ? "number" : shown;
   return new BodyInvalidError(`json: cannot unmarshal ${found} into Go struct field ${place()} of type ${goType}`);
 }
 
-function integer(goType: string, limit: number): ReadScalar {
-  return (value, place) => {
-    if (typeof value !== "number" || !Number.isInteger(value) || value >= limit || value < -limit)
-      throw wrongType(value, goType, place);
-    return value;
-  };
+function int32(value: unknown, place: DescribePlace): number {
+  if (typeof value === "number" && Number.isInteger(value) && value >= -maxInt32 && value < maxInt32) return value;
+  throw wrongType(value, "int32", place);
 }
 
-function ofType(name: "string" | "boolean" | "number", goType: string): ReadScalar {
+function int64(value: unknown, place: DescribePlace): unknown {
+  if (Number.isSafeInteger(value) || (typeof value === "bigint" && BigInt.asIntN(64, value) === value)) return value;
+  throw wrongType(value, "int64", place);
+}
+
+function float64(value: unknown, place: DescribePlace): number | bigint {
+  if (isNumeric(value)) return doubleOf(Number(value));
+  throw wrongType(value, "float64", place);
+}
+
+function ofType(name: "string" | "boolean", goType: string): ReadScalar {
   return (value, place) => {
     if (typeof value !== name) throw wrongType(value, goType, place);
     return value;
@@ -57,7 +65,7 @@ function bytes(value: unknown, place: DescribePlace): string {
 }
 
 function quantity(value: unknown): string {
-  const text = typeof value === "string" ? value.trim() : JSON.stringify(value);
+  const text = typeof value === "string" ? value.trim() : stringifyJson(value);
   const found = readQuantity(text);
   if (found !== undefined) return writeQuantity(found);
   const rule = "^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$";
@@ -84,15 +92,13 @@ function duration(value: unknown, place: DescribePlace): string {
   return writeDuration(found);
 }
 
-const int32 = integer("int32", maxInt32);
-
 /** Reads one value of each type but those that hold schemas. */
 const readers: Readonly<Record<Exclude<ScalarName, `JSONSchema${string}`>, ReadScalar>> = {
   string: ofType("string", "string"),
   bool: ofType("boolean", "bool"),
   int32,
-  int64: integer("int64", 2 ** 63),
-  float64: ofType("number", "float64"),
+  int64,
+  float64,
   bytes,
   Quantity: quantity,
   IntOrString: (value, place) => (typeof value === "string" ? value : int32(value, place)),

@@ -1,4 +1,5 @@
 import type { CatalogObject, Revision } from "@revoada/fabric";
+import { stringifyJson } from "@revoada/fabric/util";
 import type { KubeObject } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
@@ -51,7 +52,7 @@ export class ItemCache {
     const cached = items.get(key);
     if (cached?.revision === revision) return cached;
     const object = present();
-    const item = { revision, labels: object.metadata.labels, json: Buffer.from(JSON.stringify(object)) };
+    const item = { revision, labels: object.metadata.labels, json: Buffer.from(stringifyJson(object)) };
     if (this.isFull) return item;
     if (this.#bytes === 0) setTimeout(() => this.#clear(), lifetimeMs).unref();
     this.#bytes += item.json.length + entryBytes;

@@ -1,4 +1,5 @@
 import type { PlainValue } from "@revoada/fabric";
+import { stringifyJson } from "@revoada/fabric/util";
 import { writeYaml } from "@revoada/format";
 import { copy, type Json } from "../api/object.ts";
 import type { Exchange } from "../http/exchange.ts";
@@ -20,14 +21,14 @@ const compactJson: Layout = {
   type: "application/json",
   separator: Buffer.from(","),
   open: (head, field) => `${JSON.stringify(head).slice(0, -1)},"${field}":[`,
-  item: (item) => JSON.stringify(item),
+  item: (item) => stringifyJson(item),
   close: (metadata) => `],"metadata":${JSON.stringify(metadata)}}\n`,
 };
 
 const prettyJson: Layout = {
   ...compactJson,
   open: (head, field) => `${JSON.stringify(head, undefined, 2).slice(0, -2)},\n  "${field}": [`,
-  item: (item) => `\n${JSON.stringify(item, undefined, 2)}`.replaceAll("\n", "\n    "),
+  item: (item) => `\n${stringifyJson(item, 2)}`.replaceAll("\n", "\n    "),
   close: (metadata, isEmpty) => `${isEmpty ? "" : "\n  "}],${JSON.stringify({ metadata }, undefined, 2).slice(1)}\n`,
 };
 

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { stringifyJson } from "@revoada/fabric/util";
 import { kubernetesVersion } from "@revoada/workload/internal";
 import { mediaRanges } from "../api/accept.ts";
 import type { Json } from "../api/object.ts";
@@ -84,7 +85,7 @@ export class OpenApi {
     if (!isProtobuf)
       return send(
         exchange,
-        this.#document("v2", kinds, () => JSON.stringify(make())),
+        this.#document("v2", kinds, () => stringifyJson(make())),
         "application/json",
       );
     const document = this.#document("v2 protobuf", kinds, () => encodeOpenApiV2(make()));
@@ -96,7 +97,7 @@ export class OpenApi {
   }
 
   #groupVersion(path: string, kinds: readonly Kind[]): Document {
-    return this.#document(path, kinds, () => JSON.stringify(openApiV3(kinds, kubernetesVersion.text)));
+    return this.#document(path, kinds, () => stringifyJson(openApiV3(kinds, kubernetesVersion.text)));
   }
 
   #document(name: string, kinds: readonly Kind[], make: () => string | Uint8Array): Document {

@@ -64,8 +64,8 @@ export class PodStreams {
     const options = Object.entries(numbers).flatMap(([name, parameter]) => {
       const value = query.get(parameter);
       if (value === null) return [];
-      if (!/^\d{1,15}$/.test(value)) throw badRequest(`${parameter}: Invalid value: ${JSON.stringify(value)}`);
-      return [[name, Number(value)]];
+      if (!/^\d{1,19}$/.test(value)) throw badRequest(`${parameter}: Invalid value: ${JSON.stringify(value)}`);
+      return [[name, Math.min(Number(value), Number.MAX_SAFE_INTEGER)]];
     });
     const stream = (query.get("stream") ?? "All").toLowerCase();
     await using logs = await this.#open(call.exchange, pod, {

@@ -1,4 +1,5 @@
 import type { Clock, ObjectChange, Random, Revision } from "@revoada/fabric";
+import { stringifyJson } from "@revoada/fabric/util";
 import { changedRef, sleep } from "@revoada/workload/controller";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
@@ -267,7 +268,7 @@ function versionOf(text: string): ResourceVersion {
 }
 
 function eventText(type: string, object: Json): string {
-  return `{"type":"${type}","object":${JSON.stringify(object)}}\n`;
+  return `{"type":"${type}","object":${stringifyJson(object)}}\n`;
 }
 
 class EventStream {

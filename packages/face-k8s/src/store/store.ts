@@ -1,8 +1,9 @@
 import { setImmediate } from "node:timers/promises";
 import {
-  isFabricError,
   type CatalogObject,
   type Clock,
+  type ClusterNodes,
+  isFabricError,
   type ObjectCatalog,
   type ObjectPage,
   type ObjectValue,
@@ -16,6 +17,7 @@ import { isMap, type Json, type KubeObject } from "../api/object.ts";
 import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { apiVersionOf, type Kind, refOf, resourceName } from "../kinds/kind.ts";
+import { hasLargeNumber, withRestoredIntegers, withRoundedIntegers } from "../schema/large-integers.ts";
 import { KindFeed, type FeedBatch } from "./feed.ts";
 import type { Scope } from "./scope-index.ts";
 import type { VersionFormat } from "./version-format.ts";
@@ -70,6 +72,8 @@ const pageSize = 1000;
 /** A page is decoded without yielding to the event loop. */
 const pageBytes = 2 * 1024 * 1024;
 const conversionBatch = 50;
+/** What all releases before 0.4.0 call themselves. Their API servers and controllers fail on an exact integer beyond 2^53. */
+const roundingVersion = "0.1.0";
 
 /** Reads and writes catalog objects in their API representation. */
 export class Store {
@@ -77,13 +81,14 @@ export class Store {
   readonly versions: VersionFormat;
   readonly listable: Listable;
   readonly #objects: ObjectCatalog;
+  readonly #nodes: ClusterNodes | undefined;
   readonly #converter: Converter;
   readonly #feeds = new Map<string, KindFeed>();
   /** Results of conversion webhooks, by API version. */
   readonly #converted = new WeakMap<CatalogObject, Map<string, KubeObject>>();
 
   constructor(
-    context: TaskContext & { readonly objects: ObjectCatalog },
+    context: TaskContext & { readonly objects: ObjectCatalog; readonly nodes?: ClusterNodes },
     converter: Converter,
     versions: VersionFormat,
   ) {
@@ -92,6 +97,7 @@ export class Store {
     this.versions = versions;
     this.clock = clock;
     this.#objects = objects;
+    this.#nodes = context.nodes;
     this.#converter = converter;
   }
 
@@ -158,9 +164,11 @@ export class Store {
     kind: Kind,
     stored: CatalogObject,
     revision: Revision,
-    value: Readonly<Json> = stored.value,
+    content: Readonly<Json> = stored.value,
   ): KubeObject {
     const { ref } = stored;
+    const schema = kind.custom?.schemas?.get(String(content["apiVersion"])) ?? kind.custom?.schema;
+    const value = withRestoredIntegers(content, schema);
     const metadata = isMap(value["metadata"]) ? value["metadata"] : {};
     return {
       ...value,
@@ -356,12 +364,22 @@ export class Store {
           ...preconditions,
         ],
         writes: writes.map(({ ref, object }): ObjectWrite =>
-          object === undefined ? { type: "delete", ref } : { type: "put", ref, value: storedValue(object) },
+          object === undefined ? { type: "delete", ref } : { type: "put", ref, value: this.#storable(object) },
         ),
       },
       signal === undefined ? {} : { signal },
     );
     return succeeded ? revision : undefined;
+  }
+
+  /** The name of a node for which the integers of this object have to be stored rounded, if there is one. */
+  roundsFor(object: KubeObject): string | undefined {
+    if (!hasLargeNumber(object)) return undefined;
+    return this.#nodes?.list().find(({ facts }) => facts.get("version") === roundingVersion)?.name;
+  }
+
+  #storable(object: KubeObject): ObjectValue {
+    return storedValue(this.roundsFor(object) === undefined ? object : withRoundedIntegers(object));
   }
 
   #selector(kind: Kind, namespace: string): ResourceSelector {

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { compareQuantities } from "@revoada/workload/objects";
 import { forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
-import { at, equal, isMap, type Json, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
+import { at, equal, isMap, isNumeric, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
 import { checkLabelValue, checkQualifiedName, type NameCheck } from "../api/names.ts";
 
 export type FieldErrors = readonly FieldError[];
@@ -23,12 +23,12 @@ export function requiredName(path: string, name: string, check: NameCheck, detai
 
 /** A number that may be absent and must not be negative. */
 export function notNegative(path: string, value: unknown): FieldErrors {
-  return typeof value === "number" && value < 0 ? [invalid(path, value, "must be greater than or equal to 0")] : [];
+  return isNumeric(value) && value < 0 ? [invalid(path, value, "must be greater than or equal to 0")] : [];
 }
 
 /** A number that may be absent and must be above zero. */
 export function positive(path: string, value: unknown): FieldErrors {
-  return typeof value === "number" && value <= 0 ? [invalid(path, value, "must be greater than 0")] : [];
+  return isNumeric(value) && value <= 0 ? [invalid(path, value, "must be greater than 0")] : [];
 }
 
 export function validPort(path: string, value: unknown): FieldErrors {
@@ -138,7 +138,7 @@ export function validNetwork(path: string, value: unknown): FieldErrors {
 
 /** A user or group id. */
 export function validId(path: string, value: unknown): FieldErrors {
-  const isValid = typeof value !== "number" || (value >= 0 && value <= 2_147_483_647);
+  const isValid = !isNumeric(value) || (value >= 0 && value <= 2_147_483_647);
   return isValid ? [] : [invalid(path, value, "must be between 0 and 2147483647, inclusive")];
 }
 

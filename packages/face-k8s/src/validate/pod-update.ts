@@ -5,6 +5,7 @@ import {
   equal,
   equalityKey,
   isMap,
+  isNumeric,
   type Json,
   type KubeObject,
   listAt,
@@ -58,8 +59,8 @@ function placementErrors(now: Json, before: Json): FieldErrors {
 /** `activeDeadlineSeconds` can be set or lowered. */
 function deadlineErrors(now: unknown, before: unknown): FieldErrors {
   const path = "spec.activeDeadlineSeconds";
-  if (typeof before !== "number") return [];
-  if (typeof now !== "number") return [invalid(path, null, "must not update from a positive integer to nil value")];
+  if (!isNumeric(before)) return [];
+  if (!isNumeric(now)) return [invalid(path, null, "must not update from a positive integer to nil value")];
   return now > before ? [invalid(path, now, "must be less than or equal to previous value")] : [];
 }
 

@@ -1,5 +1,5 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
-import { at, isMap, type KubeObject, listAt, textAt } from "../api/object.ts";
+import { at, isMap, isNumeric, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName, type NameCheck } from "../api/names.ts";
 import { containerErrors, ephemeralContainerErrors, initContainerErrors, type PodContext } from "./container.ts";
 import {
@@ -105,7 +105,7 @@ function aliasErrors(path: string, aliases: readonly unknown[]): FieldErrors {
 
 function otherErrors(path: string, spec: unknown): FieldErrors {
   const deadline = at(spec, "activeDeadlineSeconds");
-  const isValid = typeof deadline !== "number" || (deadline >= 1 && deadline <= 2_147_483_647);
+  const isValid = !isNumeric(deadline) || (deadline >= 1 && deadline <= 2_147_483_647);
   const system = at(spec, "os");
   const overhead = at(spec, "overhead");
   return [

@@ -1,5 +1,5 @@
 import { duplicate, forbidden, invalid, required, unsupported, type FieldError } from "../api/field-error.ts";
-import { at, isMap, type Json, listAt, mapAt, textAt } from "../api/object.ts";
+import { at, isMap, isNumeric, type Json, listAt, mapAt, textAt } from "../api/object.ts";
 import { checkLabelName, checkSubdomainName } from "../api/names.ts";
 import { claimSpecErrors } from "./claims.ts";
 import { type FieldErrors, invalidEach, requiredName, validAmount, validSelector } from "./checks.ts";
@@ -82,10 +82,14 @@ function tokenErrors(volume: string, path: string, token: unknown): FieldErrors 
   if (!isMap(token)) return [];
   const seconds = at(token, "expirationSeconds");
   const place = textAt(token, "path");
-  const isShort = typeof seconds === "number" && seconds < 600;
+  const isShort = isNumeric(seconds) && seconds < 600;
+  const isLong = isNumeric(seconds) && seconds > 2 ** 32;
   return [
     ...(isShort
       ? [invalid(`${path}.expirationSeconds`, seconds, "may not specify a duration less than 10 minutes")]
+      : []),
+    ...(isLong
+      ? [invalid(`${path}.expirationSeconds`, seconds, "may not specify a duration larger than 2^32 seconds")]
       : []),
     ...(place === "" ? [required(`${volume}.path`)] : validFilePath(`${volume}.path`, place)),
   ];

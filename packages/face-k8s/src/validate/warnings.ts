@@ -2,7 +2,7 @@
 import { unenforcedFields } from "@revoada/workload/internal";
 import type { PodSpec } from "@revoada/workload/objects";
 import { readQuantity } from "../schema/index.ts";
-import { at, isMap, type KubeObject, listAt, mapAt, textAt, scalarText } from "../api/object.ts";
+import { at, isMap, isNumeric, type KubeObject, listAt, mapAt, scalarText, textAt } from "../api/object.ts";
 import { ineffectiveFieldWarnings } from "./ineffective-fields.ts";
 
 const labels: Readonly<Record<string, string>> = {
@@ -117,7 +117,7 @@ function specWarnings(path: string, spec: unknown, getsClaims = false): readonly
     ...["initContainers", "containers"].flatMap((list) =>
       listAt(spec, list).flatMap((one, index) => containerWarnings(`${path}.${list}[${index}]`, one)),
     ),
-    ...(typeof seconds === "number" && seconds < 0 ? [grace] : []),
+    ...(isNumeric(seconds) && seconds < 0 ? [grace] : []),
   ];
 }
 

@@ -1,5 +1,5 @@
 import { messageOf } from "@revoada/fabric/util";
-import { decodeText, readYaml, spend } from "@revoada/format";
+import { decodeText, readJson, readYaml, spend } from "@revoada/format";
 import { mediaRanges } from "../api/accept.ts";
 import { duplicateFields, fieldFinding, maxFindings } from "../api/duplicate-fields.ts";
 import { isMap, type Json, jsonValue } from "../api/object.ts";
@@ -36,11 +36,11 @@ export function checkDepth(value: unknown): void {
 function parseJson(text: string): RawBody {
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = readJson(text, checkDepth);
   } catch (error) {
-    throw badRequest(`the object provided is unrecognized (must be of type JSON): ${(error as Error).message}`, error);
+    if (!(error instanceof SyntaxError)) throw error;
+    throw badRequest(`the object provided is unrecognized (must be of type JSON): ${error.message}`, error);
   }
-  checkDepth(value);
   return { value, duplicates: duplicateFields(text, value).map((path) => fieldFinding("duplicate", path)), json: text };
 }
 

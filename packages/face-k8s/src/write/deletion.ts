@@ -1,5 +1,5 @@
-import { timestamp } from "@revoada/workload/objects";
-import { copy, type KubeObject, listAt, numberAt, textAt } from "../api/object.ts";
+import { counterOf, durationMs, timestamp } from "@revoada/workload/objects";
+import { at, copy, isNumeric, type KubeObject, listAt, textAt } from "../api/object.ts";
 import type { DeleteOptions } from "../api/options.ts";
 import { behaviourOf, namespaceFinalizers } from "../kinds/behaviours.ts";
 import type { Kind } from "../kinds/kind.ts";
@@ -9,12 +9,12 @@ const foreground = "foregroundDeletion";
 const defaultGraceSeconds = 30;
 
 /** A pod's grace period; 0 if it is unscheduled or finished. */
-function graceSeconds(kind: Kind, object: KubeObject, options: DeleteOptions): number {
+function graceSeconds(kind: Kind, object: KubeObject, options: DeleteOptions): number | bigint {
   if (kind.group !== "" || kind.kind !== "Pod") return 0;
   const phase = textAt(object, "status", "phase");
   if (textAt(object, "spec", "nodeName") === "" || phase === "Failed" || phase === "Succeeded") return 0;
-  const wanted =
-    options.gracePeriodSeconds ?? numberAt(object, ["spec", "terminationGracePeriodSeconds"], defaultGraceSeconds);
+  const own = at(object, "spec", "terminationGracePeriodSeconds");
+  const wanted = options.gracePeriodSeconds ?? (isNumeric(own) ? own : defaultGraceSeconds);
   // Not 0, which would remove the pod before its node has stopped it.
   return wanted < 0 ? 1 : wanted;
 }
@@ -46,7 +46,8 @@ export function startDeletion(
   const { deletionTimestamp, deletionGracePeriodSeconds } = object.metadata;
   let grace = graceSeconds(kind, object, options);
   // A repeated deletion can only shorten the grace period.
-  if (deletionTimestamp !== undefined) grace = Math.min(grace, deletionGracePeriodSeconds ?? 0);
+  if (deletionTimestamp !== undefined && grace > (deletionGracePeriodSeconds ?? 0))
+    grace = deletionGracePeriodSeconds ?? 0;
   const contentFinalizers = isNamespace(kind) ? namespaceFinalizers(object) : [];
   const holdsContent = contentFinalizers.length > 0;
   if (finalizers.length === 0 && grace === 0 && !holdsContent) return "gone";
@@ -57,11 +58,12 @@ export function startDeletion(
   next.metadata.deletionTimestamp =
     deletionTimestamp !== undefined && grace === deletionGracePeriodSeconds
       ? deletionTimestamp
-      : timestamp(nowMs + grace * 1000);
+      : timestamp(nowMs + durationMs(grace));
   next.metadata.deletionGracePeriodSeconds = grace;
   if (finalizers.length > 0) next.metadata.finalizers = [...finalizers];
   else delete next.metadata.finalizers;
-  if (next.metadata.generation !== undefined && deletionTimestamp === undefined) next.metadata.generation += 1;
+  if (next.metadata.generation !== undefined && deletionTimestamp === undefined)
+    next.metadata.generation = counterOf(next.metadata.generation) + 1;
   if (holdsContent) {
     next["spec"] = { finalizers: contentFinalizers };
     next["status"] = { ...(next["status"] as object | undefined), phase: "Terminating" };

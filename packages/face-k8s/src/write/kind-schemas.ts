@@ -25,6 +25,7 @@ import {
   strategicMergePatch,
   trackWrite,
 } from "../schema/index.ts";
+import { withNormalIntegers } from "../schema/large-integers.ts";
 
 /** The manager, time and subresource of a write. */
 export interface FieldWriter {
@@ -139,7 +140,8 @@ export function normalized(kind: Kind, object: KubeObject): KubeObject {
 }
 
 /** Applies defaults. */
-export function completed(kind: Kind, object: KubeObject): KubeObject {
+export function completed(kind: Kind, given: KubeObject): KubeObject {
+  const object = withNormalIntegers(given, kind.custom?.schema);
   if (kind.custom !== undefined) return withMetadata(completeCustomValue(kind.custom.schema, object) as Json);
   return complete(kind.storageGroup, kind.kind, normalized(kind, object));
 }

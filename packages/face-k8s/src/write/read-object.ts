@@ -1,3 +1,4 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { fieldFinding, inTextOrder } from "../api/duplicate-fields.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, type KubeObject, textAt } from "../api/object.ts";
@@ -90,7 +91,7 @@ export class ObjectReader {
     if (texts.length === 0 || options.validation === "Ignore") return object;
     if (options.validation === "Strict") {
       const text = `strict decoding error: ${texts.slice(0, maxListed).join(", ")}`;
-      if (options.patched === true) throw invalidObject("", "", "", [invalid("patch", JSON.stringify(given), text)]);
+      if (options.patched === true) throw invalidObject("", "", "", [invalid("patch", stringifyJson(given), text)]);
       throw badRequest(
         `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: ${text}`,
       );

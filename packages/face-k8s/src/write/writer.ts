@@ -1,5 +1,5 @@
 import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
-import { timestamp } from "@revoada/workload/objects";
+import { counterOf, timestamp } from "@revoada/workload/objects";
 import type { Authorizer } from "@revoada/workload/rbac";
 import { invalid } from "../api/field-error.ts";
 import { copy, equal, type KubeObject } from "../api/object.ts";
@@ -332,6 +332,8 @@ export class Writer {
       kind.custom && write.object
         ? { ...write, object: await this.#store.convert(kind, write.object, kind.custom.storageVersion) }
         : write;
+    const oldNode = write.object && this.#store.roundsFor(write.object);
+    if (oldNode !== undefined) target.warn(`integers beyond 2^53 are rounded until node ${oldNode} is upgraded`);
     const companions = this.#admission.companions(target, write.object, previous).map(({ ref, object }): StoreWrite => {
       if (object === undefined) return { ref };
       const metadata = { ...object.metadata, ...this.#newIdentity() };
@@ -431,7 +433,7 @@ function generationOf({ kind, subresource }: WriteTarget, next: KubeObject, prev
     metadata: behaviourOf(kind).countsAnnotations && object.metadata.annotations,
     ...(hasSubresource(kind, "status") && { status: undefined }),
   });
-  return equal(counted(next), counted(previous)) ? generation : generation + 1;
+  return equal(counted(next), counted(previous)) ? generation : counterOf(generation) + 1;
 }
 
 function checkPreconditions(kind: Kind, name: string, { object, revision }: Found, options: DeleteOptions): void {

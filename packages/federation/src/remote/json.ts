@@ -1,8 +1,9 @@
 import { InvalidValueError, type PlainValue } from "@revoada/fabric";
 import { isRecord } from "@revoada/fabric/util";
+import { readJson } from "@revoada/format";
 
 export function parseJson(text: string): PlainValue {
-  return JSON.parse(text) as PlainValue;
+  return readJson(text) as PlainValue;
 }
 
 /** The value at a path of an untrusted document. */

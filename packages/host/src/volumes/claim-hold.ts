@@ -23,6 +23,7 @@ import {
 } from "@revoada/workload/internal";
 import { displacedPod, externalClaimAnnotation, movedVolume } from "@revoada/workload/unstable/volumes";
 import {
+  durationMs,
   isPodFinished,
   type KubernetesObject,
   objectOf,
@@ -193,7 +194,7 @@ export class ClaimHold implements AsyncDisposable {
   async #untilStopped(user: Stored<Pod>): Promise<boolean> {
     const { clock } = this.#context;
     const { nodeName = "", terminationGracePeriodSeconds = 30 } = user.object.spec;
-    const deadlineMs = clock.monotonicMs() + terminationGracePeriodSeconds * 1000 + patienceMs;
+    const deadlineMs = clock.monotonicMs() + durationMs(terminationGracePeriodSeconds) + patienceMs;
     while ((await this.#persist(() => this.#current(user))) !== undefined) {
       if (liveNode(this.#context, nodeName) === undefined) return false;
       if (clock.monotonicMs() > deadlineMs)

@@ -1,3 +1,5 @@
+import { stringifyJson } from "@revoada/fabric/util";
+
 /** FNV-1a, 32 bits. Another `basis` gives another hash. */
 export function hash32(text: string, basis = 0x811c9dc5): number {
   let hash = basis;
@@ -23,7 +25,11 @@ function isEmpty(value: unknown): boolean {
   return typeof value === "object" && !(value instanceof Uint8Array) && Object.keys(value).length === 0;
 }
 
+const minInt64 = -(2n ** 63n);
+
 function ordered(value: unknown): unknown {
+  // Earlier releases stored this as a double, whose digits differ. A template must keep its text when it is written again.
+  if (value === minInt64) return Number(value);
   if (Array.isArray(value)) return value.map(ordered);
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   const entries = Object.entries(value)
@@ -38,7 +44,7 @@ const texts = new WeakMap<object, string>();
 export function canonicalText(value: object): string {
   const known = texts.get(value);
   if (known !== undefined) return known;
-  const text = JSON.stringify(ordered(value));
+  const text = stringifyJson(ordered(value));
   texts.set(value, text);
   return text;
 }

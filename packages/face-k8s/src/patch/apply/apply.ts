@@ -1,4 +1,6 @@
 /** Server-side apply. */
+import { stringifyJson } from "@revoada/fabric/util";
+import { readJson } from "@revoada/format";
 import { isMap, type Json, equal } from "../../api/object.ts";
 import { compareStates, fieldsOf } from "./compare.ts";
 import { ApplyConflictError, type Conflict } from "./conflicts.ts";
@@ -82,7 +84,7 @@ function takenFromClient({ live, shape, manager }: AppliedConfiguration): FieldS
   if (live === undefined || manager.name !== kubectl || typeof text !== "string") return new FieldSet();
   let before: unknown;
   try {
-    before = JSON.parse(text);
+    before = readJson(text);
   } catch {
     return new FieldSet();
   }
@@ -112,7 +114,7 @@ function withLastApplied(object: Json, { configuration, manager }: AppliedConfig
     ...object,
     metadata: {
       ...(object["metadata"] as Json),
-      annotations: { ...annotations, [lastApplied]: `${JSON.stringify(applied)}\n` },
+      annotations: { ...annotations, [lastApplied]: `${stringifyJson(applied)}\n` },
     },
   };
 }

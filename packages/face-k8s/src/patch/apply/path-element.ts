@@ -1,4 +1,5 @@
-import { spend } from "@revoada/format";
+import { stringifyJson } from "@revoada/fabric/util";
+import { readJson, spend } from "@revoada/format";
 import { isMap, type Json } from "../../api/object.ts";
 import { PatchInvalidError } from "../errors.ts";
 import type { PathElement } from "./field-set.ts";
@@ -6,7 +7,7 @@ import type { MergeShape } from "./merge-shape.ts";
 
 /** JSON with Go's HTML escaping. */
 function goJson(value: unknown): string {
-  return JSON.stringify(value).replaceAll(
+  return stringifyJson(value).replaceAll(
     /[<>&\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
@@ -50,8 +51,8 @@ export function showPath(path: readonly PathElement[]): string {
       if (element.startsWith("f:")) return `.${rest}`;
       if (element.startsWith("v:")) return `[=${rest}]`;
       if (!element.startsWith("k:")) return `[${rest}]`;
-      const keys = Object.entries(JSON.parse(rest) as Json);
-      return `[${keys.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(",")}]`;
+      const keys = Object.entries(readJson(rest) as Json);
+      return `[${keys.map(([key, value]) => `${key}=${stringifyJson(value)}`).join(",")}]`;
     })
     .join("");
 }

@@ -1,6 +1,6 @@
 import { spend } from "@revoada/format";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
-import { isMap, type Json } from "../../api/object.ts";
+import { isMap, isNumeric, type Json } from "../../api/object.ts";
 import { normalTime } from "../../schema/times.ts";
 import { readSchemaDuration } from "../custom/formats.ts";
 import { durationOf } from "./conversions.ts";
@@ -42,7 +42,8 @@ function listValue(schema: CustomSchema | undefined, list: readonly unknown[]): 
 export function ruleValue(schema: CustomSchema | undefined, value: unknown): unknown {
   spend(4);
   if (typeof value === "string") return textValue(schema, value);
-  if (typeof value === "number") return schema?.type !== "number" && Number.isInteger(value) ? BigInt(value) : value;
+  if (isNumeric(value) && schema?.type === "number") return Number(value);
+  if (typeof value === "number") return Number.isSafeInteger(value) ? BigInt(value) : value;
   if (Array.isArray(value)) return listValue(schema, value);
   if (!isMap(value)) return value;
   const result: Json = {};

@@ -19,11 +19,11 @@ export interface CustomSchema {
   readonly minLength?: number;
   readonly maxLength?: number;
   readonly pattern?: string;
-  readonly minimum?: number;
-  readonly maximum?: number;
+  readonly minimum?: number | bigint;
+  readonly maximum?: number | bigint;
   readonly exclusiveMinimum?: boolean;
   readonly exclusiveMaximum?: boolean;
-  readonly multipleOf?: number;
+  readonly multipleOf?: number | bigint;
   readonly allOf?: readonly CustomSchema[];
   readonly anyOf?: readonly CustomSchema[];
   readonly oneOf?: readonly CustomSchema[];

@@ -1,4 +1,5 @@
 /** Validates values against an OpenAPI schema, with Kubernetes' messages. */
+import { stringifyJson } from "@revoada/fabric/util";
 import { spend } from "@revoada/format";
 import {
   fieldError,
@@ -11,7 +12,7 @@ import {
   unsupported,
 } from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
-import { equal, equalityKey, isMap, type Json } from "../../api/object.ts";
+import { equal, equalityKey, isMap, isNumeric, type Json } from "../../api/object.ts";
 import { hasFormat } from "./formats.ts";
 import { matchesPattern } from "../cel/patterns.ts";
 import { previousItems } from "./unique-items.ts";
@@ -24,7 +25,8 @@ export const noPath = "<nil>";
 function typeOf(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";
-  if (typeof value === "number") return Number.isInteger(value) ? "integer" : "number";
+  // A whole number that is neither of these is beyond int64.
+  if (isNumeric(value)) return typeof value === "bigint" || Number.isSafeInteger(value) ? "integer" : "number";
   return typeof value;
 }
 
@@ -37,7 +39,7 @@ function breaks(path: string, value: unknown, rule: string): FieldError {
 }
 
 function ofOtherType(path: string, types: string, found: unknown): FieldError {
-  const detail = `${path} in body must be of type ${types}: ${JSON.stringify(found)}`;
+  const detail = `${path} in body must be of type ${types}: ${stringifyJson(found)}`;
   return fieldError(shownPath(path), "type-invalid", `Invalid value: ${showValue(found)}: ${detail}`);
 }
 
@@ -70,15 +72,18 @@ function textErrors(schema: CustomSchema, value: string, path: string): FieldErr
   ];
 }
 
-function isMultiple(value: number, of: number): boolean {
-  const quotient = value / of;
+function isMultiple(value: number | bigint, of: number | bigint): boolean {
+  if (Number.isInteger(Number(value)) && Number.isInteger(Number(of)) && of > 0)
+    return BigInt(value) % BigInt(of) === 0n;
+  const quotient = Number(value) / Number(of);
   return Math.abs(quotient - Math.round(quotient)) < 1e-9;
 }
 
-function numberErrors(schema: CustomSchema, value: number, path: string): FieldErrors {
+function numberErrors(schema: CustomSchema, value: number | bigint, path: string): FieldErrors {
   const { minimum = -Infinity, maximum = Infinity, exclusiveMinimum, exclusiveMaximum, multipleOf } = schema;
-  const isAbove = exclusiveMaximum === true ? value >= maximum : value > maximum;
-  const isBelow = exclusiveMinimum === true ? value <= minimum : value < minimum;
+  // Bounds are doubles. Comparing one with a bigint is exact.
+  const isAbove = exclusiveMaximum === true ? value >= Number(maximum) : value > Number(maximum);
+  const isBelow = exclusiveMinimum === true ? value <= Number(minimum) : value < Number(minimum);
   const orEqual = (isExclusive: boolean | undefined): string => (isExclusive === true ? "" : " or equal to");
   return [
     ...(isAbove ? [breaks(path, value, `should be less than${orEqual(exclusiveMaximum)} ${maximum}`)] : []),
@@ -91,7 +96,7 @@ function numberErrors(schema: CustomSchema, value: number, path: string): FieldE
 
 function enumErrors(schema: CustomSchema, value: unknown, path: string): FieldErrors {
   if (schema.enum === undefined || schema.enum.some((allowed) => equal(allowed, value))) return [];
-  const known = schema.enum.map((allowed) => (typeof allowed === "string" ? allowed : JSON.stringify(allowed)));
+  const known = schema.enum.map((allowed) => (typeof allowed === "string" ? allowed : stringifyJson(allowed)));
   return [unsupported(shownPath(path), value, known)];
 }
 
@@ -170,7 +175,7 @@ export function schemaErrors(schema: CustomSchema, value: unknown, path: string,
   return [
     ...alternativeErrors(schema, value, path),
     ...(typeof value === "string" ? textErrors(schema, value, path) : []),
-    ...(typeof value === "number" ? numberErrors(schema, value, path) : []),
+    ...(isNumeric(value) ? numberErrors(schema, value, path) : []),
     ...enumErrors(schema, value, path),
     ...(Array.isArray(value) ? listErrors(schema, value, path, previous) : []),
     ...(isMap(value) ? mapErrors(schema, value, path, previous) : []),

@@ -1,4 +1,5 @@
 /** Pruning and defaulting of custom resources. */
+import { stringifyJson } from "@revoada/fabric/util";
 import { Budget, spend } from "@revoada/format";
 import { BodyInvalidError } from "../errors.ts";
 import { isMap, type Json } from "../../api/object.ts";
@@ -86,7 +87,7 @@ function hasDefaults(schema: CustomSchema): boolean {
 
 function copyOf(value: unknown): unknown {
   // A default is repeated for every item of a list.
-  Budget.running?.spend(JSON.stringify(value).length);
+  Budget.running?.spend(stringifyJson(value).length);
   return typeof value === "object" && value !== null ? structuredClone(value) : value;
 }
 

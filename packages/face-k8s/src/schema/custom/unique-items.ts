@@ -1,3 +1,4 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { duplicate, type FieldError } from "../../api/field-error.ts";
 import { type CustomSchema, schemaOfField } from "../../schema/custom/custom-schema.ts";
 import { equalityKey, isMap, type Json } from "../../api/object.ts";
@@ -16,7 +17,7 @@ function repeatedItems(schema: CustomSchema, list: readonly unknown[], path: str
   const seen = new Set<string>();
   return list.flatMap((item, index) => {
     const identity = identityOf(schema, item);
-    const key = JSON.stringify(identity);
+    const key = stringifyJson(identity);
     if (!seen.has(key)) {
       seen.add(key);
       return [];

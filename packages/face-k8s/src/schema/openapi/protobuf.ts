@@ -3,6 +3,7 @@
  *
  * Field numbers are from `OpenAPIv2.proto` in `github.com/google/gnostic`.
  */
+import { stringifyJson } from "@revoada/fabric/util";
 import { isMap, type Json } from "../../api/object.ts";
 import { ProtobufWriter } from "../protobuf-wire.ts";
 
@@ -24,7 +25,7 @@ function message(write: (inner: ProtobufWriter, value: unknown) => void): WriteF
 }
 
 /** `Any` holds YAML, of which JSON is a subset. */
-const any = message((inner, value) => inner.text(2, JSON.stringify(value)));
+const any = message((inner, value) => inner.text(2, stringifyJson(value)));
 
 const repeated =
   (field: WriteField): WriteField =>

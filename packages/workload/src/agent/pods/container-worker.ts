@@ -2,6 +2,7 @@ import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { isUnresolved, type Unresolved } from "../../core/agent/fields.ts";
 import type { ProbeKind } from "../../core/agent/probe.ts";
+import { durationMs } from "../../helpers/int64.ts";
 import { containerStatusOf } from "../../helpers/pods.ts";
 import type { Container } from "../../types/container.ts";
 import { type Action, type ActionResult, runAction } from "../probes/container-actions.ts";
@@ -228,7 +229,7 @@ export class ContainerWorker {
     this.#warn("Unhealthy", `${kind[0]?.toUpperCase()}${kind.slice(1)} probe ${outcome}: ${message}`);
     if (!isFatal) return;
     const seconds = this.#spec[`${kind}Probe`]?.terminationGracePeriodSeconds;
-    this.#restart(`failed ${kind} probe`, seconds === undefined ? undefined : seconds * 1000);
+    this.#restart(`failed ${kind} probe`, seconds === undefined ? undefined : durationMs(seconds));
   }
 
   /** Stops the current run. The restart policy decides whether another follows. */

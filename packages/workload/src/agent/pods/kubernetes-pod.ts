@@ -15,6 +15,7 @@ import { oomScoreOf } from "../../core/agent/resize.ts";
 import { runSpecOf } from "../../core/agent/run-spec.ts";
 import { demandOf, doPortsClash } from "../../core/scheduler/demand.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
+import { durationMs } from "../../helpers/int64.ts";
 import { containersOf, isPodFinished } from "../../helpers/pods.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { sleep } from "../../helpers/retry.ts";
@@ -365,6 +366,6 @@ export class KubernetesPod extends PodWorker {
     const { activeDeadlineSeconds } = this.pod.spec;
     const startMs = timeOf(this.pod.status?.startTime);
     if (activeDeadlineSeconds === undefined || startMs === undefined) return Number.POSITIVE_INFINITY;
-    return startMs + activeDeadlineSeconds * 1000 - this.dependencies.clock.wallMs();
+    return startMs + durationMs(activeDeadlineSeconds) - this.dependencies.clock.wallMs();
   }
 }

@@ -14,6 +14,7 @@ import type { Verdict } from "../../core/agent/pod-status.ts";
 import { portsOfPod } from "../../core/agent/run-spec.ts";
 import { claimRefsOf } from "../../core/engine/pod-claims.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
+import { durationMs } from "../../helpers/int64.ts";
 import { objectOf } from "../../helpers/objects.ts";
 import { containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
 import { retry } from "../../helpers/retry.ts";
@@ -168,7 +169,8 @@ export abstract class PodWorker {
 
   get graceMs(): number {
     const { metadata, spec } = this.#pod;
-    return (metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? 30) * 1000;
+    const seconds = metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? 30;
+    return durationMs(seconds < 0 ? 1 : seconds);
   }
 
   get isRemoved(): boolean {

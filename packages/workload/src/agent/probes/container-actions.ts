@@ -2,6 +2,7 @@ import { connect } from "node:net";
 import type { AgentStream, Clock, PodNetwork, RuntimeStreams } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { expander } from "../../core/agent/expand.ts";
+import { durationMs } from "../../helpers/int64.ts";
 import type { Container, LifecycleHandler, Probe } from "../../types/container.ts";
 import type { IntOrString } from "../../types/meta.ts";
 import { httpStatus } from "./http-probe.ts";
@@ -118,7 +119,7 @@ export async function runAction(
     cancel = clock.schedule(timeoutMs, () => stop.abort());
     if (stream !== undefined) return await commandResult(stream, stop.signal);
     if (sleep === undefined) return await networkResult(action, target, use === "probe", stop.signal);
-    await new Promise<void>((resolve) => clock.schedule(Math.min(sleep.seconds * 1000, timeoutMs), resolve));
+    await new Promise<void>((resolve) => clock.schedule(Math.min(durationMs(sleep.seconds), timeoutMs), resolve));
     return success;
   } catch (error) {
     if (stop.signal.aborted) return { isSuccess: false, message: `timed out after ${timeoutMs / 1000}s` };

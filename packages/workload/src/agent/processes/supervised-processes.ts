@@ -52,6 +52,9 @@ import { resizeRun } from "./process-resize.ts";
 import type { ProcessRuntime, ProcessRuntimeOptions } from "./process-runtime.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 
+/** The longest delay of a timer. With a longer one, the supervisor would kill at once. */
+const maxGraceMs = 2 ** 31 - 1;
+
 /** Safely below the size of `sun_path` (unix(7)). */
 const maxSocketPathBytes = 100;
 
@@ -249,7 +252,8 @@ export class SupervisedProcesses implements ProcessRuntime {
     options: { readonly graceMs: number; readonly signal?: string },
   ): Promise<void> {
     try {
-      await this.#client.request({ verb: "stop", pod, program, ...options });
+      const graceMs = Math.min(options.graceMs, maxGraceMs);
+      await this.#client.request({ verb: "stop", pod, program, ...options, graceMs });
     } catch (error) {
       if ((error as PodRuntimeError).code !== "RUNTIME_NOT_RUNNING") throw error;
     }

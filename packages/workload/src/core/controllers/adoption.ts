@@ -1,6 +1,7 @@
 import { nodeOfClaim, selectedNodeAnnotation } from "../../contract/local-volume.ts";
 import { withDefaults } from "../../defaults/with-defaults.ts";
 import { isSame } from "../../helpers/canonical.ts";
+import { counterOf } from "../../helpers/int64.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -67,7 +68,8 @@ export function adopted(
       uid: former?.metadata.uid ?? knownUid ?? moment.uid(),
       creationTimestamp: former?.metadata.creationTimestamp ?? timestamp(moment.wallMs),
       generation:
-        (former?.metadata.generation ?? (former === undefined ? 0 : 1)) + (former === undefined || isChanged ? 1 : 0),
+        counterOf(former?.metadata.generation ?? (former === undefined ? 0 : 1)) +
+        (former === undefined || isChanged ? 1 : 0),
     },
     ...(status === undefined ? {} : { status }),
   };

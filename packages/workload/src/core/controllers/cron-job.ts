@@ -1,6 +1,7 @@
 import { messageOf } from "@revoada/fabric/util";
 import { isSame } from "../../helpers/canonical.ts";
 import { isConditionTrue } from "../../helpers/conditions.ts";
+import { durationMs } from "../../helpers/int64.ts";
 import { controllerReference, referenceTo } from "../../helpers/objects.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { withDefaults } from "../../defaults/with-defaults.ts";
@@ -35,7 +36,7 @@ function dueTimes(
   const { schedule, timeZone, startingDeadlineSeconds } = cronJob.spec;
   const createdMs = timeOf(cronJob.metadata.creationTimestamp) ?? wallMs;
   const servedMs = timeOf(cronJob.status?.lastScheduleTime) ?? createdMs;
-  const earliestMs = startingDeadlineSeconds === undefined ? 0 : wallMs - startingDeadlineSeconds * 1000;
+  const earliestMs = startingDeadlineSeconds === undefined ? 0 : wallMs - durationMs(startingDeadlineSeconds);
   let missed = 0;
   let dueMs: number | undefined;
   const after = (ms: number): number | undefined => nextTime(schedule, timeZone, ms);

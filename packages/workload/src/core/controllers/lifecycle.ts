@@ -1,3 +1,4 @@
+import { durationMs } from "../../helpers/int64.ts";
 import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
@@ -23,7 +24,9 @@ function graceSecondsOf(object: KubernetesObject, asked: number | undefined): nu
   if (object.kind !== "Pod") return 0;
   const pod = object as Pod;
   if (pod.spec?.nodeName === undefined || pod.spec.nodeName === "" || isPodFinished(pod)) return 0;
-  return Math.max(0, asked ?? pod.spec.terminationGracePeriodSeconds ?? 30);
+  const seconds = asked ?? pod.spec.terminationGracePeriodSeconds ?? 30;
+  // Not 0, which would remove the pod before its node has stopped it.
+  return seconds < 0 ? 1 : seconds;
 }
 
 /**
@@ -43,10 +46,10 @@ export function afterDeletion<Type extends KubernetesObject>(
   const before = metadata.deletionGracePeriodSeconds;
   if (metadata.deletionTimestamp !== undefined && (before === undefined || before <= graceSeconds)) return object;
   // A period that is shortened counts from the first request.
-  const sinceMs = (timeOf(metadata.deletionTimestamp) ?? wallMs) - (before ?? 0) * 1000;
+  const sinceMs = (timeOf(metadata.deletionTimestamp) ?? wallMs) - durationMs(before ?? 0);
   const fromMs = metadata.deletionTimestamp === undefined ? wallMs : sinceMs;
   const deletion: Partial<ObjectMeta> = {
-    deletionTimestamp: timestamp(fromMs + graceSeconds * 1000),
+    deletionTimestamp: timestamp(fromMs + durationMs(graceSeconds)),
     deletionGracePeriodSeconds: graceSeconds,
   };
   return { ...object, metadata: { ...metadata, ...deletion } };

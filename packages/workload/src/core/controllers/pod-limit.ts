@@ -1,3 +1,4 @@
+import { stringifyJson } from "@revoada/fabric/util";
 import { isPodFinished } from "../../helpers/pods.ts";
 import type { KubernetesObject } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
@@ -10,7 +11,7 @@ const limits = new WeakMap<object, number>();
 
 /** How many pods like this one an owner may have. */
 export function podLimit(pod: Pod, owner: KubernetesObject): number {
-  const limit = limits.get(owner) ?? Math.min(maxPods, Math.floor(maxBytes / JSON.stringify(pod).length));
+  const limit = limits.get(owner) ?? Math.min(maxPods, Math.floor(maxBytes / stringifyJson(pod).length));
   limits.set(owner, limit);
   return limit;
 }

@@ -1,4 +1,5 @@
 import { canonicalText, nameHash } from "../../helpers/canonical.ts";
+import { counterOf } from "../../helpers/int64.ts";
 import { controllerReference } from "../../helpers/objects.ts";
 import type { ControllerRevision, DaemonSet, StatefulSet } from "../../types/apps.ts";
 import type { PodTemplateSpec } from "../../types/pod.ts";
@@ -42,10 +43,10 @@ export function revisionHistory(
   const { metadata, spec } = owner;
   const template = withTemplateDefaults(spec.template);
   const text = canonicalText(template);
-  const newest = Math.max(0, ...revisions.map(({ revision }) => revision));
+  const newest = Math.max(0, ...revisions.map(({ revision }) => counterOf(revision)));
   const found = revisions.find((one) => canonicalText(withTemplateDefaults(templateOf(one))) === text);
   if (found !== undefined) {
-    if (found.revision === newest) return { current: found, all: revisions };
+    if (counterOf(found.revision) === newest) return { current: found, all: revisions };
     const current = { ...found, revision: newest + 1 };
     plan.put(current);
     return { current, all: revisions.map((one) => (one === found ? current : one)) };
@@ -78,6 +79,6 @@ export function trimHistory(
 ): void {
   const idle = all.filter((one) => one !== current && !used.has(markOf(owner, one)));
   const surplus = idle.length - (owner.spec.revisionHistoryLimit ?? 10);
-  const oldestFirst = idle.toSorted((one, other) => one.revision - other.revision);
+  const oldestFirst = idle.toSorted((one, other) => counterOf(one.revision) - counterOf(other.revision));
   for (const revision of oldestFirst.slice(0, Math.max(0, surplus))) plan.remove(revision);
 }

@@ -1,4 +1,4 @@
-import { isRecord } from "@revoada/fabric/util";
+import { isRecord, stringifyJson } from "@revoada/fabric/util";
 import { parseQuantity } from "../../helpers/quantity.ts";
 
 /** What a shape check found. */
@@ -14,7 +14,7 @@ export type Shape = (value: unknown, path: string, findings: Findings) => void;
 type Fields = Readonly<Record<string, Shape>>;
 
 function fault(path: string, value: unknown, expected: string): string {
-  const json = JSON.stringify(value, (_, item: unknown) => (typeof item === "bigint" ? Number(item) : item));
+  const json = stringifyJson(value) as string | undefined;
   const found = value === undefined ? "missing" : (json?.slice(0, 60) ?? typeof value);
   return `${path} is ${found}, expected ${expected}`;
 }
@@ -36,6 +36,8 @@ export const count: Shape = scalar(
   "a non-negative integer",
   (value) => Number.isSafeInteger(value) && (value as number) >= 0,
 );
+/** Beyond 2^53 - 1 it is a `bigint`, or the double that an earlier release has stored. */
+export const int64: Shape = scalar("an integer", (value) => typeof value === "bigint" || Number.isInteger(value));
 const number: Shape = scalar("a number", (value) => typeof value === "number");
 export const integer: Shape = scalar("an integer", Number.isSafeInteger);
 /** Controllers count up to such a number one by one. */

@@ -4,6 +4,10 @@ import type { NodeSelectorRequirement, NodeSelectorTerm, Pod, PodAffinityTerm } 
 import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
 
+function exactNumber(text: string): number | bigint {
+  return /^-?\d{16,19}$/.test(text) ? BigInt(text) : Number(text);
+}
+
 function meets(value: string | undefined, { operator, values = [] }: NodeSelectorRequirement): boolean {
   const [first = ""] = values;
   switch (operator) {
@@ -16,9 +20,9 @@ function meets(value: string | undefined, { operator, values = [] }: NodeSelecto
     case "DoesNotExist":
       return value === undefined;
     case "Gt":
-      return value !== undefined && Number(value) > Number(first);
+      return value !== undefined && exactNumber(value) > exactNumber(first);
     case "Lt":
-      return value !== undefined && Number(value) < Number(first);
+      return value !== undefined && exactNumber(value) < exactNumber(first);
     default:
       return false;
   }

@@ -1,5 +1,6 @@
 import { asSingleton } from "../../../contract/pod-marks.ts";
 import { isSame } from "../../../helpers/canonical.ts";
+import { counterOf } from "../../../helpers/int64.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { claimOwned } from "../owned.ts";
@@ -47,7 +48,7 @@ function resize(release: Release, size: number, deployment: Deployment, plan: Pl
     ...(size > 0 || wanted > 0 ? scaleAnnotations(deployment) : {}),
   };
   if (size === wanted && isSame(annotations, replicaSet.metadata.annotations)) return release;
-  const generation = (replicaSet.metadata.generation ?? 0) + (size === wanted ? 0 : 1);
+  const generation = counterOf(replicaSet.metadata.generation ?? 0) + (size === wanted ? 0 : 1);
   const next: ReplicaSet = {
     ...replicaSet,
     metadata: { ...replicaSet.metadata, annotations, generation },

@@ -1,5 +1,6 @@
 /** Counts a Job's finished pods and decides whether the Job has succeeded or failed. */
 import { conditionOf } from "../../../helpers/conditions.ts";
+import { durationMs } from "../../../helpers/int64.ts";
 import { isPodFinished } from "../../../helpers/pods.ts";
 import { timeOf } from "../../../helpers/time.ts";
 import type { Job, PodFailurePolicyRule } from "../../../types/batch.ts";
@@ -117,7 +118,7 @@ function failureOf(
   if (tally.failed > backoffLimit || hasRestartedTooOften)
     return { reason: "BackoffLimitExceeded", message: "Job has reached the specified backoff limit" };
   if (activeDeadlineSeconds !== undefined && spec.suspend !== true) {
-    const deadlineMs = (timeOf(status?.startTime) ?? plan.moment.wallMs) + activeDeadlineSeconds * 1000;
+    const deadlineMs = (timeOf(status?.startTime) ?? plan.moment.wallMs) + durationMs(activeDeadlineSeconds);
     plan.again(deadlineMs);
     if (plan.moment.wallMs >= deadlineMs)
       return { reason: "DeadlineExceeded", message: "Job was active longer than specified deadline" };

@@ -2,6 +2,7 @@
 import { nodeOfClaim } from "../../../contract/local-volume.ts";
 import { notReadyTaint, unreachableTaint } from "../../../contract/node-problems.ts";
 import { singletonAnnotation } from "../../../contract/pod-marks.ts";
+import { durationMs } from "../../../helpers/int64.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
 import type { Deployment } from "../../../types/apps.ts";
 import type { CronJob, Job } from "../../../types/batch.ts";
@@ -69,7 +70,9 @@ export function isSwitchedOff(view: ClusterView, node: string, pod: Pod | undefi
 export function toleratedMs({ spec }: Pod): number | undefined {
   for (const key of [unreachableTaint, notReadyTaint]) {
     const toleration = spec.tolerations?.find((one) => tolerates([one], { key, effect: "NoExecute" }));
-    if (toleration !== undefined) return Math.max(0, toleration.tolerationSeconds ?? Infinity) * 1000;
+    if (toleration === undefined) continue;
+    const seconds = toleration.tolerationSeconds;
+    return seconds === undefined ? Infinity : Math.max(0, durationMs(seconds));
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
 import { withCondition } from "../../../helpers/conditions.ts";
+import { durationMs } from "../../../helpers/int64.ts";
 import { controllerOf, createdMs } from "../../../helpers/objects.ts";
 import { isPodActive } from "../../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../../helpers/time.ts";
@@ -14,7 +15,8 @@ function toleratedUntilMs({ spec, metadata }: Pod, taint: Taint, nowMs: number):
   const toleration = spec.tolerations?.find((candidate) => tolerates([candidate], taint));
   if (toleration === undefined) return nowMs;
   const sinceMs = Math.max(timeOf(taint.timeAdded) ?? nowMs, timeOf(metadata.creationTimestamp) ?? 0);
-  return sinceMs + (toleration.tolerationSeconds ?? Number.POSITIVE_INFINITY) * 1000;
+  const seconds = toleration.tolerationSeconds;
+  return seconds === undefined ? Number.POSITIVE_INFINITY : sinceMs + durationMs(seconds);
 }
 
 /** True for a replaceable pod that was placed before its node reported that it cannot start pods. Later pods are there by `nodeName`, and would return. */
