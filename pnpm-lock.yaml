@@ -960,6 +960,9 @@ importers:
       '@revoada/workload':
         specifier: workspace:^
         version: link:../workload
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.1
       re2js:
         specifier: 'catalog:'
         version: 2.10.0

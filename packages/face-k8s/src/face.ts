@@ -3,8 +3,9 @@ import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
 import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
 import { kubernetesVersion } from "@revoada/workload/internal";
-import { Authenticator } from "@revoada/workload/rbac";
+import { Authenticator, type OutsideIssuer } from "@revoada/workload/rbac";
 import { faceObjectGuard } from "./access/face-objects.ts";
+import type { OidcSettings } from "./access/oidc/settings.ts";
 import { clusterAdmission, dynamicAdmission } from "./admission/rules.ts";
 import { NodePorts } from "./admission/node-ports.ts";
 import { Quotas } from "./admission/quotas.ts";
@@ -70,7 +71,9 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
     const reachable = host === "0.0.0.0" || host === "::" ? advertised : host;
     // The real port is known once the server listens.
     let address = formatAddress(reachable, port);
-    const api = await buildApi({ ...context, signal }, { serviceRange, limits, audit, address: () => address });
+    const running = { ...context, signal };
+    const login = settings.oidc && (await startOidc(settings.oidc, running));
+    const api = await buildApi(running, { serviceRange, limits, audit, login, address: () => address });
     const unsubscribe = access.onChange?.(() => api.reauthenticate());
     signal.addEventListener("abort", () => unsubscribe?.());
     const server = await ApiServer.start(
@@ -103,10 +106,17 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
   }
 }
 
+/** Loads its modules only where it is configured. */
+async function startOidc(settings: OidcSettings, context: ServedFaceContext): Promise<OutsideIssuer> {
+  const { OidcLogin } = await import("./access/oidc/oidc-login.ts");
+  return OidcLogin.start(settings, context.node.directory, context);
+}
+
 interface ApiOptions {
   readonly serviceRange: AddressRange;
   readonly limits: ServerLimits;
   readonly audit: AuditLog | undefined;
+  readonly login: OutsideIssuer | undefined;
   readonly address: () => string;
 }
 
@@ -115,7 +125,7 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
   const cluster = await Cluster.open(context, options.serviceRange);
   const { store, registry, authorizer, definitions, streams, endpoints, apiServices, dial } = cluster;
   const nowMs = (): number => clock.wallMs();
-  const authenticator = new Authenticator(access, (...name) => cluster.find(...name), nowMs);
+  const authenticator = new Authenticator(access, (...name) => cluster.find(...name), nowMs, options.login);
   const nodePorts = new NodePorts(cluster.services, store, random);
   const admission = clusterAdmission(cluster, context, { serviceRange: options.serviceRange, nodePorts });
   const quotas = new Quotas(cluster.quotas, store, clock);

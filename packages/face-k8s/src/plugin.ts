@@ -19,6 +19,24 @@ export interface KubernetesOptions {
   readonly maxReads?: number;
   /** The most writes in flight. */
   readonly maxWrites?: number;
+  /** The https URL of an OpenID provider whose ID tokens log users in. Needs `oidcClientId`. */
+  readonly oidcIssuerUrl?: string;
+  /** The audience that ID tokens must have. */
+  readonly oidcClientId?: string;
+  /** The claim that names the user. Default: `sub`. */
+  readonly oidcUsernameClaim?: string;
+  /** Put before each user name; `-` for nothing. Default: the issuer and `#`, but nothing for the claim `email`. */
+  readonly oidcUsernamePrefix?: string;
+  /** The claim that lists the user's groups. */
+  readonly oidcGroupsClaim?: string;
+  /** Put before each group. */
+  readonly oidcGroupsPrefix?: string;
+  /** Claims that a token must have, with their values. */
+  readonly oidcRequiredClaims?: Readonly<Record<string, string>>;
+  /** The accepted signing algorithms. Default: `RS256`. */
+  readonly oidcSigningAlgs?: readonly string[];
+  /** A PEM file with the authorities of the provider's certificate. Default: those that Node trusts. */
+  readonly oidcCaFile?: string;
 }
 
 /** The Kubernetes API, for the `faces` of a node. */

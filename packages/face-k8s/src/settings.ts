@@ -1,5 +1,6 @@
 import { InvalidValueError, type ServedFaceSettings } from "@revoada/fabric";
 import { FieldReader } from "@revoada/fabric/util";
+import { type OidcSettings, parseOidcSettings } from "./access/oidc/settings.ts";
 import { type AddressRange, parseAddressRange } from "./admission/service-addresses.ts";
 import { defaultLimits, type ServerLimits } from "./http/limits.ts";
 
@@ -13,6 +14,8 @@ export interface KubernetesSettings {
   readonly serviceRange: AddressRange;
   /** The path of the audit log, which is off by default. */
   readonly auditLog?: string;
+  /** Login by OIDC, which is off by default. */
+  readonly oidc?: OidcSettings;
 }
 
 const defaultListen = "127.0.0.1:6443";
@@ -26,9 +29,25 @@ function parseListen(value: unknown, path: string): { readonly host: string; rea
   return { host, port: Number(port) };
 }
 
+/** Flags of kube-apiserver, in either spelling, that nothing here stands for. */
+const unsupportedFeatures: readonly (readonly [RegExp, string])[] = [
+  [/^authentication-?config/i, "structured authentication is not supported; use oidcIssuerUrl and oidcClientId"],
+  [/^authentication-?token-?webhook/i, "webhook authentication is not supported"],
+  [/^token-?auth-?file/i, "static token files are not supported; issue tokens with revoada kubeconfig"],
+  [/^authorization-?(config|mode|webhook|policy)/i, "webhook and other authorizers than RBAC are not supported"],
+];
+
+function refuseUnsupported(given: ServedFaceSettings, fields: FieldReader): void {
+  for (const [name, value] of Object.entries(given)) {
+    const [, why] = unsupportedFeatures.find(([pattern]) => pattern.test(name)) ?? [];
+    if (why !== undefined) throw new InvalidValueError(fields.at(name), value, `no such field (${why})`);
+  }
+}
+
 /** Validates the settings of the face. Throws `FABRIC_INVALID_VALUE`. */
 export function parseSettings(given: ServedFaceSettings): KubernetesSettings {
   const fields = new FieldReader(given, "faces[@revoada/face-k8s]");
+  refuseUnsupported(given, fields);
   const listen = parseListen(fields.take("listen") ?? defaultListen, fields.at("listen"));
   const givenNames = fields.take("names") ?? [];
   const names = typeof givenNames === "string" ? givenNames.split(",") : givenNames;
@@ -57,6 +76,7 @@ export function parseSettings(given: ServedFaceSettings): KubernetesSettings {
     reads: limit("maxReads", defaultLimits.reads),
     writes: limit("maxWrites", defaultLimits.writes),
   };
+  const oidc = parseOidcSettings(fields);
   fields.finish();
   return {
     ...listen,
@@ -64,5 +84,6 @@ export function parseSettings(given: ServedFaceSettings): KubernetesSettings {
     names: names as readonly string[],
     serviceRange: range,
     ...(auditLog === undefined ? {} : { auditLog }),
+    ...(oidc === undefined ? {} : { oidc }),
   };
 }

@@ -3,7 +3,14 @@
  *
  * @packageDocumentation
  */
-export { apiAudience, Authenticator, type BoundObjectLookup, withoutToken } from "./rbac/authenticator.ts";
+export {
+  apiAudience,
+  Authenticator,
+  type BoundObjectLookup,
+  type OutsideIssuer,
+  tokenIssuer,
+  withoutToken,
+} from "./rbac/authenticator.ts";
 export {
   type Attributes,
   Authorizer,

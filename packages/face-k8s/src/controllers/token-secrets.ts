@@ -1,10 +1,9 @@
 import type { ClusterAccess, ServedFaceContext } from "@revoada/fabric";
 import { WorkQueue } from "@revoada/workload/controller";
-import { serviceAccountUser } from "@revoada/workload/rbac";
+import { serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
 import { copy, equal, type Json, mapAt, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
-import { tokenIssuer } from "../serve/service-account-tokens.ts";
 import type { Completion } from "./pending-objects.ts";
 
 const tokenTtlMs = 10 * 365 * 86_400_000;

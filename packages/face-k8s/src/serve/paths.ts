@@ -1,10 +1,10 @@
 import type { ClusterAccess } from "@revoada/fabric";
+import { tokenIssuer } from "@revoada/workload/rbac";
 import { negotiate } from "../api/accept.ts";
 import type { Exchange } from "../http/exchange.ts";
 import type { Discovery } from "./discovery.ts";
 import { serveHealth } from "./health.ts";
 import { type MetricsDependencies, serveMetrics } from "./metrics.ts";
-import { tokenIssuer } from "./service-account-tokens.ts";
 import { versionDocument } from "./version.ts";
 
 export interface PathDependencies extends MetricsDependencies {
@@ -58,7 +58,7 @@ export async function servePath(exchange: Exchange, parts: PathDependencies): Pr
         segments.join("/") === ".well-known/openid-configuration" &&
         json({
           issuer: tokenIssuer,
-          jwks_uri: `https://${exchange.header("host") ?? "localhost"}/openid/v1/jwks`,
+          jwks_uri: `https://${exchange.authority}/openid/v1/jwks`,
           response_types_supported: ["id_token"],
           subject_types_supported: ["public"],
           id_token_signing_alg_values_supported: ["ES256"],

@@ -1,6 +1,6 @@
 import { tokenLifetime } from "@revoada/workload/internal";
 import { timestamp } from "@revoada/workload/objects";
-import { apiAudience, serviceAccountUser } from "@revoada/workload/rbac";
+import { apiAudience, serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
 import { negotiate } from "../api/accept.ts";
 import { invalid } from "../api/field-error.ts";
 import { isMap, type Json, listAt, numberAt, textAt } from "../api/object.ts";
@@ -8,9 +8,6 @@ import { badRequest, invalidObject } from "../api/status.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import type { Store } from "../store/store.ts";
 import { type ResourceCall, type ResourceDependencies, targetOf } from "./resources.ts";
-
-/** The `iss` claim. */
-export const tokenIssuer = "https://kubernetes.default.svc.cluster.local";
 
 const defaultSeconds = 3600;
 const minSeconds = 600;

@@ -9,6 +9,19 @@ import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./
 /** The default audience of tokens. */
 export const apiAudience = "https://kubernetes.default.svc";
 
+/** The `iss` claim of the cluster's tokens. As an audience it means the API too, because that is kube-apiserver's default. */
+export const tokenIssuer = "https://kubernetes.default.svc.cluster.local";
+
+const apiAudiences: readonly string[] = [apiAudience, tokenIssuer];
+
+/** An issuer of tokens for the API other than the cluster. */
+export interface OutsideIssuer {
+  /** True if a token says that it is from this issuer. Does not verify it, and does no I/O. */
+  claims(token: string): boolean;
+  /** Undefined for a token that is invalid, or cannot be verified now. Never rejects. */
+  userOf(token: string): Promise<User | undefined>;
+}
+
 /** Finds objects that a token is bound to. */
 export type BoundObjectLookup = (
   kind: "ServiceAccount" | "Pod" | "Secret",
@@ -34,6 +47,12 @@ const presented = new WeakMap<object, ClientCertificate | "none" | "untrusted">(
 function textsOf(value: unknown): readonly string[] {
   const all: readonly unknown[] = Array.isArray(value) ? value : [value];
   return all.filter((one): one is string => typeof one === "string");
+}
+
+/** The wanted audiences that a token is for. Each name of the API stands for the other. */
+function sharedAudiences(wanted: readonly string[], given: readonly string[]): readonly string[] {
+  const isForApi = given.some((audience) => apiAudiences.includes(audience));
+  return wanted.filter((audience) => (apiAudiences.includes(audience) ? isForApi : given.includes(audience)));
 }
 
 /** Reads a client certificate: CN is the user's name, and each O is a group. */
@@ -83,6 +102,7 @@ export class Authenticator {
   readonly #access: Pick<ClusterAccess, "verifyToken" | "verifyClient">;
   readonly #find: BoundObjectLookup;
   readonly #nowMs: () => number;
+  readonly #outside: OutsideIssuer | undefined;
   #known = new Map<string, { readonly claims: Claims; readonly untilMs: number }>();
   #validCertificates = new WeakSet<ClientCertificate>();
 
@@ -90,10 +110,12 @@ export class Authenticator {
     access: Pick<ClusterAccess, "verifyToken" | "verifyClient">,
     find: BoundObjectLookup,
     nowMs: () => number,
+    outside?: OutsideIssuer,
   ) {
     this.#access = access;
     this.#find = find;
     this.#nowMs = nowMs;
+    this.#outside = outside;
   }
 
   /** Drops all cached verdicts. The caches are replaced, so that a check in progress fills the old ones. */
@@ -125,10 +147,14 @@ export class Authenticator {
     token: string,
     audiences: readonly string[] = [apiAudience],
   ): Promise<{ readonly user: User; readonly audiences: readonly string[] } | undefined> {
+    if (!this.#known.has(token) && this.#outside?.claims(token) === true) {
+      const shared = sharedAudiences(audiences, apiAudiences);
+      const user = shared.length === 0 ? undefined : await this.#outside.userOf(token);
+      return user === undefined ? undefined : { user, audiences: shared };
+    }
     const claims = await this.#claims(token);
     if (claims === undefined) return undefined;
-    const given = claims["aud"] === undefined ? [apiAudience] : textsOf(claims["aud"]);
-    const shared = audiences.filter((audience) => given.includes(audience));
+    const shared = sharedAudiences(audiences, claims["aud"] === undefined ? apiAudiences : textsOf(claims["aud"]));
     if (shared.length === 0) return undefined;
     const user = await this.#userOf(claims);
     return user === undefined ? undefined : { user, audiences: shared };
