@@ -330,6 +330,9 @@ importers:
       '@revoada/csi':
         specifier: workspace:^
         version: link:../../packages/csi
+      '@revoada/devices':
+        specifier: workspace:^
+        version: link:../../packages/devices
       '@revoada/discovery':
         specifier: workspace:^
         version: link:../../packages/discovery
@@ -799,6 +802,22 @@ importers:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
+  packages/devices:
+    dependencies:
+      protobufjs:
+        specifier: 'catalog:'
+        version: 7.6.6
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
   packages/discovery:
     devDependencies:
       '@revoada/fabric':
@@ -1188,6 +1207,9 @@ importers:
       '@revoada/csi':
         specifier: workspace:^
         version: link:../csi
+      '@revoada/devices':
+        specifier: workspace:^
+        version: link:../devices
       '@revoada/discovery-libp2p':
         specifier: workspace:^
         version: link:../discovery-libp2p

@@ -24,6 +24,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/workload": "layer",
   "packages/content-p2p": "layer",
   "packages/csi": "layer",
+  "packages/devices": "layer",
   "packages/runtime-cri": "layer",
   "packages/pod-network": "layer",
   "packages/formation": "composer",
@@ -61,7 +62,7 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
       "face-pure-raft",
     ],
     // Optional peers, and a transport for its tests.
-    ...["content-p2p", "csi", "discovery-libp2p", "pod-network", "runtime-cri", "transport-tls"],
+    ...["content-p2p", "csi", "devices", "discovery-libp2p", "pod-network", "runtime-cri", "transport-tls"],
   ],
   top: undefined,
   private: undefined,

@@ -15,7 +15,10 @@ const ownerFile = "revoada-owner";
 /** In the plugin directory: the roots that it has used, and the mount that made one shared. */
 const rootsFile = "roots";
 const bindFile = "bind";
-const kubeletFiles = ["cpu_manager_state", "pod-resources/kubelet.sock", "device-plugins/kubelet.sock"];
+const kubeletState = "cpu_manager_state";
+const kubeletSockets = ["pod-resources/kubelet.sock", "device-plugins/kubelet.sock"];
+/** In the root, while `@revoada/devices` serves those sockets. */
+const deviceOwnerFile = "revoada-device-owner";
 const stagingArea = "plugins/kubernetes.io/csi";
 /** Beside a mount point. Some drivers read it to find their volumes again. */
 export const volumeDataFile = "vol_data.json";
@@ -54,6 +57,7 @@ export async function isMounted(path: string): Promise<boolean> {
 }
 
 async function claim({ root, directory }: CsiContext): Promise<void> {
+  const kubeletFiles = existsSync(join(root, deviceOwnerFile)) ? [kubeletState] : [kubeletState, ...kubeletSockets];
   const found = kubeletFiles.find((name) => existsSync(join(root, name)));
   // A kubelet unmounts and deletes the volumes of pods that it does not know.
   if (found !== undefined) throw new Error(`it has a kubelet's ${found}; delete that if the kubelet is gone for good`);

@@ -64,6 +64,9 @@ export type {
 export type { ContainerRuntime, ContainerSpec, ContainerStatus } from "./seams/container-runtime.ts";
 export { contentProtocol, type ContentRouter, type ContentStore } from "./seams/content-store.ts";
 export type { Control, ControlHandler } from "./seams/control.ts";
+export type {
+  DeviceAllocator, DeviceContext, DeviceCount, DeviceGrant, DevicePod, DeviceRequest, DeviceSource,
+} from "./seams/device-source.ts";
 export type { AddressHint, Discovery } from "./seams/discovery.ts";
 export type { Disk, DiskFile, DiskRoom } from "./seams/disk.ts";
 export type { Duty, DutyCatalog, DutyContext, DutyKind } from "./seams/duty.ts";

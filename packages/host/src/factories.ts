@@ -1,5 +1,5 @@
-import { resolve } from "node:path";
-import { InvalidValueError, type VolumePlugin } from "@revoada/fabric";
+import { join, resolve } from "node:path";
+import { type DeviceSource, InvalidValueError, type VolumePlugin } from "@revoada/fabric";
 import { parseAddress } from "@revoada/fabric/util";
 import { checkAddressOptions } from "./addresses/options.ts";
 import { refuseUnknown, requirePackage } from "./checks.ts";
@@ -9,11 +9,14 @@ import type { ProcessOptions } from "./workloads/options.ts";
 import type { WorkloadOptions } from "./workloads/pod-runner.ts";
 import type { RuntimePlugin } from "./workloads/runtime-plugin.ts";
 
+const usualKubeletDirectory = "/var/lib/kubelet";
+
 /** Runs pods: the agent on this node, and the scheduler and controllers on one master. */
 export function workloads(options: WorkloadOptions = {}): NodeService {
   refuseUnknown("workloads", options, [
     "runtimes",
     "volumes",
+    "devices",
     "network",
     "addresses",
     "diskReserveBytes",
@@ -75,13 +78,31 @@ export function containers(
 export function csi(options: { readonly kubeletDirectory?: string | undefined } = {}): VolumePlugin {
   refuseUnknown("csi", options, ["kubeletDirectory"]);
   requirePackage("@revoada/csi", "csi()");
-  const root = resolve(options.kubeletDirectory ?? "/var/lib/kubelet");
+  const root = resolve(options.kubeletDirectory ?? usualKubeletDirectory);
   return {
     kind: "csi",
     isEager: options.kubeletDirectory !== undefined,
     driverDirectory: root,
     open: async (context) => (await import("@revoada/csi")).csiMounter({ ...context, root }),
     remove: async (directory) => (await import("@revoada/csi")).removeCsiMounts(directory),
+  };
+}
+
+/**
+ * Hands the devices of Kubernetes' device plugins to pods. They register in `kubeletDirectory`. A node that runs no images leaves the default,
+ * `/var/lib/kubelet`, alone until a pod looks for its sockets. Needs `@revoada/devices`.
+ */
+export function devicePlugins(options: { readonly kubeletDirectory?: string | undefined } = {}): DeviceSource {
+  refuseUnknown("devicePlugins", options, ["kubeletDirectory"]);
+  requirePackage("@revoada/devices", "devicePlugins()");
+  const root = resolve(options.kubeletDirectory ?? usualKubeletDirectory);
+  const sockets = [join(root, "device-plugins"), join(root, "pod-resources")];
+  return {
+    isEager: options.kubeletDirectory !== undefined,
+    // With the usual one, a plugin that looks in the wrong place is told so.
+    driverDirectories: [...sockets, join(usualKubeletDirectory, "device-plugins")],
+    open: async (context) => (await import("@revoada/devices")).deviceAllocator({ ...context, root }),
+    remove: async (directory) => (await import("@revoada/devices")).removeDeviceSockets(directory),
   };
 }
 

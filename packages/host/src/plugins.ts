@@ -6,7 +6,7 @@
 export type { AddressOptions } from "./addresses/options.ts";
 export type { AuditOptions } from "./audit/options.ts";
 export type { ContentOptions } from "./content/options.ts";
-export { backups, containers, content, csi, nfs, processes, workloads } from "./factories.ts";
+export { backups, containers, content, csi, devicePlugins, nfs, processes, workloads } from "./factories.ts";
 export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
 export type {
   NodePrograms,

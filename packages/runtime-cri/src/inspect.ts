@@ -13,6 +13,8 @@ export interface RuntimeInfo {
   readonly cniPluginDirectories?: readonly string[];
   /** Undefined if the runtime does not report it. */
   readonly cgroupDriver: "cgroupfs" | "systemd" | undefined;
+  /** False if it would ignore the names of CDI devices. */
+  readonly hasCdi?: boolean;
   /** True if another client, such as a kubelet, has pods in it. */
   readonly hasForeignPods: boolean;
 }
@@ -23,7 +25,8 @@ export async function inspectRuntime(socket: string): Promise<RuntimeInfo> {
   const { runtimeName, runtimeVersion } = await client.call("Version", {}, { timeoutMs });
   const { info } = await client.call("Status", { verbose: true }, { timeoutMs });
   const { items } = await client.call("ListPodSandbox", {}, { timeoutMs });
-  const { cni, containerd } = JSON.parse(info["config"] ?? "{}") as {
+  const { cni, containerd, enableCDI } = JSON.parse(info["config"] ?? "{}") as {
+    enableCDI?: boolean | null;
     cni?: { confDir?: string; binDir?: string; binDirs?: string[] | null };
     containerd?: { defaultRuntimeName: string; runtimes: Record<string, { options?: { SystemdCgroup?: boolean } }> };
   };
@@ -34,6 +37,8 @@ export async function inspectRuntime(socket: string): Promise<RuntimeInfo> {
     cniConfigDirectory: cni?.confDir ?? "/etc/cni/net.d",
     cniPluginDirectories: cni?.binDir ? [cni.binDir] : (cni?.binDirs ?? []),
     cgroupDriver: containerd === undefined ? undefined : usesSystemd ? "systemd" : "cgroupfs",
+    // containerd has the setting since 1.7, and turns it on since 2.0.
+    hasCdi: enableCDI ?? !(runtimeName === "containerd" && /^v?1\./.test(runtimeVersion)),
     hasForeignPods: items.some(({ labels }) => labels[ownerLabel] === undefined),
   };
 }

@@ -124,7 +124,7 @@ class Runtime implements CriRuntime {
     const client = new CriClient(options.socket);
     const owner = ownerOf(directory);
     const features = { images: true, imageMounts: true, memoryLimits: true, containment: true, sessions: true };
-    this.manifest = { name: "cri", engine: info.name, ...features };
+    this.manifest = { name: "cri", engine: info.name, cdi: info.hasCdi === true, ...features };
     this.info = info;
     this.#options = options;
     this.#context = {

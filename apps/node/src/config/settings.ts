@@ -279,7 +279,7 @@ export const settings: Settings = {
   kubeletDir: setting(
     "kubelet-dir",
     directory,
-    "directory in which CSI drivers register and mount (default: /var/lib/kubelet)",
+    "directory in which CSI drivers and device plugins register (default: /var/lib/kubelet)",
   ),
   resolvConf: setting(
     "resolv-conf",

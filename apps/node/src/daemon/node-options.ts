@@ -7,6 +7,7 @@ import {
   containers,
   content,
   csi,
+  devicePlugins,
   nfs,
   dns,
   libp2p,
@@ -88,6 +89,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
         containers({ socket: config.containers, logs: config.containerLogs }),
       ],
       volumes: [csi({ kubeletDirectory: config.kubeletDir }), nfs()],
+      devices: devicePlugins({ kubeletDirectory: config.kubeletDir }),
       network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },
       addresses: {
         interface: config.addressInterface,

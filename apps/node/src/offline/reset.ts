@@ -15,8 +15,8 @@ import {
   stopProcesses,
 } from "@revoada/host";
 import { DataUnavailableError, foundedMark, resetMark } from "@revoada/host/client";
-import { csi, nfs } from "@revoada/host/plugins";
-import { removePluginMounts } from "@revoada/workload/agent";
+import { csi, devicePlugins, nfs } from "@revoada/host/plugins";
+import { removeDevices, removePluginMounts } from "@revoada/workload/agent";
 import { ResetRefusedError } from "../errors.ts";
 
 export interface ResetOptions {
@@ -102,6 +102,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
   await removePluginMounts(join(directory, "pods/volumes"), [csi(), nfs()]).catch((error: Error) => {
     throw new ResetRefusedError(directory, `its volumes cannot be unmounted (${error.message})`);
   });
+  await removeDevices(join(directory, "pods/volumes"), devicePlugins());
   await refuseMounts(directory, plan.removed);
   await auditOffline(data.paths, "reset", options.deleteVolumes ? "with volumes" : undefined);
   try {

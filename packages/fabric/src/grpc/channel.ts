@@ -1,4 +1,4 @@
-import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
+import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders } from "node:http2";
 import { createConnection } from "node:net";
 import { unescape } from "node:querystring";
 
@@ -70,33 +70,57 @@ export class GrpcChannel implements Disposable {
     return status === 0 ? { status, message, value: decodeGrpcFrame(call.response, bytes) } : { status, message };
   }
 
+  /** Yields the messages of a method that streams its answer, without a time limit. Throws unless the server ends it with the status 0. */
+  async *stream(call: Omit<GrpcCall, "timeoutMs">, request: object): AsyncGenerator<object> {
+    const headers: IncomingHttpHeaders = {};
+    const stream = this.#request(call, headers).end(encodeGrpcFrame(call.request, request));
+    let pending = Buffer.alloc(0);
+    for await (const chunk of stream) {
+      pending = Buffer.concat([pending, chunk as Buffer]);
+      while (pending.length >= prefixBytes) {
+        const end = prefixBytes + pending.readUInt32BE(1);
+        if (end > maxResponseBytes) throw new Error(`${call.method} returned over ${maxResponseBytes} bytes`);
+        if (pending.length < end) break;
+        yield decodeGrpcFrame(call.response, pending.subarray(0, end));
+        pending = pending.subarray(end);
+      }
+    }
+    if (headers["grpc-status"] === undefined) throw new Error(`the connection closed during ${call.method}`);
+    if (Number(headers["grpc-status"]) !== 0)
+      throw new Error(`${call.method} failed: ${unescape(String(headers["grpc-message"] ?? ""))}`);
+  }
+
   [Symbol.dispose](): void {
     this.#isDisposed = true;
     this.#session?.destroy();
   }
 
-  #exchange(
-    frame: Buffer,
-    { service, method, metadata, timeoutMs = defaultTimeoutMs, signal }: GrpcCall,
-  ): Promise<{ headers: IncomingHttpHeaders; bytes: Buffer }> {
+  /** Collects the response's headers and trailers in `received`. */
+  #request({ service, method, metadata, signal }: GrpcCall, received: IncomingHttpHeaders): ClientHttp2Stream {
+    const stream = this.#connect().request(
+      {
+        ":method": "POST",
+        ":path": `/${service}/${method}`,
+        ...metadata,
+        "content-type": "application/grpc",
+        te: "trailers",
+      },
+      signal === undefined ? {} : { signal },
+    );
+    // An error without a body has its status in the headers instead of the trailers.
+    stream.on("response", (headers) => Object.assign(received, headers));
+    stream.on("trailers", (headers) => Object.assign(received, headers));
+    return stream;
+  }
+
+  #exchange(frame: Buffer, call: GrpcCall): Promise<{ headers: IncomingHttpHeaders; bytes: Buffer }> {
+    const { method, timeoutMs = defaultTimeoutMs } = call;
     return new Promise((resolve, reject) => {
-      const stream = this.#connect().request(
-        {
-          ":method": "POST",
-          ":path": `/${service}/${method}`,
-          ...metadata,
-          "content-type": "application/grpc",
-          te: "trailers",
-        },
-        signal === undefined ? {} : { signal },
-      );
-      const timer = setTimeout(() => stream.destroy(new Error(`${method} timed out after ${timeoutMs} ms`)), timeoutMs);
       const headers: IncomingHttpHeaders = {};
+      const stream = this.#request(call, headers);
+      const timer = setTimeout(() => stream.destroy(new Error(`${method} timed out after ${timeoutMs} ms`)), timeoutMs);
       const chunks: Buffer[] = [];
       let length = 0;
-      // An error without a body has its status in the headers instead of the trailers.
-      stream.on("response", (received) => Object.assign(headers, received));
-      stream.on("trailers", (received) => Object.assign(headers, received));
       stream.on("data", (chunk: Buffer) => {
         chunks.push(chunk);
         length += chunk.length;

@@ -1,5 +1,5 @@
 /**
- * Unary gRPC calls over a Unix socket, as container runtimes and storage drivers take them. The caller brings the protobuf library.
+ * gRPC calls over a Unix socket, as container runtimes, storage drivers and device plugins take them. The caller brings the protobuf library.
  *
  * @packageDocumentation
  */

@@ -87,8 +87,10 @@ export interface RunMount {
   readonly within?: string;
   /** True for the mount of a volume plugin. It can hang, so only a child process or the container runtime may touch `source`. */
   readonly isExternal?: boolean;
-  /** True if `source` is a block device, which the program must be able to open at `path`. */
+  /** True if `source` is a device node, which the program must be able to open at `path`. */
   readonly isDevice?: boolean;
+  /** What a container may do with a device: any of `r`, `w` and `m`. Default: as `readOnly` says. */
+  readonly permissions?: string;
 }
 
 /** Settings that only the process runtime uses. */
@@ -186,6 +188,8 @@ export interface PodRuntimeManifest {
   readonly sessions: boolean;
   /** Mounts `RunSpec.imageMounts`. */
   readonly imageMounts?: boolean;
+  /** Applies `RunContainer.cdiDevices`. */
+  readonly cdi?: boolean;
   /** The program to which `RunStatus.containerId` belongs, such as `containerd`. */
   readonly engine?: string;
 }

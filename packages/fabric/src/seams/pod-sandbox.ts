@@ -66,6 +66,10 @@ export interface RunContainer {
   readonly terminationMessagePath?: string;
   /** `HostToContainer` or `Bidirectional`, by mount path. */
   readonly mountPropagation?: Readonly<Record<string, string>>;
+  /** For the container runtime and its hooks. */
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** Names of the Container Device Interface, which the runtime resolves. */
+  readonly cdiDevices?: readonly string[];
   /** Requested features that the seam cannot express. The runtime refuses to start the container. */
   readonly unsupported?: readonly string[];
 }

@@ -7,6 +7,7 @@ import {
   type AgentAccess,
   type AgentCall,
   type AgentStream,
+  type DeviceSource,
   type NodeId,
   type VolumePlugin,
   PodRuntimeError,
@@ -20,6 +21,7 @@ import {
   AgentError,
   nodeAgent,
   type NodeAgent,
+  removeDevices,
   removePluginMounts,
   serveAgentCalls,
   type ServedAgentCalls,
@@ -66,6 +68,8 @@ export interface WorkloadOptions {
   readonly runtimes?: readonly RuntimePlugin[] | undefined;
   /** Such as `csi()` and `nfs()`. Local volumes need none. */
   readonly volumes?: readonly VolumePlugin[] | undefined;
+  /** Such as `devicePlugins()`. */
+  readonly devices?: DeviceSource | undefined;
   /** Needs `@revoada/pod-network`. On by default with `containers()`. */
   readonly network?: PodNetworkOptions | undefined;
   /** Turns `network` on. Any node with a network holds floating addresses once the cluster has a pool. */
@@ -186,11 +190,12 @@ export class PodRunner implements AsyncDisposable {
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
   async endPrograms(): Promise<void> {
-    const { directory, runtimes = [], volumes = [], logger } = this.#options;
+    const { directory, runtimes = [], volumes = [], devices, logger } = this.#options;
     const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
     await (this.#stopping ??= this.#stop());
     await Promise.all(runtimes.map(async (plugin) => plugin.remove?.(directory, leaveGraceMs).catch(report)));
     await removePluginMounts(join(directory, "pods", "volumes"), volumes).catch(report);
+    await removeDevices(join(directory, "pods", "volumes"), devices).catch(report);
     await removePodNetwork(directory).catch(report);
     await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
     await removeTree(join(directory, "pods", probeFile)).catch(report);
@@ -351,6 +356,7 @@ export class PodRunner implements AsyncDisposable {
       runtimes: opened.map(({ runtime }) => runtime),
       directory: volumes,
       volumePlugins: this.#hasRuntime() ? this.#options.volumes : [],
+      devices: this.#hasRuntime() ? this.#options.devices : undefined,
       ...(this.#hasRuntime() ? evictions : {}),
       claimDirectory: (...claim) => claimDirectory(claims, ...claim),
       serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},

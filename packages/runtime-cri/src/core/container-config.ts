@@ -132,7 +132,7 @@ export function containerConfig(
   setting: ContainerSetting = {},
 ): Message {
   const { name, run, command, args, stdin } = spec;
-  const { tty = false, stdinOnce, unsupported = [] } = spec.container ?? {};
+  const { tty = false, stdinOnce, unsupported = [], annotations, cdiDevices } = spec.container ?? {};
   if (unsupported.length > 0)
     throw new PodRuntimeError("RUNTIME_UNSUPPORTED", `${unsupported.join(" and ")} are not supported`);
   const imageMounts = (setting.imageMounts ?? []).map(({ path, pulled, subPath }) => ({
@@ -153,11 +153,13 @@ export function containerConfig(
     mounts: [...mountsOf(spec, files), ...imageMounts],
     devices: spec.mounts
       .filter(({ isDevice }) => isDevice)
-      .map(({ source, path, readOnly }) => ({
+      .map(({ source, path, readOnly, permissions }) => ({
         containerPath: path,
         hostPath: source,
-        permissions: readOnly ? "r" : "mrw",
+        permissions: permissions ?? (readOnly ? "r" : "mrw"),
       })),
+    cdiDevices: cdiDevices?.map((device) => ({ name: device })),
+    annotations,
     labels: { ...podLabels(pod), "io.kubernetes.container.name": name, [ttyLabel]: `${tty}`, [stdinLabel]: `${stdin}` },
     logPath: `${name}/${run}.log`,
     stdin,

@@ -62,10 +62,12 @@ message ContainerConfig {
     bool noNewPrivs = 11; Integer runAsGroup = 12; repeated string maskedPaths = 13; repeated string readonlyPaths = 14;
     Profile seccomp = 15; Profile apparmor = 16;
   }
+  message CdiDevice { string name = 1; }
   message Linux { Resources resources = 1; Security securityContext = 2; }
   Metadata metadata = 1; ImageSpec image = 2; repeated string command = 3; repeated string args = 4; string workingDir = 5;
-  repeated Variable envs = 6; repeated Mount mounts = 7; repeated Device devices = 8; map<string, string> labels = 9; string logPath = 11;
-  bool stdin = 12; bool stdinOnce = 13; bool tty = 14; Linux linux = 15;
+  repeated Variable envs = 6; repeated Mount mounts = 7; repeated Device devices = 8; map<string, string> labels = 9;
+  map<string, string> annotations = 10; string logPath = 11; bool stdin = 12; bool stdinOnce = 13; bool tty = 14; Linux linux = 15;
+  repeated CdiDevice cdiDevices = 17;
 }
 message CreateContainer { string sandboxId = 1; ContainerConfig config = 2; SandboxConfig sandboxConfig = 3; }
 message UpdateContainer { string id = 1; ContainerConfig.Resources linux = 2; }

@@ -7,6 +7,7 @@ export type { NodeRegistration } from "../contract/registered-node.ts";
 export { defaultUserPolicy, type IdRange, type UserPolicy } from "../core/agent/user-policy.ts";
 export { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
 export { type NodeAgent, nodeAgent, type NodeAgentOptions } from "./node-agent.ts";
+export { removeDevices } from "./node-devices.ts";
 export { agentAccess, type AgentAccessOptions } from "./calls/agent-access.ts";
 export { AgentError, type AgentErrorCode } from "./calls/call-errors.ts";
 export {

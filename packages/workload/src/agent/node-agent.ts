@@ -5,6 +5,7 @@ import {
   type AgentCall,
   type AgentStream,
   type Clock,
+  type DeviceSource,
   type Leases,
   type Logger,
   type Metrics,
@@ -21,10 +22,11 @@ import {
 } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { unlessAborted } from "@revoada/fabric/util";
+import { KeyedMutex, unlessAborted } from "@revoada/fabric/util";
 import { isSingletonPod, isStaticUid } from "../contract/pod-marks.ts";
 import { type NodeRegistration, registeredNode, runtimeProblemOf } from "../contract/registered-node.ts";
 import { type BackOffLimits, defaultBackOff } from "../core/agent/back-off.ts";
+import { WorkQueue } from "../faces/work-queue.ts";
 import type { FaceWorkerModule } from "../faces/worker.ts";
 import { objectOf, refOf, valueOf } from "../helpers/objects.ts";
 import { keepWatching, retry, type TaskContext } from "../helpers/retry.ts";
@@ -37,6 +39,7 @@ import { EventWriter } from "./event-writer.ts";
 import { bootId, hostInfo } from "./host-info.ts";
 import { MemoryManager, type MemoryOptions } from "./eviction/memory-manager.ts";
 import type { NodeMetrics } from "./metrics/node-metrics.ts";
+import { NodeDevices } from "./node-devices.ts";
 import { NodeSession } from "./node-session.ts";
 import { shutDownPods } from "./shutdown.ts";
 import { callPod, podStatistics, textStream } from "./calls/pod-calls.ts";
@@ -79,6 +82,8 @@ export interface NodeAgentOptions {
   readonly claimDirectory?: VolumeDependencies["claimDirectory"];
   /** Mount the volumes that are not directories of the node. The agent opens them, and disposes of them. */
   readonly volumePlugins?: readonly VolumePlugin[] | undefined;
+  /** Provides devices as extended resources. The agent opens it, and disposes of it. */
+  readonly devices?: DeviceSource | undefined;
   /** Variables that describe Services. A container's own variables override them. */
   readonly serviceEnvironment?: (pod: Pod) => Readonly<Record<string, string>>;
   /** How long a deleted pod keeps running, so that all nodes drop its endpoints first. Capped at half its grace period. */
@@ -158,6 +163,7 @@ class RunningAgent implements NodeAgent {
   readonly #context: TaskContext;
   readonly #workers: PodWorkers;
   readonly #plugins: VolumePlugins;
+  readonly #devices: NodeDevices;
   readonly #freezer: PodFreezer;
   readonly #staticPods: StaticPods;
   readonly #bound: BoundPods;
@@ -167,6 +173,8 @@ class RunningAgent implements NodeAgent {
   readonly #session: NodeSession | undefined;
   /** Resolves once all pods of this node are known. */
   readonly #listed = Promise.withResolvers<void>();
+  /** An older count of devices must not overtake a newer one. */
+  readonly #registering = new KeyedMutex();
   readonly #tasks: Promise<unknown>;
   #metrics: Promise<NodeMetrics> | undefined;
   #port: number | undefined;
@@ -190,6 +198,7 @@ class RunningAgent implements NodeAgent {
       machine: node,
       onGranted: (uid) => this.#refreshVolumes(uid),
     });
+    this.#devices = this.#createDevices();
     this.#freezer = new PodFreezer(directory, () => this.#workers.all(), context);
     this.#workers = new PodWorkers(this.#podDependencies());
     const shared = { ...context, nodeName: node.name, objects, workers: this.#workers, plugins: this.#plugins };
@@ -261,6 +270,7 @@ class RunningAgent implements NodeAgent {
     this.#workers.close();
     await this.#session?.lease[Symbol.asyncDispose]();
     await this.#plugins[Symbol.asyncDispose]();
+    await this.#devices[Symbol.asyncDispose]();
     await this.#tasks;
   }
 
@@ -284,6 +294,25 @@ class RunningAgent implements NodeAgent {
     });
   }
 
+  #createDevices(): NodeDevices {
+    const { devices: source, directory, runtimes } = this.#options;
+    const changes = new WorkQueue(this.#context, async () => void (await this.#register()));
+    return new NodeDevices({
+      ...this.#context,
+      source,
+      directory,
+      runtimes,
+      bootId: this.#bootId(),
+      activePods: () => this.#workers.all().flatMap((one) => (one.isRemoved || one.isFinished ? [] : one.pod)),
+      listed: this.#listed.promise,
+      onChange: () => changes.add("devices"),
+    });
+  }
+
+  #bootId(): string {
+    return this.#options.nodeInfo?.["bootID"] ?? bootId();
+  }
+
   #podDependencies(): PodDependencies {
     const { node, runtimes, objects, directory, serviceEnvironment, loadWorker, issueToken, backOff } = this.#options;
     const { runsAsNodeUser = false, claimDirectory = this.#claimDirectory.bind(this) } = this.#options;
@@ -294,10 +323,11 @@ class RunningAgent implements NodeAgent {
       drainMs: this.#options.drainMs,
       nodeName: node.name,
       shutdown: this.#shutdown.signal,
-      bootId: this.#options.nodeInfo?.["bootID"] ?? bootId(),
+      bootId: this.#bootId(),
       allocatable: this.#capacity(),
       volumes: { directory: join(directory, "pods"), issueToken, claimDirectory },
       plugins: this.#plugins,
+      devices: this.#devices,
       sources: new SourceReader(objects, this.#context),
       singletons: this.#session ?? noSessions,
       workers: () => this.#workers.all(),
@@ -335,13 +365,18 @@ class RunningAgent implements NodeAgent {
     }
   }
 
-  async #register(): Promise<Revision | undefined> {
+  #register(): Promise<Revision | undefined> {
+    return this.#registering.run("", () => this.#writeNode());
+  }
+
+  async #writeNode(): Promise<Revision | undefined> {
     const { node, runtimes, objects, nodeInfo } = this.#options;
     const registration: NodeRegistration = {
       id: node.id,
       formerIds: node.formerIds,
       name: node.name,
       capacity: this.#capacity(),
+      devices: await this.#devices.resources(),
       runtimes: runtimes.map(({ manifest }) => manifest.name),
       addresses: [
         { type: "InternalIP", address: node.address },

@@ -1,4 +1,4 @@
-import type { NodeId } from "@revoada/fabric";
+import type { DeviceCount, NodeId } from "@revoada/fabric";
 import { conditionOf, withCondition } from "../helpers/conditions.ts";
 import type { Node, NodeStatus } from "../types/core.ts";
 import type { Quantity } from "../types/meta.ts";
@@ -13,6 +13,8 @@ export interface NodeRegistration {
   readonly capacity: Readonly<Record<string, Quantity>>;
   /** The share available to pods. Default: `capacity`. */
   readonly allocatable?: Readonly<Record<string, Quantity>>;
+  /** The extended resources of device plugins. Default: as registered before. */
+  readonly devices?: Readonly<Record<string, DeviceCount>> | undefined;
   /** Runtimes that are switched on here, such as `process` and `cri`. */
   readonly runtimes: readonly string[];
   readonly addresses: NonNullable<NodeStatus["addresses"]>;
@@ -56,14 +58,60 @@ function metadataOf(current: Node | undefined, { id, name, formerIds = [] }: Nod
 
 type Amounts = NodeRegistration["capacity"];
 
-function isExtended([name]: readonly [string, Quantity]): boolean {
+/** True for a name such as `example.org/dongle`. */
+export function isExtendedResource(name: string): boolean {
   return name.includes("/") && !name.includes("kubernetes.io/");
+}
+
+function isExtended([name]: readonly [string, Quantity]): boolean {
+  return isExtendedResource(name);
 }
 
 /** Replaces the extended resources of `amounts`, such as `example.org/dongle`, with those of `source`. */
 export function withExtendedResources(amounts: Amounts, source: Amounts | undefined): Amounts {
   const native = Object.entries(amounts).filter((entry) => !isExtended(entry));
   return Object.fromEntries([...native, ...Object.entries(source ?? {}).filter(isExtended)]);
+}
+
+/** Names the extended resources that the agent reports. An operator has added the others. */
+const deviceResourcesAnnotation = "revoada.dev/device-resources";
+
+function deviceResourcesOf(node: Node | undefined): readonly string[] {
+  return node?.metadata.annotations?.[deviceResourcesAnnotation]?.split(",") ?? [];
+}
+
+/** The extended resources that pods can have: all that an operator has added to the capacity, and the healthy devices. */
+export function extendedAllocatableOf(node: Node | undefined): Amounts {
+  const { capacity = {}, allocatable = {} } = node?.status ?? {};
+  const devices = deviceResourcesOf(node);
+  return Object.fromEntries(
+    Object.entries(capacity)
+      .filter(isExtended)
+      .map(([name, amount]) => [name, devices.includes(name) ? (allocatable[name] ?? "0") : amount]),
+  );
+}
+
+/** Replaces the devices that were reported before. */
+function withDeviceCounts(node: Node, devices: NodeRegistration["devices"]): Node {
+  const former = deviceResourcesOf(node);
+  const names = Object.keys(devices ?? {}).toSorted();
+  if (devices === undefined || former.length + names.length === 0) return node;
+  const amounts = (before: Amounts | undefined, field: keyof DeviceCount): Amounts =>
+    Object.fromEntries([
+      ...Object.entries(before ?? {}).filter(([name]) => !former.includes(name)),
+      ...Object.entries(devices).map(([name, count]) => [name, String(count[field])] as const),
+    ]);
+  const { [deviceResourcesAnnotation]: _, ...others } = node.metadata.annotations ?? {};
+  const annotations = names.length === 0 ? others : { ...others, [deviceResourcesAnnotation]: names.join() };
+  return {
+    ...node,
+    metadata: { ...node.metadata, annotations },
+    status: {
+      ...node.status,
+      capacity: amounts(node.status?.capacity, "total"),
+      allocatable: amounts(node.status?.allocatable, "healthy"),
+    },
+  };
 }
 
 const runtimeCondition = "RuntimeUnavailable";
@@ -96,7 +144,7 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
   const { id, capacity, allocatable = capacity, runtimes, addresses, port, nodeInfo = {} } = registration;
   const conditions = runtimeProblemOf(current) === undefined ? undefined : current?.status?.conditions;
   const { volumesAttached, ...status } = current?.status ?? {};
-  return {
+  const node: Node = {
     apiVersion: "v1",
     kind: "Node",
     ...current,
@@ -109,13 +157,14 @@ export function registeredNode(current: Node | undefined, registration: NodeRegi
       ...(conditions && { conditions: conditions.filter(({ type }) => type !== runtimeCondition) }),
       // Operators advertise extended resources by patching the capacity.
       capacity: { ...withExtendedResources({}, current?.status?.capacity), ...capacity },
-      allocatable: { ...withExtendedResources({}, current?.status?.capacity), ...allocatable },
+      allocatable: { ...extendedAllocatableOf(current), ...allocatable },
       addresses,
       ...(port !== undefined && { daemonEndpoints: { kubeletEndpoint: { Port: port } } }),
       nodeInfo,
       runtimeHandlers: runtimes.map((runtime) => ({ name: runtime })),
     },
   };
+  return withDeviceCounts(node, registration.devices);
 }
 
 /** True if a Node object stands for a current or former member of the cluster. */

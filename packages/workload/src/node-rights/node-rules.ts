@@ -9,7 +9,7 @@ import { isTopologyLabel } from "./storage-rules.ts";
 
 /** What the agent and the pod network note on their Node. */
 const ownAnnotations = new Set(
-  ["first-id", "pod-network", "underlay", "wireguard-key"].map((name) => `revoada.dev/${name}`),
+  ["device-resources", "first-id", "pod-network", "underlay", "wireguard-key"].map((name) => `revoada.dev/${name}`),
 ).add("csi.volume.kubernetes.io/nodeid");
 
 interface IpAddress extends KubernetesObject {

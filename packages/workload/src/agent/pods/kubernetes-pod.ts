@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
+import { type DeviceGrant, isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { isStaticUid } from "../../contract/pod-marks.ts";
 import { containerOf } from "../../core/agent/container-spec.ts";
+import { withDevices } from "../../core/agent/device-request.ts";
 import { environmentOf, type PodSources } from "../../core/agent/environment.ts";
 import { isUnresolved, type PodFacts, type Unresolved } from "../../core/agent/fields.ts";
 import { isolationNotes, seLinuxNotes } from "../../core/agent/isolation-notes.ts";
@@ -37,6 +38,10 @@ const deadlineExceeded = {
   reason: "DeadlineExceeded",
   message: "Pod was active on the node longer than the specified deadline",
 };
+
+function cdiMessage(names: string): string {
+  return `The CDI devices ${names} are left out: they need a container on CRI-O, or on containerd 1.7 or newer with enable_cdi`;
+}
 
 /** A pod that runs as kubelet would run it: volumes, init containers, sidecars and restart policies. */
 export class KubernetesPod extends PodWorker {
@@ -230,6 +235,7 @@ export class KubernetesPod extends PodWorker {
         this.runs.latest.size === 0 ? await foreignClaimProblem(this.pod, this.dependencies.objects) : undefined;
       if (foreign !== undefined) return block("ContainerCreating", foreign);
       if (await this.dependencies.plugins.mustWait(this.pod)) return block("ContainerCreating", staleMountsMessage);
+      await this.dependencies.devices.prepareHostPaths(this.pod);
       const attempt = this.network?.attempt;
       const assertAdmitted = await this.prepare(runtime);
       if (attempt !== undefined && attempt !== this.network?.attempt && this.#initializeAgain()) return;
@@ -237,9 +243,7 @@ export class KubernetesPod extends PodWorker {
       if (isUnresolved(sources)) return block("ContainerCreating", sources.problem);
       if (this.runs.latest.size === 0 && this.dependencies.hasPredecessor(this.pod))
         return block("ContainerCreating", "waiting for a deleted pod to stop using the volume");
-      const specs = await Promise.all(
-        containers.map(async (container) => ({ container, spec: await this.#tryRunSpec(container, sources) })),
-      );
+      const specs = await this.#runSpecs(containers, sources);
       if (this.deleted.aborted || this.dependencies.shutdown.aborted) return;
       assertAdmitted();
       await Promise.all(specs.map(({ container, spec }) => container.start(spec)));
@@ -281,21 +285,57 @@ export class KubernetesPod extends PodWorker {
     this.wake();
   }
 
-  async #tryRunSpec(container: ContainerWorker, sources: PodSources): Promise<RunSpec | Unresolved> {
+  /** Leaves out the containers that must wait for devices. */
+  async #runSpecs(
+    containers: readonly ContainerWorker[],
+    sources: PodSources,
+  ): Promise<readonly { readonly container: ContainerWorker; readonly spec: RunSpec | Unresolved }[]> {
+    const prepared = containers.map(async (container) => {
+      const grant = await this.#grantDevices(container);
+      return grant === "waiting" ? [] : [{ container, spec: await this.#tryRunSpec(container, sources, grant) }];
+    });
+    return (await Promise.all(prepared)).flat();
+  }
+
+  async #grantDevices(container: ContainerWorker): Promise<DeviceGrant | "waiting" | undefined> {
+    const { name } = container.spec;
     try {
-      return await this.#runSpec(container, sources);
+      const grant = await this.dependencies.devices.allocate(this.pod, container.spec, this.deleted);
+      const ignored = this.runtime?.manifest.cdi === true ? "" : (grant?.cdiDevices.join(", ") ?? "");
+      // Not a failure: many plugins name the same devices as nodes too.
+      if (ignored !== "") this.event("Warning", "CDIUnsupported", cdiMessage(ignored), name);
+      return grant;
+    } catch (error) {
+      if (!this.deleted.aborted) this.event("Warning", "FailedDeviceAllocation", messageOf(error), name);
+      container.block("ContainerCreating", messageOf(error));
+      return "waiting";
+    }
+  }
+
+  async #tryRunSpec(
+    container: ContainerWorker,
+    sources: PodSources,
+    grant: DeviceGrant | undefined,
+  ): Promise<RunSpec | Unresolved> {
+    try {
+      const spec = await this.#runSpec(container, sources, grant?.environment);
+      return grant === undefined || isUnresolved(spec) ? spec : withDevices(spec, grant);
     } catch (error) {
       if (!isFabricError(error, "RUNTIME_UNSUPPORTED")) throw error;
       return { problem: error.message };
     }
   }
 
-  async #runSpec({ spec: wanted, state }: ContainerWorker, sources: PodSources): Promise<RunSpec | Unresolved> {
+  async #runSpec(
+    { spec: wanted, state }: ContainerWorker,
+    sources: PodSources,
+    deviceVariables: DeviceGrant["environment"] | undefined,
+  ): Promise<RunSpec | Unresolved> {
     const [pod, container] = [this.grantedPod, this.#sizes.sized(wanted)];
     this.#sizes.onStart(container);
     const runtime = this.requireRuntime();
     const { images } = runtime.manifest;
-    const defaults = this.dependencies.serviceEnvironment?.(pod) ?? {};
+    const defaults = { ...this.dependencies.serviceEnvironment?.(pod), ...deviceVariables };
     const environment = environmentOf(container, this.#facts(), sources, { passesPorts: !images, defaults });
     if (isUnresolved(environment)) return environment;
     const mounts = await this.volumes.mountsOf(pod, container, environment);

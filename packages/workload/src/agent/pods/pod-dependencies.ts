@@ -3,6 +3,7 @@ import type { BackOffLimits } from "../../core/agent/back-off.ts";
 import type { EventRecord } from "../../events/event-record.ts";
 import type { FaceWorkerModule } from "../../faces/worker.ts";
 import type { Pod } from "../../types/pod.ts";
+import type { NodeDevices } from "../node-devices.ts";
 import type { SourceReader } from "./pod-sources.ts";
 import type { VolumeDependencies } from "../volumes/pod-volumes.ts";
 import type { VolumePlugins } from "../volumes/volume-plugins.ts";
@@ -58,6 +59,7 @@ export interface PodDependencies {
   readonly sources: SourceReader;
   readonly volumes: VolumeDependencies;
   readonly plugins: VolumePlugins;
+  readonly devices: NodeDevices;
   readonly singletons: SingletonGuard;
   /** True while programs of a deleted pod may still use one of this pod's volume claims. */
   readonly hasPredecessor: (pod: Pod) => boolean;

@@ -4,7 +4,12 @@ import {
   notReadyTaint,
   unreachableTaint,
 } from "../../../contract/node-problems.ts";
-import { providerPrefix, runtimeProblemOf, withExtendedResources } from "../../../contract/registered-node.ts";
+import {
+  extendedAllocatableOf,
+  providerPrefix,
+  runtimeProblemOf,
+  withExtendedResources,
+} from "../../../contract/registered-node.ts";
 import type { ClusterMember, NodeStanding } from "../../engine/cluster-view.ts";
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, withCondition } from "../../../helpers/conditions.ts";
@@ -123,7 +128,7 @@ export function reconcileNode(
   const ready = readyCondition(node, member, standing);
   const { [cordonAnnotation]: _, ...annotations } = node?.metadata.annotations ?? {};
   const isCordoned = (member.record?.flags ?? []).length > 0;
-  const { allocatable, capacity } = node?.status ?? {};
+  const { allocatable } = node?.status ?? {};
   const next: Node = {
     apiVersion: "v1",
     kind: "Node",
@@ -140,7 +145,7 @@ export function reconcileNode(
     status: {
       addresses: [{ type: "Hostname", address: member.name }],
       ...node?.status,
-      ...(allocatable && { allocatable: withExtendedResources(allocatable, capacity) }),
+      ...(allocatable && { allocatable: withExtendedResources(allocatable, extendedAllocatableOf(node)) }),
       conditions: conditionsOf(node, ready, member, now),
     },
   };
