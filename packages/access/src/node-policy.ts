@@ -1,5 +1,11 @@
-import type { NodePolicy, ObjectCatalog, ResourceRef, ResourceSelector } from "@revoada/fabric";
-import { type ObjectCodec, privateKey } from "@revoada/fabric/objects";
+import {
+  customDnsRef,
+  type NodePolicy,
+  type ObjectCatalog,
+  type ResourceRef,
+  type ResourceSelector,
+} from "@revoada/fabric";
+import { formatResourceRef, type ObjectCodec, privateKey } from "@revoada/fabric/objects";
 import { type KeyRange, nodeAuthorizer } from "@revoada/workload";
 import { kindsOpenToNodes, type PodUses } from "@revoada/workload/internal";
 import { accessOwner } from "./encrypted-catalog.ts";
@@ -51,6 +57,11 @@ async function mayGetOfNomad({ uses, objects }: PolicySources, node: string, ref
   return false;
 }
 
+/** Every node serves cluster DNS. */
+function isCustomDns(ref: ResourceRef): boolean {
+  return formatResourceRef(ref) === formatResourceRef(customDnsRef);
+}
+
 /** What restricted nodes may do: what the agent needs, and the reads of the other services of a node. */
 export function nodePolicy(options: {
   readonly sources: Promise<PolicySources>;
@@ -61,6 +72,6 @@ export function nodePolicy(options: {
   return nodeAuthorizer({
     ...{ codec, podRange, openKinds, openKeys },
     uses: { isUsedOn: async (node, ref) => (await sources).uses.isUsedOn(node, ref) },
-    mayGet: async (node, ref) => ref.group === nomad && mayGetOfNomad(await sources, node, ref),
+    mayGet: async (node, ref) => isCustomDns(ref) || (ref.group === nomad && mayGetOfNomad(await sources, node, ref)),
   });
 }

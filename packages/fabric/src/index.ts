@@ -68,6 +68,7 @@ export type {
   DeviceAllocator, DeviceContext, DeviceCount, DeviceGrant, DevicePod, DeviceRequest, DeviceSource,
 } from "./seams/device-source.ts";
 export type { AddressHint, Discovery } from "./seams/discovery.ts";
+export { customDnsRef, type DnsForward, type DnsHost, type DnsRewrite, type DnsRules } from "./seams/dns-rules.ts";
 export type { Disk, DiskFile, DiskRoom } from "./seams/disk.ts";
 export type { Duty, DutyCatalog, DutyContext, DutyKind } from "./seams/duty.ts";
 export {

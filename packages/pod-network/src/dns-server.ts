@@ -1,10 +1,14 @@
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
-import { on, once } from "node:events";
-import { connect, createServer, isIPv6, type Socket } from "node:net";
+import { once } from "node:events";
+import { createServer, type Socket } from "node:net";
+import type { DnsRules } from "@revoada/fabric";
 import dns, { type Answer, type Packet, type Question } from "dns-packet";
+import { DnsRoutes, type HostRecord, noDnsRules } from "./core/dns-routes.ts";
 import { clusterDomain, DnsZone, isClusterName } from "./core/dns-zone.ts";
+import { dnsServiceAddress } from "./core/service-rules.ts";
 import type { Service } from "./core/services.ts";
+import { DnsForwarder, framed, messagesOf, type SocketAddress, type Transport } from "./dns-forwarder.ts";
 
 const ttl = 5;
 const rcode = { ok: 0, formatError: 1, serverFailure: 2, nameError: 3, notImplemented: 4 } as const;
@@ -13,9 +17,8 @@ const opcodeMask = 0x7800;
 /** Without EDNS (RFC 1035), and the largest size that avoids fragmentation with it. */
 const udpBytes = { plain: 512, edns: 1232 } as const;
 const maxTcpBytes = 65_535;
-const upstreamTimeoutMs = 2_000;
 const idleTimeoutMs = 10_000;
-const maxConcurrency = 512;
+const maxConnections = 512;
 const maxAliases = 8;
 
 /** Tells resolvers how long they may cache a negative answer (RFC 2308). */
@@ -26,55 +29,13 @@ const authority: Answer = {
   data: { mname: `ns.dns.${clusterDomain}`, rname: `hostmaster.${clusterDomain}`, serial: 1, minimum: ttl },
 };
 
-/** An IP address and a port. */
-export interface SocketAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
-type Transport = "udp" | "tcp";
 type Result = { readonly code: number; readonly answers: readonly Answer[] };
-
-function framed(message: Buffer): Buffer {
-  return Buffer.concat([Buffer.from([message.length >> 8, message.length & 255]), message]);
-}
-
-async function* messagesOf(socket: Socket): AsyncGenerator<Buffer> {
-  let pending = Buffer.alloc(0);
-  for await (const chunk of socket) {
-    pending = Buffer.concat([pending, chunk as Buffer]);
-    while (pending.length >= 2 && pending.length >= 2 + pending.readUInt16BE(0)) {
-      const end = 2 + pending.readUInt16BE(0);
-      yield pending.subarray(2, end);
-      pending = pending.subarray(end);
-    }
-  }
-}
-
-/** Each query has its own connected socket, and so a random source port. */
-async function exchange(
-  query: Buffer,
-  { host, port }: SocketAddress,
-  transport: Transport,
-): Promise<Buffer | undefined> {
-  const signal = AbortSignal.timeout(upstreamTimeoutMs);
-  if (transport === "tcp") {
-    const socket = connect({ host, port, signal });
-    socket.write(framed(query));
-    for await (const reply of messagesOf(socket)) return reply;
-    return undefined;
-  }
-  await using socket = createSocket(isIPv6(host) ? "udp6" : "udp4");
-  socket.once("connect", () => socket.send(query)).connect(port, host);
-  for await (const [reply] of on(socket, "message", { signal }) as AsyncIterable<[Buffer]>)
-    if (reply.subarray(0, 2).equals(query.subarray(0, 2))) return reply;
-  return undefined;
-}
 
 function encodeReply(query: Packet, { code, answers }: Result, transport: Transport): Buffer {
   const edns = query.additionals?.find((record) => record.type === "OPT");
   const udpLimit = Math.min(udpBytes.edns, Math.max(udpBytes.plain, edns?.udpPayloadSize ?? 0));
   const isAuthoritative = code === rcode.ok || code === rcode.nameError;
+  const isOfCluster = isClusterName(query.questions?.[0]?.name ?? "");
   const echoed = (query.flags ?? 0) & (opcodeMask | dns.RECURSION_DESIRED);
   const reply = {
     type: "response" as const,
@@ -82,7 +43,7 @@ function encodeReply(query: Packet, { code, answers }: Result, transport: Transp
     flags: echoed | dns.RECURSION_AVAILABLE | (isAuthoritative ? dns.AUTHORITATIVE_ANSWER : 0) | code,
     questions: query.questions?.slice(0, 1),
     answers: [...answers],
-    authorities: isAuthoritative && answers.length === 0 ? [authority] : [],
+    authorities: isAuthoritative && isOfCluster && answers.length === 0 ? [authority] : [],
     additionals: edns === undefined ? [] : [{ ...edns, udpPayloadSize: udpBytes.edns, options: [] }],
   };
   // Resolvers that never retry over TCP still get some of the records.
@@ -93,7 +54,25 @@ function encodeReply(query: Packet, { code, answers }: Result, transport: Transp
   return dns.encode(reply);
 }
 
-/** Answers for `cluster.local` over UDP and TCP, and forwards other queries. */
+async function resolveUpstream(
+  question: Question,
+  forwarder: DnsForwarder,
+  transport: Transport = "udp",
+): Promise<Result> {
+  const query = dns.encode({
+    type: "query",
+    id: randomInt(2 ** 16),
+    flags: dns.RECURSION_DESIRED,
+    questions: [question],
+  });
+  const reply = await forwarder.forward(query, transport);
+  if (reply === undefined) return { code: rcode.serverFailure, answers: [] };
+  const { flags = 0, answers = [] } = dns.decode(reply);
+  if (transport === "udp" && (flags & dns.TRUNCATED_RESPONSE) !== 0) return resolveUpstream(question, forwarder, "tcp");
+  return { code: flags & rcodeMask, answers };
+}
+
+/** Answers for `cluster.local` and an operator's hosts over UDP and TCP, and forwards other queries. */
 export class DnsServer implements AsyncDisposable {
   readonly #udp = createSocket("udp4");
   readonly #tcp = createServer({ allowHalfOpen: true }, (socket) => void this.#serve(socket));
@@ -101,14 +80,15 @@ export class DnsServer implements AsyncDisposable {
   readonly #host: string;
   #services: readonly Service[] = [];
   #zone: DnsZone | undefined;
+  #serviceAddress: string | undefined;
   #upstreams: readonly SocketAddress[] = [];
-  /** The index of the upstream that answered last. */
-  #preferred = 0;
-  #forwarding = 0;
+  #routes = new DnsRoutes(noDnsRules);
+  /** By their servers. */
+  readonly #forwarders = new Map<string, DnsForwarder>();
 
   private constructor(host: string) {
     this.#host = host;
-    this.#tcp.maxConnections = maxConcurrency;
+    this.#tcp.maxConnections = maxConnections;
     // Errors after the start concern a single client, which retries.
     this.#tcp.on("error", () => undefined);
     this.#udp.on("error", () => undefined);
@@ -138,8 +118,13 @@ export class DnsServer implements AsyncDisposable {
     return (this.#tcp.address() as { port: number }).port;
   }
 
-  update(services: readonly Service[], upstreams: readonly SocketAddress[] = []): void {
+  update(services: readonly Service[], upstreams: readonly SocketAddress[] = [], rules: DnsRules = noDnsRules): void {
+    if (rules !== this.#routes.rules) {
+      this.#routes = new DnsRoutes(rules);
+      this.#forwarders.clear();
+    }
     this.#services = services;
+    this.#serviceAddress = dnsServiceAddress(services);
     this.#upstreams = upstreams;
     this.#zone = undefined;
   }
@@ -170,24 +155,35 @@ export class DnsServer implements AsyncDisposable {
     const [question, ...others] = query.questions ?? [];
     if (((query.flags ?? 0) & opcodeMask) !== 0) return fail(rcode.notImplemented);
     if (question === undefined || others.length > 0) return fail(rcode.formatError);
-    if (this.#isLocal(question.name)) return encodeReply(query, await this.#resolve(question, 0), transport);
-    return (await this.#forward(message, transport)) ?? fail(rcode.serverFailure);
+    if (this.#isLocal(question.name) || this.#routes.rewritten(question.name) !== undefined)
+      return encodeReply(query, await this.#resolve(question, 0), transport);
+    return (await this.#forwarderOf(question.name).forward(message, transport)) ?? fail(rcode.serverFailure);
   }
 
-  #lookup(name: string): ReturnType<DnsZone["lookup"]> {
+  #lookup(name: string): readonly HostRecord[] | undefined {
     this.#zone ??= new DnsZone(this.#services, this.#host);
-    return this.#zone.lookup(name);
+    return this.#routes.records(name) ?? this.#zone.lookup(name);
   }
 
   #isLocal(name: string): boolean {
     return isClusterName(name) || this.#lookup(name) !== undefined;
   }
 
-  async #resolve({ name, type }: Question, aliases: number): Promise<Result> {
+  async #resolve({ name: asked, type }: Question, aliases: number): Promise<Result> {
     if (aliases > maxAliases) return { code: rcode.serverFailure, answers: [] };
-    if (!this.#isLocal(name)) return this.#resolveUpstream({ name, type });
+    const name = this.#routes.rewritten(asked) ?? asked;
+    const { code, answers } = this.#isLocal(name)
+      ? await this.#resolveLocal({ name, type }, aliases)
+      : await resolveUpstream({ name, type }, this.#forwarderOf(name, asked));
+    // Resolvers drop the records of a name that they have not asked for.
+    const restore = (record: Answer): Answer =>
+      record.name.toLowerCase() === name ? { ...record, name: asked } : record;
+    return { code, answers: name === asked ? answers : answers.map(restore) };
+  }
+
+  async #resolveLocal({ name, type }: Question, aliases: number): Promise<Result> {
     if (type === "SOA" && name.toLowerCase() === clusterDomain) return { code: rcode.ok, answers: [authority] };
-    const records = this.#lookup(name)?.map((record) => ({ ...record, name, ttl }));
+    const records = this.#lookup(name)?.map((record) => ({ ttl, ...record, name }));
     if (records === undefined) return { code: rcode.nameError, answers: [] };
     const [first] = records;
     // Stub resolvers do not follow an alias themselves.
@@ -201,31 +197,15 @@ export class DnsServer implements AsyncDisposable {
     return { code: rcode.ok, answers: [...answers.slice(start), ...answers.slice(0, start)] };
   }
 
-  async #resolveUpstream(question: Question, transport: Transport = "udp"): Promise<Result> {
-    const query = dns.encode({
-      type: "query",
-      id: randomInt(2 ** 16),
-      flags: dns.RECURSION_DESIRED,
-      questions: [question],
-    });
-    const reply = await this.#forward(query, transport);
-    if (reply === undefined) return { code: rcode.serverFailure, answers: [] };
-    const { flags = 0, answers = [] } = dns.decode(reply);
-    if (transport === "udp" && (flags & dns.TRUNCATED_RESPONSE) !== 0) return this.#resolveUpstream(question, "tcp");
-    return { code: flags & rcodeMask, answers };
-  }
-
-  async #forward(query: Buffer, transport: Transport): Promise<Buffer | undefined> {
-    if (this.#forwarding >= maxConcurrency) return undefined;
-    const upstreams = [...this.#upstreams.entries()];
-    for (const [index, upstream] of [...upstreams.slice(this.#preferred), ...upstreams.slice(0, this.#preferred)]) {
-      this.#forwarding += 1;
-      const reply = await exchange(query, upstream, transport).catch(() => undefined);
-      this.#forwarding -= 1;
-      if (reply === undefined) continue;
-      this.#preferred = index;
-      return reply;
-    }
-    return undefined;
+  #forwarderOf(...names: readonly string[]): DnsForwarder {
+    const named = this.#routes.serversOf(...names);
+    // The host, or a stub domain, may be configured to ask this server.
+    const servers = (named.length > 0 ? named : this.#upstreams).filter(
+      ({ host, port }) => port !== 53 || (host !== this.#host && host !== this.#serviceAddress),
+    );
+    const key = servers.map(({ host, port }) => `${host} ${port}`).join();
+    const forwarder = this.#forwarders.get(key) ?? new DnsForwarder(servers);
+    this.#forwarders.set(key, forwarder);
+    return forwarder;
   }
 }

@@ -3,14 +3,14 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { InvalidValueError } from "@revoada/fabric";
+import { type DnsRules, InvalidValueError } from "@revoada/fabric";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
-import { dnsPort, type RuleInput, serviceRules } from "./core/service-rules.ts";
+import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules } from "./core/service-rules.ts";
 import { wireGuardPort } from "./core/wireguard.ts";
 import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
@@ -58,6 +58,8 @@ export interface KernelNetworkState extends NetworkState {
   readonly reserved: readonly string[];
   /** The name servers for queries outside the cluster's domain. */
   readonly upstreams: readonly string[];
+  /** The hosts, rewrites and stub domains of cluster DNS. Pass the same object while they are unchanged. */
+  readonly dnsRules?: DnsRules | undefined;
 }
 
 /** Why {@link KernelNetwork} cannot work on this host; undefined if it can. Leaves the host as it was. */
@@ -162,7 +164,8 @@ export class KernelNetwork implements AsyncDisposable {
     if (hasChanged) await this.#install(topology);
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const services = withoutPodsOf(cutOff, state.services);
-    this.#rules = { ...state, services, self, range, withheld: await this.#guard.review(state, range) };
+    const withheld = await this.#guard.review(state, range);
+    this.#rules = { ...state, services, self, range, withheld, dnsAddress: dnsServiceAddress(services) };
     try {
       await this.#applyRules(this.#rules);
     } finally {
@@ -264,16 +267,16 @@ export class KernelNetwork implements AsyncDisposable {
     if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));
   }
 
-  async #serveDns(self: NetworkNode, { services, upstreams }: KernelNetworkState): Promise<void> {
+  async #serveDns(self: NetworkNode, { services, upstreams, dnsRules }: KernelNetworkState): Promise<void> {
     const host = gatewayOf(self);
     if (this.#dns?.host !== host) {
       await this.#stopDns();
       this.#dns = { host, server: await DnsServer.listen({ host, port: dnsPort }) };
     }
-    // The host may itself be configured to ask this server.
     this.#dns.server.update(
       services,
-      upstreams.filter((one) => one !== host).map((one) => ({ host: one, port: 53 })),
+      upstreams.map((one) => ({ host: one, port: 53 })),
+      dnsRules,
     );
   }
 }

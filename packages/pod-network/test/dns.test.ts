@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { DnsRules } from "@revoada/fabric";
 import {
   DnsServer,
   type NetworkObject,
@@ -19,10 +20,14 @@ import { service } from "./objects.ts";
 const host = "127.0.0.1";
 const web = "web.shop.svc.cluster.local";
 
-async function serve(objects: readonly NetworkObject[], upstreams: readonly SocketAddress[] = []) {
+async function serve(
+  objects: readonly NetworkObject[],
+  upstreams: readonly SocketAddress[] = [],
+  rules: Partial<DnsRules> = {},
+) {
   const server = await DnsServer.listen({ host, port: 0 });
   onTestFinished(() => server[Symbol.asyncDispose]());
-  server.update(readServices(objects), upstreams);
+  server.update(readServices(objects), upstreams, { hosts: [], rewrites: [], forwards: [], ...rules });
   const resolver = new Resolver({ tries: 1, timeout: 10_000 });
   resolver.setServers([`${host}:${server.port}`]);
   return { server, resolver };
@@ -99,6 +104,62 @@ test("an alias loop and a missing upstream are server failures", async () => {
   const { resolver } = await serve(service("web", { type: "ExternalName", externalName: web }));
   for (const name of [web, "example.test"])
     await expect(resolver.resolve4(name)).rejects.toMatchObject({ code: "ESERVFAIL" });
+});
+
+const renaming = (from: string, to: string, continues = false) => ({
+  apply: (name: string) => (name === from ? to : undefined),
+  continues,
+});
+
+test("an operator's host has its records and no others, until the rules change", async () => {
+  const outside = await upstream();
+  const nas = { name: "nas.home.test", address: "192.0.2.20", hasReverse: true };
+  const hosts = [nas, nas, { ...nas, address: "2001:db8::20", ttlSeconds: 60 }];
+  const { server, resolver } = await serve([], [outside], { hosts });
+  expect(await resolver.resolve4("NAS.home.test")).toEqual(["192.0.2.20"]);
+  expect(await resolver.resolve6(nas.name, { ttl: true })).toEqual([{ address: "2001:db8::20", ttl: 60 }]);
+  expect(await resolver.resolvePtr("20.2.0.192.in-addr.arpa")).toEqual([nas.name]);
+  await expect(resolver.resolveMx(nas.name)).rejects.toMatchObject({ code: "ENODATA" });
+  expect(outside.asked).toEqual([]);
+  server.update([], [outside]);
+  expect(await resolver.resolve4(nas.name)).toEqual(["192.0.2.7"]);
+});
+
+test("a rewritten name is answered under the name that was asked, from the cluster or from upstream", async () => {
+  const outside = await upstream();
+  const rewrites = [
+    renaming("old.test", "shop.test", true),
+    renaming("shop.test", web),
+    renaming(web, "other.test"),
+    renaming("gone.test", `no${web}`),
+  ];
+  const { server, resolver } = await serve(service("web", {}), [outside], { rewrites });
+  await using socket = createSocket("udp4");
+  const answersFor = async (name: string) => {
+    socket.send(dns.encode({ type: "query", id: 1, questions: [{ type: "A", name }] }), server.port, host);
+    return dns.decode((await once(socket, "message"))[0]).answers;
+  };
+  expect(await answersFor("Old.test")).toMatchObject([{ name: "Old.test", data: "10.96.0.20" }]);
+  expect(await answersFor(web)).toMatchObject([{ name: web, data: "192.0.2.7" }]);
+  await expect(resolver.resolve4("gone.test")).rejects.toMatchObject({ code: "ENOTFOUND" });
+  expect(outside.asked).toEqual(["other.test"]);
+});
+
+test("a name goes to the servers of its longest stub domain, and nowhere else while those are down", async () => {
+  const [outside, home, dead] = [await upstream(), await upstream(), await upstream()];
+  const at = ({ port }: SocketAddress) => [{ host, port }];
+  const forwards = [
+    { domain: "home.test", servers: at(home) },
+    { domain: "public.home.test", servers: [] },
+    { domain: "dead.test", servers: at(dead) },
+  ];
+  const { resolver } = await serve([], at(outside), { forwards, rewrites: [renaming("a.home.test", "a.lan.test")] });
+  dead.socket.close();
+  for (const name of ["nas.home.test", "a.home.test", "x.public.home.test", "myhome.test"])
+    await resolver.resolve4(name);
+  await expect(resolver.resolve4("x.dead.test")).rejects.toMatchObject({ code: "ESERVFAIL" });
+  expect(home.asked).toEqual(["nas.home.test", "a.lan.test"]);
+  expect(outside.asked).toEqual(["x.public.home.test", "myhome.test"]);
 });
 
 test("a malformed query does not stop the server", async () => {

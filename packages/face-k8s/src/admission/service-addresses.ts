@@ -8,7 +8,8 @@ import { type Kind, refOf } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionRequest, AdmissionPlugin, Companion } from "./admission.ts";
 
-const dnsOffset = 10;
+/** The place of the Service `kube-dns` in the range. */
+export const dnsOffset = 10;
 const attempts = 256;
 
 /** An IPv4 network such as `10.96.0.0/16`. */

@@ -8,6 +8,7 @@ import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import { refOf } from "../kinds/kind.ts";
 import { createInitialObjects, withIdentity } from "./bootstrap.ts";
+import { createDnsService } from "./dns-service.ts";
 
 /** The gossip key under which a node publishes the URL of its Kubernetes API. */
 const endpointKey = "face.kubernetes";
@@ -111,6 +112,7 @@ export function publishApiEndpoints(cluster: Cluster, context: ServedFaceContext
         obsolete.map(({ ref }) => ({ ref })),
         signal,
       );
+    await createDnsService(cluster, context, serviceRange);
     return resyncMs;
   });
   const resync = (): void => queue.add("kubernetes");

@@ -2,6 +2,7 @@ import { forbidden, invalid, required, tooLong, type FieldError } from "../api/f
 import { at, equal, type KubeObject, mapAt, textAt } from "../api/object.ts";
 import { checkConfigKey, checkLabelName } from "../api/names.ts";
 import { absentOrOneOf, type FieldErrors, invalidEach, unchanged } from "./checks.ts";
+import { customDnsErrors } from "./custom-dns.ts";
 
 /** The size limit of a ConfigMap or Secret. */
 const maxDataBytes = 1024 * 1024;
@@ -23,6 +24,7 @@ export function configMapErrors(configMap: KubeObject): FieldErrors {
     ...both.map((key) => invalid(`data[${key}]`, key, "duplicate of key present in binaryData")),
     ...keyErrors("binaryData", binary),
     ...(bytes + base64Bytes(Object.values(binary)) > maxDataBytes ? [tooLong("[]", maxDataBytes)] : []),
+    ...customDnsErrors(configMap),
   ];
 }
 

@@ -23,6 +23,7 @@ import {
   secretErrors,
   secretUpdateErrors,
 } from "./config.ts";
+import { customDnsWarnings } from "./custom-dns.ts";
 import { endpointsErrors, endpointSliceErrors } from "./endpoints.ts";
 import { eventErrors } from "./events.ts";
 import { type FieldErrors, isEmptyEnum, unchanged } from "./checks.ts";
@@ -93,7 +94,7 @@ const roleBinding: Rules = {
 };
 
 const core: Readonly<Record<string, Rules>> = {
-  ConfigMap: { errors: configMapErrors, updateErrors: configMapUpdateErrors },
+  ConfigMap: { errors: configMapErrors, updateErrors: configMapUpdateErrors, warnings: customDnsWarnings },
   Endpoints: { errors: endpointsErrors },
   Event: { checkName: checkPathSegment, errors: eventErrors },
   LimitRange: { errors: limitRangeErrors },

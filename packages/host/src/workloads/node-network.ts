@@ -22,6 +22,7 @@ import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import { defaultPodRange } from "../defaults.ts";
 import { NodePolicies, type NodePoliciesOptions } from "../network-policies/node-policies.ts";
 import type { RuntimeReport, ServiceContext } from "../service.ts";
+import { CustomDnsWatch } from "./custom-dns.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
 const recheckMs = 10_000;
@@ -76,6 +77,7 @@ export class NodeNetwork implements AsyncDisposable {
   #kernel: KernelNetwork | undefined;
   #proxy: NodePortProxy | undefined;
   #proxyReason: string | undefined;
+  #customDns: CustomDnsWatch | undefined;
   readonly #unsubscribe: () => void;
   readonly #startedMs: number;
   #services: readonly Service[] | undefined;
@@ -132,7 +134,7 @@ export class NodeNetwork implements AsyncDisposable {
       this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}${encrypted ?? ""}`;
     const proxy = this.#proxy && `proxy for NodePorts only: ${this.#proxyReason}`;
     const state = this.#isReady() ? "running" : "starting";
-    const error = this.#error ?? this.#encryptionProblem() ?? this.#hostProblem();
+    const error = this.#error ?? this.#encryptionProblem() ?? this.#hostProblem() ?? this.#customDns?.problem;
     return {
       name: "services",
       state,
@@ -260,6 +262,9 @@ export class NodeNetwork implements AsyncDisposable {
     // Until then, the rules of the previous process are better than none.
     await this.#informer.synced();
     await this.#leaveProxy();
+    if (this.#kernel !== undefined) this.#customDns ??= new CustomDnsWatch(this.#options, () => this.refresh());
+    // Otherwise the operator's names would resolve to their public addresses for a moment.
+    await this.#customDns?.attempted;
     const isUnwanted = !wantsKernel(this.#options) && this.#options.addresses.needsForwarding !== undefined;
     if (isUnwanted && this.#kernel === undefined && existsSync(directory)) {
       await withdrawNode(objects, node.name, signal);
@@ -292,6 +297,7 @@ export class NodeNetwork implements AsyncDisposable {
         ...reserved,
       ],
       upstreams: upstreams ?? [],
+      dnsRules: this.#customDns?.rules,
     });
     if (this.#kernel !== undefined)
       this.#options.metrics.gauge("revoada_pod_network_unreachable_nodes", this.#kernel.unreachable.size);

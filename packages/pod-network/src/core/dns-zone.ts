@@ -4,7 +4,7 @@ import type { Service } from "./services.ts";
 export const clusterDomain = "cluster.local";
 
 export type DnsRecord =
-  | { readonly type: "A" | "CNAME" | "PTR" | "TXT"; readonly data: string }
+  | { readonly type: "A" | "AAAA" | "CNAME" | "PTR" | "TXT"; readonly data: string }
   | {
       readonly type: "SRV";
       readonly data: { readonly target: string; readonly port: number; readonly weight: number };
@@ -14,7 +14,11 @@ export function isClusterName(name: string): boolean {
   return `.${name.toLowerCase()}`.endsWith(`.${clusterDomain}`);
 }
 
-/** Configurations of nginx and others name the cluster's resolver this way. */
+export function reverseNameOf(address: string): string {
+  return `${address.split(".").toReversed().join(".")}.in-addr.arpa`;
+}
+
+/** Configurations of nginx and others name the cluster's resolver this way. Without the Kubernetes API there is no such Service. */
 const resolverName = `kube-dns.kube-system.svc.${clusterDomain}`;
 
 /** The records of Kubernetes' DNS-based service discovery, schema 1.1.0. Those of a Service are built when they are first asked for. */
@@ -83,7 +87,7 @@ export class DnsZone {
 
   #addHost(name: string, address: string): void {
     this.#add(name, { type: "A", data: address });
-    this.#add(`${address.split(".").toReversed().join(".")}.in-addr.arpa`, { type: "PTR", data: name });
+    this.#add(reverseNameOf(address), { type: "PTR", data: name });
   }
 
   #add(name: string, record: DnsRecord): void {

@@ -3,6 +3,7 @@ import { formatCidr, isAddress } from "./ipv4.ts";
 import { bridgeName, type Chain, type Table } from "./nft-table.ts";
 import { gatewayOf } from "./nodes.ts";
 import { type HostPort, masqueradeBit, type PortContext, PortRules } from "./port-rules.ts";
+import type { Service } from "./services.ts";
 import type { Listener } from "./used-ports.ts";
 import { wireGuardChains } from "./wireguard.ts";
 
@@ -22,6 +23,14 @@ export interface RuleInput extends PortContext {
   readonly withheld?: ReadonlySet<string>;
   /** Another node's gateway, which answers DNS queries in place of this one. */
   readonly dnsStandby?: string;
+  /** A further address at which the node's own DNS server answers: see {@link dnsServiceAddress}. */
+  readonly dnsAddress?: string | undefined;
+}
+
+/** The cluster IP of the Service `kube-dns`, unless an operator has put name servers behind it. */
+export function dnsServiceAddress(services: readonly Service[]): string | undefined {
+  const service = services.find(({ namespace, name }) => name === "kube-dns" && namespace === "kube-system");
+  return service?.endpoints.length === 0 ? service.clusterIp : undefined;
 }
 
 /** What the kernel must know to forward Services and host ports. */
@@ -86,10 +95,13 @@ function baseChains(input: RuleInput): Map<string, Chain> {
   );
   const gateway = gatewayOf(input.self);
   const dnsServer = `${input.dnsStandby ?? gateway}:${dnsPort}`;
+  const dnsAddresses = input.dnsAddress === undefined ? [gateway] : [gateway, input.dnsAddress];
   chains.set("services", {
     rules: [
       "ip daddr 127.0.0.0/8 accept",
-      ...["udp", "tcp"].map((protocol) => `ip daddr ${gateway} ${protocol} dport 53 dnat to ${dnsServer}`),
+      ...dnsAddresses.flatMap((address) =>
+        ["udp", "tcp"].map((protocol) => `ip daddr ${address} ${protocol} dport 53 dnat to ${dnsServer}`),
+      ),
       "ip daddr . meta l4proto . th dport vmap @addresses",
       "fib daddr type local meta l4proto . th dport vmap @node-ports",
     ],

@@ -1,0 +1,6 @@
+/**
+ * Reads the hosts, rewrites and stub domains of a `coredns-custom` ConfigMap, in the syntax of CoreDNS' Corefile.
+ *
+ * @packageDocumentation
+ */
+export { type CustomDns, type CustomDnsNote, readCustomDns } from "./custom-dns.ts";
