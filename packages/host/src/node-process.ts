@@ -15,7 +15,7 @@ import {
   type ServiceKey,
 } from "@revoada/fabric";
 import { sleep } from "@revoada/workload/controller";
-import type { AddressOrder, AddressReport } from "./addresses/report.ts";
+import type { AddressOrder, AddressReport } from "../../pod-host/src/addresses/report.ts";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
 import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
@@ -31,7 +31,7 @@ import { advertisedAddresses } from "./peers/addresses.ts";
 import type { MetricsRegistry } from "./monitoring/metrics.ts";
 import { NameKeeper } from "./node-name.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
-import type { NodeServices } from "./services.ts";
+import type { NodeServices } from "./node-services.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
 import { problemGauges } from "./monitoring/problems.ts";
 import { measureProcess } from "./monitoring/process-metrics.ts";

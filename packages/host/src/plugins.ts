@@ -3,10 +3,10 @@
  *
  * @packageDocumentation
  */
-export type { AddressOptions } from "./addresses/options.ts";
+export type { AddressOptions } from "../../pod-host/src/addresses/options.ts";
 export type { AuditOptions } from "./audit/options.ts";
-export type { ContentOptions } from "./content/options.ts";
-export { backups, containers, content, csi, devicePlugins, nfs, processes, workloads } from "./factories.ts";
+export type { ContentOptions } from "./services/content/options.ts";
+export { backups, containers, content, csi, devicePlugins, nfs, processes, workloads } from "../../pod-host/src/factories.ts";
 export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
 export type {
   NodePrograms,
@@ -16,12 +16,12 @@ export type {
   ServiceInstance,
   ServiceProblem,
 } from "./service.ts";
-export type { PodNetworkOptions, ProcessOptions } from "./workloads/options.ts";
-export type { WorkloadOptions } from "./workloads/pod-runner.ts";
+export type { PodNetworkOptions, ProcessOptions } from "../../pod-host/src/pods/options.ts";
+export type { WorkloadOptions } from "../../pod-host/src/pods/pod-runner.ts";
 export type {
   OpenedRuntime,
   PodHostPort,
   RuntimeContext,
   RuntimeNetwork,
   RuntimePlugin,
-} from "./workloads/runtime-plugin.ts";
+} from "../../pod-host/src/pods/runtime-plugin.ts";

@@ -8,7 +8,7 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { Informer } from "@revoada/workload/controller";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { runFaceControllers } from "../src/faces/face-controllers.ts";
-import { staticManifests } from "../src/faces/static-manifests.ts";
+import { staticManifests } from "../../pod-host/src/pods/static-manifests.ts";
 import { testServices } from "./thread/services.ts";
 
 let directory: string;

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Revision } from "@revoada/fabric";
 import { expect, onTestFinished, test } from "vitest";
-import { localSnapshots } from "../src/snapshots/files.ts";
-import { saveIfDue } from "../src/snapshots/save.ts";
+import { localSnapshots } from "../src/services/snapshots/files.ts";
+import { saveIfDue } from "../src/services/snapshots/save.ts";
 
 function setUp() {
   const directory = mkdtempSync(join(tmpdir(), "snapshots-"));

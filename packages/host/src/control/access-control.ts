@@ -2,7 +2,7 @@ import { createKubeconfig, kubernetesEndpointKey } from "@revoada/access";
 import { FieldReader } from "@revoada/fabric/util";
 import { NoKubernetesError } from "../errors.ts";
 import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
-import type { NodeServices } from "../services.ts";
+import type { NodeServices } from "../node-services.ts";
 import type { Answer } from "./plain.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
@@ -40,7 +40,7 @@ async function withFloatingAddress(
   if (address === undefined) return { servers };
   const port = Number(URL.parse(servers[0]?.url ?? "")?.port || 443);
   const floating = { node: address, url: `https://${address}:${port}` };
-  const problem = await (await import("../addresses/api-address.ts")).whyApiIsSilent(context, address, port);
+  const problem = await (await import("../../../pod-host/src/addresses/api-address.ts")).whyApiIsSilent(context, address, port);
   if (problem === undefined) return { servers: [floating, ...servers] };
   // Other nodes wrote the text, and must not get out of the comment.
   const note = `# The current context does not use ${address}: ${problem.replaceAll(/[^ -~]/g, " ")}\n`;

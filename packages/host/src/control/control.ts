@@ -23,7 +23,7 @@ import { registerAccessControl } from "./access-control.ts";
 import { registerApprovalControl } from "./approval-control.ts";
 import { describeChain, type BlockLine, type ChainReport, type ExplainReport } from "./chain-report.ts";
 import { membersOf, registerOperatorControl, requireUnlimited, resolveNode } from "./operator-control.ts";
-import type { NodeServices } from "../services.ts";
+import type { NodeServices } from "../node-services.ts";
 import { answerOn, wholeNumber } from "./plain.ts";
 import { registerSwitchControl, type SwitchHost } from "./switch-control.ts";
 import { problemFields } from "../monitoring/problems.ts";

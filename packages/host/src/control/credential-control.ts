@@ -1,7 +1,7 @@
 import { dayMs, keyKinds, type RevocationOrder } from "@revoada/access";
 import { InvalidValueError } from "@revoada/fabric";
 import { FieldReader } from "@revoada/fabric/util";
-import type { NodeServices } from "../services.ts";
+import type { NodeServices } from "../node-services.ts";
 import type { Answer } from "./plain.ts";
 
 const maxNameLength = 1024;

@@ -1,11 +1,11 @@
 import { controllersDuty, ClusterDeclaration, type ClusterLayers, type ConsensusParts } from "@revoada/formation";
 import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
 import { remoteFace } from "@revoada/face-pure-raft";
-import type { Ballast } from "../disk/ballast.ts";
+import type { Ballast } from "../services/disk/ballast.ts";
 import { encryptedFace } from "../faces/encrypted-face.ts";
 import { archiveOf, topologiesOf } from "../options.ts";
 import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts";
-import type { NodeServices } from "../services.ts";
+import type { NodeServices } from "../node-services.ts";
 import type { Forks } from "./forks.ts";
 import { openedLogStore } from "./opened-log.ts";
 import { prepareBody } from "./prepare-body.ts";

@@ -17,7 +17,7 @@ import type {
   ServerCertificate,
   WatchBatch,
 } from "@revoada/fabric";
-import type { OverviewCall } from "../overview/forward.ts";
+import type { OverviewCall } from "./forwarded-overview.ts";
 import type { PortableFields } from "./portable.ts";
 import type { Task, TaskServices } from "./task.ts";
 

@@ -1,7 +1,7 @@
 import type { AgentAccess, ClusterAccess, LogFields, Logger, Metrics } from "@revoada/fabric";
 import { onAbort } from "@revoada/fabric/util";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
-import { forwardedOverview } from "../overview/forward.ts";
+import { forwardedOverview } from "./forwarded-overview.ts";
 import { Channel } from "./channel.ts";
 import { toPortableFields } from "./portable.ts";
 import type { NodeApi, NodeState, PluginSource, TaskApi, TaskPort } from "./protocol.ts";

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { FaceHost } from "../../src/faces/face-host.ts";
 import { createMetrics } from "../../src/monitoring/metrics.ts";
 import type { TaskRunnerOptions } from "../../src/thread/task-runner.ts";
-import { runBuiltInControllers } from "../../src/workloads/controllers.ts";
+import { runBuiltInControllers } from "../../src/services/controllers.ts";
 import { facePlugin } from "./faulty-face.ts";
 import { testServices } from "./services.ts";
 

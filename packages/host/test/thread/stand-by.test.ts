@@ -2,7 +2,7 @@ import { virtualClock } from "@revoada/fabric/memory";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { expect, test, vi } from "vitest";
-import { standBy } from "../../src/workloads/controllers.ts";
+import { standBy } from "../../src/services/controllers.ts";
 import { testServices } from "./services.ts";
 
 test.for([

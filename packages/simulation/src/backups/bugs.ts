@@ -45,7 +45,7 @@ export const backupBugs: readonly PlantedBug[] = [
     number: 4,
     title: "a file with holes that grew during the copy reaches tar as it was stored",
     breaks: ["backup-restores"],
-    patches: [{ file: "host/src/volumes/archive.ts", text: "repairedArchive(chunks)", replacement: "chunks" }],
+    patches: [{ file: "pod-host/src/volumes/archive.ts", text: "repairedArchive(chunks)", replacement: "chunks" }],
   },
   {
     number: 5,

@@ -16,7 +16,7 @@ import { holeBytes, nodeName, Program, type Style } from "./program.ts";
 
 const packages = new URL("../../../", import.meta.url);
 /** The host does not export these. */
-const archive = (await import(new URL("host/src/volumes/archive.ts", packages).href)) as Pick<
+const archive = (await import(new URL("pod-host/src/volumes/archive.ts", packages).href)) as Pick<
   BackupVolumes,
   "pack" | "unpack"
 >;

@@ -1,0 +1,43 @@
+import type { BackupProgress, Backups } from "@revoada/backup";
+import type { PlainValue } from "@revoada/fabric";
+import { FieldReader, Notifier } from "@revoada/fabric/util";
+import { toPlain } from "../../../host/src/control/plain.ts";
+
+const verbs = [
+  "status",
+  "configure",
+  "unconfigure",
+  "create",
+  "list",
+  "verify",
+  "restore",
+  "delete",
+  "cancel",
+] as const;
+
+/** Answers `{verb, order}` with any number of `{progress}` and one `{result}`. A slow client misses progress, and delays nothing. */
+export async function* answerBackup(
+  backups: Backups,
+  parameters: PlainValue,
+  signal: AbortSignal,
+): AsyncGenerator<PlainValue> {
+  const fields = new FieldReader(parameters ?? {}, "backup");
+  const [verb, order] = [fields.oneOf("verb", verbs), fields.take("order")];
+  fields.finish();
+  const changes = new Notifier();
+  const news: { progress?: BackupProgress; isOver?: true } = {};
+  const tell = (change: typeof news): void => {
+    Object.assign(news, change);
+    changes.notify();
+  };
+  const work: Promise<unknown> = backups[verb](order as never, {
+    signal,
+    onProgress: (progress) => tell({ progress }),
+  });
+  void Promise.allSettled([work]).then(() => tell({ isOver: true }));
+  for (let sent: BackupProgress | undefined; news.isOver !== true;) {
+    if (sent === news.progress) await changes.next();
+    else yield toPlain({ progress: (sent = news.progress) });
+  }
+  yield toPlain({ result: await work });
+}

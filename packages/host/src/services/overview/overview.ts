@@ -1,0 +1,122 @@
+import {
+  type ClusterOverview,
+  FabricError,
+  NodeRestrictedError,
+  type OverviewBackup,
+  type OverviewHealth,
+  type PrivateCatalog,
+  type ReadOptions,
+} from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { unlessAborted } from "@revoada/fabric/util";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { backupStateKey } from "../../../../backup/src/service/node-backups.ts";
+import type { Observer } from "../incidents/observer.ts";
+import { IncidentReader } from "../incidents/reader.ts";
+import { describeUpgrade } from "../../monitoring/upgrade.ts";
+import type { ServiceContext } from "../../service.ts";
+
+const readTimeoutMs = 10_000;
+
+/** A catalog all of whose reads have these options. */
+export function reading(catalog: PrivateCatalog, options: ReadOptions): PrivateCatalog {
+  return {
+    revision: () => catalog.revision(),
+    get: (key) => catalog.get(key, options),
+    range: (request) => catalog.range(request, options),
+    txn: (...call) => catalog.txn(...call),
+    watch: (...call) => catalog.watch(...call),
+  };
+}
+
+/** What to do while this node reaches no quorum. Undefined if it reaches one. */
+export function quorumRemedy({ cluster, nodes }: ServiceContext): string | undefined {
+  const { members } = nodes.membership();
+  const voters = replicasOf(nodes.formation(), "voter");
+  const missing = voters.filter((id) => members.get(id)?.status !== "alive");
+  const needed = missing.length - Math.floor(voters.length / 2);
+  const { quorum } = cluster.replica().consensus.status();
+  // A node without a replica has only gossip to go by.
+  if (cluster.replica().holdsReplica() ? quorum : needed <= 0) return undefined;
+  const names = nodes.list().flatMap(({ id, name }) => (missing.includes(id) ? name : []));
+  return needed <= 0
+    ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
+    : `Check this node's network, then start ${needed} of these voters: ${names.join(", ")}. ` +
+        "If their data is lost for good, see revoada recover --help.";
+}
+
+function stalenessOf(context: ServiceContext, observer: Observer): OverviewHealth["stale"] {
+  const remedy = quorumRemedy(context);
+  return remedy === undefined ? undefined : { sinceMs: observer.outage?.lostMs, remedy };
+}
+
+function healthOf(context: ServiceContext, observer: Observer, reported: readonly string[]): OverviewHealth {
+  const { cluster, provided } = context;
+  const { condition, reason, awaits, slowDisks = [] } = cluster.health();
+  const stale = condition === "forming" || cluster.isRemoved() ? undefined : stalenessOf(context, observer);
+  const problems = [
+    ...[reason, awaits, cluster.check()?.message, ...reported],
+    ...slowDisks.map(({ node }) => `the disk of ${observer.nameOf(node)} is slow`),
+    ...(provided.programs?.reports() ?? []).map(({ name, state, error }) =>
+      state === "unused" || error === undefined ? undefined : `${name}: ${error}`,
+    ),
+  ];
+  return {
+    clusterId: cluster.origin().genesis.clusterId,
+    condition: stale === undefined ? condition : "no-quorum",
+    problems: [...new Set(problems.filter((problem) => problem !== undefined))],
+    stale,
+    upgrade: describeUpgrade(cluster)?.summary,
+  };
+}
+
+async function backupOf(
+  { cluster, provided }: ServiceContext,
+  options: ReadOptions,
+): Promise<OverviewBackup | undefined> {
+  const catalog = reading(cluster.catalog(), options);
+  if ((await catalog.get(backupStateKey)) === undefined) return undefined;
+  const { success, settings, attempt } = await (await import("@revoada/backup")).readBackupState(catalog);
+  // Only voters follow the schedule.
+  const problem = provided.backups?.status()?.problem ?? (attempt?.error && `the last backup failed: ${attempt.error}`);
+  return { last: success, schedule: settings?.schedule, problem };
+}
+
+/** The overview of one node. */
+export function openOverview(
+  context: ServiceContext,
+  observer: Observer,
+  reportedProblems: () => readonly string[],
+): ClusterOverview {
+  const { cluster, node, clock } = context;
+  const incidents = new IncidentReader(context, observer);
+  // The objects of the context wait until a quorum has confirmed this node's name.
+  const codec = storedObjectCodec(defaultFormats());
+  const over = (options: ReadOptions): ServiceContext => ({
+    ...context,
+    objects: objectCatalog(reading(cluster.catalog(), options), codec),
+  });
+  const read = async <Result>(what: string, work: (options: ReadOptions) => Promise<Result>): Promise<Result> => {
+    if (cluster.formation().nodes.get(node.id)?.limitedTo !== undefined) throw new NodeRestrictedError(`read ${what}`);
+    const deadline = new AbortController();
+    const cancel = clock.schedule(readTimeoutMs, () =>
+      deadline.abort(new FabricError("RAFT_NO_QUORUM", `no replica answered for ${what}`, { retryable: true })),
+    );
+    return unlessAborted(work({ consistency: "stale", signal: deadline.signal }), deadline.signal).finally(cancel);
+  };
+  return {
+    health: async () => healthOf(context, observer, reportedProblems()),
+    incidents: () => read("incidents", (options) => incidents.list(options)),
+    evidence: (id) => read("incidents", (options) => incidents.evidence(id, options)),
+    backup: () => read("backups", (options) => backupOf(context, options)),
+    async addresses() {
+      const { listAddresses } = await import("../../../../pod-host/src/addresses/orders.ts");
+      return (await read("addresses", (options) => listAddresses(over(options)))).addresses;
+    },
+    async volumes() {
+      const { storedLines } = await import("../../../../pod-host/src/volumes/list.ts");
+      return (await read("volumes", (options) => storedLines(over(options)))).map(({ path: _path, ...line }) => line);
+    },
+  };
+}

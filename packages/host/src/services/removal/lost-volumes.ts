@@ -1,0 +1,71 @@
+import type { NodeId } from "@revoada/fabric";
+import { replicasOf } from "@revoada/fabric/formation";
+import { nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
+import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import { backupStateKey } from "../../../../backup/src/service/node-backups.ts";
+import type { ServiceContext } from "../../service.ts";
+import { isTrusted } from "../../../../pod-host/src/volumes/context.ts";
+import { ownVolumesProtocol } from "./protocol.ts";
+import type { LastBackup, LostVolume } from "./reports.ts";
+import { listAll, type Stored, storedOn } from "./stored.ts";
+
+const askTimeoutMs = 2_000;
+
+/** By the uid of a PersistentVolume. */
+type Backups = (uid: string) => LastBackup;
+
+async function readBackups({ catalog }: Stored): Promise<Backups> {
+  if ((await catalog.get(backupStateKey)) === undefined) return () => "none";
+  const { copies, success } = await (await import("@revoada/backup")).readBackupState(catalog);
+  // Earlier releases did not record which volumes a backup holds.
+  return (uid) => copies?.[uid] ?? (copies === undefined && success !== undefined ? "unknown" : "none");
+}
+
+async function volumesOn(
+  stored: Stored,
+  node: string,
+  claims: readonly PersistentVolumeClaim[],
+  backupOf: Backups,
+): Promise<readonly LostVolume[]> {
+  const homes = new Map(claims.map((claim) => [claim.metadata.uid, nodeOfClaim(claim)]));
+  // A volume that allows several nodes has its data where its claim's first pod ran.
+  const homeOf = (one: PersistentVolume): string | undefined => nodeOfVolume(one) ?? homes.get(one.spec?.claimRef?.uid);
+  const all = await listAll<PersistentVolume>(stored, { group: "", kind: "PersistentVolume" });
+  const lost = all
+    .filter((one) => one.spec?.claimRef !== undefined && pathOfVolume(one) !== undefined && homeOf(one) === node)
+    .map(({ metadata, spec, status }): LostVolume => {
+      const { namespace = "default", name = "" } = spec?.claimRef ?? {};
+      const claim = status?.phase === "Released" ? undefined : { namespace, name };
+      return { volume: metadata.name, claim, backup: backupOf(metadata.uid ?? "") };
+    });
+  const order = ({ claim, volume }: LostVolume): string => (claim ? `${claim.namespace}/${claim.name}` : volume);
+  return lost.toSorted((one, other) => (order(one) < order(other) ? -1 : 1));
+}
+
+/** The local volumes that have data on a node. */
+export async function lostVolumes(stored: Stored, node: string): Promise<readonly LostVolume[]> {
+  const claims = await listAll<PersistentVolumeClaim>(stored, { group: "", kind: "PersistentVolumeClaim" });
+  return volumesOn(stored, node, claims, await readBackups(stored));
+}
+
+export async function ownVolumes(context: ServiceContext): Promise<readonly LostVolume[]> {
+  const { node, nodes, transport, logger } = context;
+  const stored = storedOn(context, { consistency: "stale" });
+  if (isTrusted(context, node.id)) return lostVolumes(stored, node.name);
+  const voters = replicasOf(nodes.formation(), "voter");
+  for (const { id } of nodes.list().filter((one) => one.isAlive && voters.includes(one.id))) {
+    try {
+      const answer = await transport.request(id, ownVolumesProtocol, new Uint8Array(), { timeoutMs: askTimeoutMs });
+      return JSON.parse(Buffer.from(answer).toString()) as readonly LostVolume[];
+    } catch (error) {
+      logger.debug("a voter did not tell the backups of this node's volumes", { error: String(error) });
+    }
+  }
+  return volumesOn(stored, node.name, [], () => "unknown");
+}
+
+export async function answerOwnVolumes(context: ServiceContext, peer: NodeId): Promise<Uint8Array> {
+  const name = context.nodes.list().find(({ id }) => id === peer)?.name;
+  const volumes = name === undefined ? [] : await lostVolumes(storedOn(context, { consistency: "stale" }), name);
+  return Buffer.from(JSON.stringify(volumes));
+}

@@ -1,0 +1,46 @@
+/** What the catalog ties to a node. */
+import type { ObjectCatalog, PrivateCatalog, ReadOptions, ResourceSelector } from "@revoada/fabric";
+import { objectCatalog } from "@revoada/fabric/objects";
+import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { usableObject } from "@revoada/workload/controller";
+import { grantedAnnotation, machineIdsOf } from "@revoada/workload/internal";
+import type { KubernetesObject, Node, VolumeAttachment } from "@revoada/workload/objects";
+import { reading } from "../overview/overview.ts";
+import type { ServiceContext } from "../../service.ts";
+import { allStored } from "../../../../pod-host/src/volumes/claims.ts";
+import type { RemovalTarget } from "./reports.ts";
+
+export interface Stored {
+  readonly catalog: PrivateCatalog;
+  readonly objects: ObjectCatalog;
+}
+
+export const attachmentKind = { group: "storage.k8s.io", kind: "VolumeAttachment" } as const;
+
+export function storedOn({ cluster }: ServiceContext, options: ReadOptions): Stored {
+  const catalog = reading(cluster.catalog(), options);
+  return { catalog, objects: objectCatalog(catalog, storedObjectCodec(defaultFormats())) };
+}
+
+export async function listAll<Type extends KubernetesObject>(
+  stored: Stored,
+  selector: ResourceSelector,
+): Promise<readonly Type[]> {
+  return (await allStored(stored, selector)).map((one) => usableObject<Type>(one));
+}
+
+/** The ids of the machine that was given the volume. */
+export function grantedIdsOf({ metadata }: VolumeAttachment): readonly string[] {
+  return metadata.annotations?.[grantedAnnotation]?.split(" ") ?? [];
+}
+
+/** Without a name, only those that the machine left behind: the id may be an earlier key of a member. */
+export async function attachmentsOf(
+  stored: Stored,
+  { id = "", name }: RemovalTarget,
+): Promise<readonly VolumeAttachment[]> {
+  const all = await listAll<VolumeAttachment>(stored, attachmentKind);
+  if (name !== undefined) return all.filter(({ spec }) => spec.nodeName === name);
+  const present = new Set((await listAll<Node>(stored, { group: "", kind: "Node" })).flatMap(machineIdsOf));
+  return all.filter((one) => grantedIdsOf(one).includes(id) && !grantedIdsOf(one).some((each) => present.has(each)));
+}

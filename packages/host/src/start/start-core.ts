@@ -1,0 +1,109 @@
+import { join, resolve } from "node:path";
+import { silentLogger, type FabricError, type FabricFace, type FacePlugin } from "@revoada/fabric";
+import { nodeDisk } from "@revoada/fabric/node";
+import { ReleaseStack } from "@revoada/fabric/util";
+import { ClusterMember, type ClusterDeclaration } from "@revoada/formation";
+import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";
+import { Stamp } from "../data-directory/stamp.ts";
+import { ballastName, dataPaths } from "../data-directory/paths.ts";
+import { defaultStateCheckSeconds } from "../defaults.ts";
+import { Ballast } from "../services/disk/ballast.ts";
+import { diskService } from "../services/disk/service.ts";
+import { NotInitialisedError } from "../errors.ts";
+import type { NodeLayers } from "../layers.ts";
+import { AdminEndpoint } from "../monitoring/admin-endpoint.ts";
+import { createMetrics } from "../monitoring/metrics.ts";
+import { NodeProcess, rootOf, type HostedNode, type NodeParts } from "../node-process.ts";
+import { checkOptions, type NodeOptions } from "../options.ts";
+import { removalService } from "../services/removal/service.ts";
+import { NodeServices } from "../node-services.ts";
+import { withWayBack } from "../services/snapshots/way-back.ts";
+import { snapshotService } from "../services/snapshots/service.ts";
+import { TaskRunner } from "../thread/task-runner.ts";
+import { Forks } from "./forks.ts";
+import { memberLayers } from "./layers.ts";
+import { parseJoinToken, prepareNode } from "./prepare.ts";
+import type { PrepareOptions } from "./prepared-node.ts";
+
+/** What a composer gives the host beside the user's options. */
+export interface HostParts {
+  readonly layers: NodeLayers;
+  /** The plugin for a declared face that none of the node's `faces` serves; undefined if it needs none. */
+  readonly declaredFace?: (face: FabricFace) => Promise<FacePlugin | undefined>;
+}
+
+/** Starts the node of a data directory, founding or joining a cluster if it has none. On failure, everything that it acquired is released. */
+export async function hostNode(options: NodeOptions, { layers, declaredFace }: HostParts): Promise<HostedNode> {
+  checkOptions(options);
+  const config = { ...options, directory: resolve(options.directory) };
+  const { directory, declaration, logger = silentLogger, signal = new AbortController().signal } = config;
+  const token = config.join === undefined ? undefined : parseJoinToken(config.join);
+  if ((declaration ?? token ?? (await readNodeFile(dataPaths(directory)))) === undefined)
+    throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
+  const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
+    const { faces = [] } = config;
+    const services = [snapshotService(config.snapshots), removalService(), diskService(), ...(config.services ?? [])];
+    const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
+      ? undefined
+      : await declaredFace?.(face);
+    return NodeServices.create(services, declared === undefined ? faces : [declared, ...faces]);
+  };
+  // Released in reverse order when the start fails or the node stops.
+  const taken = new ReleaseStack();
+  try {
+    // Load and bind before writing anything, so that a missing package or a port conflict does not leave a new cluster on disk.
+    const services = declaration && (await createServices(declaration));
+    const data = taken.use(await DataDirectory.open(directory));
+    const [{ clock, random }, metrics, disk] = [layers, createMetrics(), nodeDisk(directory)];
+    const admin = new AdminEndpoint(metrics);
+    if (config.adminListen !== undefined) taken.use(await admin.open(config.adminListen));
+    const tasks = taken.use(new TaskRunner({ memoryBytes: config.faceMemoryBytes, logger, metrics }));
+    for (const face of config.faces ?? []) tasks.preloadFace(face);
+    const parts = { config, layers, token, data, disk, clock, random, logger, metrics, signal };
+    const node = await prepareNode(parts);
+    // The member takes ownership of both; closing twice is harmless.
+    taken.defer(() => node.log.store.close());
+    taken.defer(() => node.transport.shutdown());
+    taken.use(node.discovery);
+    return await run(
+      { ...parts, node, admin, tasks, services: services ?? (await createServices(node.declaration)) },
+      taken,
+    );
+  } catch (error) {
+    await taken.release();
+    throw await withWayBack(directory, rootOf(error));
+  }
+}
+
+async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: ReleaseStack): Promise<HostedNode> {
+  const { config, layers, data, node, disk, clock, random, logger, metrics } = parts;
+  const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
+  const { sink = "file" } = config.audit ?? {};
+  const audit = sink === "none" ? undefined : (await import("../audit/node-audit.ts")).openNodeAudit(sink, parts);
+  if (audit !== undefined) taken.use(audit.log);
+  const forks = new Forks(data.paths);
+  const ballast = taken.use(new Ballast(join(data.paths.directory, ballastName), clock, logger));
+  let hasDiverged = false;
+  // These run after the member has closed log and store.
+  taken.defer(() => forks.isFound && forks.setAside(layers, { disk, clock, random, logger, metrics }));
+  taken.defer(() => hasDiverged && layers.discardStore(data.paths.store));
+  const stamp = new Stamp(data.paths, logger);
+  await stamp.check(node.origin.founding);
+  // Released before a fork is set aside, whose mark it would replace.
+  taken.use(stamp);
+  const onDiverged = (error: FabricError): void => {
+    logger.error("state diverged; discarding the store", { error });
+    hasDiverged = true;
+    onDamage(error);
+  };
+  const cluster = new ClusterMember(node.declaration, {
+    ...memberLayers({ ...parts, forks, ballast, onDamage }),
+    rollback: stamp.rollback,
+    stateCheck: { intervalMs: config.stateCheckMs ?? 1000 * defaultStateCheckSeconds, onDiverged },
+    onDeclared: (declaration) => running.declared(declaration),
+  });
+  const running: NodeProcess = new NodeProcess({ ...parts, cluster, audit }, taken);
+  await running.start();
+  void damaged.then((error) => running.fail(error));
+  return audit?.handle(running) ?? running;
+}

@@ -1,0 +1,132 @@
+import { join, resolve } from "node:path";
+import { type DeviceSource, InvalidValueError, type VolumePlugin } from "@revoada/fabric";
+import { parseAddress } from "@revoada/fabric/util";
+import { checkAddressOptions } from "./addresses/options.ts";
+import { refuseUnknown, requirePackage } from "../../host/src/checks.ts";
+import type { ContentOptions } from "../../host/src/services/content/options.ts";
+import type { NodeService } from "../../host/src/service.ts";
+import type { ProcessOptions } from "./pods/options.ts";
+import type { WorkloadOptions } from "./pods/pod-runner.ts";
+import type { RuntimePlugin } from "./pods/runtime-plugin.ts";
+
+const usualKubeletDirectory = "/var/lib/kubelet";
+
+/** Runs pods: the agent on this node, and the scheduler and controllers on one master. */
+export function workloads(options: WorkloadOptions = {}): NodeService {
+  refuseUnknown("workloads", options, [
+    "runtimes",
+    "volumes",
+    "devices",
+    "network",
+    "addresses",
+    "diskReserveBytes",
+    "memoryReserveBytes",
+    "metricsListen",
+  ]);
+  const { metricsListen = "auto" } = options;
+  if (metricsListen !== "auto" && metricsListen !== "off" && parseAddress(metricsListen) === undefined)
+    throw new InvalidValueError("workloads.metricsListen", metricsListen, "auto, off or host:port");
+  checkAddressOptions(options.addresses ?? {});
+  const needsNetwork = options.addresses !== undefined || options.runtimes?.some((one) => one.needsNetwork);
+  const network = options.network ?? (needsNetwork ? {} : undefined);
+  if (network !== undefined) {
+    refuseUnknown("workloads.network", network, ["mode", "range", "cniConfigDir", "resolvConf"]);
+    requirePackage("@revoada/pod-network", "the pod network");
+  }
+  return {
+    name: "workloads",
+    create: async () => (await import("./pods/workload-service.ts")).workloadService({ ...options, network }),
+  };
+}
+
+/** Runs containers that have no image as processes. Anyone who may create pods can then start programs on this machine. */
+export function processes(options: ProcessOptions = {}): RuntimePlugin {
+  refuseUnknown("processes", options, ["ownUser", "ids"]);
+  const load = () => import("./pods/process-runtime.ts");
+  return {
+    name: "process",
+    open: async (context) => (await load()).openProcesses(options, context),
+    remove: async (directory, graceMs) => (await load()).stopProcesses(directory, graceMs),
+  };
+}
+
+/**
+ * Runs images through the CRI runtime at `socket`. The default, `auto`, takes the machine's runtime if no other orchestrator uses it; `off` only
+ * removes the containers of earlier starts. `logs`, by default `/var/log`, gets kubelet's `pods` and `containers`; `private` keeps logs in the data
+ * directory. Needs `@revoada/runtime-cri` and `@revoada/pod-network`.
+ */
+export function containers(
+  options: { readonly socket?: string | undefined; readonly logs?: string | undefined } = {},
+): RuntimePlugin {
+  refuseUnknown("containers", options, ["socket", "logs"]);
+  const { socket = "auto", logs = "/var/log" } = options;
+  if (!/^(private$|\/)/.test(logs)) throw new InvalidValueError("containers.logs", logs, "private or an absolute path");
+  requirePackage("@revoada/runtime-cri", "containers()");
+  const load = () => import("./pods/container-runtime.ts");
+  return {
+    name: "cri",
+    needsNetwork: true,
+    open: async (context) => (await load()).openContainers(socket, logs === "private" ? undefined : logs, context),
+    remove: async (directory, graceMs) => (await load()).removeContainers(directory, graceMs),
+  };
+}
+
+/**
+ * Mounts the volumes of CSI drivers. `kubeletDirectory` is where drivers register and mount; the default, `/var/lib/kubelet`, is left alone
+ * until a pod uses it or a CSI volume. Needs `@revoada/csi`.
+ */
+export function csi(options: { readonly kubeletDirectory?: string | undefined } = {}): VolumePlugin {
+  refuseUnknown("csi", options, ["kubeletDirectory"]);
+  requirePackage("@revoada/csi", "csi()");
+  const root = resolve(options.kubeletDirectory ?? usualKubeletDirectory);
+  return {
+    kind: "csi",
+    isEager: options.kubeletDirectory !== undefined,
+    driverDirectory: root,
+    open: async (context) => (await import("@revoada/csi")).csiMounter({ ...context, root }),
+    remove: async (directory) => (await import("@revoada/csi")).removeCsiMounts(directory),
+  };
+}
+
+/**
+ * Hands the devices of Kubernetes' device plugins to pods. They register in `kubeletDirectory`. A node that runs no images leaves the default,
+ * `/var/lib/kubelet`, alone until a pod looks for its sockets. Needs `@revoada/devices`.
+ */
+export function devicePlugins(options: { readonly kubeletDirectory?: string | undefined } = {}): DeviceSource {
+  refuseUnknown("devicePlugins", options, ["kubeletDirectory"]);
+  requirePackage("@revoada/devices", "devicePlugins()");
+  const root = resolve(options.kubeletDirectory ?? usualKubeletDirectory);
+  const sockets = [join(root, "device-plugins"), join(root, "pod-resources")];
+  return {
+    isEager: options.kubeletDirectory !== undefined,
+    // With the usual one, a plugin that looks in the wrong place is told so.
+    driverDirectories: [...sockets, join(usualKubeletDirectory, "device-plugins")],
+    open: async (context) => (await import("@revoada/devices")).deviceAllocator({ ...context, root }),
+    remove: async (directory) => (await import("@revoada/devices")).removeDeviceSockets(directory),
+  };
+}
+
+/** Mounts `nfs` volumes and PersistentVolumes. Needs root and the machine's `mount.nfs`. */
+export function nfs(): VolumePlugin {
+  const load = () => import("./volumes/nfs.ts");
+  return {
+    kind: "nfs",
+    open: async (context) => (await load()).nfsMounter(context),
+    remove: async (directory) => (await load()).removeNfsMounts(directory),
+  };
+}
+
+/** Blobs, the image registry, and resources above 1 MiB. Give it to all nodes or to none. Needs `@revoada/content-p2p`. */
+export function content(options: ContentOptions = {}): NodeService {
+  refuseUnknown("content", options, ["registry", "mirrors", "quotaBytes", "uploadBytesPerSecond"]);
+  requirePackage("@revoada/content-p2p", "content()");
+  return { name: "content", create: async () => new (await import("../../host/src/services/content/node-content.ts")).NodeContent(options) };
+}
+
+/** Backs the cluster up with restic, and runs the schedule; see `Node.backups`. Give it to all nodes. `restic` is the program, which only masters need. */
+export function backups(options: { readonly restic?: string | undefined } = {}): NodeService {
+  refuseUnknown("backups", options, ["restic"]);
+  const { restic = "restic" } = options;
+  const program = restic.includes("/") ? resolve(restic) : restic;
+  return { name: "backups", create: async () => (await import("../../backup/src/service/node-backups.ts")).nodeBackups(program) };
+}

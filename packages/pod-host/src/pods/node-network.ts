@@ -1,0 +1,305 @@
+import { existsSync } from "node:fs";
+import { type ClusterNode, type ClusterNodes, type ObjectCatalog, PodRuntimeError, type RunPod } from "@revoada/fabric";
+import {
+  type HostPort,
+  KernelNetwork,
+  NodePortProxy,
+  readResolvConf,
+  readUpstreams,
+  removeKernelNetwork,
+  type Service,
+  serviceEnvironment,
+  ServiceIndex,
+  whyNoKernelNetwork,
+  type WireGuardOptions,
+  withdrawNode,
+} from "@revoada/pod-network";
+import type { PodDns } from "@revoada/runtime-cri";
+import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
+import { apiPortsOf, metricsFact } from "@revoada/workload/internal";
+import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import type { NodeAddresses } from "../addresses/node-addresses.ts";
+import { defaultPodRange } from "../../../host/src/defaults.ts";
+import { NodePolicies, type NodePoliciesOptions } from "../policies/node-policies.ts";
+import type { RuntimeReport, ServiceContext } from "../../../host/src/service.ts";
+import { CustomDnsWatch } from "./custom-dns.ts";
+import type { PodNetworkOptions } from "./options.ts";
+
+const recheckMs = 10_000;
+const retryMs = 1_000;
+/** The least time between two passes, so that a burst of changes shares them. */
+const pauseMs = 50;
+const servicesPerTurn = 500;
+/** Twice the time in which all nodes drop an endpoint. */
+const endpointDrainMs = 1_000;
+/** A pod waits this long for the network of a node that has just started, before it reports a failure. */
+const startupMs = 10_000;
+
+const selectors = [
+  ...["Node", "Service", "Endpoints"].map((kind) => ({ group: "", kind })),
+  { group: "discovery.k8s.io", kind: "EndpointSlice" },
+];
+
+export interface NodeNetworkOptions extends TaskContext, Pick<ServiceContext, "signer" | "deriveKey" | "metrics"> {
+  readonly node: { readonly name: string; readonly address: string };
+  readonly config: PodNetworkOptions;
+  /** Addresses of this node that no Service may take. */
+  readonly reserved: readonly string[];
+  readonly objects: ObjectCatalog;
+  readonly nodes: Pick<ClusterNodes, "list" | "onChange">;
+  readonly directory: string;
+  /** Undefined on a node without a container runtime. */
+  readonly cniDirectory: string | undefined;
+  readonly addresses: Pick<NodeAddresses, "pool" | "needsForwarding" | "forwarded">;
+  readonly policies: Pick<NodePoliciesOptions, "catalog" | "mode" | "isWorker" | "localPods">;
+  readonly hostPorts: () => readonly HostPort[];
+}
+
+/** The host's network is changed only for a container runtime or floating addresses, or if the settings name a routing mode. */
+function wantsKernel({ config: { mode = "auto" }, cniDirectory, addresses }: NodeNetworkOptions): boolean {
+  return mode === "auto" ? cniDirectory !== undefined || addresses.needsForwarding === true : mode !== "off";
+}
+
+/** Where a member serves its peers and its faces. A node outside the pod network reports no other ports. */
+function daemonAddresses({ addresses, facts }: ClusterNode, apiAddress: string | undefined): readonly string[] {
+  const faces = [...facts].flatMap(([key, url]) => (key.startsWith("face.") && URL.parse(url)?.host) || []);
+  const floating = apiAddress === undefined ? [] : apiPortsOf(facts).map((port) => `${apiAddress}:${port}`);
+  return [...addresses, ...faces, ...floating].concat(facts.get(metricsFact) ?? []);
+}
+
+/** Feeds the catalog's Nodes and Services into the kernel's pod network, or else into the NodePort proxy. Abort the signal before disposing of it. */
+export class NodeNetwork implements AsyncDisposable {
+  readonly policies: NodePolicies;
+  readonly #options: NodeNetworkOptions;
+  readonly #informer: Informer;
+  readonly #index = new ServiceIndex();
+  readonly #queue: WorkQueue;
+  #kernel: KernelNetwork | undefined;
+  #proxy: NodePortProxy | undefined;
+  #proxyReason: string | undefined;
+  #customDns: CustomDnsWatch | undefined;
+  readonly #unsubscribe: () => void;
+  readonly #startedMs: number;
+  #services: readonly Service[] | undefined;
+  #syncing: Promise<number> | undefined;
+  #checkedMs: number;
+  #error: string | undefined;
+  #hasNoUpstreams = false;
+
+  private constructor(options: NodeNetworkOptions, proxyReason: string | undefined) {
+    const { mode = "auto", range = defaultPodRange } = options.config;
+    this.#options = options;
+    this.#proxyReason = proxyReason;
+    const wireGuard = mode === "wireguard" ? this.#wireGuardOptions() : undefined;
+    if (mode !== "off" && proxyReason === undefined)
+      this.#kernel = new KernelNetwork({ ...options, mode, range, wireGuard });
+    else if (mode !== "off") this.#proxy = new NodePortProxy(options.node);
+    this.#startedMs = this.#checkedMs = options.clock.monotonicMs();
+    this.#queue = new WorkQueue(options, async () => {
+      const delayMs = await (this.#syncing = this.#trySync());
+      this.#reportForwarding();
+      this.policies.refresh();
+      await sleep(pauseMs, options);
+      return delayMs;
+    });
+    this.#informer = new Informer(options, selectors, undefined, isDecodable);
+    this.#informer.onChange((changes) => {
+      for (const change of changes)
+        if (changedRef(change).kind !== "Node")
+          this.#index.replace(change.previous, change.type === "put" ? change.object : undefined);
+      this.refresh();
+    });
+    this.policies = new NodePolicies({
+      ...{ ...options, ...options.policies, range },
+      whyNoRules: () => (this.#kernel === undefined ? "its node does not use the built-in pod network" : undefined),
+      networkNodes: () => (this.#isReady() ? this.#informer.list({ kind: "Node" }) : undefined),
+    });
+    this.#unsubscribe = options.nodes.onChange(() => this.refresh());
+    this.refresh();
+  }
+
+  static async start(options: NodeNetworkOptions): Promise<NodeNetwork> {
+    const proxyReason = wantsKernel(options) ? await whyNoKernelNetwork(options.node.address) : "no container runtime";
+    return new NodeNetwork(options, proxyReason);
+  }
+
+  refresh(): void {
+    this.#queue.add("network");
+  }
+
+  report(): RuntimeReport {
+    const encryption = this.#kernel?.encryption;
+    const encrypted = encryption && `, encrypted by ${encryption === "kernel" ? "the kernel's WireGuard" : encryption}`;
+    const kernel =
+      this.#kernel && `nftables, pods in ${this.#kernel.ready?.podRange ?? "no range yet"}${encrypted ?? ""}`;
+    const proxy = this.#proxy && `proxy for NodePorts only: ${this.#proxyReason}`;
+    const state = this.#isReady() ? "running" : "starting";
+    const error = this.#error ?? this.#encryptionProblem() ?? this.#hostProblem() ?? this.#customDns?.problem;
+    return {
+      name: "services",
+      state,
+      detail: kernel ?? proxy ?? "off",
+      ...(error === undefined ? {} : { error }),
+    };
+  }
+
+  /** Rejects while the pod cannot get an address. */
+  async assertReady({ hostNetwork }: RunPod): Promise<void> {
+    const { clock, signal } = this.#options;
+    while (!this.#isReady() && !signal.aborted && clock.monotonicMs() < this.#startedMs + startupMs)
+      await sleep(50, this.#options);
+    if (hostNetwork || (this.#isReady() && this.#proxy === undefined)) return;
+    const reason = (this.#proxy && this.#proxyReason) ?? this.#error ?? "waiting for the cluster";
+    throw new PodRuntimeError("RUNTIME_UNAVAILABLE", `the pod network is not ready: ${reason}`);
+  }
+
+  protect(pod: RunPod, isNew: boolean): Promise<void> {
+    return this.policies.admit(pod, isNew);
+  }
+
+  dns(): PodDns {
+    return {
+      clusterServers: this.#kernel?.ready?.nameServers ?? [],
+      node: readResolvConf(this.#options.config.resolvConf),
+    };
+  }
+
+  /** Processes get Service variables only where they can reach cluster IPs. */
+  environment(pod: Pod): Readonly<Record<string, string>> {
+    if (this.#kernel === undefined && runtimeOfPod(pod) === "process") return {};
+    const namespace = pod.spec.enableServiceLinks === false ? undefined : (pod.metadata.namespace ?? "default");
+    return serviceEnvironment(this.#index.list(), namespace);
+  }
+
+  drainMs({ metadata }: Pod): number {
+    const isEndpoint = this.#services?.some(({ endpoints }) => endpoints.some(({ podUid }) => podUid === metadata.uid));
+    return isEndpoint === true ? endpointDrainMs : 0;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#unsubscribe();
+    await this.#syncing;
+    await this.policies[Symbol.asyncDispose]();
+    this.#proxy?.[Symbol.dispose]();
+    await this.#kernel?.[Symbol.asyncDispose]();
+  }
+
+  #upstreams(): readonly string[] {
+    return readUpstreams(this.#kernel?.ready?.nameServers[0], this.#options.config.resolvConf);
+  }
+
+  #wireGuardOptions(): WireGuardOptions {
+    const { signer, deriveKey, nodes, logger } = this.#options;
+    const onExit = (): void => {
+      logger.warn("wireguard-go has exited; starting it again");
+      this.refresh();
+    };
+    return { signer, privateKey: deriveKey("wireguard"), members: () => nodes.list(), onExit };
+  }
+
+  #encryptionProblem(): string | undefined {
+    if (this.#proxy !== undefined && this.#options.config.mode === "wireguard")
+      return `cannot use WireGuard: ${this.#proxyReason}`;
+    const problems = [...Map.groupBy(this.#kernel?.unreachable ?? [], ([, reason]) => reason)].map(
+      ([reason, nodes]) => `no pod traffic with ${nodes.map(([name]) => name).join(", ")}: ${reason}`,
+    );
+    return problems.join("; ") || undefined;
+  }
+
+  /** What keeps pods from reaching others, although the network is set up. */
+  #hostProblem(): string | undefined {
+    const table = this.#kernel?.droppingTable;
+    if (table !== undefined)
+      return `the firewall's table "${table}" drops forwarded packets and has no exception for the pod range: revoada doctor names the remedy`;
+    return this.#hasNoUpstreams
+      ? "no name server is configured, so pods resolve only names of the cluster: set --resolv-conf"
+      : undefined;
+  }
+
+  /** A pool of floating addresses was set: the proxy serves no load balancers. */
+  async #leaveProxy(): Promise<void> {
+    const {
+      node,
+      addresses,
+      config: { mode = "auto", range = defaultPodRange },
+    } = this.#options;
+    if (this.#proxy === undefined || mode !== "auto" || addresses.needsForwarding !== true) return;
+    this.#proxyReason = await whyNoKernelNetwork(node.address);
+    if (this.#proxyReason !== undefined) return;
+    this.#proxy[Symbol.dispose]();
+    this.#proxy = undefined;
+    this.#kernel = new KernelNetwork({ ...this.#options, mode, range });
+  }
+
+  #reportForwarding(): void {
+    if (this.#services === undefined) return;
+    const unready = this.#isReady() ? undefined : "the network is starting";
+    const problem = (this.#proxy && this.#proxyReason) ?? this.#error ?? unready;
+    this.#options.addresses.forwarded({ services: this.#services, problem });
+  }
+
+  #isReady(): boolean {
+    return this.#services !== undefined && (this.#kernel === undefined || this.#kernel.ready !== undefined);
+  }
+
+  /** Resolves with the delay until the next pass. Logs a lasting failure once. */
+  async #trySync(): Promise<number> {
+    const { logger, signal } = this.#options;
+    try {
+      await this.#sync();
+      this.#error = undefined;
+      return recheckMs;
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== this.#error && !signal.aborted) logger.warn("failed to update the pod network", { error });
+      this.#error = message;
+      return retryMs;
+    }
+  }
+
+  async #sync(): Promise<void> {
+    const { node, nodes, reserved, objects, directory, clock, signal, hostPorts } = this.#options;
+    // Until then, the rules of the previous process are better than none.
+    await this.#informer.synced();
+    await this.#leaveProxy();
+    if (this.#kernel !== undefined) this.#customDns ??= new CustomDnsWatch(this.#options, () => this.refresh());
+    // Otherwise the operator's names would resolve to their public addresses for a moment.
+    await this.#customDns?.attempted;
+    const isUnwanted = !wantsKernel(this.#options) && this.#options.addresses.needsForwarding !== undefined;
+    if (isUnwanted && this.#kernel === undefined && existsSync(directory)) {
+      await withdrawNode(objects, node.name, signal);
+      await removeKernelNetwork(directory);
+    }
+    if (clock.monotonicMs() - this.#checkedMs >= recheckMs) {
+      this.#checkedMs = clock.monotonicMs();
+      await this.#kernel?.recheck();
+    }
+    // The limit grows, so that the loop ends however fast Services change.
+    for (let limit = servicesPerTurn; !this.#index.readChanges(limit); limit += 10)
+      await new Promise<void>((resolve) => clock.nextTurn(resolve));
+    const members = nodes.list();
+    this.#services = this.#index.list();
+    const state = {
+      services: this.#services,
+      nodes: this.#informer.list({ kind: "Node" }),
+      deadNodes: new Set(
+        members.filter(({ isAlive, silence }) => !isAlive && silence !== "restarting").map(({ name }) => name),
+      ),
+    };
+    await this.#proxy?.sync(state);
+    const upstreams = this.#kernel === undefined ? undefined : this.#upstreams();
+    this.#hasNoUpstreams = upstreams?.length === 0;
+    await this.#kernel?.sync({
+      ...state,
+      hostPorts: hostPorts(),
+      reserved: [
+        ...members.flatMap((one) => daemonAddresses(one, this.#options.addresses.pool.apiAddress)),
+        ...reserved,
+      ],
+      upstreams: upstreams ?? [],
+      dnsRules: this.#customDns?.rules,
+    });
+    if (this.#kernel !== undefined)
+      this.#options.metrics.gauge("revoada_pod_network_unreachable_nodes", this.#kernel.unreachable.size);
+  }
+}

@@ -1,0 +1,406 @@
+import { lookup } from "node:dns/promises";
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { podTokenIssuer } from "@revoada/access";
+import {
+  type AgentAccess,
+  type AgentCall,
+  type AgentStream,
+  type DeviceSource,
+  type NodeId,
+  type VolumePlugin,
+  PodRuntimeError,
+} from "@revoada/fabric";
+import { privateCatalog, updateObject } from "@revoada/fabric/objects";
+import { removeTree } from "@revoada/fabric/runtime";
+import { waitAtMost } from "@revoada/fabric/util";
+import { workloadKeys } from "@revoada/workload";
+import {
+  agentAccess,
+  AgentError,
+  nodeAgent,
+  type NodeAgent,
+  removeDevices,
+  removePluginMounts,
+  serveAgentCalls,
+  type ServedAgentCalls,
+} from "@revoada/workload/agent";
+import { type FaceWorkerModule, retry, type TaskContext } from "@revoada/workload/controller";
+import { claimRefsOf, gitVersionOf, withRuntimeProblem } from "@revoada/workload/internal";
+import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
+import { NodeAddresses } from "../addresses/node-addresses.ts";
+import type { AddressOptions } from "../addresses/options.ts";
+import { FacePackageError } from "../../../host/src/errors.ts";
+import { staticManifests } from "./static-manifests.ts";
+import { KubeletListener } from "../kubelet/listener.ts";
+import type { PolicyMode } from "../policies/policy-mode.ts";
+import { hostOf } from "../../../host/src/peers/addresses.ts";
+import type { NetworkPolicyReport, RuntimeReport, ServiceContext, ServiceProblem } from "../../../host/src/service.ts";
+import { version } from "../../../host/src/version.ts";
+import { isTrusted } from "../volumes/context.ts";
+import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
+import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
+import { delayShutdown, isMachineShuttingDown, orderShutdown } from "./machine-shutdown.ts";
+import type { NodeNetwork } from "./node-network.ts";
+import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
+import type { PodNetworkOptions } from "./options.ts";
+import type { OpenedRuntime, RuntimeContext, RuntimePlugin } from "./runtime-plugin.ts";
+
+/** How long a stopping node waits for the cluster to extend its session. */
+const restartNoticeMs = 5_000;
+const agentStopMs = 3_000;
+/** The grace period of all pods when the node leaves its cluster. */
+const leaveGraceMs = 10_000;
+/** How long a runtime may take to come up before the node's pods move. */
+const runtimeWaitMs = 60_000;
+/** A gossip value has at most 512 bytes. */
+const maxProblemLength = 170;
+
+/** The OOM killer spares `Guaranteed` pods, and would pick the daemon before them. Only root can lower its score. */
+function outliveGuaranteedPods(): void {
+  writeFile("/proc/self/oom_score_adj", "-999").catch(() => undefined);
+}
+
+/** Options of `workloads()`. */
+export interface WorkloadOptions {
+  /** Such as `processes()` and `containers()`. A node without any runs no pods. */
+  readonly runtimes?: readonly RuntimePlugin[] | undefined;
+  /** Such as `csi()` and `nfs()`. Local volumes need none. */
+  readonly volumes?: readonly VolumePlugin[] | undefined;
+  /** Such as `devicePlugins()`. */
+  readonly devices?: DeviceSource | undefined;
+  /** Needs `@revoada/pod-network`. On by default with `containers()`. */
+  readonly network?: PodNetworkOptions | undefined;
+  /** Turns `network` on. Any node with a network holds floating addresses once the cluster has a pool. */
+  readonly addresses?: AddressOptions | undefined;
+  /** Pods are evicted when less than this is free. */
+  readonly diskReserveBytes?: number | undefined;
+  readonly memoryReserveBytes?: number | undefined;
+  /**
+   * Where Prometheus finds what a kubelet serves: an address, or `off`. The default, `auto`, listens beside the peer port once any node serves
+   * the Kubernetes API: on 10250, or on a free port if that is taken or the host is loopback.
+   */
+  readonly metricsListen?: string | undefined;
+}
+
+type PodRunnerOptions = ServiceContext & WorkloadOptions & { readonly policyMode: PolicyMode };
+
+/**
+ * Starts the node's runtimes, pod network and agent. A node without a runtime still registers itself.
+ *
+ * Disposing of it stops no pod: they keep running while the node restarts.
+ */
+export class PodRunner implements AsyncDisposable {
+  /** The agents of all nodes. */
+  readonly agents: AgentAccess;
+  readonly #options: PodRunnerOptions;
+  readonly #abort = new AbortController();
+  readonly #context: TaskContext;
+  readonly #addresses: NodeAddresses;
+  #starting: Promise<void>;
+  readonly #reports = new Map<string, RuntimeReport>();
+  #address: string;
+  readonly #runtimes = new Map<string, OpenedRuntime>();
+  #network: NodeNetwork | undefined;
+  #agent: NodeAgent | undefined;
+  readonly #calls: ServedAgentCalls;
+  readonly #kubelet: KubeletListener;
+  #notReady = "";
+  #stopping: Promise<void> | undefined;
+
+  constructor(options: PodRunnerOptions) {
+    const { node, transport, clock, logger } = options;
+    this.#options = options;
+    this.#context = { clock, logger, signal: this.#abort.signal };
+    this.#address = hostOf(node.addresses[0] ?? "127.0.0.1:0");
+    this.agents = agentAccess({ transport, local: () => this.#calls, clock });
+    // The calling node's face has authorized the user. Workers are not trusted with that, or a compromised one could run commands everywhere.
+    const authorize = async ({ from }: { readonly from: NodeId }): Promise<boolean> =>
+      from === node.id || isTrusted(this.#options, from);
+    this.#calls = serveAgentCalls({ agent: { open: (call) => this.#call(call) }, authorize, transport, clock, logger });
+    const served = { ...options, ...this.#context, agents: this.agents, address: () => this.#address };
+    this.#kubelet = new KubeletListener(served, options.metricsListen);
+    this.#addresses = new NodeAddresses(options, options.network && (options.addresses ?? {}), () =>
+      this.#followPool(),
+    );
+    this.#starting = this.#start().finally(clock.schedule(runtimeWaitMs, () => void this.#reportStuckRuntime()));
+  }
+
+  problems(): readonly ServiceProblem[] {
+    return this.#addresses.problems();
+  }
+
+  reports(): readonly RuntimeReport[] {
+    const runtimes = [...this.#reports.values()].map((one) => {
+      const error = this.#runtimes.get(one.name)?.problem?.();
+      return error === undefined ? one : { ...one, error };
+    });
+    runtimes.push(...this.#addresses.reports(), ...this.#kubelet.reports());
+    return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
+  }
+
+  /** Asks the runtimes, which also know the programs of pods that the cluster has forgotten. */
+  async usesClaim(claim: { readonly namespace: string; readonly name: string }): Promise<boolean> {
+    if (this.#agent === undefined) return true;
+    const held = await Promise.all(this.#runtimes.values().map(({ runtime }) => runtime.pods()));
+    const known = new Map(this.#agent.pods().map((pod) => [pod.metadata.uid, claimRefsOf(pod)]));
+    return held
+      .flat()
+      .filter(({ pod, runs }) => pod.namespace === claim.namespace && runs.some(({ state }) => state !== "exited"))
+      .some(({ pod }) => known.get(pod.id)?.some(({ name }) => name === claim.name) ?? true);
+  }
+
+  async checkFreezer(selects: Parameters<NodeAgent["whileFrozen"]>[0]): Promise<void> {
+    await this.#agent?.checkFreezer?.(selects);
+  }
+
+  async whileFrozen(...call: Parameters<NodeAgent["whileFrozen"]>): Promise<void> {
+    await waitAtMost(runtimeWaitMs, this.#starting, this.#context);
+    if (this.#agent === undefined)
+      throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the node's runtimes have not started");
+    await this.#agent.whileFrozen(...call);
+  }
+
+  networkPolicies(): NetworkPolicyReport {
+    return { mode: this.#options.policyMode.current, problems: [], ...this.#network?.policies.report() };
+  }
+
+  /** Extends the node's session, so that its pods stay through a restart. If the whole machine goes down, stops them instead. */
+  async prepareStop(): Promise<void> {
+    if (await isMachineShuttingDown()) return this.#shutDown();
+    await this.#addresses.agent?.handOver(true);
+    if (!this.#hasRuntime() || this.#agent === undefined) return;
+    const extended = this.#agent
+      .prepareRestart()
+      .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
+    await waitAtMost(restartNoticeMs, extended, this.#context);
+  }
+
+  async prepareLeave(): Promise<() => void> {
+    const [{ node, nodes }, { agent }] = [this.#options, this.#addresses];
+    // A leave that the cluster will refuse must not break connections.
+    if (agent !== undefined)
+      await nodes.checkOrder?.("remove", node.id).then(
+        () => agent.handOver(false),
+        () => undefined,
+      );
+    return () => agent?.resume();
+  }
+
+  /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
+  async endPrograms(): Promise<void> {
+    const { directory, runtimes = [], volumes = [], devices, logger } = this.#options;
+    const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
+    await (this.#stopping ??= this.#stop());
+    await Promise.all(runtimes.map(async (plugin) => plugin.remove?.(directory, leaveGraceMs).catch(report)));
+    await removePluginMounts(join(directory, "pods", "volumes"), volumes).catch(report);
+    await removeDevices(join(directory, "pods", "volumes"), devices).catch(report);
+    await removePodNetwork(directory).catch(report);
+    await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
+    await removeTree(join(directory, "pods", probeFile)).catch(report);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await (this.#stopping ??= this.#stop());
+  }
+
+  async #shutDown(): Promise<void> {
+    using _delay = delayShutdown(this.#context);
+    const handedOver = this.#addresses.agent?.handOver(false);
+    // A daemon that has just restarted must first find its programs.
+    await Promise.all([handedOver, waitAtMost(runtimeWaitMs, this.#starting, this.#context)]);
+    if (!this.#hasRuntime() || this.#agent === undefined) return;
+    this.#options.logger.info("the machine is shutting down; stopping its pods");
+    this.#announce("notReady", "the machine is shutting down");
+    await this.#agent.prepareShutdown({ graceMs: Number.POSITIVE_INFINITY });
+  }
+
+  async #stop(): Promise<void> {
+    this.#abort.abort();
+    await this.#addresses[Symbol.asyncDispose]();
+    await this.#starting;
+    await this.#calls[Symbol.asyncDispose]();
+    // The agent stops acting at once, but a catalog call can take one timeout for each unreachable replica.
+    if (this.#agent !== undefined)
+      await waitAtMost(agentStopMs, this.#agent[Symbol.asyncDispose](), { clock: this.#options.clock });
+    await this.#network?.[Symbol.asyncDispose]();
+    for (const { runtime } of this.#runtimes.values()) await runtime[Symbol.asyncDispose]();
+  }
+
+  async #start(): Promise<void> {
+    // The node may advertise a host name, and pods and Services need an IP address.
+    this.#address = await lookup(this.#address, { order: "ipv4first" }).then(
+      ({ address }) => address,
+      () => this.#address,
+    );
+    for (const plugin of this.#options.runtimes ?? []) await this.#open(plugin);
+    if (this.#hasRuntime()) void retry("failed to set systemd's order of shutdown", this.#context, orderShutdown);
+    await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
+    if (this.#abort.signal.aborted) return;
+    this.#startAgent();
+    if (!this.#hasRuntime()) return;
+    const report = (message: string): void => this.#announce("notReady", message);
+    void retry("failed to check the node's readiness", this.#context, () =>
+      watchReadiness(() => this.#problem(), report, this.#context),
+    );
+  }
+
+  /** A node without a runtime has no network until it may get a floating address. */
+  #followPool(): void {
+    this.#starting = this.#starting.then(async () => {
+      if (this.#network !== undefined) this.#network.refresh();
+      else await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
+    });
+  }
+
+  async #problem(): Promise<string | undefined> {
+    if (this.#options.cluster.replica().isStalled())
+      return "the replica is stalled: its disk may be full, failing or hung";
+    for (const [name, opened] of this.#runtimes) {
+      const problem = opened.problem?.();
+      if (problem !== undefined)
+        return `the ${opened.containers === undefined ? name : "container"} runtime failed: ${problem}`;
+    }
+    return directoryProblem(join(this.#options.directory, "pods"));
+  }
+
+  #announce(problem: keyof typeof nodeProblemKeys, message: string): void {
+    if (problem === "notReady") this.#notReady = message;
+    this.#options.cluster.gossip().set(nodeProblemKeys[problem], message.slice(0, maxProblemLength).toWellFormed());
+  }
+
+  /** The node answers gossip, so without this it would keep its pods and get new ones. */
+  #reportStuckRuntime(): Promise<void> {
+    const { node, objects, clock } = this.#options;
+    const mark: Parameters<typeof updateObject>[2] = (current) => {
+      const stuck = this.reports().find(({ state }) => state === "starting");
+      if (current === undefined || stuck === undefined || this.#agent !== undefined) return "keep";
+      const message = `the ${stuck.name} runtime has not started: ${stuck.error ?? "it does not answer"}`;
+      return valueOf(withRuntimeProblem(objectOf<Node>(current), message, timestamp(clock.wallMs())));
+    };
+    return retry("failed to report an unavailable runtime", this.#context, async () => {
+      await updateObject(objects, { kind: "Node", name: node.name }, mark, { signal: this.#abort.signal });
+    });
+  }
+
+  /** Retries until the runtime answers. Without it, the agent would take the runtime's pods for stopped. */
+  #open(plugin: RuntimePlugin): Promise<void> {
+    const { name } = plugin;
+    const { node, transport, network = {} } = this.#options;
+    const context: RuntimeContext = {
+      ...this.#options,
+      address: this.#address,
+      witness: { id: node.id, addresses: transport.listening() },
+      networkOptions: network,
+      network: () => this.#network,
+    };
+    this.#reports.set(name, { name, state: "starting" });
+    return retry("failed to open a runtime", this.#context, async () => {
+      const opened = await plugin.open(context).catch((error: unknown) => {
+        this.#reports.set(name, { name, state: "starting", error: (error as Error).message });
+        throw error;
+      });
+      if (opened === undefined) this.#reports.delete(name);
+      else if ("skipped" in opened)
+        this.#reports.set(name, { name, state: "unused", detail: `not used: ${opened.skipped}` });
+      else {
+        const { detail } = opened;
+        this.#runtimes.set(name, opened);
+        this.#reports.set(name, { name, state: "running", ...(detail === undefined ? {} : { detail }) });
+      }
+    });
+  }
+
+  async #startNetwork(): Promise<void> {
+    const { node, network: config, objects, nodes, provided, signer, deriveKey, metrics } = this.#options;
+    if (config === undefined) return;
+    const directory = networkDirectory(this.#options.directory);
+    const isRouter = config.mode !== undefined && config.mode !== "auto" && config.mode !== "off";
+    if (!this.#hasRuntime() && !isRouter && !this.#addresses.needsForwarding && !existsSync(directory)) return;
+    const containers = this.#containers();
+    const module = await import("./node-network.ts");
+    this.#network = await module.NodeNetwork.start({
+      ...{ ...this.#context, config, objects, nodes, directory, signer, deriveKey, metrics },
+      node: { name: node.name, address: this.#address },
+      reserved: [node.adminListen ?? "", ...(provided.registry?.addresses ?? [])],
+      addresses: this.#addresses,
+      cniDirectory: containers?.cniDirectory,
+      policies: {
+        catalog: this.#options.catalog,
+        mode: this.#options.policyMode,
+        isWorker: () => nodes.formation().nodes.get(node.id)?.limitedTo === "worker",
+        localPods: () => this.#agent?.pods() ?? [],
+      },
+      hostPorts: () => containers?.hostPorts() ?? [],
+    });
+  }
+
+  #startAgent(): void {
+    const { node, cluster, catalog, objects, directory, access, faces, clock, random, logger, metrics } = this.#options;
+    const volumes = join(directory, "pods", "volumes");
+    const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
+    const [opened, containers] = [[...this.#runtimes.values()], this.#containers()];
+    const { diskReserveBytes, memoryReserveBytes } = this.#options;
+    if (this.#hasRuntime()) void reclaimVolumes(claims);
+    if (this.#hasRuntime()) outliveGuaranteedPods();
+    const evictions = {
+      disk: { reserveBytes: diskReserveBytes, onPressure: this.#announce.bind(this, "diskPressure") },
+      memory: { reserveBytes: memoryReserveBytes, onPressure: this.#announce.bind(this, "memoryPressure") },
+    };
+    this.#agent = nodeAgent({
+      runsAsNodeUser: opened.some(({ runsAsNodeUser }) => runsAsNodeUser),
+      staticPods: staticManifests(join(directory, "manifests"), faces),
+      loadWorker: (face) => this.#loadWorker(face),
+      node: { id: node.id, name: node.name, address: this.#address, formerIds: node.formerIds },
+      runtimes: opened.map(({ runtime }) => runtime),
+      directory: volumes,
+      volumePlugins: this.#hasRuntime() ? this.#options.volumes : [],
+      devices: this.#hasRuntime() ? this.#options.devices : undefined,
+      ...(this.#hasRuntime() ? evictions : {}),
+      claimDirectory: (...claim) => claimDirectory(claims, ...claim),
+      serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
+      drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,
+      session: {
+        keys: privateCatalog(catalog, workloadKeys),
+        leases: catalog.leases,
+        strategy: () => cluster.declaration.strategy.sessions,
+      },
+      nodeInfo: {
+        kubeletVersion: gitVersionOf(version),
+        containerRuntimeVersion: containers?.version ?? "",
+      },
+      objects,
+      issueToken: podTokenIssuer(access, clock),
+      onTokenChange: (listener) => access.onChange(listener),
+      port: this.#kubelet.port,
+      clock,
+      logger,
+      metrics,
+    });
+  }
+
+  async #call(call: AgentCall): Promise<AgentStream> {
+    const [agent, { renderMetrics }] = [this.#agent, this.#options];
+    const problem = agent === undefined ? "the node's runtimes have not started" : this.#notReady;
+    if (call.verb === "metrics")
+      return (await import("../kubelet/pages.ts")).openPage(call.path, { agent, problem, renderMetrics });
+    if (agent === undefined) throw new AgentError("AGENT_NOT_RUNNING", problem);
+    return agent.open(call);
+  }
+
+  async #loadWorker(face: string): Promise<FaceWorkerModule> {
+    const plugin = this.#options.faces.find(({ name }) => name === face);
+    if (plugin === undefined) throw new FacePackageError(face, "this node's `faces` setting does not list it");
+    if (plugin.worker === undefined) throw new FacePackageError(face, "it has no pod worker");
+    return (await plugin.worker()) as FaceWorkerModule;
+  }
+
+  #containers(): OpenedRuntime["containers"] {
+    return this.#runtimes.values().find(({ containers }) => containers !== undefined)?.containers;
+  }
+
+  #hasRuntime(): boolean {
+    return this.#runtimes.size > 0;
+  }
+}

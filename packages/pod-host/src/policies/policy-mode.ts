@@ -1,0 +1,92 @@
+import { NodeRestrictedError, silentLogger } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
+import { FieldReader, keyAfter } from "@revoada/fabric/util";
+import { workloadKeys } from "@revoada/workload";
+import { WorkQueue } from "@revoada/workload/controller";
+import { policyModeKey } from "@revoada/workload/internal";
+import { answerOn } from "../../../host/src/control/plain.ts";
+import type { NetworkPolicyReport, ServiceContext } from "../../../host/src/service.ts";
+import { Mirror } from "./mirror.ts";
+
+type Mode = NetworkPolicyReport["mode"];
+
+const key = privateKey(workloadKeys, policyModeKey);
+const policies = { group: "networking.k8s.io", kind: "NetworkPolicy" };
+
+/** Whether the cluster enforces its NetworkPolicies. Policies that an earlier release stored were never tried, so they wait for the operator. */
+export class PolicyMode {
+  onChange: (() => void) | undefined;
+  readonly #context: ServiceContext;
+  readonly #mirror: Mirror<Mode>;
+
+  /** `founded` resolves once a founder has written the mode of its new cluster. */
+  constructor(context: ServiceContext, founded: Promise<void> | undefined) {
+    this.#context = context;
+    const decisions = new WorkQueue({ ...context, logger: silentLogger }, async () => {
+      await founded;
+      await this.#decide();
+    });
+    this.#mirror = new Mirror({
+      ...context,
+      range: { start: key, end: keyAfter(key) },
+      parse: (text): Mode => (text === "paused" ? text : "enforced"),
+      onChange: () => {
+        if (this.#mirror.items()?.length === 0 && !this.#isLimited()) decisions.add("mode");
+        context.metrics.gauge("revoada_network_policies_enforced", this.current === "enforced" ? 1 : 0);
+        this.onChange?.();
+      },
+    });
+    answerOn(context.control)("networkPolicy.set", (parameters, signal) => {
+      const fields = new FieldReader(parameters ?? {}, "networkPolicy");
+      const [mode, dryRun] = [fields.oneOf("mode", ["enforced", "paused"]), fields.boolean("dryRun", false)];
+      fields.finish();
+      return this.#set(mode, dryRun, signal);
+    });
+  }
+
+  get current(): Mode {
+    const items = this.#mirror.items();
+    return items === undefined ? "unknown" : (items[0] ?? "paused");
+  }
+
+  /** True on a worker whose master runs an earlier release, which refuses the key. */
+  get isRefused(): boolean {
+    return this.#mirror.isRefused;
+  }
+
+  catchUp(signal: AbortSignal): Promise<void> {
+    return this.#mirror.catchUp(signal);
+  }
+
+  #isLimited(): boolean {
+    const { nodes, node } = this.#context;
+    return nodes.formation().nodes.get(node.id)?.limitedTo !== undefined;
+  }
+
+  /** After an upgrade, and after the restore of a snapshot of an earlier release. */
+  async #decide(): Promise<void> {
+    const { catalog, objects, logger, signal } = this.#context;
+    if ((await catalog.get(key, { signal })) !== undefined) return;
+    const { items } = await objects.list(policies, { limit: 1, count: false, signal });
+    const value = Buffer.from(items.length === 0 ? "enforced" : "paused");
+    const compare = [{ key, target: "modRevision", is: "=", value: 0 } as const];
+    const { succeeded } = await catalog.txn({ compare, then: [{ type: "put", key, value }], else: [] }, { signal });
+    if (succeeded && items.length > 0)
+      logger.warn("the stored NetworkPolicies are not enforced until you run revoada network-policy enforce");
+  }
+
+  async #set(mode: Mode, dryRun: boolean, signal: AbortSignal): Promise<unknown> {
+    const { catalog, objects } = this.#context;
+    if (this.#isLimited()) throw new NodeRestrictedError("enforce or pause NetworkPolicies");
+    const { items } = await objects.list(policies, { signal });
+    if (!dryRun) {
+      await catalog.txn({ compare: [], then: [{ type: "put", key, value: Buffer.from(mode) }], else: [] }, { signal });
+      await this.catchUp(signal);
+    }
+    return {
+      mode,
+      dryRun,
+      policies: items.flatMap(({ ref }) => (ref.namespace ? `${ref.namespace}/${ref.name}` : [])),
+    };
+  }
+}

@@ -1,0 +1,96 @@
+import { FabricError, isFabricError, NodeRestrictedError, type PlainValue } from "@revoada/fabric";
+import { FieldReader, messageOf } from "@revoada/fabric/util";
+import { toPlain } from "../../../host/src/control/plain.ts";
+import { UnknownIdError } from "../../../host/src/errors.ts";
+import { callNode } from "./answers.ts";
+import { fieldsOf, parseClaimName } from "./calls.ts";
+import { holdClaims } from "./claim-hold.ts";
+import { type ClaimName, claimText, isTrusted, type VolumeNode } from "./context.ts";
+import { VolumeError } from "./errors.ts";
+import { planMove, type PlannedCopy } from "./move-plan.ts";
+import type { MoveProgress } from "./reports.ts";
+
+const limits = { maxLength: 4_096 };
+
+function nodeName({ nodes }: VolumeNode, given: string): string {
+  if (nodes.list().some(({ name }) => name === given)) return given;
+  const [found, other] = nodes.list().filter(({ id }) => given.length >= 4 && id.startsWith(given));
+  if (found === undefined || other !== undefined) throw new UnknownIdError("node", given);
+  return found.name;
+}
+
+async function* carryOut(
+  context: VolumeNode,
+  copies: readonly PlannedCopy[],
+  target: string,
+  signal: AbortSignal,
+): AsyncGenerator<MoveProgress, void> {
+  const progress = (copy: PlannedCopy, step: MoveProgress["step"], bytes: number): MoveProgress => ({
+    ...{ step, ...copy.claim, from: copy.source, to: target },
+    ...{ bytes, totalBytes: copy.bytes },
+  });
+  const claims = copies.map(({ claim }) => claim);
+  await using hold = await holdClaims(context, claims, { reason: `moving to node ${target}`, target, signal });
+  for (const copy of copies) yield progress(copy, "stopping", 0);
+  if (!(await hold.stopPods())) throw new VolumeError("VOLUME_INTERRUPTED", "the source does not answer");
+  const paths: string[] = [];
+  for (const copy of copies) {
+    const call = { verb: "fetch", claim: copy.claim, hold: hold.id } as const;
+    let path = "";
+    yield progress(copy, "copying", 0);
+    for await (const message of callNode(context, target, call, hold.signal)) {
+      const fields = fieldsOf(message);
+      if (fields.take("path") !== undefined) path = fields.string("path", limits);
+      yield progress(copy, fields.oneOf("step", ["copying", "verifying"]), fields.number("bytes"));
+    }
+    // The path outlives the node: a machine that takes its name over mounts it.
+    if (!/^\/.*_[\da-f-]{36}$/s.test(path))
+      throw new VolumeError("VOLUME_INTERRUPTED", `node ${target} did not finish the copy`);
+    paths.push(path);
+  }
+  await hold.switchTo(paths);
+  for (const copy of copies) yield progress(copy, "moved", copy.bytes);
+}
+
+/** Moves a local claim, and the others that its pods have, to a node. If it fails or is aborted, they stay where they were. */
+export async function* moveVolume(
+  context: VolumeNode,
+  claim: ClaimName,
+  node: string,
+  signal: AbortSignal,
+): AsyncGenerator<MoveProgress, void> {
+  const { logger, metrics } = context;
+  if (!isTrusted(context, context.node.id)) throw new NodeRestrictedError("move volumes");
+  const to = nodeName(context, node);
+  const copies = await planMove(context, claim, to, signal);
+  const from = copies[0]?.source;
+  if (from === undefined) return yield { step: "unchanged", ...claim, from: to, to, bytes: 0, totalBytes: 0 };
+  let outcome = "failed";
+  try {
+    for await (const progress of carryOut(context, copies, to, signal)) {
+      if (progress.step === "moved") outcome = "moved";
+      yield progress;
+    }
+  } catch (error) {
+    if (isFabricError(error, "VOLUME_BUSY")) throw error;
+    const { code, retryable } = isFabricError(error) ? error : { code: "VOLUME_COPY_FAILED", retryable: false };
+    const result =
+      code === "RAFT_OUTCOME_UNKNOWN" ? "see revoada volume ls" : `${claimText(claim)} stays on node ${from}`;
+    throw new FabricError(code, `${messageOf(error)}; ${result}`, { retryable, cause: error });
+  } finally {
+    metrics.count("revoada_volume_moves_total", 1, { outcome });
+    logger.info("a move of a volume has ended", { claim: claimText(claim), from, to, outcome });
+  }
+}
+
+/** The control method `volume.move`. */
+export async function* answerMove(
+  context: VolumeNode,
+  parameters: PlainValue,
+  signal: AbortSignal,
+): AsyncGenerator<PlainValue, void> {
+  const fields = new FieldReader(parameters ?? {}, "move");
+  const [claim, to] = [fields.read("claim", parseClaimName), fields.string("to", limits)];
+  fields.finish();
+  for await (const progress of moveVolume(context, claim, to, signal)) yield toPlain(progress);
+}
