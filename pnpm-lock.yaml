@@ -1194,6 +1194,9 @@ importers:
       '@revoada/formation':
         specifier: workspace:^
         version: link:../formation
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../pod-host
       '@revoada/topology':
         specifier: workspace:^
         version: link:../topology
@@ -1204,24 +1207,12 @@ importers:
       '@revoada/content-p2p':
         specifier: workspace:^
         version: link:../content-p2p
-      '@revoada/csi':
-        specifier: workspace:^
-        version: link:../csi
-      '@revoada/devices':
-        specifier: workspace:^
-        version: link:../devices
       '@revoada/discovery-libp2p':
         specifier: workspace:^
         version: link:../discovery-libp2p
       '@revoada/fabric':
         specifier: workspace:^
         version: link:../fabric
-      '@revoada/pod-network':
-        specifier: workspace:^
-        version: link:../pod-network
-      '@revoada/runtime-cri':
-        specifier: workspace:^
-        version: link:../runtime-cri
       '@revoada/transport-tls':
         specifier: workspace:^
         version: link:../transport-tls
@@ -1246,6 +1237,43 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/pod-host:
+    dependencies:
+      '@revoada/access':
+        specifier: workspace:^
+        version: link:../access
+      '@revoada/backup':
+        specifier: workspace:^
+        version: link:../backup
+      '@revoada/format':
+        specifier: workspace:^
+        version: link:../format
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/csi':
+        specifier: workspace:^
+        version: link:../csi
+      '@revoada/devices':
+        specifier: workspace:^
+        version: link:../devices
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@revoada/pod-network':
+        specifier: workspace:^
+        version: link:../pod-network
+      '@revoada/runtime-cri':
+        specifier: workspace:^
+        version: link:../runtime-cri
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))

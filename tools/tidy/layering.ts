@@ -4,7 +4,7 @@
 import type { WorkspacePackage } from "../workspace.ts";
 import type { ParsedSource } from "./source.ts";
 
-type Tag = "spec" | "pure" | "layer" | "face" | "composer" | "service" | "host" | "top" | "private" | "app";
+type Tag = "spec" | "pure" | "layer" | "face" | "composer" | "service" | "feature" | "host" | "top" | "private" | "app";
 
 const scope = "@revoada/";
 
@@ -30,6 +30,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/formation": "composer",
   "packages/access": "service",
   "packages/backup": "service",
+  "packages/pod-host": "feature",
   "packages/host": "host",
   "packages/cluster": "top",
   "packages/federation": "service",
@@ -47,22 +48,25 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
   composer: ["fabric", "topology"],
   // Its tests use the real catalog and keys.
   service: ["fabric", "format", "workload", "catalog", "attest-blake3"],
+  // The last of them are optional peers.
+  feature: ["fabric", "format", "workload", "access", "backup", "csi", "devices", "pod-network", "runtime-cri"],
   host: [
-    ...[
-      "fabric",
-      "topology",
-      "format",
-      "formation",
-      "access",
-      "attest-blake3",
-      "audit",
-      "backup",
-      "discovery",
-      "workload",
-      "face-pure-raft",
-    ],
+    "fabric",
+    "topology",
+    "format",
+    "formation",
+    "access",
+    "attest-blake3",
+    "audit",
+    "backup",
+    "discovery",
+    "workload",
+    "face-pure-raft",
+    "pod-host",
     // Optional peers, and a transport for its tests.
-    ...["content-p2p", "csi", "devices", "discovery-libp2p", "pod-network", "runtime-cri", "transport-tls"],
+    "content-p2p",
+    "discovery-libp2p",
+    "transport-tls",
   ],
   top: undefined,
   private: undefined,

@@ -9,8 +9,8 @@ import {
   type Random,
 } from "@revoada/fabric";
 import { findResourceRef } from "@revoada/fabric/objects";
-import { isMirrorPod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload/internal";
 import { objectOf, type Pod } from "@revoada/workload/objects";
+import { isMirrorPod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload/rights";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";

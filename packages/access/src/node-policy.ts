@@ -6,8 +6,7 @@ import {
   type ResourceSelector,
 } from "@revoada/fabric";
 import { formatResourceRef, type ObjectCodec, privateKey } from "@revoada/fabric/objects";
-import { type KeyRange, nodeAuthorizer } from "@revoada/workload";
-import { kindsOpenToNodes, type PodUses } from "@revoada/workload/internal";
+import { type KeyRange, kindsOpenToNodes, nodeAuthorizer, type PodUses } from "@revoada/workload/rights";
 import { accessOwner } from "./encrypted-catalog.ts";
 
 const nomad = "nomad.revoada.dev";

@@ -35,7 +35,7 @@ const faceFailureMs = 5_000;
  */
 export async function createNode({ layers: own = {}, restarts = true, ...options }: CreateNodeOptions): Promise<Node> {
   const [{ hostNode, runAgain }, { defaultLayers }] = await Promise.all([
-    import("@revoada/host"),
+    import("@revoada/host/node"),
     import("./default-layers.ts"),
   ]);
   const defaults = defaultLayers();

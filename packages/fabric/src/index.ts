@@ -99,6 +99,8 @@ export type {
 export type {
   DeathEvidence, LocalHealth, Member, Membership, MembershipChange, MembershipView, MemberStatus,
 } from "./seams/membership.ts";
+export { defaultPodRange, overviewKey, type PodAccess, podAccessKey } from "./seams/node-keys.ts";
+export { FacePackageError, PackageMissingError, UnknownIdError } from "./node-errors.ts";
 export { type LimitedPeer, type NodePolicy, NodeRestrictedError } from "./seams/node-policy.ts";
 export {
   type CatalogObject, type ObjectCatalog, type ObjectChange, ObjectConflictError, type ObjectListOptions,

@@ -2,8 +2,6 @@
 export const defaultPort = 7400;
 /** Where a new node listens for its peers by default. */
 export const defaultListen: string = `127.0.0.1:${defaultPort}`;
-/** The default addresses of pods. */
-export const defaultPodRange = "10.244.0.0/16";
 /** The default time between comparisons of the replicas' states. */
 export const defaultStateCheckSeconds = 3600;
 /** By default a join token admits 64 nodes within a day. */

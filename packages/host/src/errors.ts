@@ -21,13 +21,6 @@ export class NotInitialisedError extends FabricError {
   }
 }
 
-/** An optional package is needed and not installed. */
-export class PackageMissingError extends FabricError {
-  constructor(name: string, user: string) {
-    super("NODE_PACKAGE_MISSING", `${user} needs the package ${name}: npm install ${name}`);
-  }
-}
-
 /** The data directory belongs to another cluster than the one that was asked for. */
 export class OtherClusterError extends FabricError {
   constructor(directory: string, found: string, asked: string) {
@@ -140,20 +133,6 @@ export class ExpectTimeoutError extends FabricError {
         retryable: true,
       },
     );
-  }
-}
-
-/** No id has this prefix. */
-export class UnknownIdError extends FabricError {
-  constructor(what: string, given: string) {
-    super("NODE_UNKNOWN_ID", `no ${what} has an id that begins with ${given}`);
-  }
-}
-
-/** A package that is named as a face cannot be used as one. */
-export class FacePackageError extends FabricError {
-  constructor(name: string, why: string, cause?: unknown) {
-    super("FACE_PACKAGE_INVALID", `package ${name} cannot be used as a face: ${why}`, { cause });
   }
 }
 

@@ -19,12 +19,19 @@ export type {
 } from "./layers.ts";
 export { checkExpectation, parseExpectedNodes, type ExpectedNode } from "./start/expect/expectation.ts";
 export type { AskedExpectation } from "./start/expect/together.ts";
-export { hostNode, type HostParts } from "./start/start-core.ts";
+export { hostNode, type NodeOptions } from "./services/host-node.ts";
+export type { HostedNode } from "./services/released/types.ts";
+export type { HostParts } from "./start/start-core.ts";
 export { openIdentity, parseJoinToken } from "./start/prepare.ts";
 export { groupIdOf } from "./start/prepared-node.ts";
 export { runAgain } from "./start/run-again.ts";
-export type { HostedNode, NodeEnd } from "./node-process.ts";
-export type { FindTopology, NodeOptions } from "./options.ts";
-export { containerDirectory, removeContainers, removePodNetwork } from "../../pod-host/src/pods/container-runtime.ts";
-export { keepVolumes } from "../../pod-host/src/pods/local-volumes.ts";
-export { processDirectory, stopProcesses } from "../../pod-host/src/pods/process-runtime.ts";
+export type { NodeEnd } from "./node-process.ts";
+export type { FindTopology } from "./options.ts";
+export {
+  containerDirectory,
+  keepVolumes,
+  processDirectory,
+  removeContainers,
+  removePodNetwork,
+  stopProcesses,
+} from "@revoada/pod-host/cleanup";

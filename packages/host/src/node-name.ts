@@ -8,13 +8,12 @@ import {
   type NodeId,
   type ReadOptions,
 } from "@revoada/fabric";
-import { mapAsync, waitAtMost } from "@revoada/fabric/util";
-import { nameKey, NameLostError, takeoverAfterMs, type ClusterMember } from "@revoada/formation";
-import { sleep } from "@revoada/workload/controller";
+import { mapAsync, sleep, waitAtMost } from "@revoada/fabric/util";
+import { type ClusterMember, nameKey, NameLostError, takeoverAfterMs } from "@revoada/formation";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError } from "./errors.ts";
 import { defaultNodeName } from "./faces/cluster-nodes.ts";
-import type { NodeOptions } from "./options.ts";
+import type { CoreOptions } from "./options.ts";
 
 const checkMs = 500;
 /** A node that reached the leader less than this long ago cannot have lost its name. */
@@ -32,7 +31,7 @@ export interface NodeName {
 
 /** The stored name, else the configured one, else the default. Throws `NODE_NAME_CHANGED` if a member is configured with another name. */
 export async function chooseName(
-  { config, data, logger }: { readonly config: NodeOptions; readonly data: DataDirectory; readonly logger: Logger },
+  { config, data, logger }: { readonly config: CoreOptions; readonly data: DataDirectory; readonly logger: Logger },
   node: { readonly id: NodeId; readonly isMember: boolean },
 ): Promise<NodeName> {
   const stored = await data.readName();

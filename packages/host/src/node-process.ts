@@ -1,21 +1,17 @@
 import { existsSync } from "node:fs";
 import { loadIdentity, loadOrCreateIdentity } from "@revoada/attest-blake3";
 import type { AuditLog } from "@revoada/audit";
-import type { Backups } from "@revoada/backup";
-import type { ReleaseStack } from "@revoada/fabric/util";
-import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
-import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import {
-  InvalidValueError,
-  isFabricError,
-  shortId,
   type ClusterOverview,
   type FabricError,
+  isFabricError,
   type NodeId,
   type ServiceKey,
+  shortId,
 } from "@revoada/fabric";
-import { sleep } from "@revoada/workload/controller";
-import type { AddressOrder, AddressReport } from "../../pod-host/src/addresses/report.ts";
+import { type ReleaseStack, sleep } from "@revoada/fabric/util";
+import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
+import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
 import { serveAudit } from "./audit/serve.ts";
 import { issueKubeconfig } from "./control/access-control.ts";
@@ -24,22 +20,22 @@ import type { UserOrder } from "./control/credential-control.ts";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import type { NodeFile } from "./data-directory/node-file.ts";
 import { tokenDefaults } from "./defaults.ts";
-import { NodeFailedError, ServiceMissingError } from "./errors.ts";
+import { NodeFailedError } from "./errors.ts";
 import type { NodeEnvironment } from "./layers.ts";
-import { archiveOf, topologiesOf, type NodeOptions } from "./options.ts";
-import { advertisedAddresses } from "./peers/addresses.ts";
+import { type AdminEndpoint, collectGauges, healthFacts } from "./monitoring/admin-endpoint.ts";
 import type { MetricsRegistry } from "./monitoring/metrics.ts";
-import { NameKeeper } from "./node-name.ts";
-import type { DiscoverySource } from "./peers/sources.ts";
-import type { NodeServices } from "./node-services.ts";
-import type { TaskRunner } from "./thread/task-runner.ts";
 import { problemGauges } from "./monitoring/problems.ts";
 import { measureProcess } from "./monitoring/process-metrics.ts";
-import { describeStatus, restartingKey, type NodeStatus } from "./monitoring/status.ts";
+import { type CoreStatus, describeStatus, restartingKey } from "./monitoring/status.ts";
 import { collectReleases } from "./monitoring/upgrade.ts";
-import { type AdminEndpoint, collectGauges, healthFacts } from "./monitoring/admin-endpoint.ts";
+import { NameKeeper } from "./node-name.ts";
+import type { NodeServices } from "./node-services.ts";
+import { archiveOf, type CoreOptions, topologiesOf } from "./options.ts";
+import { advertisedAddresses } from "./peers/addresses.ts";
+import type { DiscoverySource } from "./peers/sources.ts";
 import { admitBootstrapNodes, meetCluster, startDiscovery, writeFirstToken } from "./start/founder.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
+import type { TaskRunner } from "./thread/task-runner.ts";
 import { version } from "./version.ts";
 
 /** Why a node stopped. */
@@ -50,14 +46,14 @@ export type NodeEnd =
   | { readonly reason: "rotated" }
   | { readonly reason: "failed"; readonly error: unknown };
 
-/** A running node. */
-export interface HostedNode {
+/** A running node, without the members that stand for its services. */
+export interface CoreNode {
   readonly name: string;
   /** The cluster as this node sees it: resources, health, and the orders of operators. */
   readonly cluster: ClusterOperations;
   /** Incidents, health, backups, addresses and volumes. Needs no quorum. */
   readonly overview: ClusterOverview;
-  status(): NodeStatus;
+  status(): CoreStatus;
   /** What one of the node's services offers under a key. Ask when you use it: a restart replaces it. Throws `SERVICE_MISSING`. */
   service<Api>(key: ServiceKey<Api>): Api;
   /** Transfers leadership and stops. The node stays a member, and its programs keep running. Idempotent. */
@@ -73,14 +69,8 @@ export interface HostedNode {
   rotateKey(options: { readonly timeoutMs: number }): Promise<NodeId>;
   /** A kubeconfig for all live API servers, by default an administrator's for a year. Rejects with `FACE_NO_KUBERNETES`. */
   kubeconfig(order?: Partial<UserOrder>): Promise<string>;
-  /** The cluster's floating addresses. Needs no quorum. */
-  addresses(): Promise<AddressReport>;
-  /** Changes the cluster's pool of floating addresses, which nodes with `workloads({ addresses })` or a pod network hold. Rejects with `ADDRESS_INVALID`. */
-  setAddresses(order: AddressOrder): Promise<AddressReport>;
   /** A token for the option `join` of other nodes. By default it admits 64 nodes within a day. */
   joinToken(options?: Partial<Parameters<ClusterOperations["createToken"]>[0]>): Promise<string>;
-  /** Creates, verifies and restores backups. Needs the service `backups()`. */
-  backups(): Promise<Backups>;
   /** Merges the newest matching records of the members' audit logs, and names the members that gave none. Needs no quorum. */
   searchAudit(search?: AuditSearch): Promise<AuditReport>;
   /** Replaces the discovery sources. If one cannot start, keeps the previous ones and rejects. */
@@ -107,7 +97,7 @@ export function rootOf(error: unknown): unknown {
 }
 
 export interface NodeParts extends NodeEnvironment {
-  readonly config: NodeOptions;
+  readonly config: CoreOptions;
   readonly data: DataDirectory;
   readonly node: PreparedNode;
   readonly metrics: MetricsRegistry;
@@ -121,7 +111,7 @@ export interface NodeParts extends NodeEnvironment {
 }
 
 /** The life cycle of a started node: key rotation, leave and stop. */
-export class NodeProcess implements HostedNode {
+export class NodeProcess implements CoreNode {
   readonly name: string;
   readonly cluster: ClusterOperations;
   readonly ended: Promise<NodeEnd>;
@@ -169,8 +159,8 @@ export class NodeProcess implements HostedNode {
     this.#watchReplica(consensus.status().role);
     metrics.collect((page) => collectGauges(cluster, page));
     metrics.collect(() => collectReleases(cluster, metrics));
-    metrics.collect(problemGauges(() => services.problems()));
-    admin.health = () => healthFacts(cluster, services.certificateProblems(), services.problems());
+    metrics.collect(problemGauges(() => services.set.problems()));
+    admin.health = () => healthFacts(cluster, services.certificateProblems(), services.set.problems());
     const keeper = this.#keepName();
     if (node.origin.founding) await writeFirstToken(founding);
     if (node.expectation?.isFounder === true) void admitBootstrapNodes(founding, node.expectation);
@@ -186,7 +176,7 @@ export class NodeProcess implements HostedNode {
       signal: AbortSignal.any([this.#parts.signal, this.#abort.signal]),
     });
     serveAudit(this.#auditNode(), control);
-    void this.#endProgramsOnRemoval();
+    void this.#cleanUpOnRemoval();
     this.#taken.use(await this.#openControl(control));
     this.#started.resolve();
     void this.#resumeRotation();
@@ -221,10 +211,10 @@ export class NodeProcess implements HostedNode {
   }
 
   /** The cluster has replaced the pods of a removed node, and may give its name to another machine. */
-  async #endProgramsOnRemoval(): Promise<void> {
+  async #cleanUpOnRemoval(): Promise<void> {
     const { cluster, services, clock } = this.#parts;
     while (this.#stopping === undefined && cluster.isRunning()) {
-      if (cluster.isRemoved()) return services.endPrograms();
+      if (cluster.isRemoved()) return services.set.afterLeave();
       await sleep(removalCheckMs, { clock, signal: this.#abort.signal });
     }
   }
@@ -266,27 +256,11 @@ export class NodeProcess implements HostedNode {
   }
 
   service<Api>(key: ServiceKey<Api>): Api {
-    const api = this.#parts.services.set.find(key);
-    if (api === undefined) throw new ServiceMissingError(key.name);
-    return api;
+    return this.#parts.services.service(key);
   }
 
   get overview(): ClusterOverview {
     return this.#parts.services.overview;
-  }
-
-  addresses(): Promise<AddressReport> {
-    return this.#parts.services.addresses();
-  }
-
-  setAddresses(order: AddressOrder): Promise<AddressReport> {
-    return this.#parts.services.setAddresses(order);
-  }
-
-  async backups(): Promise<Backups> {
-    const { backups } = this.#parts.services;
-    if (backups === undefined) throw new InvalidValueError("services", undefined, "backups() among them");
-    return backups.open();
   }
 
   async searchAudit(search: AuditSearch = {}): Promise<AuditReport> {
@@ -297,16 +271,16 @@ export class NodeProcess implements HostedNode {
     return { ...this.#parts.services.context, log: this.#parts.audit?.log };
   }
 
-  async joinToken(options?: Parameters<HostedNode["joinToken"]>[0]): Promise<string> {
+  async joinToken(options?: Parameters<CoreNode["joinToken"]>[0]): Promise<string> {
     const { cluster, node } = this.#parts;
     if (options?.limitedTo !== undefined && options.fullRights !== true)
       await cluster.rights().enforce(options.signal ?? this.#abort.signal);
     return node.attestor.encodeToken(await cluster.createToken({ ...tokenDefaults, ...options }));
   }
 
-  status(): NodeStatus {
+  status(): CoreStatus {
     const { cluster, config, data, node, clock, admin, services } = this.#parts;
-    return describeStatus(cluster, {
+    const status = describeStatus(cluster, {
       version,
       dataDir: data.paths.directory,
       admin: admin.address,
@@ -315,13 +289,11 @@ export class NodeProcess implements HostedNode {
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       faces: services.reports(),
       services: services.set.statuses(),
-      problems: services.problems(),
-      backup: services.backups?.status(),
+      problems: services.set.problems(),
       audit: this.#parts.audit?.log.status(),
       restarts: this.#parts.tasks.restarts(),
-      runtimes: services.runtimes(),
-      networkPolicies: services.networkPolicies(),
     });
+    return { ...status, ...services.statusFields() };
   }
 
   stop(): Promise<void> {
@@ -332,7 +304,7 @@ export class NodeProcess implements HostedNode {
   async discard(): Promise<void> {
     await (this.#stopping ??= this.#stop({ reason: "stopped" }, true));
     // The node may have been stopped before.
-    await this.#parts.services.endPrograms();
+    await this.#parts.services.set.afterLeave();
   }
 
   /** Stops after an error that requires a restart. */
@@ -343,13 +315,7 @@ export class NodeProcess implements HostedNode {
   async leave(options: { readonly timeoutMs: number }): Promise<void> {
     const { cluster, logger } = this.#parts;
     logger.info("leaving the cluster");
-    await this.#parts.services.set.aroundLeave(async () => {
-      const undo = await this.#parts.services.context.provided.programs?.prepareLeave?.();
-      await cluster.leave(options).catch((error: unknown) => {
-        undo?.();
-        throw error;
-      });
-    });
+    await this.#parts.services.set.aroundLeave(() => cluster.leave(options));
     await this.#save({ left: true });
     // Let the response go out before the socket closes.
     this.#parts.clock.schedule(100, () => {
@@ -403,7 +369,7 @@ export class NodeProcess implements HostedNode {
     const { logger } = this.#parts;
     logger.info("stopping", { reason: end.reason });
     const isDisplaced = end.reason === "failed" && isFabricError(end.error, "CLUSTER_NAME_LOST");
-    await this.#parts.services.beforeStop(isDisplaced || isDiscarded ? "left" : end.reason);
+    await this.#parts.services.set.beforeStop(isDisplaced || isDiscarded ? "left" : end.reason);
     if ((end.reason === "stopped" && !isDiscarded) || end.reason === "rotated") await this.#announceRestart();
     try {
       await this.#taken.release();

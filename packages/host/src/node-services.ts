@@ -1,49 +1,46 @@
 import { hkdfSync } from "node:crypto";
 import { join } from "node:path";
-import { Encryption, followsKeysFact, nodePolicy, type ClusterKeys, type PolicySources } from "@revoada/access";
+import {
+  type ClusterKeys,
+  decryptWithKeyFile,
+  Encryption,
+  followsKeysFact,
+  nodePolicy,
+  type PolicySources,
+} from "@revoada/access";
 import type { AuditLog } from "@revoada/audit";
 import {
   type Catalog,
   type ClusterNodes,
   type ClusterOverview,
   type Control,
+  defaultPodRange,
   type Duty,
   FabricError,
   type FacePlugin,
   type NodePolicy,
+  overviewKey,
+  podAccessKey,
+  type ServiceKey,
   sessionTimings,
-  type StopReason,
 } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { askWitness } from "@revoada/fabric/runtime";
 import { ReleaseStack } from "@revoada/fabric/util";
-import type { ClusterMember } from "@revoada/formation";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { WitnessedNodes } from "@revoada/workload";
-import { PodUses } from "@revoada/workload/internal";
-import type { AddressReport } from "../../pod-host/src/addresses/report.ts";
-import { keepingMachines, serveSnapshotNotes } from "./services/snapshots/restore.ts";
-import { defaultPodRange } from "./defaults.ts";
+import type { ClusterMember } from "@revoada/formation";
+import { PodUses, WitnessedNodes } from "@revoada/workload/rights";
+import type { Composition } from "./composition.ts";
+import { ServiceMissingError } from "./errors.ts";
 import { RunningNodes } from "./faces/cluster-nodes.ts";
 import { FaceHost, type FaceReport } from "./faces/face-host.ts";
-import { workloads } from "../../pod-host/src/factories.ts";
-import type { Observer } from "./services/incidents/observer.ts";
-import { recordIncidents } from "./services/incidents/service.ts";
 import type { NodeEnvironment } from "./layers.ts";
 import { formationObjects } from "./monitoring/formation-objects.ts";
 import type { MetricsRegistry } from "./monitoring/metrics.ts";
-import type { NodeOptions } from "./options.ts";
-import { forwardedOverview } from "./thread/forwarded-overview.ts";
+import type { CoreOptions } from "./options.ts";
 import { advertisedAddresses } from "./peers/addresses.ts";
-import type {
-  NetworkPolicyReport,
-  NodeService,
-  Provided,
-  RuntimeReport,
-  ServiceContext,
-  ServiceProblem,
-} from "./service.ts";
 import { ServiceSet } from "./service-set.ts";
+import { type CoreContext, faceCatalogKey } from "./service.ts";
 import type { PreparedNode } from "./start/prepared-node.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
 import { version } from "./version.ts";
@@ -51,7 +48,7 @@ import { version } from "./version.ts";
 export interface ServiceOptions extends NodeEnvironment {
   readonly cluster: ClusterMember;
   readonly node: PreparedNode;
-  readonly options: NodeOptions;
+  readonly options: CoreOptions;
   readonly control: Control;
   readonly metrics: MetricsRegistry;
   readonly tasks: TaskRunner;
@@ -67,56 +64,30 @@ interface StartedServices {
   readonly access: ClusterKeys;
   readonly nodes: ClusterNodes;
   readonly faces: FaceHost | undefined;
-  readonly context: ServiceContext;
-  readonly observer: Observer;
+  readonly context: CoreContext;
 }
 
 /** What a node runs on top of its cluster: certificates and tokens, the services that it was given, and faces. */
 export class NodeServices implements AsyncDisposable {
   readonly encryption: Encryption = new Encryption();
-  readonly overview: ClusterOverview = forwardedOverview(async (method, argument = "") => {
-    const { openOverview } = await import("./services/overview/overview.ts");
-    const { context, observer } = this.#require();
-    this.#overview ??= openOverview(context, observer, () => [
-      ...this.certificateProblems(),
-      ...this.problems().map(({ message }) => message),
-    ]);
-    return this.#overview[method](argument);
-  });
-  #overview: ClusterOverview | undefined;
-  readonly set: ServiceSet<ServiceContext> = new ServiceSet();
+  readonly set: ServiceSet<CoreContext> = new ServiceSet();
+  readonly #composition: Composition;
   readonly #plugins: readonly FacePlugin[];
-  readonly #provided: Provided = {};
   readonly #started = Promise.withResolvers<StartedServices>();
   readonly #policySources = Promise.withResolvers<PolicySources>();
   readonly #formats = defaultFormats();
   #parts: StartedServices | undefined;
-  #ending: Promise<void> | undefined;
   readonly #release = new ReleaseStack();
 
-  private constructor(plugins: readonly FacePlugin[]) {
+  private constructor(composition: Composition, plugins: readonly FacePlugin[]) {
+    this.#composition = composition;
     this.#plugins = plugins;
   }
 
-  /** Faces need the controllers and the agents' calls, so they bring `workloads()` with them. */
-  static async create(given: readonly NodeService[], faces: readonly FacePlugin[]): Promise<NodeServices> {
-    const services = new NodeServices(faces);
-    await services.#add(given);
-    if (faces.length > 0 && services.#provided.programs === undefined) await services.#add([workloads()]);
+  static async create(composition: Composition, faces: readonly FacePlugin[]): Promise<NodeServices> {
+    const services = new NodeServices(composition, faces);
+    await composition.addServices(services.set, faces);
     return services;
-  }
-
-  #add(given: readonly NodeService[]): Promise<void> {
-    const noted = given.map((service) => ({
-      name: service.name,
-      isOptional: service.isOptional ?? false,
-      create: async () => {
-        const instance = await service.create();
-        Object.assign(this.#provided, instance?.provides);
-        return instance;
-      },
-    }));
-    return this.set.add(noted);
   }
 
   /** The master duties of these services. They wait until the services have started. */
@@ -127,32 +98,43 @@ export class NodeServices implements AsyncDisposable {
 
   /** The catalog of the native face, through which snapshots are restored. */
   faceCatalog(catalog: Catalog): Catalog {
-    return keepingMachines(catalog, this.#started.promise);
+    return this.set.find(faceCatalogKey)?.(catalog) ?? catalog;
   }
 
   /** What restricted nodes may do. Questions about their pods wait until the services have started. */
   nodePolicy(): NodePolicy {
-    const podRange = this.#provided.programs?.podRange ?? defaultPodRange;
+    const podRange = this.set.find(podAccessKey)?.podRange ?? defaultPodRange;
     return nodePolicy({ sources: this.#policySources.promise, codec: storedObjectCodec(this.#formats), podRange });
   }
 
   /** Starts the services in order, then the faces. A face that fails to start is retried in the background. */
   async start(parts: ServiceOptions): Promise<void> {
-    const { cluster, node, control, guard, tasks, clock, random, logger, metrics } = parts;
-    const { directory, advertise, adminListen } = parts.options;
-    const { transport, formerIds } = node;
     const abort = new AbortController();
     this.#release.defer(() => abort.abort());
+    const { cluster } = parts;
     const catalog = this.encryption.catalog(cluster.catalog());
     const nodes = this.#watchNodes(parts);
     const access = this.#startAccess(parts, nodes, abort.signal);
-    const codec = storedObjectCodec(this.#formats);
-    const self = { id: transport.localId, name: node.name.value };
+    const context = this.#composition.contextOf(
+      this.#contextOf(parts, { catalog, nodes, access, signal: abort.signal }),
+    );
+    await this.#release.use(this.set).start(context, parts.signal);
+    const faces = this.#startFaces(parts, context, catalog, access);
+    // While the faces load in their thread.
+    if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
+    this.#parts = { cluster, access, nodes, faces, context };
+    this.#started.resolve(this.#parts);
+  }
+
+  #contextOf(parts: ServiceOptions, own: Pick<CoreContext, "catalog" | "nodes" | "access" | "signal">): CoreContext {
+    const { cluster, node, control, guard, tasks, clock, random, logger, metrics } = parts;
+    const { directory, advertise, adminListen } = parts.options;
+    const { transport, formerIds } = node;
     const addresses = advertisedAddresses(advertise, transport.listening());
-    const shared = { nodes, access, tasks, clock, random, logger, metrics, signal: abort.signal };
-    const context: ServiceContext = {
-      ...{ ...shared, cluster, directory, transport, control },
-      node: { ...self, formerIds, addresses, advertise, adminListen },
+    return {
+      ...own,
+      node: { id: transport.localId, name: node.name.value, version, formerIds, addresses, advertise, adminListen },
+      directory,
       signer: node.attestor,
       deriveKey: (purpose) =>
         new Uint8Array(hkdfSync("sha256", node.identity.seed, "revoada service key", purpose, 32)),
@@ -160,36 +142,63 @@ export class NodeServices implements AsyncDisposable {
         exportKeys: () => this.encryption.exportKeys(),
         importKeys: async (keyFile) => void (await this.encryption.addKeys(keyFile)),
         restoreWithCredentials: (...input) => this.encryption.restoreWithCredentials(cluster.catalog(), ...input),
+        decryptWith: decryptWithKeyFile,
       },
+      cluster,
+      transport,
       dht: node.discovery.content,
+      catalog: guard(own.catalog),
+      objects: objectCatalog(guard(this.encryption.agentCatalog(cluster.catalog())), storedObjectCodec(this.#formats)),
       faces: this.#plugins,
-      catalog: guard(catalog),
-      objects: objectCatalog(guard(this.encryption.agentCatalog(cluster.catalog())), codec),
-      provided: this.#provided,
       service: (key) => this.set.find(key),
-      renderMetrics: () => metrics.render(),
+      reportedProblems: () => [...this.certificateProblems(), ...this.set.problems().map(({ message }) => message)],
+      control,
       auditor: (name) => parts.audit?.log.auditor(name),
+      tasks,
+      clock,
+      random,
+      logger,
+      metrics,
+      renderMetrics: () => metrics.render(),
     };
-    await this.#release.use(this.set).start(context, parts.signal);
-    const agents = this.#provided.programs?.agents;
-    const faces =
-      agents &&
-      FaceHost.start(this.#plugins, {
-        ...{ ...shared, catalog, agents },
-        node: { ...self, zone: node.origin.zone, version, directory: join(directory, "faces") },
-        overview: this.overview,
-        leases: catalog.leases,
-        askSpace: catalog.askSpace?.bind(catalog),
-        auditLog: parts.audit?.log,
-        strategy: () => cluster.declaration.strategy,
-        onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
-      });
-    if (faces !== undefined) this.#release.use(faces);
-    // While the faces load in their thread.
-    if (this.#plugins.some(({ serve }) => serve !== undefined)) void access.preload();
-    serveSnapshotNotes(context);
-    this.#parts = { cluster, access, nodes, faces, context, observer: recordIncidents(context) };
-    this.#started.resolve(this.#parts);
+  }
+
+  /** Faces get the catalog without the guard, so that they answer while this node's name is in doubt. */
+  #startFaces(
+    parts: ServiceOptions,
+    { node, nodes, directory, signal }: CoreContext,
+    catalog: Catalog,
+    access: ClusterKeys,
+  ): FaceHost | undefined {
+    const { cluster, tasks, clock, random, logger, metrics } = parts;
+    const agents = this.set.find(podAccessKey)?.agents;
+    if (agents === undefined) return undefined;
+    const faces = FaceHost.start(this.#plugins, {
+      node: {
+        id: node.id,
+        name: node.name,
+        zone: parts.node.origin.zone,
+        version,
+        directory: join(directory, "faces"),
+      },
+      nodes,
+      access,
+      agents,
+      catalog,
+      overview: this.overview,
+      leases: catalog.leases,
+      askSpace: catalog.askSpace?.bind(catalog),
+      auditLog: parts.audit?.log,
+      strategy: () => cluster.declaration.strategy,
+      onServing: (face, endpoint) => cluster.gossip().set(`face.${face}`, endpoint),
+      tasks,
+      clock,
+      random,
+      logger,
+      metrics,
+      signal,
+    });
+    return this.#release.use(faces);
   }
 
   #startAccess(parts: ServiceOptions, nodes: ClusterNodes, signal: AbortSignal): ClusterKeys {
@@ -207,7 +216,12 @@ export class NodeServices implements AsyncDisposable {
       keyFile: join(options.directory, "encryption.key"),
       isRestricted: (peer) => rights.isRestricted(peer),
       transport: node.transport,
-      ...{ codec, nodes, uses, clock, random, logger },
+      codec,
+      nodes,
+      uses,
+      clock,
+      random,
+      logger,
     });
     this.#release.use(access);
     cluster.gossip().set(followsKeysFact, "1");
@@ -232,53 +246,31 @@ export class NodeServices implements AsyncDisposable {
     return this.#parts?.access.certificateProblems() ?? [];
   }
 
-  problems(): readonly ServiceProblem[] {
-    return this.set.problems();
+  get overview(): ClusterOverview {
+    return this.service(overviewKey);
+  }
+
+  /** Throws `SERVICE_MISSING`. */
+  service<Api>(key: ServiceKey<Api>): Api {
+    const api = this.set.find(key);
+    if (api === undefined) throw new ServiceMissingError(key.name);
+    return api;
+  }
+
+  /** What the composition adds to `status`. */
+  statusFields(): object {
+    return this.#composition.statusOf((key) => this.set.find(key));
   }
 
   get faces(): FaceHost | undefined {
     return this.#require().faces;
   }
 
-  /** The state of this node's pod runtimes. */
-  runtimes(): readonly RuntimeReport[] {
-    return this.#provided.programs?.reports() ?? [];
-  }
-
-  async addresses(): Promise<AddressReport> {
-    return (await import("../../pod-host/src/addresses/orders.ts")).listAddresses(this.context);
-  }
-
-  async setAddresses(order: unknown): Promise<AddressReport> {
-    return (await import("../../pod-host/src/addresses/orders.ts")).setAddresses(this.context, order);
-  }
-
-  networkPolicies(): NetworkPolicyReport | undefined {
-    return this.#provided.programs?.networkPolicies?.();
-  }
-
-  /** Programs keep running across a restart, but are stopped if the node has left its cluster. */
-  async beforeStop(reason: StopReason): Promise<void> {
-    await this.set.beforeStop(reason);
-    if (reason === "left" || this.#ending !== undefined) await this.endPrograms();
-    else if (reason !== "failed") await this.#provided.programs?.prepareStop();
-  }
-
-  /** Stops all programs of this node for good. Their volumes stay. */
-  async endPrograms(): Promise<void> {
-    await this.set.afterLeave();
-    await (this.#ending ??= this.#provided.programs?.end());
-  }
-
-  get backups(): Provided["backups"] {
-    return this.#provided.backups;
-  }
-
   get plugins(): readonly FacePlugin[] {
     return this.#plugins;
   }
 
-  get context(): ServiceContext {
+  get context(): CoreContext {
     return this.#require().context;
   }
 

@@ -1,24 +1,23 @@
 import {
-  InvalidValueError,
   type Address,
   type Duty,
   type FacePlugin,
   type Genesis,
+  InvalidValueError,
   type Logger,
   type NodeId,
   type TopologyStrategy,
 } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
-import { fileArchive, type ChainLimits, type ClusterDeclaration, type HistoryLimits } from "@revoada/formation";
-import { topologyByName, type Policy } from "@revoada/topology";
+import { type ChainLimits, type ClusterDeclaration, fileArchive, type HistoryLimits } from "@revoada/formation";
+import { type Policy, topologyByName } from "@revoada/topology";
 import { type AuditOptions, checkAuditOptions } from "./audit/options.ts";
-import { nodeNamePattern, refuseUnknown } from "./checks.ts";
+import { nodeNamePattern } from "./checks.ts";
 import type { DiscoverySource } from "./peers/sources.ts";
-import type { NodeService } from "./service.ts";
 import type { AskedExpectation } from "./start/expect/together.ts";
 
-/** What a node is made of, and how it comes to its cluster. */
-export interface NodeOptions {
+/** The options of a node, without those of its services. */
+export interface CoreOptions {
   /** The data directory. It is created if needed. If it belongs to a cluster, the node resumes there. */
   readonly directory: string;
   /** Founds this cluster, unless `join` is given. A node that joins or resumes compares it with the committed one. */
@@ -47,8 +46,6 @@ export interface NodeOptions {
   readonly faces?: readonly FacePlugin[] | undefined;
   /** The memory limit of the thread of faces and controllers, at least 128 MiB. Default: a quarter of the machine's, from 256 MiB to 4 GiB. */
   readonly faceMemoryBytes?: number | undefined;
-  /** Such as `workloads()` and `content()`. A node with a face has `workloads()` without runtimes by default. */
-  readonly services?: readonly NodeService[] | undefined;
   /** Work for the masters. Must be the same on every node. */
   readonly duties?: readonly Duty[] | undefined;
   /** How the formation loop decides, in order. Must be the same on every node. */
@@ -68,8 +65,6 @@ export interface NodeOptions {
   readonly leaseReads?: boolean | undefined;
   /** The time between comparisons of the replicas' states. Default: an hour. */
   readonly stateCheckMs?: number | undefined;
-  /** The snapshots that a voter keeps in its data directory. Default: five, 15 minutes apart. `keep: 0` saves none. */
-  readonly snapshots?: { readonly keep?: number | undefined; readonly intervalMs?: number | undefined } | undefined;
   /** Where the calls of faces, operators and this handle are recorded. Default: in files of the data directory. */
   readonly audit?: AuditOptions | undefined;
   /** Default: silent. */
@@ -81,19 +76,38 @@ export interface NodeOptions {
 /** Finds a topology by its name; throws `TOPOLOGY_UNKNOWN` for a name that it does not know. */
 export type FindTopology = (name: string, options?: { readonly minNodes?: number }) => TopologyStrategy;
 
-const optionNames: readonly (keyof NodeOptions)[] = [
-  ...(["directory", "declaration", "join", "expect", "operators", "listen", "advertise", "adminListen"] as const),
-  ...(["name", "zone", "rack", "upgradeVersion", "faces", "services", "duties", "policies", "discovery"] as const),
-  ...(["topologies", "accept", "history", "chainArchive", "leaseReads", "stateCheckMs", "logger", "signal"] as const),
+export const coreOptionNames: readonly (keyof CoreOptions)[] = [
+  "directory",
+  "declaration",
+  "join",
+  "expect",
+  "operators",
+  "listen",
+  "advertise",
+  "adminListen",
+  "name",
+  "zone",
+  "rack",
+  "upgradeVersion",
+  "faces",
+  "duties",
+  "policies",
+  "discovery",
+  "topologies",
+  "accept",
+  "history",
+  "chainArchive",
+  "leaseReads",
+  "stateCheckMs",
+  "logger",
+  "signal",
   "faceMemoryBytes",
-  "snapshots",
   "audit",
 ];
 
 /** Checks what no layer checks before the data directory is written. Throws `FABRIC_INVALID_VALUE`. */
-export function checkOptions(options: NodeOptions): void {
-  refuseUnknown("node", options, optionNames);
-  const { directory, name, services = [], stateCheckMs = 1, faceMemoryBytes = 2 ** 30 } = options;
+export function checkOptions(options: CoreOptions): void {
+  const { directory, name, stateCheckMs = 1, faceMemoryBytes = 2 ** 30 } = options;
   if (typeof directory !== "string" || directory === "") throw new InvalidValueError("directory", directory, "a path");
   if (name !== undefined && !nodeNamePattern.test(name)) throw new InvalidValueError("name", name, "a DNS label");
   for (const place of ["zone", "rack"] as const)
@@ -102,17 +116,11 @@ export function checkOptions(options: NodeOptions): void {
   if (!Number.isFinite(faceMemoryBytes) || faceMemoryBytes < 128 * 2 ** 20)
     throw new InvalidValueError("faceMemoryBytes", faceMemoryBytes, "at least 128 MiB");
   if (!(stateCheckMs > 0)) throw new InvalidValueError("stateCheckMs", stateCheckMs, "a positive number");
-  refuseUnknown("snapshots", options.snapshots ?? {}, ["keep", "intervalMs"]);
-  const { keep = 0, intervalMs = 1000 } = options.snapshots ?? {};
-  if (!Number.isInteger(keep) || keep < 0) throw new InvalidValueError("snapshots.keep", keep, "a whole number");
-  if (!(intervalMs >= 1000)) throw new InvalidValueError("snapshots.intervalMs", intervalMs, "at least 1000");
   checkAuditOptions(options.audit ?? {});
-  const repeated = services.find((one, index) => services.findIndex((other) => other.name === one.name) < index);
-  if (repeated !== undefined) throw new InvalidValueError("services", repeated.name, "each service once");
 }
 
 /** The topologies that a node may follow now. */
-export async function topologiesOf({ topologies, declaration }: NodeOptions): Promise<FindTopology> {
+export async function topologiesOf({ topologies, declaration }: CoreOptions): Promise<FindTopology> {
   if (topologies !== undefined) return topologies();
   const own = declaration?.topology;
   return (name, options = {}) =>
@@ -121,7 +129,7 @@ export async function topologiesOf({ topologies, declaration }: NodeOptions): Pr
 
 /** The archive in a directory, by default the configured one. */
 export function archiveOf(
-  { chainArchive = {} }: NodeOptions,
+  { chainArchive = {} }: CoreOptions,
   directory: string | undefined = chainArchive.directory,
 ): ChainLimits | undefined {
   if (directory === undefined) return undefined;

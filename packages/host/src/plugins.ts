@@ -3,25 +3,27 @@
  *
  * @packageDocumentation
  */
-export type { AddressOptions } from "../../pod-host/src/addresses/options.ts";
-export type { AuditOptions } from "./audit/options.ts";
-export type { ContentOptions } from "./services/content/options.ts";
-export { backups, containers, content, csi, devicePlugins, nfs, processes, workloads } from "../../pod-host/src/factories.ts";
-export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
+export type { ServiceProblem } from "@revoada/fabric";
+export { containers, csi, devicePlugins, nfs, processes } from "@revoada/pod-host";
 export type {
+  AddressOptions,
   NodePrograms,
-  NodeService,
-  Provided,
-  ServiceContext,
-  ServiceInstance,
-  ServiceProblem,
-} from "./service.ts";
-export type { PodNetworkOptions, ProcessOptions } from "../../pod-host/src/pods/options.ts";
-export type { WorkloadOptions } from "../../pod-host/src/pods/pod-runner.ts";
-export type {
   OpenedRuntime,
   PodHostPort,
-  RuntimeContext,
+  PodNetworkOptions,
+  ProcessOptions,
   RuntimeNetwork,
+} from "@revoada/pod-host";
+export type { AuditOptions } from "./audit/options.ts";
+export { dns, libp2p, seeds, type DiscoveryContext, type DiscoverySource } from "./peers/sources.ts";
+export type { ContentOptions } from "./services/content/options.ts";
+export { backups, content, workloads } from "./services/factories.ts";
+export type {
+  NodeService,
+  Provided,
+  RuntimeContext,
   RuntimePlugin,
-} from "../../pod-host/src/pods/runtime-plugin.ts";
+  ServiceContext,
+  ServiceInstance,
+  WorkloadOptions,
+} from "./services/released/types.ts";

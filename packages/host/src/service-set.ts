@@ -15,8 +15,7 @@ import {
   type ServiceStatus,
   type StopReason,
 } from "@revoada/fabric";
-import { mapAsync, messageOf, ReleaseStack, unlessAborted, waitAtMost } from "@revoada/fabric/util";
-import { toPlain } from "./control/plain.ts";
+import { mapAsync, messageOf, ReleaseStack, toPlain, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { ServiceFailedError } from "./errors.ts";
 
 const startTimeoutMs = 60_000;
@@ -33,6 +32,9 @@ export interface MethodReport {
   readonly summary: string;
   readonly streams: boolean;
 }
+
+/** A shared offer tolerates others under its key. The last one counts. */
+export type Offer = ServiceOffer & { readonly isShared?: boolean };
 
 /** What the set itself uses of a node. */
 type SetHost = Pick<ServiceHost, "control" | "clock" | "logger">;
@@ -70,7 +72,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
 
   /** The API under a key, or undefined. */
   find<Api>(key: ServiceKey<Api>): Api | undefined {
-    return this.#offer(key.name)?.api as Api | undefined;
+    return this.#offers().findLast(({ name }) => name === key.name)?.api as Api | undefined;
   }
 
   /** A duty can be due before its service has started. */
@@ -193,11 +195,8 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
     await this.#release.release();
   }
 
-  #offer(name: string): ServiceOffer | undefined {
-    return this.#entries
-      .values()
-      .flatMap(({ instance }) => instance.offers ?? [])
-      .find((offer) => offer.name === name);
+  #offers(): readonly Offer[] {
+    return [...this.#entries].flatMap(({ instance }) => instance.offers ?? []);
   }
 
   #methods(): readonly ServiceMethod<Host>[] {
@@ -206,8 +205,9 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
 
   #check(instance: ServiceInstance<Host> | undefined): void {
     if (typeof instance?.start !== "function") throw new Error("its instance has no function `start`");
-    const taken = instance.offers?.find(({ name }) => this.#offer(name) !== undefined);
-    if (taken !== undefined) throw new InvalidValueError("offers", taken.name, "a key that no other service offers");
+    const exclusive = (offers: readonly Offer[]): string[] => offers.flatMap((one) => (one.isShared ? [] : one.name));
+    const taken = exclusive(instance.offers ?? []).find((name) => exclusive(this.#offers()).includes(name));
+    if (taken !== undefined) throw new InvalidValueError("offers", taken, "a key that no other service offers");
   }
 
   #fail({ name, isOptional = false }: NodeService<Host>, error: unknown): void {

@@ -1,90 +1,35 @@
+/** What the core gives its services, and the few things that it asks of them. */
 import type { ClusterKeys } from "@revoada/access";
-import type { BackupContent, BackupKeys, Backups, BackupStatus, BackupVolumes } from "@revoada/backup";
-import type {
-  Address,
-  AgentAccess,
-  ClusterAccess,
-  NodeService as OpenService,
-  ServiceHost,
-  ServiceInstance as OpenInstance,
-} from "@revoada/fabric";
+import { type Catalog, type ClusterAccess, type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
 import type { ClusterOperations } from "@revoada/formation";
 import type { TaskRunner } from "./thread/task-runner.ts";
 
-export type { ServiceProblem } from "@revoada/fabric";
-
-/** A service of `@revoada/fabric` that may use all of a {@link ServiceContext}. */
-export interface NodeService<Needs = ServiceContext> extends OpenService<Needs> {
-  create(): ServiceInstance<Needs> | Promise<ServiceInstance<Needs>>;
-}
-
-/** A service during one run of one node. */
-export interface ServiceInstance<Needs = ServiceContext> extends OpenInstance<Needs> {
-  /** What it offers to the node and the other services. */
-  readonly provides?: Provided;
-}
-
-/** What services offer each other. */
-export interface Provided {
-  readonly programs?: NodePrograms;
-  /** The blobs of pushed images and files. */
-  readonly heldBlobs?: () => Promise<BackupContent>;
-  readonly backups?: { open(): Promise<Backups>; status(): BackupStatus | undefined };
-  /** The node's image registry: its configured addresses, and a URL on loopback that needs no token for pulls. */
-  readonly registry?: { readonly addresses: readonly Address[]; url(): Promise<string> };
-}
-
-/** The programs of a node. */
-export interface NodePrograms {
-  /** Logs, commands and ports of pods, on whatever node they run. */
-  readonly agents: AgentAccess;
-  readonly podRange: string | undefined;
-  /** The link for floating addresses, if the node was given one. */
-  readonly addressInterface?: string | undefined;
-  readonly diskReserveBytes: number | undefined;
-  reports(): readonly RuntimeReport[];
-  /** True if a program of this node may be using a PersistentVolumeClaim. */
-  usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
-  /** Runs work while pods of this node are frozen. */
-  readonly whileFrozen?: BackupVolumes["whileFrozen"];
-  readonly checkFreezer?: BackupVolumes["checkFreezer"];
-  networkPolicies?(): NetworkPolicyReport | undefined;
-  /** The node stops and will come back. */
-  prepareStop(): Promise<void>;
-  /** Hands over what the node cannot once it has left. The result undoes that, in case the cluster refuses. */
-  prepareLeave?(): Promise<() => void>;
-  /** Stops all programs for good. Their volumes stay. */
-  end(): Promise<void>;
-}
-
-/** The state of a runtime or of Service forwarding, as `status` shows it. */
-export interface RuntimeReport {
-  readonly name: string;
-  readonly state: "running" | "starting" | "unused";
-  /** The version or mode. */
-  readonly detail?: string;
-  readonly error?: string;
-}
-
-/** The state of NetworkPolicies on a node, as `status` shows it. */
-export interface NetworkPolicyReport {
-  /** `unknown` until the node has reached a quorum. Its earlier rules stay in force meanwhile. */
-  readonly mode: "enforced" | "paused" | "unknown";
-  /** How many the cluster has. Absent on a node that runs no pods. */
-  readonly policies?: number;
-  /** How many pods of this node they isolate. */
-  readonly isolatedPods?: number;
-  readonly problems: readonly string[];
+/** The cluster's encryption keys, on a master. */
+export interface EncryptionKeys {
+  /** The text of a key file. */
+  exportKeys(): Promise<string>;
+  importKeys(keyFile: string): Promise<void>;
+  /** Like `Catalog.restore`, but takes the authority, the token key and the revocations from the snapshot. */
+  readonly restoreWithCredentials: Catalog["restore"];
+  /** Decrypts a stored value with the text of a key file. Undefined if the value is not encrypted. */
+  decryptWith(keyFile: string, key: Uint8Array, value: Uint8Array): Uint8Array | undefined;
 }
 
 /** A `ServiceHost` with the parts that only this host has. */
-export interface ServiceContext extends ServiceHost {
+export interface CoreContext extends ServiceHost {
   readonly cluster: ClusterOperations;
   readonly access: ClusterAccess &
     Pick<ClusterKeys, "serverCertificate" | "issuePodToken" | "isCurrentToken" | "shareNames" | "onChange">;
-  /** The encryption keys, on a master. */
-  readonly keys: BackupKeys;
-  readonly provided: Provided;
+  readonly keys: EncryptionKeys;
+  /** The messages of all problems that certificates and services have now. Not for a service's own `problems`. */
+  readonly reportedProblems: () => readonly string[];
   /** Runs the built-in controllers and those of faces. Not for other services. */
   readonly tasks: TaskRunner;
 }
+
+/** Wraps the catalog of the native face, through which snapshots are restored. */
+export const faceCatalogKey: ServiceKey<(catalog: Catalog) => Catalog> = serviceKey("revoada.face-catalog");
+
+/** Waits for an API to answer at an address that servers share, and resolves with the reason if it does not. */
+export const apiProbeKey: ServiceKey<(address: string, port: number) => Promise<string | undefined>> =
+  serviceKey("revoada.api-probe");

@@ -1,18 +1,17 @@
 import { join, resolve } from "node:path";
-import { type DeviceSource, InvalidValueError, type VolumePlugin } from "@revoada/fabric";
-import { parseAddress } from "@revoada/fabric/util";
+import { type DeviceSource, InvalidValueError, type NodeService, type VolumePlugin } from "@revoada/fabric";
+import { parseAddress, refuseUnknown } from "@revoada/fabric/util";
 import { checkAddressOptions } from "./addresses/options.ts";
-import { refuseUnknown, requirePackage } from "../../host/src/checks.ts";
-import type { ContentOptions } from "../../host/src/services/content/options.ts";
-import type { NodeService } from "../../host/src/service.ts";
+import type { PodHostNeeds } from "./needs.ts";
 import type { ProcessOptions } from "./pods/options.ts";
 import type { WorkloadOptions } from "./pods/pod-runner.ts";
 import type { RuntimePlugin } from "./pods/runtime-plugin.ts";
+import { requirePackage } from "./require-package.ts";
 
 const usualKubeletDirectory = "/var/lib/kubelet";
 
-/** Runs pods: the agent on this node, and the scheduler and controllers on one master. */
-export function workloads(options: WorkloadOptions = {}): NodeService {
+/** Runs this node's pods. A host that has this service also runs the scheduler and controllers on one master. */
+export function workloads(options: WorkloadOptions = {}): NodeService<PodHostNeeds> {
   refuseUnknown("workloads", options, [
     "runtimes",
     "volumes",
@@ -114,19 +113,4 @@ export function nfs(): VolumePlugin {
     open: async (context) => (await load()).nfsMounter(context),
     remove: async (directory) => (await load()).removeNfsMounts(directory),
   };
-}
-
-/** Blobs, the image registry, and resources above 1 MiB. Give it to all nodes or to none. Needs `@revoada/content-p2p`. */
-export function content(options: ContentOptions = {}): NodeService {
-  refuseUnknown("content", options, ["registry", "mirrors", "quotaBytes", "uploadBytesPerSecond"]);
-  requirePackage("@revoada/content-p2p", "content()");
-  return { name: "content", create: async () => new (await import("../../host/src/services/content/node-content.ts")).NodeContent(options) };
-}
-
-/** Backs the cluster up with restic, and runs the schedule; see `Node.backups`. Give it to all nodes. `restic` is the program, which only masters need. */
-export function backups(options: { readonly restic?: string | undefined } = {}): NodeService {
-  refuseUnknown("backups", options, ["restic"]);
-  const { restic = "restic" } = options;
-  const program = restic.includes("/") ? resolve(restic) : restic;
-  return { name: "backups", create: async () => (await import("../../backup/src/service/node-backups.ts")).nodeBackups(program) };
 }

@@ -1,4 +1,4 @@
-import { checkAddressPool } from "@revoada/host/client";
+import { checkAddressPool } from "@revoada/pod-host/client";
 import { expect, test } from "vitest";
 
 const check = (pool: string) =>

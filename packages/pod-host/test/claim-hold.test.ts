@@ -66,7 +66,7 @@ function started(context: Omit<VolumeNode, "signal">) {
   const abort = new AbortController();
   const node = { ...context, signal: abort.signal, stop: () => abort.abort() };
   onTestFinished(node.stop);
-  serveVolumes(node, { register: () => () => undefined, methods: () => [] });
+  serveVolumes(node);
   return node;
 }
 
@@ -81,7 +81,16 @@ const settled = (...all: readonly VolumeNode[]) =>
 async function copied() {
   const [clock, random] = [systemClock(), systemRandom()];
   const [network, { objects, catalog }] = [memoryNetwork({ clock }), withOneLease()];
-  const shared = { clock, random, catalog, objects, nodes, logger: silentLogger, metrics: silentMetrics, provided: {} };
+  const shared = {
+    clock,
+    random,
+    catalog,
+    objects,
+    nodes,
+    logger: silentLogger,
+    metrics: silentMetrics,
+    service: () => undefined,
+  };
   const start = async (index: number) => {
     const node = members[index] as (typeof members)[number];
     const transport = network.transport(node.id);

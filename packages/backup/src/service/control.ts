@@ -1,7 +1,7 @@
-import type { BackupProgress, Backups } from "@revoada/backup";
 import type { PlainValue } from "@revoada/fabric";
 import { FieldReader, Notifier } from "@revoada/fabric/util";
-import { toPlain } from "../../../host/src/control/plain.ts";
+import type { Backups } from "../backups.ts";
+import type { BackupProgress } from "../core/types.ts";
 
 const verbs = [
   "status",
@@ -20,9 +20,10 @@ export async function* answerBackup(
   backups: Backups,
   parameters: PlainValue,
   signal: AbortSignal,
-): AsyncGenerator<PlainValue> {
+): AsyncGenerator<object> {
   const fields = new FieldReader(parameters ?? {}, "backup");
-  const [verb, order] = [fields.oneOf("verb", verbs), fields.take("order")];
+  const verb = fields.oneOf("verb", verbs);
+  const order = fields.take("order");
   fields.finish();
   const changes = new Notifier();
   const news: { progress?: BackupProgress; isOver?: true } = {};
@@ -37,7 +38,7 @@ export async function* answerBackup(
   void Promise.allSettled([work]).then(() => tell({ isOver: true }));
   for (let sent: BackupProgress | undefined; news.isOver !== true;) {
     if (sent === news.progress) await changes.next();
-    else yield toPlain({ progress: (sent = news.progress) });
+    else yield { progress: (sent = news.progress) };
   }
-  yield toPlain({ result: await work });
+  yield { result: await work };
 }

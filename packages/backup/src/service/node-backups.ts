@@ -1,15 +1,14 @@
-import type { BackupService, BackupStatus } from "@revoada/backup";
-import type { Protocol, Revision } from "@revoada/fabric";
-import { privateKey } from "@revoada/fabric/objects";
-import { Notifier, ReleaseStack } from "@revoada/fabric/util";
-import { retry } from "@revoada/workload/controller";
-import type { ServiceContext, ServiceInstance } from "../../../host/src/service.ts";
+import type { Protocol, Revision, ServiceInstance } from "@revoada/fabric";
+import { auditFields, auditVerb, fieldOf, Notifier, ReleaseStack, retry } from "@revoada/fabric/util";
+import type { BackupService } from "../backups.ts";
+import type { BackupStatus } from "../core/types.ts";
+import { backupsKey, backupStateKey } from "./keys.ts";
+import type { BackupNeeds } from "./needs.ts";
 
 const protocol: Protocol = { name: "/revoada/backup/1", channel: "bulk" };
-export const backupStateKey: Uint8Array = privateKey("backup", Buffer.from("state"));
 
 /** Resolves once this node votes in a cluster that uses backups. */
-async function untilNeeded({ node, nodes, catalog }: ServiceContext, signal: AbortSignal): Promise<void> {
+async function untilNeeded({ node, nodes, catalog }: BackupNeeds, signal: AbortSignal): Promise<void> {
   const changes = new Notifier();
   const unsubscribe = nodes.onChange(() => changes.notify());
   await changes.until(() => nodes.formation().nodes.get(node.id)?.replica === "voter", signal).finally(unsubscribe);
@@ -20,9 +19,9 @@ async function untilNeeded({ node, nodes, catalog }: ServiceContext, signal: Abo
   throw new Error("the watch ended");
 }
 
-/** Loads `@revoada/backup` on first use. */
-export function nodeBackups(restic: string): ServiceInstance {
-  const started = Promise.withResolvers<ServiceContext>();
+/** Loads the code of backups on first use. */
+export function nodeBackups(restic: string): ServiceInstance<BackupNeeds> {
+  const started = Promise.withResolvers<BackupNeeds>();
   const stop = new AbortController();
   const { signal } = stop;
   let service: Promise<BackupService> | undefined;
@@ -30,10 +29,22 @@ export function nodeBackups(restic: string): ServiceInstance {
   const open = async (): Promise<BackupService> => {
     const context = await started.promise;
     signal.throwIfAborted();
-    return (service ??= import("../../../pod-host/src/volumes/backup-volumes.ts").then((module) => module.openOn(context, { restic, protocol })));
+    return (service ??= import("./open.ts").then((module) => module.openOn(context, { restic, protocol })));
   };
   return {
-    provides: { backups: { open, status: () => status?.() } },
+    offers: [backupsKey.offer({ open, status: () => status?.() })],
+    methods: [
+      {
+        name: "backup",
+        audit: {
+          input: auditVerb("backup", (call) => auditFields("id", "ids", "namespace", "claim")(fieldOf(call, "order"))),
+          result: (last) => auditFields("id")(fieldOf(last, "result")),
+        },
+        async *stream(parameters, call) {
+          yield* (await import("./control.ts")).answerBackup(await open(), parameters, call.signal);
+        },
+      },
+    ],
     problems() {
       const message = status?.()?.problem;
       return message === undefined ? [] : [{ subject: "backup", message, failsHealth: true }];
@@ -43,9 +54,6 @@ export function nodeBackups(restic: string): ServiceInstance {
       taken.defer(async () => (await service)?.[Symbol.asyncDispose]());
       taken.defer(() => stop.abort());
       taken.defer(context.transport.handle(protocol, { onStream: async (stream) => (await open()).serve(stream) }));
-      context.control.register("backup", async function* (parameters, call) {
-        yield* (await import("./control.ts")).answerBackup(await open(), parameters, call.signal);
-      });
       started.resolve(context);
       void retry("failed to look for a backup schedule", { ...context, signal }, async () => {
         await untilNeeded(context, signal);

@@ -11,6 +11,7 @@ export { acceptRequestBeforeDrain } from "./https-keep-alive.ts";
 export { keepCertificate, type KeepCertificateOptions, type ServerCredentials } from "./keep-certificate.ts";
 export { makeDirectories } from "./make-directories.ts";
 export { nodeDisk } from "./node-disk.ts";
+export { ownInterfaces } from "./own-interfaces.ts";
 export { readJsonFile, replaceFile } from "./state-file.ts";
 export { syncDirectory } from "./sync-directory.ts";
 export { systemClock } from "./system-clock.ts";

@@ -25,6 +25,8 @@ export interface ServiceCluster {
   gossip(): Membership;
   /** The catalog as it is stored: Secrets stay encrypted, and calls do not wait for this node's name. */
   catalog(): Catalog;
+  /** A restricted node may read and write only what its own pods need. */
+  rights(): { isRestricted(node: NodeId): boolean };
   replica(): {
     readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "onChange">;
     holdsReplica(): boolean;
@@ -38,6 +40,8 @@ export interface ServiceHost {
   readonly node: {
     readonly id: NodeId;
     readonly name: string;
+    /** The release that it runs. */
+    readonly version: string;
     /** The ids before its last key rotations. */
     readonly formerIds: readonly NodeId[];
     readonly addresses: readonly Address[];

@@ -27,3 +27,13 @@ export function splitAddress(address: string): HostPort {
   const colon = address.lastIndexOf(":");
   return { host: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
 }
+
+/** The host of `host:port`, without the brackets of an IPv6 address. */
+export function hostOf(address: string): string {
+  return splitAddress(address).host;
+}
+
+/** True if `host:port` is on loopback. */
+export function isLoopback(address: string): boolean {
+  return /^(127\.|::1$|localhost$)/.test(hostOf(address));
+}

@@ -1,5 +1,5 @@
 import type { MethodAudit } from "@revoada/fabric";
-import { auditAgentCall, auditFields, auditVerb, auditedName, fieldOf, joinWords } from "@revoada/fabric/util";
+import { auditFields, auditVerb, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { ControlServerOptions } from "@revoada/face-pure-raft";
 import { AuditedCall, type Facts, type Recorder, type Rule } from "./call.ts";
 import { faceRules, leaseRules } from "./facts.ts";
@@ -33,7 +33,6 @@ const rules = new Map<string, Rule>(
     "credential.revoke": { input: auditFields("user", "ids") },
     "credential.rotate": { input: auditFields("key") },
     "node.remove": { input: auditFields("node") },
-    "node.removeGone": { input: auditFields("name", "id") },
     "node.restrict": { input: auditFields("nodes") },
     "formation.propose": { input: auditVerb("formation", auditFields("node", "role")) },
     "formation.switch": { input: auditFields("topology") },
@@ -41,17 +40,6 @@ const rules = new Map<string, Rule>(
     "chain.approve": { input: auditFields("operator") },
     "operator.order": { input: auditVerb("operator", auditFields("key")) },
     "key.rotate": { result: auditFields("to") },
-    "networkPolicy.set": { input: auditFields("mode") },
-    "volume.move": {
-      input: (order) => ({ resource: joinWords([auditedName(fieldOf(order, "claim")), fieldOf(order, "to")]) }),
-    },
-    "pod.open": { input: (order) => auditAgentCall(fieldOf(order, "call")), opens: "item" },
-    "content.call": { input: auditVerb("content", auditFields("blob", "name", "access")) },
-    "content.stream": { input: auditVerb("content", auditFields("blob", "name")) },
-    backup: {
-      input: auditVerb("backup", (call) => auditFields("id", "ids", "namespace", "claim")(fieldOf(call, "order"))),
-      result: (last) => auditFields("id")(fieldOf(last, "result")),
-    },
   }),
 );
 
@@ -62,7 +50,6 @@ const unrecorded = new Set([
   "formation",
   "formation.progress",
   "service.methods",
-  "pod.send",
   "face.lease.keepAlive",
 ]);
 const facePrefix = "face.";
@@ -101,8 +88,7 @@ export function auditControl(
   auditOf: (method: string) => MethodAudit | undefined,
 ): NonNullable<ControlServerOptions["onCall"]> {
   return (method, parameters) => {
-    if (unrecorded.has(method) || (method === "content.call" && fieldOf(parameters, "verb") === "write"))
-      return undefined;
+    if (unrecorded.has(method)) return undefined;
     const rule = rules.get(method);
     if (method.startsWith(facePrefix))
       return new AuditedCall(face, method.slice(facePrefix.length), rule ?? {}, [parameters]);

@@ -1,8 +1,7 @@
-import type { Backups } from "@revoada/backup";
 import type { Catalog, Face } from "@revoada/fabric";
 import { auditFields, fieldOf, joinWords } from "@revoada/fabric/util";
 import type { ClusterOperations } from "@revoada/formation";
-import type { HostedNode } from "../node-process.ts";
+import type { CoreNode } from "../node-process.ts";
 import type { Recorder, Rule } from "./call.ts";
 import type { Recorders } from "./control-calls.ts";
 import { faceRules, keyRules, leaseRules, ofName } from "./facts.ts";
@@ -36,36 +35,19 @@ const orderRules: Partial<Record<keyof ClusterOperations, Rule>> = {
   archive: { verb: "chain.archive", input: auditFields() },
 };
 
-const nodeRules: Partial<Record<keyof HostedNode, Rule>> = {
+const nodeRules: Partial<Record<keyof CoreNode, Rule>> = {
   leave: {},
   rotateKey: { verb: "key.rotate", result: ofName },
   kubeconfig: { input: auditFields("user", "groups") },
-  setAddresses: { verb: "address.set" },
   joinToken: createToken,
   searchAudit: { verb: "audit.show" },
 };
 
-const backupVerbs = [
-  "configure",
-  "unconfigure",
-  "create",
-  "list",
-  "verify",
-  "restore",
-  "delete",
-  "cancel",
-] satisfies (keyof Backups)[];
-const backupRules = Object.fromEntries(
-  backupVerbs.map((verb): [string, Rule] => [
-    verb,
-    { verb: `backup.${verb}`, input: auditFields("id", "ids"), result: auditFields("id") },
-  ]),
-);
-
 /** The node as a library user gets it. The node's own parts use the original, so that their calls are not taken for the user's. */
-export function auditedHandle(node: HostedNode, { face, control }: Recorders): HostedNode {
+export function auditedHandle(node: CoreNode, { face, control }: Recorders): CoreNode {
   const { cluster } = node;
-  const [ofFace, ofControl] = [(): Recorder => face, (): Recorder => control];
+  const ofFace = (): Recorder => face;
+  const ofControl = (): Recorder => control;
   const views = new WeakMap<object, object>();
   const viewOf = <Store extends Face | Catalog>(store: Store, rules: object): Store => {
     if (!views.has(store)) {
@@ -76,7 +58,6 @@ export function auditedHandle(node: HostedNode, { face, control }: Recorders): H
   };
   return overlay(node, {
     ...auditedMethods(node, nodeRules, ofControl),
-    backups: async () => audited<Backups>(await node.backups(), backupRules, ofControl),
     cluster: overlay(cluster, {
       ...auditedMethods(cluster, faceRules, ofFace),
       ...auditedMethods(cluster, orderRules, ofControl),

@@ -1,12 +1,15 @@
 import { openAuditLog, ringSink } from "@revoada/audit";
+import type { CoreNode, NodeParts } from "../node-process.ts";
+import type { Recorder } from "./call.ts";
 import { auditControl, type Recorders } from "./control-calls.ts";
-import type { HostedNode, NodeParts } from "../node-process.ts";
 import { openFileLog } from "./file-log.ts";
 import { auditedHandle } from "./handle.ts";
 import type { AuditOptions } from "./options.ts";
 
 interface NodeAudit extends NonNullable<NodeParts["audit"]> {
-  handle(node: HostedNode): HostedNode;
+  /** Records the calls of a library user. */
+  readonly recorder: Recorder;
+  handle(node: CoreNode): CoreNode;
 }
 
 /** Opens a node's log. A sink that fails does not fail the start. */
@@ -24,6 +27,7 @@ export function openNodeAudit(
     face: { auditor: log.auditor("pure-raft"), clock, caller },
     control: { auditor: log.auditor("control"), clock, caller },
   });
+  const library = recorders("library");
   const onCall = auditControl(recorders("local"), (method) => services.set.auditOf(method));
-  return { log, onCall, handle: (own) => auditedHandle(own, recorders("library")) };
+  return { log, onCall, recorder: library.control, handle: (own) => auditedHandle(own, library) };
 }

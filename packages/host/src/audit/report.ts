@@ -1,6 +1,6 @@
 import type { AuditLog, AuditQuery, AuditRecord, AuditStatus } from "@revoada/audit";
 import type { Protocol } from "@revoada/fabric";
-import type { ServiceContext } from "../service.ts";
+import type { CoreContext } from "../service.ts";
 
 /** A search of several nodes' audit logs. */
 export interface AuditSearch extends AuditQuery {
@@ -20,7 +20,7 @@ export interface AuditReport {
   })[];
 }
 
-export interface AuditNode extends Pick<ServiceContext, "nodes" | "transport" | "clock" | "signal"> {
+export interface AuditNode extends Pick<CoreContext, "nodes" | "transport" | "clock" | "signal"> {
   readonly log: AuditLog | undefined;
 }
 

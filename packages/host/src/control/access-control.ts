@@ -1,21 +1,20 @@
 import { createKubeconfig, kubernetesEndpointKey } from "@revoada/access";
 import { FieldReader } from "@revoada/fabric/util";
 import { NoKubernetesError } from "../errors.ts";
-import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
 import type { NodeServices } from "../node-services.ts";
+import { apiProbeKey } from "../service.ts";
+import { readUserOrder, registerCredentialControl } from "./credential-control.ts";
 import type { Answer } from "./plain.ts";
 
 /** By default a kubeconfig grants administrator rights for a year. */
 const defaults = { user: "admin", groups: ["system:masters"], ttlMs: 365 * 86_400_000 };
 
-/** Registers the control methods for credentials, and for the addresses at which they are used. */
+/** Registers the control methods for credentials. */
 export function registerAccessControl(answer: Answer, services: NodeServices, clusterId: string): void {
   registerCredentialControl(answer, services);
   answer("encryption.status", () => services.encryption.status());
   answer("encryption.rotate", () => services.encryption.addKeys());
   answer("encryption.import", (text) => services.encryption.addKeys(typeof text === "string" ? text : ""));
-  answer("address.list", () => services.addresses());
-  answer("address.set", (order) => services.setAddresses(order));
   answer("kubeconfig", async (order) => ({ kubeconfig: await issueKubeconfig(services, clusterId, order) }));
 }
 
@@ -33,14 +32,14 @@ type Server = { readonly node: string; readonly url: string };
 
 /** Puts the floating address first. If it does not answer it comes last, and a comment says why. */
 async function withFloatingAddress(
-  { access, context }: NodeServices,
+  { access, set }: NodeServices,
   servers: readonly Server[],
 ): Promise<{ readonly servers: readonly Server[]; readonly note?: string }> {
   const [address] = await access.sharedNames();
   if (address === undefined) return { servers };
   const port = Number(URL.parse(servers[0]?.url ?? "")?.port || 443);
   const floating = { node: address, url: `https://${address}:${port}` };
-  const problem = await (await import("../../../pod-host/src/addresses/api-address.ts")).whyApiIsSilent(context, address, port);
+  const problem = await set.find(apiProbeKey)?.(address, port);
   if (problem === undefined) return { servers: [floating, ...servers] };
   // Other nodes wrote the text, and must not get out of the comment.
   const note = `# The current context does not use ${address}: ${problem.replaceAll(/[^ -~]/g, " ")}\n`;

@@ -1,13 +1,6 @@
 import { isAbsolute } from "node:path";
 import { exportChainOf } from "@revoada/attest-blake3";
 import {
-  defaultKeepBlocks,
-  type BrokenInvariant,
-  type ChainLimits,
-  type ClusterMember,
-  type ClusterHealth,
-} from "@revoada/formation";
-import {
   type ArchivedSegment,
   type Attestor,
   type Control,
@@ -15,26 +8,33 @@ import {
   type LimitedRole,
   type NodeId,
   type PlainValue,
+  type ServiceProblem,
   shortId,
 } from "@revoada/fabric";
 import { FieldReader } from "@revoada/fabric/util";
+import {
+  type BrokenInvariant,
+  type ChainLimits,
+  type ClusterHealth,
+  type ClusterMember,
+  defaultKeepBlocks,
+} from "@revoada/formation";
 import { tokenDefaults } from "../defaults.ts";
+import { problemFields } from "../monitoring/problems.ts";
+import { type CoreStatus, describeFormation } from "../monitoring/status.ts";
+import type { NodeServices } from "../node-services.ts";
 import { registerAccessControl } from "./access-control.ts";
 import { registerApprovalControl } from "./approval-control.ts";
-import { describeChain, type BlockLine, type ChainReport, type ExplainReport } from "./chain-report.ts";
+import { type BlockLine, type ChainReport, describeChain, type ExplainReport } from "./chain-report.ts";
 import { membersOf, registerOperatorControl, requireUnlimited, resolveNode } from "./operator-control.ts";
-import type { NodeServices } from "../node-services.ts";
 import { answerOn, wholeNumber } from "./plain.ts";
 import { registerSwitchControl, type SwitchHost } from "./switch-control.ts";
-import { problemFields } from "../monitoring/problems.ts";
-import type { ServiceProblem } from "../service.ts";
-import { describeFormation, type NodeStatus } from "../monitoring/status.ts";
 
 /** The dependencies of the control methods. */
 export interface ControlHost extends SwitchHost {
   readonly attestor: Attestor;
   readonly services: NodeServices;
-  readonly status: () => NodeStatus;
+  readonly status: () => CoreStatus;
   /** Leaves the cluster and stops the node. */
   readonly leave: (options: { readonly timeoutMs: number }) => Promise<void>;
   /** Commits the next key and stops the node for a restart. */
@@ -58,16 +58,11 @@ export function registerControl(control: Control, host: ControlHost): void {
   answer("status", () => host.status());
   answer("health", (): HealthReport => {
     const health = describeHealth(cluster, host.services.certificateProblems());
-    const problems = host.services.problems();
+    const problems = host.services.set.problems();
     return { ...health, ...problemFields(problems), ok: health.ok && !problems.some((one) => one.failsHealth) };
   });
   answer("service.methods", () => host.services.set.methods());
   answer("formation", () => describeFormation(cluster.formation()));
-  answer("incident.list", () => host.services.overview.incidents());
-  answer("incident.evidence", (id) => {
-    if (typeof id !== "string") throw new InvalidValueError("incident", id, "the id of an incident");
-    return host.services.overview.evidence(id);
-  });
   answer("identity", () => identityOf(host));
   answer("stateHash", () => cluster.stateHash());
   answer("chain.show", () => describe(host, cluster.sealedChain().parts()));

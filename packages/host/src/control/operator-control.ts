@@ -1,4 +1,3 @@
-import { shiftRoles, shiftVerbs, type ClusterMember, type ClusterOperations } from "@revoada/formation";
 import {
   type ClusterNode,
   FabricError,
@@ -8,12 +7,13 @@ import {
   type PlainValue,
   type TokenRecord,
   type Transition,
+  UnknownIdError,
 } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { FieldReader } from "@revoada/fabric/util";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { type ClusterMember, type ClusterOperations, shiftRoles, shiftVerbs } from "@revoada/formation";
 import { type Node, objectOf } from "@revoada/workload/objects";
-import { UnknownIdError } from "../errors.ts";
 import { listNodes } from "../faces/cluster-nodes.ts";
 import { type Answer, wholeNumber } from "./plain.ts";
 

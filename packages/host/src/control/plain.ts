@@ -1,16 +1,5 @@
 import { type Control, InvalidValueError, type PlainValue } from "@revoada/fabric";
-import type { FieldReader } from "@revoada/fabric/util";
-
-/** Converts a report to a plain value, dropping undefined fields. */
-export function toPlain(value: unknown): PlainValue {
-  if (value instanceof Uint8Array || value === null) return value;
-  if (Array.isArray(value)) return value.map(toPlain);
-  if (typeof value === "object") {
-    const entries = Object.entries(value).filter(([, inner]) => inner !== undefined);
-    return Object.fromEntries(entries.map(([key, inner]) => [key, toPlain(inner)]));
-  }
-  return value as PlainValue;
-}
+import { type FieldReader, toPlain } from "@revoada/fabric/util";
 
 /** Registers a control method whose result is a report. */
 export type Answer = (method: string, work: (parameters: PlainValue, signal: AbortSignal) => unknown) => void;

@@ -1,5 +1,5 @@
 import type { FacePlugin } from "@revoada/fabric";
-import { retry } from "@revoada/workload/controller";
+import { retry } from "@revoada/fabric/util";
 import type { TaskRunner } from "../thread/task-runner.ts";
 import type { TaskServices } from "../thread/task.ts";
 import { untilExists } from "./triggers.ts";

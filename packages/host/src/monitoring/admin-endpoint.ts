@@ -1,9 +1,9 @@
+import type { ServiceProblem } from "@revoada/fabric";
 import type { ClusterMember } from "@revoada/formation";
-import { startAdminServer, type HealthFacts } from "./admin-server.ts";
 import { describeHealth } from "../control/control.ts";
+import { type HealthFacts, startAdminServer } from "./admin-server.ts";
 import type { MetricsRegistry } from "./metrics.ts";
 import { problemFields } from "./problems.ts";
-import type { ServiceProblem } from "../service.ts";
 
 /** The admin server. It starts before the cluster and reports that state. */
 export class AdminEndpoint {

@@ -1,5 +1,4 @@
-import type { Metrics } from "@revoada/fabric";
-import type { ServiceProblem } from "../service.ts";
+import type { Metrics, ServiceProblem } from "@revoada/fabric";
 
 /** The problems of services in the answers of `health` and `/healthz`. `backup` is older than the list, and scripts read it. */
 export function problemFields(problems: readonly ServiceProblem[]): {

@@ -1,20 +1,18 @@
 import type { AuditStatus } from "@revoada/audit";
-import type { BackupStatus } from "@revoada/backup";
+import type { Formation, Member, NodeId, NodeRecord, ServiceProblem } from "@revoada/fabric";
 import {
-  releaseOf,
-  withheldReasons,
   type ClusterHealth,
   type ClusterMember,
   type DutyReport,
   type FullRightsReason,
   type NodeNames,
+  releaseOf,
+  withheldReasons,
 } from "@revoada/formation";
-import type { Formation, Member, NodeId, NodeRecord } from "@revoada/fabric";
 import { nameKey } from "../faces/cluster-nodes.ts";
 import type { FaceReport } from "../faces/face-host.ts";
-import type { RestartReport } from "../thread/task-runner.ts";
-import type { NetworkPolicyReport, RuntimeReport, ServiceProblem } from "../service.ts";
 import type { ServiceReport } from "../service-set.ts";
+import type { RestartReport } from "../thread/task-runner.ts";
 import { describeUpgrade, type UpgradeReport } from "./upgrade.ts";
 
 /** A row of `status`: a node's committed and gossiped state. */
@@ -40,8 +38,8 @@ export interface MemberStatusLine {
   readonly fullRights?: FullRightsReason;
 }
 
-/** The result of `status`. Field names are stable. */
-export interface NodeStatus extends Pick<
+/** The fields of `status` that come from the core. Their names are stable. */
+export interface CoreStatus extends Pick<
   ClusterHealth,
   "face" | "chain" | "condition" | "reason" | "mode" | "awaits" | "unadopted" | "resources"
 > {
@@ -63,10 +61,6 @@ export interface NodeStatus extends Pick<
   readonly faces: readonly FaceReport[];
   /** The faces and controllers whose thread has failed. Earlier releases leave it out. */
   readonly restarts?: readonly RestartReport[];
-  /** What runs the programs of pods here; empty where the settings switch on nothing. */
-  readonly runtimes: readonly RuntimeReport[];
-  /** Absent without `workloads()`, and in earlier releases, which enforce none. */
-  readonly networkPolicies?: NetworkPolicyReport | undefined;
   readonly role?: string;
   readonly state: string;
   readonly replica: string;
@@ -110,8 +104,6 @@ export interface NodeStatus extends Pick<
   readonly services?: readonly ServiceReport[];
   /** What the node's services report. Earlier releases leave it out. */
   readonly problems?: readonly ServiceProblem[];
-  /** On the masters of a cluster that uses backups. */
-  readonly backup?: BackupStatus | undefined;
   /** Absent if the node keeps no audit log. */
   readonly audit?: AuditStatus | undefined;
   readonly uptimeMs: number;
@@ -119,7 +111,7 @@ export interface NodeStatus extends Pick<
 
 /** Status fields that come from the daemon. */
 export type NodeFacts = Pick<
-  NodeStatus,
+  CoreStatus,
   | "version"
   | "dataDir"
   | "admin"
@@ -128,19 +120,16 @@ export type NodeFacts = Pick<
   | "uptimeMs"
   | "services"
   | "problems"
-  | "backup"
   | "audit"
   | "faces"
   | "restarts"
-  | "runtimes"
-  | "networkPolicies"
 >;
 
 /** The gossip key that announces a planned restart. */
 export const restartingKey = "restarting";
 
 /** Puts a node's status together. */
-export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeStatus {
+export function describeStatus(cluster: ClusterMember, facts: NodeFacts): CoreStatus {
   const health = cluster.health();
   const [replica, origin] = [cluster.replica(), cluster.origin()];
   const formation = cluster.formation();
@@ -160,7 +149,6 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     ...(upgrade && { upgrade }),
     pid: process.pid,
     ...(facts.audit && { audit: facts.audit }),
-    ...(facts.backup && { backup: facts.backup }),
     services: facts.services ?? [],
     problems: facts.problems ?? [],
     dataDir: facts.dataDir,
@@ -171,8 +159,6 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): NodeSt
     face: health.face,
     faces: facts.faces,
     restarts: facts.restarts ?? [],
-    runtimes: facts.runtimes,
-    ...(facts.networkPolicies === undefined ? {} : { networkPolicies: facts.networkPolicies }),
     ...(record?.role === undefined ? {} : { role: record.role }),
     state: health.state,
     replica: record?.replica ?? "none",

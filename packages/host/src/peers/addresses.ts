@@ -1,13 +1,8 @@
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import type { Address, Clock } from "@revoada/fabric";
+import { ownInterfaces } from "@revoada/fabric/node";
 import { splitAddress } from "@revoada/fabric/util";
 
 const maxAddresses = 16;
-
-/** Leaves out the links of the pod network and floating addresses, on which peers cannot rely. */
-export function ownInterfaces(): readonly NetworkInterfaceInfo[] {
-  return Object.entries(networkInterfaces()).flatMap(([label, all = []]) => (/^revoada|:rv$/.test(label) ? [] : all));
-}
 
 /** This host's addresses, without loopback and link-local ones. */
 function hostAddresses(): readonly string[] {
@@ -55,13 +50,4 @@ export function advertisedAddresses(
     return (found.length > 0 ? found : ["127.0.0.1"]).map((host) => `${host}:${portOf(address)}`);
   });
   return [...new Set(expanded)].slice(0, maxAddresses);
-}
-
-/** The host of `host:port`, without the brackets of an IPv6 address. */
-export function hostOf(address: Address): string {
-  return splitAddress(address).host;
-}
-
-export function isLoopback(address: Address): boolean {
-  return /^(127\.|::1$|localhost$)/.test(hostOf(address));
 }

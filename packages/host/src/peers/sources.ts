@@ -1,8 +1,8 @@
 import type { Address, ContentRouter, Discovery, NodeId } from "@revoada/fabric";
-import { refuseUnknown, requirePackage } from "../checks.ts";
+import { isLoopback, refuseUnknown } from "@revoada/fabric/util";
+import { requirePackage } from "../checks.ts";
 import { defaultPort } from "../defaults.ts";
 import type { NodeEnvironment } from "../layers.ts";
-import { isLoopback } from "./addresses.ts";
 
 /** The node that a discovery source works for. */
 export interface DiscoveryContext extends NodeEnvironment {

@@ -1,15 +1,23 @@
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type AgentAccess, type Duty, isFabricError, type ResourceSelector, silentLogger } from "@revoada/fabric";
+import {
+  type Duty,
+  isFabricError,
+  type NodeService,
+  podAccessKey,
+  type ResourceSelector,
+  silentLogger,
+} from "@revoada/fabric";
 import { privateCatalog } from "@revoada/fabric/objects";
-import { onAbort } from "@revoada/fabric/util";
+import { onAbort, retry, sleep } from "@revoada/fabric/util";
+import { foundedKey } from "@revoada/pod-host";
 import { foundWorkloads, workloadKeys } from "@revoada/workload";
-import { retry, sleep } from "@revoada/workload/controller";
 import { foundedMark } from "../data-directory/paths.ts";
+import { ServiceMissingError } from "../errors.ts";
 import { runFaceControllers } from "../faces/face-controllers.ts";
 import { untilExists } from "../faces/triggers.ts";
-import type { ServiceContext } from "../service.ts";
+import type { CoreContext } from "../service.ts";
 import type { TaskRunner } from "../thread/task-runner.ts";
 import { runTask, type TaskServices } from "../thread/task.ts";
 
@@ -23,14 +31,36 @@ const workloadTriggers: readonly ResourceSelector[] = [
   ...["Pod", "ReplicationController", "Service", "PersistentVolumeClaim"].map((kind) => ({ group: "", kind })),
 ];
 
-/** The duty that runs the scheduler, the built-in controllers and the controllers of faces. Waits for the node's services. */
-export function controllersOf(node: Promise<ServiceContext>, agents: AgentAccess): Duty {
+/** Runs the scheduler and the controllers while this node holds their duty. They need the thread of faces, and so are not part of `workloads()`. */
+export function controllerService(): NodeService<CoreContext> {
+  return {
+    name: "controllers",
+    create() {
+      const started = Promise.withResolvers<CoreContext>();
+      const founded = Promise.withResolvers<void>();
+      return {
+        duties: [controllersOf(started.promise)],
+        offers: [foundedKey.offer(founded.promise)],
+        start(context) {
+          founded.resolve(markFounded(context));
+          void standBy(context);
+          started.resolve(context);
+        },
+      };
+    },
+  };
+}
+
+/** The duty that runs the scheduler, the built-in controllers and the controllers of faces. */
+function controllersOf(node: Promise<CoreContext>): Duty {
   return {
     name: "workloads",
     kind: "singleton",
     revokeOnEviction: true,
     async start({ catalog, clock, logger, metrics, signal }) {
-      const { cluster, nodes, access, faces, random, tasks } = await node;
+      const { cluster, nodes, access, faces, random, tasks, service } = await node;
+      const agents = service(podAccessKey)?.agents;
+      if (agents === undefined) throw new ServiceMissingError(podAccessKey.name);
       const stop = new AbortController();
       const services: TaskServices = {
         ...{ catalog, nodes, access, agents, clock, random, logger, metrics },
@@ -71,7 +101,7 @@ async function runUntilWorkloadsExist(services: TaskServices): Promise<void> {
 }
 
 /** Loads the controllers once this node is a master or learner of a cluster with workloads, so that a takeover does not wait for a new thread. */
-export async function standBy(context: ServiceContext): Promise<void> {
+export async function standBy(context: CoreContext): Promise<void> {
   const { node, nodes, faces, tasks, signal } = context;
   const mayTakeOver = Promise.withResolvers<void>();
   const check = (): void => {
@@ -98,7 +128,7 @@ export async function standBy(context: ServiceContext): Promise<void> {
 }
 
 /** On the founder, marks a new cluster as having no dormant objects, as soon as it accepts writes. */
-export async function markFounded(context: ServiceContext): Promise<void> {
+async function markFounded(context: CoreContext): Promise<void> {
   const { cluster, directory } = context;
   const mark = join(directory, foundedMark);
   if (!cluster.origin().founding && !existsSync(mark)) return;

@@ -1,11 +1,11 @@
-import { controllersDuty, ClusterDeclaration, type ClusterLayers, type ConsensusParts } from "@revoada/formation";
 import type { Consensus, FabricError, FaceFactory, LogStore } from "@revoada/fabric";
 import { remoteFace } from "@revoada/face-pure-raft";
-import type { Ballast } from "../services/disk/ballast.ts";
+import { ClusterDeclaration, type ClusterLayers, type ConsensusParts, controllersDuty } from "@revoada/formation";
+import type { DiskGauge } from "../composition.ts";
 import { encryptedFace } from "../faces/encrypted-face.ts";
+import type { NodeServices } from "../node-services.ts";
 import { archiveOf, topologiesOf } from "../options.ts";
 import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts";
-import type { NodeServices } from "../node-services.ts";
 import type { Forks } from "./forks.ts";
 import { openedLogStore } from "./opened-log.ts";
 import { prepareBody } from "./prepare-body.ts";
@@ -16,7 +16,7 @@ export interface LayerOptions extends PrepareOptions {
   readonly node: PreparedNode;
   readonly services: NodeServices;
   readonly forks: Forks;
-  readonly ballast: Ballast;
+  readonly diskGauge: DiskGauge;
   readonly onDamage: (error: FabricError) => void;
 }
 
@@ -35,8 +35,8 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     ...environment,
     attestor,
     origin: () => origin,
-    freeBytes: () => options.ballast.measure(),
-    diskBytes: () => options.ballast.diskBytes,
+    freeBytes: () => options.diskGauge.measure(),
+    diskBytes: () => options.diskGauge.diskBytes,
     forkedLog: () => options.forks.latest(),
     store: () => layers.store({ ...environment, directory: options.data.paths.store, onDamage }),
     declarations: async (bytes) => ClusterDeclaration.decode(bytes, await topologiesOf(config)),

@@ -13,13 +13,13 @@ import type {
   Transport,
 } from "@revoada/fabric";
 import { isDiskFull } from "@revoada/fabric/util";
-import { ClusterDeclaration, DeclarationMismatchError, type ClusterOrigin } from "@revoada/formation";
+import { ClusterDeclaration, type ClusterOrigin, DeclarationMismatchError } from "@revoada/formation";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import type { NodeFile } from "../data-directory/node-file.ts";
 import { OtherStoreError } from "../errors.ts";
 import type { NodeEnvironment, NodeLayers } from "../layers.ts";
 import type { NodeName } from "../node-name.ts";
-import { topologiesOf, type NodeOptions } from "../options.ts";
+import { type CoreOptions, topologiesOf } from "../options.ts";
 import type { PeerCache } from "../peers/peer-cache.ts";
 import type { PeerDiscovery } from "../peers/peer-discovery.ts";
 import { version } from "../version.ts";
@@ -29,7 +29,7 @@ import type { OpenedLog } from "./opened-log.ts";
 
 /** What founding, joining and restarting work with. */
 export interface PrepareOptions extends NodeEnvironment {
-  readonly config: NodeOptions;
+  readonly config: CoreOptions;
   readonly layers: NodeLayers;
   readonly token: JoinToken | undefined;
   readonly data: DataDirectory;
@@ -131,7 +131,7 @@ export async function finish(
 }
 
 /** The configured zone, else the stored one. */
-export function zoneOf(config: NodeOptions, file?: NodeFile): string {
+export function zoneOf(config: CoreOptions, file?: NodeFile): string {
   return config.zone ?? file?.zone ?? "default";
 }
 
@@ -142,7 +142,7 @@ export function nextGeneration(clock: Clock, file?: NodeFile): number {
 
 /** Decodes the committed declaration. By default, a declaration in the options must be that one or the one of genesis. */
 export async function acceptDeclaration(
-  config: NodeOptions,
+  config: CoreOptions,
   bytes: Uint8Array,
   genesis: Genesis,
 ): Promise<ClusterDeclaration> {

@@ -1,24 +1,21 @@
-import { join, resolve } from "node:path";
-import { silentLogger, type FabricError, type FabricFace, type FacePlugin } from "@revoada/fabric";
+import { resolve } from "node:path";
+import { type FabricError, type FabricFace, type FacePlugin, silentLogger } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
 import { ReleaseStack } from "@revoada/fabric/util";
-import { ClusterMember, type ClusterDeclaration } from "@revoada/formation";
+import { type ClusterDeclaration, ClusterMember } from "@revoada/formation";
+import type { Recorder } from "../audit/call.ts";
+import type { Composition } from "../composition.ts";
 import { DataDirectory, readNodeFile } from "../data-directory/data-directory.ts";
+import { dataPaths } from "../data-directory/paths.ts";
 import { Stamp } from "../data-directory/stamp.ts";
-import { ballastName, dataPaths } from "../data-directory/paths.ts";
 import { defaultStateCheckSeconds } from "../defaults.ts";
-import { Ballast } from "../services/disk/ballast.ts";
-import { diskService } from "../services/disk/service.ts";
 import { NotInitialisedError } from "../errors.ts";
 import type { NodeLayers } from "../layers.ts";
 import { AdminEndpoint } from "../monitoring/admin-endpoint.ts";
 import { createMetrics } from "../monitoring/metrics.ts";
-import { NodeProcess, rootOf, type HostedNode, type NodeParts } from "../node-process.ts";
-import { checkOptions, type NodeOptions } from "../options.ts";
-import { removalService } from "../services/removal/service.ts";
+import { type CoreNode, type NodeParts, NodeProcess, rootOf } from "../node-process.ts";
 import { NodeServices } from "../node-services.ts";
-import { withWayBack } from "../services/snapshots/way-back.ts";
-import { snapshotService } from "../services/snapshots/service.ts";
+import { checkOptions, type CoreOptions } from "../options.ts";
 import { TaskRunner } from "../thread/task-runner.ts";
 import { Forks } from "./forks.ts";
 import { memberLayers } from "./layers.ts";
@@ -32,8 +29,18 @@ export interface HostParts {
   readonly declaredFace?: (face: FabricFace) => Promise<FacePlugin | undefined>;
 }
 
+export interface StartedCore {
+  readonly node: CoreNode;
+  /** For further calls of the library user. Undefined without an audit log. */
+  readonly recorder: Recorder | undefined;
+}
+
 /** Starts the node of a data directory, founding or joining a cluster if it has none. On failure, everything that it acquired is released. */
-export async function hostNode(options: NodeOptions, { layers, declaredFace }: HostParts): Promise<HostedNode> {
+export async function startCore(
+  options: CoreOptions,
+  { layers, declaredFace }: HostParts,
+  composition: Composition,
+): Promise<StartedCore> {
   checkOptions(options);
   const config = { ...options, directory: resolve(options.directory) };
   const { directory, declaration, logger = silentLogger, signal = new AbortController().signal } = config;
@@ -42,11 +49,10 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     throw new NotInitialisedError(directory, "pass `declaration` to found one or `join` to enter one");
   const createServices = async ({ face }: ClusterDeclaration): Promise<NodeServices> => {
     const { faces = [] } = config;
-    const services = [snapshotService(config.snapshots), removalService(), diskService(), ...(config.services ?? [])];
     const declared = faces.some(({ protocol }) => protocol === face.kind.protocol)
       ? undefined
       : await declaredFace?.(face);
-    return NodeServices.create(services, declared === undefined ? faces : [declared, ...faces]);
+    return NodeServices.create(composition, declared === undefined ? faces : [declared, ...faces]);
   };
   // Released in reverse order when the start fails or the node stops.
   const taken = new ReleaseStack();
@@ -67,22 +73,27 @@ export async function hostNode(options: NodeOptions, { layers, declaredFace }: H
     taken.use(node.discovery);
     return await run(
       { ...parts, node, admin, tasks, services: services ?? (await createServices(node.declaration)) },
+      composition,
       taken,
     );
   } catch (error) {
     await taken.release();
-    throw await withWayBack(directory, rootOf(error));
+    throw rootOf(error);
   }
 }
 
-async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: ReleaseStack): Promise<HostedNode> {
+async function run(
+  parts: PrepareOptions & Omit<NodeParts, "cluster">,
+  composition: Composition,
+  taken: ReleaseStack,
+): Promise<StartedCore> {
   const { config, layers, data, node, disk, clock, random, logger, metrics } = parts;
   const { promise: damaged, resolve: onDamage } = Promise.withResolvers<FabricError>();
   const { sink = "file" } = config.audit ?? {};
   const audit = sink === "none" ? undefined : (await import("../audit/node-audit.ts")).openNodeAudit(sink, parts);
   if (audit !== undefined) taken.use(audit.log);
   const forks = new Forks(data.paths);
-  const ballast = taken.use(new Ballast(join(data.paths.directory, ballastName), clock, logger));
+  const diskGauge = taken.use(composition.openDisk(data.paths.directory, clock, logger));
   let hasDiverged = false;
   // These run after the member has closed log and store.
   taken.defer(() => forks.isFound && forks.setAside(layers, { disk, clock, random, logger, metrics }));
@@ -97,7 +108,7 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
     onDamage(error);
   };
   const cluster = new ClusterMember(node.declaration, {
-    ...memberLayers({ ...parts, forks, ballast, onDamage }),
+    ...memberLayers({ ...parts, forks, diskGauge, onDamage }),
     rollback: stamp.rollback,
     stateCheck: { intervalMs: config.stateCheckMs ?? 1000 * defaultStateCheckSeconds, onDiverged },
     onDeclared: (declaration) => running.declared(declaration),
@@ -105,5 +116,5 @@ async function run(parts: PrepareOptions & Omit<NodeParts, "cluster">, taken: Re
   const running: NodeProcess = new NodeProcess({ ...parts, cluster, audit }, taken);
   await running.start();
   void damaged.then((error) => running.fail(error));
-  return audit?.handle(running) ?? running;
+  return { node: audit?.handle(running) ?? running, recorder: audit?.recorder };
 }

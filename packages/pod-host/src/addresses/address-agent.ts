@@ -4,7 +4,8 @@ import { waitAtMost } from "@revoada/fabric/util";
 import type { Service } from "@revoada/pod-network";
 import { type Informer, retry, sleep } from "@revoada/workload/controller";
 import { type AddressPool, apiPortsOf } from "@revoada/workload/internal";
-import type { RuntimeReport, ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
+import type { RuntimeReport } from "../programs.ts";
 import { AddressHost } from "./address-host.ts";
 import { AddressKeeper } from "./address-keeper.ts";
 import { AddressLog } from "./address-log.ts";
@@ -58,7 +59,7 @@ function hasPodOn({ endpoints }: Service, name: string): boolean {
 
 /** Runs a keeper for each address in use, and tells the other nodes how well this one could serve it. */
 export class AddressAgent implements AsyncDisposable {
-  readonly #context: ServiceContext;
+  readonly #context: PodHostNeeds;
   readonly #sources: AgentSources;
   readonly #host: AddressHost;
   readonly #log: AddressLog;
@@ -78,7 +79,7 @@ export class AddressAgent implements AsyncDisposable {
   #isChecked = false;
   #isQueued = false;
 
-  constructor(context: ServiceContext, options: AddressOptions, sources: AgentSources) {
+  constructor(context: PodHostNeeds, options: AddressOptions, sources: AgentSources) {
     this.#context = context;
     this.#sources = sources;
     this.#host = new AddressHost(context, options);

@@ -1,5 +1,4 @@
-import type { ClusterNode, Metrics } from "@revoada/fabric";
-import type { ServiceProblem } from "../../../host/src/service.ts";
+import type { ClusterNode, Metrics, ServiceProblem } from "@revoada/fabric";
 import type { Claim } from "./core/claim.ts";
 import { findingAt } from "./core/findings.ts";
 

@@ -1,9 +1,10 @@
 import { execFile } from "node:child_process";
 import { access, constants } from "node:fs/promises";
 import { FabricError } from "@revoada/fabric";
+import { ownInterfaces } from "@revoada/fabric/node";
+import { hostOf } from "@revoada/fabric/util";
 import { FloatingLinks } from "@revoada/pod-network";
-import { hostOf, ownInterfaces } from "../../../host/src/peers/addresses.ts";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import { maxWitnesses } from "./core/claim.ts";
 import { linksKey } from "./core/offers.ts";
 import { routedDevice } from "./keeper-ports.ts";
@@ -21,7 +22,7 @@ const gatewayMs = 30_000;
 export class AddressHost {
   readonly links: FloatingLinks = new FloatingLinks();
   wildcardPorts: readonly number[] = [];
-  readonly #context: ServiceContext;
+  readonly #context: PodHostNeeds;
   readonly #options: AddressOptions;
   readonly #witnesses = new Map<string, { readonly chosen: Promise<readonly string[]>; readonly untilMs: number }>();
   /** Whether each witness answered TCP when it was first chosen. Some gateways drop it. */
@@ -33,7 +34,7 @@ export class AddressHost {
   #unusable: string | undefined;
   #checkAtMs = -Infinity;
 
-  constructor(context: ServiceContext, options: AddressOptions) {
+  constructor(context: PodHostNeeds, options: AddressOptions) {
     this.#context = context;
     this.#options = options;
   }

@@ -1,6 +1,6 @@
 import { EventWriter } from "@revoada/workload/internal";
 import { objectOf } from "@revoada/workload/objects";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import type { AddressState } from "./core/offers.ts";
 
 /** A node that failed with an address leaves it to the others for this long. */
@@ -21,11 +21,11 @@ interface Entry {
 
 /** The state of each address on this node. A change is logged, counted, and recorded as an event of the address's Services. */
 export class AddressLog implements Disposable {
-  readonly #context: ServiceContext;
+  readonly #context: PodHostNeeds;
   readonly #events: EventWriter;
   readonly #entries = new Map<string, Entry>();
 
-  constructor(context: ServiceContext) {
+  constructor(context: PodHostNeeds) {
     this.#context = context;
     this.#events = new EventWriter(context.objects, context.clock, context.logger);
   }

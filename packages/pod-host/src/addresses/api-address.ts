@@ -1,14 +1,14 @@
+import type { ServiceHost } from "@revoada/fabric";
 import { sleep } from "@revoada/fabric/util";
-import type { ServiceContext } from "../../../host/src/service.ts";
 import { knock } from "./knock.ts";
-import { listAddresses } from "./orders.ts";
+import { type AddressNode, listAddresses } from "./orders.ts";
 
 /** Covers the probes before the first use of an address. */
 const waitMs = 8_000;
 
 /** Waits for an API to answer at the floating address, and resolves with the reason if it does not. */
 export async function whyApiIsSilent(
-  context: ServiceContext,
+  context: AddressNode & Pick<ServiceHost, "clock">,
   address: string,
   port: number,
 ): Promise<string | undefined> {

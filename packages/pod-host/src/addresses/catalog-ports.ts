@@ -1,7 +1,7 @@
 import { isFabricError, type ResourceRef, type Revision } from "@revoada/fabric";
 import type { Informer } from "@revoada/workload/controller";
 import { addressPoolRef } from "@revoada/workload/internal";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import { claimKind } from "./core/claim.ts";
 import { restartMs } from "./core/tenure.ts";
 import type { KeeperPorts } from "./keeper-ports.ts";
@@ -22,7 +22,7 @@ function unlessEnded<Result>(call: Promise<Result>): Promise<Result | undefined>
 /** The leases and the claim of one address. */
 export function catalogPorts(
   address: string,
-  { node, catalog: { leases }, objects }: ServiceContext,
+  { node, catalog: { leases }, objects }: PodHostNeeds,
   informer: Informer,
 ): Pick<KeeperPorts, "leases" | "write"> {
   const ref = claimRef(address);

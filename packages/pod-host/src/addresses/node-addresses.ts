@@ -1,8 +1,9 @@
-import { silentLogger } from "@revoada/fabric";
+import { type ServiceProblem, silentLogger } from "@revoada/fabric";
 import { retry, sleep } from "@revoada/fabric/util";
 import { Informer, isDecodable } from "@revoada/workload/controller";
 import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/internal";
-import type { RuntimeReport, ServiceContext, ServiceProblem } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
+import type { RuntimeReport } from "../programs.ts";
 import type { AddressAgent, Forwarding } from "./address-agent.ts";
 import { AddressHealth } from "./address-health.ts";
 import { claimRef } from "./catalog-ports.ts";
@@ -27,7 +28,7 @@ export class NodeAddresses implements AsyncDisposable {
   #loading: Promise<void> | undefined;
 
   /** Without `options` the node holds no address. `onChange` is called when the pool or `needsForwarding` has changed. */
-  constructor(context: ServiceContext, options: AddressOptions | undefined, onChange: () => void) {
+  constructor(context: PodHostNeeds, options: AddressOptions | undefined, onChange: () => void) {
     const { signal } = this.#stop;
     this.#onChange = onChange;
     this.#health = new AddressHealth(context.metrics);
@@ -84,7 +85,7 @@ export class NodeAddresses implements AsyncDisposable {
     this.agent = undefined;
   }
 
-  async #sample(context: ServiceContext, informer: Informer): Promise<void> {
+  async #sample(context: PodHostNeeds, informer: Informer): Promise<void> {
     const { listAddresses } = await import("./orders.ts");
     let listed: readonly string[] = [];
     for (let count = 0; !context.signal.aborted; count += 1) {
@@ -102,7 +103,7 @@ export class NodeAddresses implements AsyncDisposable {
     }
   }
 
-  async #load(context: ServiceContext, options: AddressOptions, informer: Informer): Promise<void> {
+  async #load(context: PodHostNeeds, options: AddressOptions, informer: Informer): Promise<void> {
     const module = await import("./address-agent.ts");
     if (this.#stop.signal.aborted) return;
     this.agent = new module.AddressAgent(context, options, {

@@ -1,5 +1,5 @@
 import { InvalidValueError } from "@revoada/fabric";
-import { refuseUnknown } from "../../../host/src/checks.ts";
+import { refuseUnknown } from "@revoada/fabric/util";
 
 /** How this node holds floating addresses. The pool belongs to the cluster. */
 export interface AddressOptions {

@@ -1,18 +1,19 @@
 /** `revoada address set` and `list`. */
-import { type CatalogObject, InvalidValueError } from "@revoada/fabric";
+import { type CatalogObject, InvalidValueError, type ServiceHost } from "@revoada/fabric";
+import { ownInterfaces } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
-import { FieldReader } from "@revoada/fabric/util";
+import { FieldReader, hostOf } from "@revoada/fabric/util";
 import { isDecodable } from "@revoada/workload/controller";
 import { type AddressPool, addressPoolRef, faultOf, readAddressPool } from "@revoada/workload/internal";
 import { type Node, objectOf, type Service } from "@revoada/workload/objects";
-import { hostOf, ownInterfaces } from "../../../host/src/peers/addresses.ts";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import { programsKey } from "../keys.ts";
 import { claimKind, readClaim } from "./core/claim.ts";
 import { holderAt, problemAt } from "./core/offers.ts";
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
-type Context = Pick<ServiceContext, "objects" | "nodes" | "provided" | "signal">;
+/** What the pool of floating addresses needs of a node. */
+export type AddressNode = Pick<ServiceHost, "objects" | "nodes" | "service" | "signal">;
 
 function readOrder(value: unknown): AddressOrder {
   const fields = new FieldReader(value ?? {}, "address");
@@ -39,12 +40,16 @@ function readOrder(value: unknown): AddressOrder {
 }
 
 /** Needs no quorum. */
-async function listValid({ objects, signal }: Context, group: string, kind: string): Promise<readonly CatalogObject[]> {
+async function listValid(
+  { objects, signal }: AddressNode,
+  group: string,
+  kind: string,
+): Promise<readonly CatalogObject[]> {
   const { items } = await objects.list({ group, kind }, { consistency: "stale", signal });
   return items.filter((item) => isDecodable(item) && faultOf(item.ref, item.value) === undefined);
 }
 
-async function surroundingsOf(context: Context): Promise<PoolSurroundings> {
+async function surroundingsOf(context: AddressNode): Promise<PoolSurroundings> {
   const ranges = await listValid(context, "networking.k8s.io", "ServiceCIDR");
   const range = ranges.find(({ ref }) => ref.name === "kubernetes")?.value["spec"] as { cidrs?: string[] } | undefined;
   // Gossip may have forgotten a node that is down.
@@ -57,13 +62,13 @@ async function surroundingsOf(context: Context): Promise<PoolSurroundings> {
       ...registered.map(({ address }) => address),
       ...ownInterfaces().flatMap(({ cidr }) => cidr ?? []),
     ],
-    podRange: context.provided.programs?.podRange,
+    podRange: context.service(programsKey)?.podRange,
     serviceRange: range?.cidrs?.[0],
   };
 }
 
 /** Checks an {@link AddressOrder} and stores it. Rejects with `ADDRESS_INVALID`, and then changes nothing. */
-export async function setAddresses(context: Context, given: unknown): Promise<AddressReport> {
+export async function setAddresses(context: AddressNode, given: unknown): Promise<AddressReport> {
   const order = readOrder(given);
   const checked = order.pool && checkAddressPool(order.pool, await surroundingsOf(context));
   const { group, kind, name } = addressPoolRef;
@@ -85,8 +90,8 @@ export async function setAddresses(context: Context, given: unknown): Promise<Ad
   return listAddresses(context, next);
 }
 
-/** Needs no quorum. */
-export async function listAddresses(context: Context, known?: AddressPool): Promise<AddressReport> {
+/** The cluster's floating addresses. Needs no quorum. */
+export async function listAddresses(context: AddressNode, known?: AddressPool): Promise<AddressReport> {
   const { group, kind, name } = addressPoolRef;
   const pool =
     known ?? readAddressPool((await listValid(context, group, kind)).find(({ ref }) => ref.name === name)?.value);

@@ -4,6 +4,8 @@ import { kubernetesEndpointKey } from "@revoada/access";
 import type { AgentAccess } from "@revoada/fabric";
 import {
   formatAddress,
+  hostOf,
+  isLoopback,
   messageOf,
   Notifier,
   onAbort,
@@ -14,15 +16,15 @@ import {
 } from "@revoada/fabric/util";
 import { kubeletPort, metricsFact } from "@revoada/workload/internal";
 import { type Node, objectOf } from "@revoada/workload/objects";
-import { hostOf, isLoopback } from "../../../host/src/peers/addresses.ts";
-import type { RuntimeReport, ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
+import type { RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { kubeletProtocol, maxConnections } from "./protocol.ts";
 import type { KubeletServer } from "./server.ts";
 
 const replayWaitMs = 30_000;
 
-interface ListenerContext extends ServiceContext {
+interface ListenerContext extends PodHostNeeds {
   readonly agents: AgentAccess;
   /** The Node's `InternalIP`. */
   readonly address: () => string;

@@ -8,7 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { callbackify } from "node:util";
 import { type Duplex as PeerStream, FabricError, InvalidValueError, type NodeId } from "@revoada/fabric";
 import { waitAtMost } from "@revoada/fabric/util";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { kubeletProtocol } from "./protocol.ts";
 import type { KubeletServer } from "./server.ts";
@@ -16,7 +16,7 @@ import type { KubeletServer } from "./server.ts";
 const openTimeoutMs = 5_000;
 const maxAttempts = 8;
 
-type RelayContext = Pick<ServiceContext, "nodes" | "transport" | "clock" | "random">;
+type RelayContext = Pick<PodHostNeeds, "nodes" | "transport" | "clock" | "random">;
 
 function byteStream(peer: PeerStream, messages: AsyncIterator<Uint8Array>): Duplex {
   const send = callbackify((bytes: Uint8Array) => peer.send(new Uint8Array(bytes)));

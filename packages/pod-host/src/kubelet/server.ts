@@ -6,7 +6,7 @@ import { type AgentAccess, InvalidValueError, type NodeId } from "@revoada/fabri
 import { messageOf, onAbort, waitAtMost } from "@revoada/fabric/util";
 import { askAgent, nodePages } from "@revoada/workload/internal";
 import { anonymous, describeDenial, openRbac, type Rbac } from "@revoada/workload/rbac";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import { maxConnections } from "./protocol.ts";
 
 /** For the handshake, for the first request, and for each answer. */
@@ -28,10 +28,7 @@ interface Answer {
   readonly type?: string;
 }
 
-type ServerContext = Pick<
-  ServiceContext,
-  "nodes" | "objects" | "access" | "auditor" | "clock" | "logger" | "signal"
-> & {
+type ServerContext = Pick<PodHostNeeds, "nodes" | "objects" | "access" | "auditor" | "clock" | "logger" | "signal"> & {
   readonly agents: AgentAccess;
 };
 type Target = { readonly id: NodeId; readonly name: string };

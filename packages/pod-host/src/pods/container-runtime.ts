@@ -1,8 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { PodRuntimeError } from "@revoada/fabric";
+import { isLoopback } from "@revoada/fabric/util";
 import type { RuntimeInfo } from "@revoada/runtime-cri";
-import { isLoopback } from "../../../host/src/peers/addresses.ts";
+import { registryKey } from "../keys.ts";
 import { admitRegistry } from "./crio-registry.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import type { RuntimeContext, RuntimeNetwork, RuntimePlugin } from "./runtime-plugin.ts";
@@ -105,7 +106,7 @@ export async function openContainers(
   context: RuntimeContext,
 ): ReturnType<RuntimePlugin["open"]> {
   const { node, directory, transport, address, witness, networkOptions, logger } = context;
-  const { registry } = context.provided;
+  const registry = context.service(registryKey);
   const mirror = registry && (async (): Promise<string> => new URL(await registry.url()).host);
   if (socket === "off")
     await removeContainers(directory, removalGraceMs).catch((error: unknown) =>

@@ -1,5 +1,12 @@
 import { existsSync } from "node:fs";
-import { type ClusterNode, type ClusterNodes, type ObjectCatalog, PodRuntimeError, type RunPod } from "@revoada/fabric";
+import {
+  type ClusterNode,
+  type ClusterNodes,
+  defaultPodRange,
+  type ObjectCatalog,
+  PodRuntimeError,
+  type RunPod,
+} from "@revoada/fabric";
 import {
   type HostPort,
   KernelNetwork,
@@ -19,9 +26,9 @@ import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue }
 import { apiPortsOf, metricsFact } from "@revoada/workload/internal";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
-import { defaultPodRange } from "../../../host/src/defaults.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import { NodePolicies, type NodePoliciesOptions } from "../policies/node-policies.ts";
-import type { RuntimeReport, ServiceContext } from "../../../host/src/service.ts";
+import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
@@ -40,7 +47,7 @@ const selectors = [
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
 ];
 
-export interface NodeNetworkOptions extends TaskContext, Pick<ServiceContext, "signer" | "deriveKey" | "metrics"> {
+export interface NodeNetworkOptions extends TaskContext, Pick<PodHostNeeds, "signer" | "deriveKey" | "metrics"> {
   readonly node: { readonly name: string; readonly address: string };
   readonly config: PodNetworkOptions;
   /** Addresses of this node that no Service may take. */

@@ -1,18 +1,19 @@
 import { randomUUID } from "node:crypto";
 import {
+  type AgentAccess,
   type AgentCall,
   type AgentStream,
-  type Control,
   FabricError,
   type FaceUser,
   InvalidValueError,
   type PlainValue,
   type PodName,
   type ServedFaceContext,
+  type ServiceHost,
+  type ServiceMethod,
+  UnknownIdError,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
-import { UnknownIdError } from "../../../host/src/errors.ts";
-import { answerOn } from "../../../host/src/control/plain.ts";
+import { auditAgentCall, fieldOf, FieldReader } from "@revoada/fabric/util";
 
 /** Access to the control socket grants administrator rights. */
 const user: FaceUser = { name: "admin", groups: ["system:masters"] };
@@ -29,24 +30,31 @@ const maxNameLength = 1_024;
 type PodServices = Pick<ServedFaceContext, "nodes" | "agents">;
 
 /**
- * Registers what a node can be asked about running pods. `pod.open` answers with a stream: the id of the call, then the frames of the agent. `pod.send` sends a frame to the
- * call of an id.
+ * What a node can be asked about running pods. `pod.open` answers with a stream: the id of the call, then the frames of the agent. `pod.send` sends a
+ * frame to the call of an id.
  */
-export function registerPodControl(control: Control, services: PodServices): void {
+export function podMethods(agents: AgentAccess): readonly ServiceMethod<Pick<ServiceHost, "nodes">>[] {
   const calls = new Map<string, AgentStream>();
-  control.register("pod.open", (parameters, { signal }) => run(calls, services, parseOrder(parameters), signal));
-  answerOn(control)("pod.send", async (parameters) => {
-    const fields = new FieldReader(parameters ?? {}, "frame");
-    const [id, channel] = [
-      fields.string("id", { maxLength: maxNameLength }),
-      fields.oneOf("channel", ["stdin", "resize"]),
-    ];
-    const bytes = fields.bytes("bytes");
-    fields.finish();
-    const call = calls.get(id);
-    if (call === undefined) throw new FabricError("AGENT_NOT_RUNNING", "the command has ended");
-    await call.send({ channel, bytes });
-  });
+  return [
+    {
+      name: "pod.open",
+      audit: { input: (order) => auditAgentCall(fieldOf(order, "call")), isEndless: true },
+      stream: (parameters, { host, signal }) =>
+        run(calls, { nodes: host.nodes, agents }, parseOrder(parameters), signal),
+    },
+    { name: "pod.send", audit: { skips: () => true }, answer: (parameters) => send(calls, parameters) },
+  ];
+}
+
+async function send(calls: ReadonlyMap<string, AgentStream>, parameters: PlainValue): Promise<void> {
+  const fields = new FieldReader(parameters ?? {}, "frame");
+  const id = fields.string("id", { maxLength: maxNameLength });
+  const channel = fields.oneOf("channel", ["stdin", "resize"]);
+  const bytes = fields.bytes("bytes");
+  fields.finish();
+  const call = calls.get(id);
+  if (call === undefined) throw new FabricError("AGENT_NOT_RUNNING", "the command has ended");
+  await call.send({ channel, bytes });
 }
 
 async function* run(

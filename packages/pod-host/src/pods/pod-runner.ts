@@ -8,13 +8,15 @@ import {
   type AgentCall,
   type AgentStream,
   type DeviceSource,
+  FacePackageError,
   type NodeId,
-  type VolumePlugin,
   PodRuntimeError,
+  type ServiceProblem,
+  type VolumePlugin,
 } from "@revoada/fabric";
 import { privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { removeTree } from "@revoada/fabric/runtime";
-import { waitAtMost } from "@revoada/fabric/util";
+import { hostOf, waitAtMost } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import {
   agentAccess,
@@ -31,13 +33,11 @@ import { claimRefsOf, gitVersionOf, withRuntimeProblem } from "@revoada/workload
 import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { AddressOptions } from "../addresses/options.ts";
-import { FacePackageError } from "../../../host/src/errors.ts";
-import { staticManifests } from "./static-manifests.ts";
+import { registryKey } from "../keys.ts";
 import { KubeletListener } from "../kubelet/listener.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import type { PolicyMode } from "../policies/policy-mode.ts";
-import { hostOf } from "../../../host/src/peers/addresses.ts";
-import type { NetworkPolicyReport, RuntimeReport, ServiceContext, ServiceProblem } from "../../../host/src/service.ts";
-import { version } from "../../../host/src/version.ts";
+import type { NetworkPolicyReport, RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";
 import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
 import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
@@ -46,6 +46,7 @@ import type { NodeNetwork } from "./node-network.ts";
 import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
 import type { PodNetworkOptions } from "./options.ts";
 import type { OpenedRuntime, RuntimeContext, RuntimePlugin } from "./runtime-plugin.ts";
+import { staticManifests } from "./static-manifests.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 5_000;
@@ -84,7 +85,7 @@ export interface WorkloadOptions {
   readonly metricsListen?: string | undefined;
 }
 
-type PodRunnerOptions = ServiceContext & WorkloadOptions & { readonly policyMode: PolicyMode };
+type PodRunnerOptions = PodHostNeeds & WorkloadOptions & { readonly policyMode: PolicyMode };
 
 /**
  * Starts the node's runtimes, pod network and agent. A node without a runtime still registers itself.
@@ -313,7 +314,7 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async #startNetwork(): Promise<void> {
-    const { node, network: config, objects, nodes, provided, signer, deriveKey, metrics } = this.#options;
+    const { node, network: config, objects, nodes, service, signer, deriveKey, metrics } = this.#options;
     if (config === undefined) return;
     const directory = networkDirectory(this.#options.directory);
     const isRouter = config.mode !== undefined && config.mode !== "auto" && config.mode !== "off";
@@ -323,7 +324,7 @@ export class PodRunner implements AsyncDisposable {
     this.#network = await module.NodeNetwork.start({
       ...{ ...this.#context, config, objects, nodes, directory, signer, deriveKey, metrics },
       node: { name: node.name, address: this.#address },
-      reserved: [node.adminListen ?? "", ...(provided.registry?.addresses ?? [])],
+      reserved: [node.adminListen ?? "", ...(service(registryKey)?.addresses ?? [])],
       addresses: this.#addresses,
       cniDirectory: containers?.cniDirectory,
       policies: {
@@ -367,7 +368,7 @@ export class PodRunner implements AsyncDisposable {
         strategy: () => cluster.declaration.strategy.sessions,
       },
       nodeInfo: {
-        kubeletVersion: gitVersionOf(version),
+        kubeletVersion: gitVersionOf(node.version),
         containerRuntimeVersion: containers?.version ?? "",
       },
       objects,

@@ -1,6 +1,6 @@
 import type { PodRuntime, RunPod } from "@revoada/fabric";
 import type { WitnessedNode } from "@revoada/fabric/runtime";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
 /** A way to run the programs of pods. */
@@ -45,7 +45,7 @@ export interface PodHostPort {
 }
 
 /** The node that a runtime is opened on. */
-export interface RuntimeContext extends ServiceContext {
+export interface RuntimeContext extends PodHostNeeds {
   /** The node's IP address. */
   readonly address: string;
   readonly witness: WitnessedNode;

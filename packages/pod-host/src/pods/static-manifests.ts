@@ -1,12 +1,12 @@
-import { existsSync } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import type { FacePlugin, Logger } from "@revoada/fabric";
 import { parseObjectValue } from "@revoada/fabric/objects";
 import { defaultFormats, isEmptyBody, maxDocumentBytes } from "@revoada/format";
 import { staticPodProblem } from "@revoada/workload/agent";
 import { objectOf, type Pod } from "@revoada/workload/objects";
-import { readBounded } from "../../../host/src/files.ts";
 
 const manifestPattern = /\.(?:ya?ml|json)$/i;
 /** Editors keep swap and lock files under hidden names. */
@@ -61,10 +61,17 @@ async function versionOf(directory: string, paths: readonly string[]): Promise<s
   return (await Promise.all(versions)).join("\n");
 }
 
+async function readDocument(path: string): Promise<Uint8Array> {
+  // `end` is inclusive, so one byte too many shows.
+  const bytes = await buffer(createReadStream(path, { end: maxDocumentBytes }));
+  if (bytes.length > maxDocumentBytes) throw new Error(`${path} has more than ${maxDocumentBytes} bytes`);
+  return bytes;
+}
+
 async function readManifest(path: string): Promise<readonly Pod[]> {
   const format = defaultFormats().get(extname(path).toLowerCase() === ".json" ? "json" : "yaml");
   try {
-    return format.decode(await readBounded(path, maxDocumentBytes, path), path).map(({ ref, value }) => {
+    return format.decode(await readDocument(path), path).map(({ ref, value }) => {
       const pod = objectOf<Pod>({ ref, value: parseObjectValue(value) });
       const problem = staticPodProblem(pod);
       if (problem !== undefined) throw new Error(`${ref.name}: ${problem}`);
@@ -84,7 +91,7 @@ async function readBootFiles(
 ): Promise<readonly Pod[]> {
   const module = await boot.load();
   const files = paths.map(async (path) => {
-    const bytes = await readBounded(join(directory, path), maxDocumentBytes, path);
+    const bytes = await readDocument(join(directory, path));
     const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
     return { path, text: new TextDecoder(encoding).decode(bytes) };
   });

@@ -5,7 +5,7 @@ import { hasPolicyRules } from "@revoada/pod-network";
 import type { StoredPolicy } from "@revoada/pod-network/policies";
 import { sleep, WorkQueue } from "@revoada/workload/controller";
 import { isStaticUid, policyView, policyViewRanges, servedPolicyView } from "@revoada/workload/internal";
-import type { NetworkPolicyReport } from "../../../host/src/service.ts";
+import type { NetworkPolicyReport } from "../programs.ts";
 import type { Enforcer, EnforcerOptions } from "./enforcer.ts";
 import { Mirror } from "./mirror.ts";
 import type { PolicyMode } from "./policy-mode.ts";

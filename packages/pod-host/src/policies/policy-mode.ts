@@ -1,11 +1,11 @@
-import { NodeRestrictedError, silentLogger } from "@revoada/fabric";
+import { NodeRestrictedError, type PlainValue, silentLogger } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { FieldReader, keyAfter } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import { WorkQueue } from "@revoada/workload/controller";
 import { policyModeKey } from "@revoada/workload/internal";
-import { answerOn } from "../../../host/src/control/plain.ts";
-import type { NetworkPolicyReport, ServiceContext } from "../../../host/src/service.ts";
+import type { PodHostNeeds } from "../needs.ts";
+import type { NetworkPolicyReport } from "../programs.ts";
 import { Mirror } from "./mirror.ts";
 
 type Mode = NetworkPolicyReport["mode"];
@@ -16,11 +16,11 @@ const policies = { group: "networking.k8s.io", kind: "NetworkPolicy" };
 /** Whether the cluster enforces its NetworkPolicies. Policies that an earlier release stored were never tried, so they wait for the operator. */
 export class PolicyMode {
   onChange: (() => void) | undefined;
-  readonly #context: ServiceContext;
+  readonly #context: PodHostNeeds;
   readonly #mirror: Mirror<Mode>;
 
   /** `founded` resolves once a founder has written the mode of its new cluster. */
-  constructor(context: ServiceContext, founded: Promise<void> | undefined) {
+  constructor(context: PodHostNeeds, founded: Promise<void> | undefined) {
     this.#context = context;
     const decisions = new WorkQueue({ ...context, logger: silentLogger }, async () => {
       await founded;
@@ -35,12 +35,6 @@ export class PolicyMode {
         context.metrics.gauge("revoada_network_policies_enforced", this.current === "enforced" ? 1 : 0);
         this.onChange?.();
       },
-    });
-    answerOn(context.control)("networkPolicy.set", (parameters, signal) => {
-      const fields = new FieldReader(parameters ?? {}, "networkPolicy");
-      const [mode, dryRun] = [fields.oneOf("mode", ["enforced", "paused"]), fields.boolean("dryRun", false)];
-      fields.finish();
-      return this.#set(mode, dryRun, signal);
     });
   }
 
@@ -75,7 +69,12 @@ export class PolicyMode {
       logger.warn("the stored NetworkPolicies are not enforced until you run revoada network-policy enforce");
   }
 
-  async #set(mode: Mode, dryRun: boolean, signal: AbortSignal): Promise<unknown> {
+  /** The method `networkPolicy.set`. */
+  async set(parameters: PlainValue, signal: AbortSignal): Promise<unknown> {
+    const fields = new FieldReader(parameters ?? {}, "networkPolicy");
+    const mode = fields.oneOf("mode", ["enforced", "paused"]);
+    const dryRun = fields.boolean("dryRun", false);
+    fields.finish();
     const { catalog, objects } = this.#context;
     if (this.#isLimited()) throw new NodeRestrictedError("enforce or pause NetworkPolicies");
     const { items } = await objects.list(policies, { signal });

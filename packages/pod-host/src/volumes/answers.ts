@@ -4,8 +4,9 @@ import { dirname, resolve } from "node:path";
 import type { Duplex, NodeId } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
-import { measureDirectories } from "@revoada/workload/unstable/volumes";
 import { objectOf } from "@revoada/workload/objects";
+import { measureDirectories } from "@revoada/workload/unstable/volumes";
+import { programsKey } from "../keys.ts";
 import { whyDiskMissing } from "../pods/volume-disk.ts";
 import { hasGnuTar, pack } from "./archive.ts";
 import { callRemote, fieldsOf, type HeldClaim, serveStream, toMessage, type VolumeCall } from "./calls.ts";
@@ -51,10 +52,10 @@ async function idleDirectory(
   { claim, hold }: HeldClaim,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { objects, provided, node, clock } = context;
+  const { objects, node, clock } = context;
   const { volume } = await requireHold(context, claim, hold);
   const deadlineMs = clock.monotonicMs() + releaseMs;
-  while ((await provided.programs?.usesClaim?.(claim)) === true) {
+  while ((await context.service(programsKey)?.usesClaim?.(claim)) === true) {
     if (clock.monotonicMs() > deadlineMs)
       throw new VolumeError("VOLUME_BUSY", `a program on node ${node.name} may still use claim ${claimText(claim)}`);
     await sleepOrThrow(pollMs, { clock, signal });

@@ -1,19 +1,17 @@
-import { resolve } from "node:path";
-import { decryptWithKeyFile } from "@revoada/access";
-import { type BackupHost, type BackupService, type BackupVolumes, openBackups } from "@revoada/backup";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { BackupVolumes } from "@revoada/backup";
+import { programsKey } from "../keys.ts";
+import { stagedMarks } from "../pods/local-volumes.ts";
 import { pack, unpack } from "./archive.ts";
 import { holdClaims } from "./claim-hold.ts";
-import { volumeDirectory } from "./context.ts";
+import { volumeDirectory, type VolumeNode } from "./context.ts";
 import { newCopy } from "./copies.ts";
-import { stagedMarks } from "../pods/local-volumes.ts";
-import { isOnLink } from "../../../host/src/services/snapshots/restore.ts";
 
 /** More than the default at which pods are evicted. */
 const minReserveBytes = 512 * 2 ** 20;
 
-function volumesOf(context: ServiceContext): BackupVolumes | undefined {
-  const { agents, whileFrozen, checkFreezer, diskReserveBytes = 0 } = context.provided.programs ?? {};
+/** The local volumes of a node, as backups need them. Undefined if it cannot freeze its pods. */
+export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
+  const { agents, whileFrozen, checkFreezer, diskReserveBytes = 0 } = context.service(programsKey) ?? {};
   if (agents === undefined || whileFrozen === undefined) return undefined;
   const reserveBytes = Math.max(minReserveBytes, 1.25 * diskReserveBytes);
   return {
@@ -37,23 +35,4 @@ function volumesOf(context: ServiceContext): BackupVolumes | undefined {
       return copy.path;
     },
   };
-}
-
-export function openOn(context: ServiceContext, given: Pick<BackupHost, "restic" | "protocol">): BackupService {
-  const { cluster, node, provided, logger } = context;
-  return openBackups({
-    ...context,
-    ...given,
-    clusterId: cluster.origin().genesis.clusterId,
-    nodeName: node.name,
-    directory: resolve(context.directory),
-    content: provided.heldBlobs,
-    volumes: volumesOf(context),
-    isOnLink: (address) => isOnLink(context, address),
-    async plainValue(entry, keyFile, signal) {
-      const large = await (await provided.heldBlobs?.())?.largeValue?.(entry, signal);
-      return large ?? decryptWithKeyFile(keyFile, entry.key, entry.value) ?? entry.value;
-    },
-    logger: logger.child({ layer: "backup" }),
-  });
 }

@@ -1,21 +1,18 @@
 import { join, resolve } from "node:path";
-import type { Catalog, ClusterNodes, Messenger, NodeId, Protocol } from "@revoada/fabric";
-import type { ServiceContext } from "../../../host/src/service.ts";
+import type { Catalog, ClusterNodes, Messenger, NodeId, Protocol, ServiceHost } from "@revoada/fabric";
 
 /** What moving and listing volumes needs of a node. */
 export interface VolumeNode extends Pick<
-  ServiceContext,
-  "directory" | "objects" | "clock" | "random" | "logger" | "metrics" | "signal"
+  ServiceHost,
+  "service" | "directory" | "objects" | "clock" | "random" | "logger" | "metrics" | "signal"
 > {
   readonly node: { readonly id: NodeId; readonly name: string };
   readonly nodes: Pick<ClusterNodes, "list" | "formation">;
   readonly catalog: Pick<Catalog, "leases">;
   readonly transport: Messenger;
-  readonly provided: {
-    readonly programs?: Pick<NonNullable<ServiceContext["provided"]["programs"]>, "diskReserveBytes" | "usesClaim">;
-  };
 }
 
+/** A PersistentVolumeClaim. */
 export interface ClaimName {
   readonly namespace: string;
   readonly name: string;

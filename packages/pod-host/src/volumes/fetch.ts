@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { waitAtMost } from "@revoada/fabric/util";
 import { objectOf } from "@revoada/workload/objects";
 import { archiveLimitOf, reserveOf } from "@revoada/workload/unstable/volumes";
+import { programsKey } from "../keys.ts";
 import { archiveDigest } from "./archive-digest.ts";
 import { pack, unpack } from "./archive.ts";
 import { callRemote, type HeldClaim } from "./calls.ts";
@@ -28,7 +29,7 @@ async function diskOf(context: VolumeNode): Promise<{ readonly freeBytes: number
     .catch(() => statfs(context.directory));
   return {
     freeBytes: bavail * bsize,
-    reserveBytes: reserveOf(blocks * bsize, context.provided.programs?.diskReserveBytes),
+    reserveBytes: reserveOf(blocks * bsize, context.service(programsKey)?.diskReserveBytes),
   };
 }
 

@@ -1,7 +1,5 @@
-import { FabricError, isFabricError, NodeRestrictedError, type PlainValue } from "@revoada/fabric";
+import { FabricError, isFabricError, NodeRestrictedError, type PlainValue, UnknownIdError } from "@revoada/fabric";
 import { FieldReader, messageOf } from "@revoada/fabric/util";
-import { toPlain } from "../../../host/src/control/plain.ts";
-import { UnknownIdError } from "../../../host/src/errors.ts";
 import { callNode } from "./answers.ts";
 import { fieldsOf, parseClaimName } from "./calls.ts";
 import { holdClaims } from "./claim-hold.ts";
@@ -88,9 +86,9 @@ export async function* answerMove(
   context: VolumeNode,
   parameters: PlainValue,
   signal: AbortSignal,
-): AsyncGenerator<PlainValue, void> {
+): AsyncGenerator<MoveProgress, void> {
   const fields = new FieldReader(parameters ?? {}, "move");
   const [claim, to] = [fields.read("claim", parseClaimName), fields.string("to", limits)];
   fields.finish();
-  for await (const progress of moveVolume(context, claim, to, signal)) yield toPlain(progress);
+  yield* moveVolume(context, claim, to, signal);
 }

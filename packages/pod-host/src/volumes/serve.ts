@@ -1,25 +1,37 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Control } from "@revoada/fabric";
-import { whenAborted } from "@revoada/fabric/util";
+import type { ServiceMethod } from "@revoada/fabric";
+import { auditedName, fieldOf, joinWords, whenAborted } from "@revoada/fabric/util";
 import { retry } from "@revoada/workload/controller";
-import { answerOn } from "../../../host/src/control/plain.ts";
 import { volumeDirectory, type VolumeNode, volumeProtocol } from "./context.ts";
 
-/** Answers other nodes and the control socket about volumes, until the node stops. Loads the code on first use. */
-export function serveVolumes(context: VolumeNode, control: Control): void {
+/** The methods behind `revoada volume`. They load their code on first use. */
+export const volumeMethods: readonly ServiceMethod<VolumeNode>[] = [
+  {
+    name: "volume.list",
+    answer: async (_, { host, signal }) => ({ volumes: await (await import("./list.ts")).listVolumes(host, signal) }),
+  },
+  {
+    name: "volume.own",
+    answer: async (_, { host }) => ({ claims: await (await import("./list.ts")).ownClaims(host) }),
+  },
+  {
+    name: "volume.move",
+    audit: {
+      input: (order) => ({ resource: joinWords([auditedName(fieldOf(order, "claim")), fieldOf(order, "to")]) }),
+    },
+    async *stream(parameters, { host, signal }) {
+      yield* (await import("./move.ts")).answerMove(host, parameters, signal);
+    },
+  },
+];
+
+/** Answers other nodes about volumes, until the node stops. Loads the code on first use. */
+export function serveVolumes(context: VolumeNode): void {
   const withdraw = context.transport.handle(volumeProtocol, {
     onStream: async (stream) => (await import("./answers.ts")).serveVolumeCall(context, stream),
   });
   whenAborted(context.signal, withdraw);
-  const answer = answerOn(control);
-  answer("volume.list", async (_, signal) => ({
-    volumes: await (await import("./list.ts")).listVolumes(context, signal),
-  }));
-  answer("volume.own", async () => ({ claims: await (await import("./list.ts")).ownClaims(context) }));
-  control.register("volume.move", async function* (parameters, { signal }) {
-    yield* (await import("./move.ts")).answerMove(context, parameters, signal);
-  });
   void retry("failed to look for unfinished moves of volumes", context, async () => {
     const unsettled = volumeDirectory(context, "unsettled");
     for (const name of existsSync(unsettled) ? readdirSync(unsettled) : [])

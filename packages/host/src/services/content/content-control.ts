@@ -1,9 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ContentError, type ByteSource, type ClusterContent } from "@revoada/content-p2p/cluster";
+import { type ByteSource, type ClusterContent, ContentError } from "@revoada/content-p2p/cluster";
 import { InvalidValueError, parseContentHash, type PlainValue } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
-import { toPlain } from "../../control/plain.ts";
+import { FieldReader, toPlain } from "@revoada/fabric/util";
 import { BlobVerbs } from "./blob-verbs.ts";
 import type { ContentServiceOptions } from "./options.ts";
 import type { Registries } from "./registries.ts";

@@ -1,10 +1,11 @@
 import {
-  gossipRouter,
-  openClusterContent,
   type ClusterContent,
   type ContentMember,
+  gossipRouter,
+  openClusterContent,
 } from "@revoada/content-p2p/cluster";
-import { type ClusterNodes, type ProtocolHandler } from "@revoada/fabric";
+import type { ClusterNodes, ProtocolHandler } from "@revoada/fabric";
+import { programsKey } from "@revoada/pod-host";
 import { ContentControl } from "./content-control.ts";
 import type { ContentServiceOptions } from "./options.ts";
 import { Registries } from "./registries.ts";
@@ -61,7 +62,7 @@ export async function startContentService(options: ContentServiceOptions): Promi
     quotaBytes: config.quotaBytes ?? defaultQuotaBytes,
     uploadBytesPerSecond: config.uploadBytesPerSecond ?? Infinity,
     // Cached content must not cause disk pressure.
-    minFreeBytes: Math.max(minFreeBytes, Math.ceil(1.25 * (options.provided.programs?.diskReserveBytes ?? 0))),
+    minFreeBytes: Math.max(minFreeBytes, Math.ceil(1.25 * (options.service(programsKey)?.diskReserveBytes ?? 0))),
     logger: options.logger.child({ layer: "content" }),
   });
   const registries = new Registries(content, options);

@@ -1,14 +1,47 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { backupContentKey } from "@revoada/backup/service";
 import { valueBytes, withLargeValues, withLargeWrites } from "@revoada/content-p2p/large-values";
-import { contentProtocol, FabricError, type Catalog, type Control } from "@revoada/fabric";
-import type { Provided, ServiceContext, ServiceInstance } from "../../service.ts";
+import {
+  type Catalog,
+  contentProtocol,
+  FabricError,
+  type ServiceInstance,
+  type ServiceMethod,
+  type ServiceOffer,
+} from "@revoada/fabric";
+import { auditFields, auditVerb, fieldOf } from "@revoada/fabric/util";
+import { registryKey } from "@revoada/pod-host";
+import type { CoreContext } from "../../service.ts";
 import type { ContentService } from "./content-service.ts";
 import type { ContentOptions, ContentServiceOptions } from "./options.ts";
 
+/** The methods behind `revoada content` and `revoada image`. */
+function methodsOf(load: () => Promise<ContentService>): readonly ServiceMethod<CoreContext>[] {
+  return [
+    {
+      name: "content.call",
+      audit: {
+        input: auditVerb("content", auditFields("blob", "name", "access")),
+        // The chunks of an upload, which has a record already.
+        skips: (parameters) => fieldOf(parameters, "verb") === "write",
+      },
+      answer: async (parameters, { signal }) => (await load()).control.call(parameters, signal),
+    },
+    {
+      name: "content.stream",
+      audit: { input: auditVerb("content", auditFields("blob", "name")) },
+      async *stream(parameters, { signal }) {
+        yield* (await load()).control.stream(parameters, signal);
+      },
+    },
+  ];
+}
+
 /** The node's blobs, images and registry. They are loaded at start only if configured or stored, and otherwise on first use. */
-export class NodeContent implements ServiceInstance, AsyncDisposable {
-  readonly provides: Provided;
+export class NodeContent implements ServiceInstance<CoreContext>, AsyncDisposable {
+  readonly offers: readonly ServiceOffer[];
+  readonly methods: readonly ServiceMethod<CoreContext>[] = methodsOf(() => this.#load());
   readonly #config: ContentOptions;
   readonly #options = Promise.withResolvers<ContentServiceOptions>();
   #service: Promise<ContentService> | undefined;
@@ -18,8 +51,10 @@ export class NodeContent implements ServiceInstance, AsyncDisposable {
   constructor(config: ContentOptions) {
     this.#config = config;
     const url = async (): Promise<string> => (await this.#load()).registries.loopbackUrl();
-    const heldBlobs: Provided["heldBlobs"] = async () => (await this.#load()).content.held;
-    this.provides = { registry: { addresses: config.registry ?? [], url }, heldBlobs };
+    this.offers = [
+      registryKey.offer({ addresses: config.registry ?? [], url }),
+      backupContentKey.offer(async () => (await this.#load()).content.held),
+    ];
   }
 
   /** Stores values above 1 MiB as blobs. */
@@ -32,9 +67,8 @@ export class NodeContent implements ServiceInstance, AsyncDisposable {
     return valueBytes(value);
   }
 
-  start(context: ServiceContext): this {
+  start(context: CoreContext): this {
     const options = { ...context, config: this.#config, directory: join(context.directory, "content") };
-    this.#registerControl(context.control);
     this.#options.resolve(options);
     this.#unregister = options.transport.handle(contentProtocol, {
       onRequest: async (payload, call) => (await this.#load()).handler.onRequest(payload, call),
@@ -45,15 +79,6 @@ export class NodeContent implements ServiceInstance, AsyncDisposable {
       options.logger.error("failed to open the content store", { error: String(error) }),
     );
     return this;
-  }
-
-  /** Registers the methods behind `revoada content` and `revoada image`. */
-  #registerControl(control: Control): void {
-    const load = (): Promise<ContentService> => this.#load();
-    control.register("content.call", async (parameters, { signal }) => (await load()).control.call(parameters, signal));
-    control.register("content.stream", async function* (parameters, { signal }) {
-      yield* (await load()).control.stream(parameters, signal);
-    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,4 @@
-import type { ServiceContext } from "../../service.ts";
+import type { CoreContext } from "../../service.ts";
 
 /** Options of `content()`. */
 export interface ContentOptions {
@@ -11,7 +11,7 @@ export interface ContentOptions {
   readonly uploadBytesPerSecond?: number | undefined;
 }
 
-export interface ContentServiceOptions extends ServiceContext {
+export interface ContentServiceOptions extends CoreContext {
   readonly config: ContentOptions;
   /** The directory of the content store. */
   readonly directory: string;

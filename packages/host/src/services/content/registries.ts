@@ -6,8 +6,9 @@ import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
 import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { hostOf } from "@revoada/fabric/util";
 import { auditRegistry } from "../../audit/registry-requests.ts";
-import { advertisedAddresses, hostOf } from "../../peers/addresses.ts";
+import { advertisedAddresses } from "../../peers/addresses.ts";
 import type { ContentServiceOptions } from "./options.ts";
 
 /** The claim that makes a cluster token a registry token. Tokens of other faces cannot carry it. */

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import type { Clock, Logger } from "@revoada/fabric";
 import { diskSpaceAt } from "@revoada/fabric/node";
 import { diskReserveOf } from "@revoada/formation/defaults";
+import type { DiskGauge } from "../../composition.ts";
 
 const mebibyte = 1_048_576;
 const maxBallastBytes = 32 * mebibyte;
@@ -12,7 +13,7 @@ const ampleBytes = 1_024 * mebibyte;
 const delayMs = 60_000;
 
 /** A file that holds room for the day when another program fills the disk. The node deletes it then, and writes it again once there is room. */
-export class Ballast implements AsyncDisposable {
+export class Ballast implements DiskGauge {
   /** The size of the disk, as of the last measurement. */
   diskBytes = 0;
   readonly #path: string;

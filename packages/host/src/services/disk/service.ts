@@ -1,7 +1,9 @@
-import { shortId } from "@revoada/fabric";
-import type { NodeService, ServiceContext, ServiceProblem } from "../../service.ts";
+import { type NodeService, type ServiceProblem, shortId } from "@revoada/fabric";
+import type { CoreContext } from "../../service.ts";
 
-function problemsOf({ cluster, nodes }: ServiceContext): readonly ServiceProblem[] {
+type Needs = Pick<CoreContext, "cluster" | "nodes">;
+
+function problemsOf({ cluster, nodes }: Needs): readonly ServiceProblem[] {
   const full = cluster.isRunning() ? cluster.health().fullDisks : undefined;
   if (full === undefined) return [];
   const names = full.nodes.map((id) => nodes.list().find((node) => node.id === id)?.name ?? shortId(id)).join(", ");
@@ -12,17 +14,6 @@ function problemsOf({ cluster, nodes }: ServiceContext): readonly ServiceProblem
 }
 
 /** Lets every node name the voters whose disks are full. */
-export function diskService(): NodeService {
-  return {
-    name: "disk",
-    create() {
-      let started: ServiceContext | undefined;
-      return {
-        start(context) {
-          started = context;
-        },
-        problems: () => (started === undefined ? [] : problemsOf(started)),
-      };
-    },
-  };
+export function diskService(): NodeService<Needs> {
+  return { name: "disk", create: () => ({ start: () => undefined, problems: problemsOf }) };
 }

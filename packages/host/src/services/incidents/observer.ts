@@ -2,7 +2,7 @@ import { type Formation, type Incident, type NodeId, type NodeRecord, sessionTim
 import { replicasOf } from "@revoada/fabric/formation";
 import { nameKey } from "@revoada/formation";
 import { memberKeys } from "@revoada/topology";
-import type { ServiceContext } from "../../service.ts";
+import type { CoreContext } from "../../service.ts";
 import type { Sighting } from "./core/blocks.ts";
 import { RevisionTimes } from "./core/revision-times.ts";
 import type { Testimony } from "./names.ts";
@@ -12,7 +12,7 @@ const maxRemembered = 256;
 const headStartMs = 1_000;
 
 export type IncidentContext = Pick<
-  ServiceContext,
+  CoreContext,
   "cluster" | "nodes" | "transport" | "clock" | "logger" | "metrics" | "signal"
 >;
 

@@ -1,10 +1,13 @@
-import { silentLogger } from "@revoada/fabric";
+import { type NodeService, type ServiceKey, serviceKey, silentLogger } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { privateKey } from "@revoada/fabric/objects";
 import { Notifier, onAbort, retry, sleep } from "@revoada/fabric/util";
 import { cursorKey, incidentOwner, incidentProtocol } from "./names.ts";
 import { type IncidentContext, Observer } from "./observer.ts";
 import type { Recorder } from "./recorder.ts";
+
+/** What this node has seen of outages. */
+export const observerKey: ServiceKey<Promise<Observer>> = serviceKey("revoada.incident-observer");
 
 /** The recorder starts this long after a change, so that the repair goes first and one write covers several steps. */
 const delayMs = 250;
@@ -65,7 +68,7 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
 }
 
 /** Records incidents until the signal aborts. The recorder is loaded once the cluster has had one. */
-export function recordIncidents(context: IncidentContext): Observer {
+function recordIncidents(context: IncidentContext): Observer {
   const { cluster, transport, clock, signal } = context;
   const observer = new Observer(context);
   const changes = new Notifier();
@@ -96,4 +99,18 @@ export function recordIncidents(context: IncidentContext): Observer {
     }
   });
   return observer;
+}
+
+/** Records what happens when a node is lost. */
+export function incidentService(): NodeService<IncidentContext> {
+  return {
+    name: "incidents",
+    create() {
+      const observer = Promise.withResolvers<Observer>();
+      return {
+        start: (context) => observer.resolve(recordIncidents(context)),
+        offers: [observerKey.offer(observer.promise)],
+      };
+    },
+  };
 }

@@ -1,3 +1,4 @@
+import { backupsKey, backupStateKey } from "@revoada/backup/service";
 import {
   type ClusterOverview,
   FabricError,
@@ -11,11 +12,11 @@ import { replicasOf } from "@revoada/fabric/formation";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { unlessAborted } from "@revoada/fabric/util";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
-import { backupStateKey } from "../../../../backup/src/service/node-backups.ts";
+import { programsKey } from "@revoada/pod-host";
+import { describeUpgrade } from "../../monitoring/upgrade.ts";
+import type { CoreContext } from "../../service.ts";
 import type { Observer } from "../incidents/observer.ts";
 import { IncidentReader } from "../incidents/reader.ts";
-import { describeUpgrade } from "../../monitoring/upgrade.ts";
-import type { ServiceContext } from "../../service.ts";
 
 const readTimeoutMs = 10_000;
 
@@ -31,7 +32,7 @@ export function reading(catalog: PrivateCatalog, options: ReadOptions): PrivateC
 }
 
 /** What to do while this node reaches no quorum. Undefined if it reaches one. */
-export function quorumRemedy({ cluster, nodes }: ServiceContext): string | undefined {
+export function quorumRemedy({ cluster, nodes }: CoreContext): string | undefined {
   const { members } = nodes.membership();
   const voters = replicasOf(nodes.formation(), "voter");
   const missing = voters.filter((id) => members.get(id)?.status !== "alive");
@@ -46,19 +47,22 @@ export function quorumRemedy({ cluster, nodes }: ServiceContext): string | undef
         "If their data is lost for good, see revoada recover --help.";
 }
 
-function stalenessOf(context: ServiceContext, observer: Observer): OverviewHealth["stale"] {
+function stalenessOf(context: CoreContext, observer: Observer): OverviewHealth["stale"] {
   const remedy = quorumRemedy(context);
   return remedy === undefined ? undefined : { sinceMs: observer.outage?.lostMs, remedy };
 }
 
-function healthOf(context: ServiceContext, observer: Observer, reported: readonly string[]): OverviewHealth {
-  const { cluster, provided } = context;
+function healthOf(context: CoreContext, observer: Observer): OverviewHealth {
+  const { cluster, service } = context;
   const { condition, reason, awaits, slowDisks = [] } = cluster.health();
   const stale = condition === "forming" || cluster.isRemoved() ? undefined : stalenessOf(context, observer);
   const problems = [
-    ...[reason, awaits, cluster.check()?.message, ...reported],
+    reason,
+    awaits,
+    cluster.check()?.message,
+    ...context.reportedProblems(),
     ...slowDisks.map(({ node }) => `the disk of ${observer.nameOf(node)} is slow`),
-    ...(provided.programs?.reports() ?? []).map(({ name, state, error }) =>
+    ...(service(programsKey)?.reports() ?? []).map(({ name, state, error }) =>
       state === "unused" || error === undefined ? undefined : `${name}: ${error}`,
     ),
   ];
@@ -71,29 +75,23 @@ function healthOf(context: ServiceContext, observer: Observer, reported: readonl
   };
 }
 
-async function backupOf(
-  { cluster, provided }: ServiceContext,
-  options: ReadOptions,
-): Promise<OverviewBackup | undefined> {
+async function backupOf({ cluster, service }: CoreContext, options: ReadOptions): Promise<OverviewBackup | undefined> {
   const catalog = reading(cluster.catalog(), options);
   if ((await catalog.get(backupStateKey)) === undefined) return undefined;
   const { success, settings, attempt } = await (await import("@revoada/backup")).readBackupState(catalog);
   // Only voters follow the schedule.
-  const problem = provided.backups?.status()?.problem ?? (attempt?.error && `the last backup failed: ${attempt.error}`);
+  const problem =
+    service(backupsKey)?.status()?.problem ?? (attempt?.error && `the last backup failed: ${attempt.error}`);
   return { last: success, schedule: settings?.schedule, problem };
 }
 
 /** The overview of one node. */
-export function openOverview(
-  context: ServiceContext,
-  observer: Observer,
-  reportedProblems: () => readonly string[],
-): ClusterOverview {
+export function openOverview(context: CoreContext, observer: Observer): ClusterOverview {
   const { cluster, node, clock } = context;
   const incidents = new IncidentReader(context, observer);
   // The objects of the context wait until a quorum has confirmed this node's name.
   const codec = storedObjectCodec(defaultFormats());
-  const over = (options: ReadOptions): ServiceContext => ({
+  const over = (options: ReadOptions): CoreContext => ({
     ...context,
     objects: objectCatalog(reading(cluster.catalog(), options), codec),
   });
@@ -106,16 +104,16 @@ export function openOverview(
     return unlessAborted(work({ consistency: "stale", signal: deadline.signal }), deadline.signal).finally(cancel);
   };
   return {
-    health: async () => healthOf(context, observer, reportedProblems()),
+    health: async () => healthOf(context, observer),
     incidents: () => read("incidents", (options) => incidents.list(options)),
     evidence: (id) => read("incidents", (options) => incidents.evidence(id, options)),
     backup: () => read("backups", (options) => backupOf(context, options)),
     async addresses() {
-      const { listAddresses } = await import("../../../../pod-host/src/addresses/orders.ts");
+      const { listAddresses } = await import("@revoada/pod-host/addresses");
       return (await read("addresses", (options) => listAddresses(over(options)))).addresses;
     },
     async volumes() {
-      const { storedLines } = await import("../../../../pod-host/src/volumes/list.ts");
+      const { storedLines } = await import("@revoada/pod-host/volumes");
       return (await read("volumes", (options) => storedLines(over(options)))).map(({ path: _path, ...line }) => line);
     },
   };

@@ -7,7 +7,7 @@ import { workloadKeys } from "@revoada/workload";
 import { patienceKey } from "@revoada/workload/internal";
 import { afterDeletion, objectOf, valueOf } from "@revoada/workload/objects";
 import { removalTimeoutOf, requireUnlimited } from "../../control/operator-control.ts";
-import type { ServiceContext } from "../../service.ts";
+import type { CoreContext } from "../../service.ts";
 import type { RemovalTarget } from "./reports.ts";
 import { attachmentKind, attachmentsOf, type Stored, storedOn } from "./stored.ts";
 
@@ -18,13 +18,13 @@ function refusal(message: string): FabricError {
   return new FabricError("CLUSTER_REMOVE_REFUSED", message);
 }
 
-function requireOwnName({ nodes }: ServiceContext, { id, name }: RemovalTarget): void {
+function requireOwnName({ nodes }: CoreContext, { id, name }: RemovalTarget): void {
   if (nodes.list().some((one) => one.name === name && one.id !== id))
     throw refusal(`another machine has the name ${name} now: give the id of the former one`);
 }
 
 /** Refuses a machine that shows a sign of life. */
-export async function requireSilence({ nodes }: ServiceContext, target: RemovalTarget): Promise<void> {
+export async function requireSilence({ nodes }: CoreContext, target: RemovalTarget): Promise<void> {
   const member = nodes.membership().members.get(target.id as NodeId);
   if (member === undefined) return;
   const name = target.name ?? shortId(member.id);
@@ -34,7 +34,7 @@ export async function requireSilence({ nodes }: ServiceContext, target: RemovalT
     throw refusal(`the machine of node ${name} still runs programs: switch it off, or start its daemon`);
 }
 
-async function detach({ clock }: ServiceContext, stored: Stored, target: RemovalTarget): Promise<void> {
+async function detach({ clock }: CoreContext, stored: Stored, target: RemovalTarget): Promise<void> {
   for (const { metadata } of await attachmentsOf(stored, target)) {
     await updateObject(stored.objects, { ...attachmentKind, name: metadata.name }, (current) => {
       if (current === undefined || objectOf(current).metadata.uid !== metadata.uid) return "keep";
@@ -46,7 +46,7 @@ async function detach({ clock }: ServiceContext, stored: Stored, target: Removal
 }
 
 /** Removes the node, then drops what makes controllers wait for a machine that may still run: its attachments and its record of patience. */
-export async function removeGone(context: ServiceContext, order: PlainValue, signal: AbortSignal): Promise<void> {
+export async function removeGone(context: CoreContext, order: PlainValue, signal: AbortSignal): Promise<void> {
   const { cluster, clock } = context;
   const fields = new FieldReader(order ?? {}, "node");
   const name = fields.take("name");

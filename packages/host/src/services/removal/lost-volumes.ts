@@ -1,10 +1,10 @@
+import { backupStateKey } from "@revoada/backup/service";
 import type { NodeId } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
+import { isTrusted } from "@revoada/pod-host/volumes";
 import { nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
 import type { PersistentVolumeClaim } from "@revoada/workload/objects";
-import { backupStateKey } from "../../../../backup/src/service/node-backups.ts";
-import type { ServiceContext } from "../../service.ts";
-import { isTrusted } from "../../../../pod-host/src/volumes/context.ts";
+import type { CoreContext } from "../../service.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
 import type { LastBackup, LostVolume } from "./reports.ts";
 import { listAll, type Stored, storedOn } from "./stored.ts";
@@ -48,7 +48,7 @@ export async function lostVolumes(stored: Stored, node: string): Promise<readonl
   return volumesOn(stored, node, claims, await readBackups(stored));
 }
 
-export async function ownVolumes(context: ServiceContext): Promise<readonly LostVolume[]> {
+export async function ownVolumes(context: CoreContext): Promise<readonly LostVolume[]> {
   const { node, nodes, transport, logger } = context;
   const stored = storedOn(context, { consistency: "stale" });
   if (isTrusted(context, node.id)) return lostVolumes(stored, node.name);
@@ -64,7 +64,7 @@ export async function ownVolumes(context: ServiceContext): Promise<readonly Lost
   return volumesOn(stored, node.name, [], () => "unknown");
 }
 
-export async function answerOwnVolumes(context: ServiceContext, peer: NodeId): Promise<Uint8Array> {
+export async function answerOwnVolumes(context: CoreContext, peer: NodeId): Promise<Uint8Array> {
   const name = context.nodes.list().find(({ id }) => id === peer)?.name;
   const volumes = name === undefined ? [] : await lostVolumes(storedOn(context, { consistency: "stale" }), name);
   return Buffer.from(JSON.stringify(volumes));

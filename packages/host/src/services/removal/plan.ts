@@ -6,15 +6,15 @@ import { workloadKeys } from "@revoada/workload";
 import { isMirrorPod, patienceKey } from "@revoada/workload/internal";
 import { controllerOf, isPodActive, type Pod, type VolumeAttachment } from "@revoada/workload/objects";
 import { requireUnlimited, resolveNode } from "../../control/operator-control.ts";
+import type { CoreContext } from "../../service.ts";
 import { quorumRemedy } from "../overview/overview.ts";
-import type { ServiceContext } from "../../service.ts";
 import { requireSilence } from "./gone.ts";
 import { lostVolumes } from "./lost-volumes.ts";
 import type { RemovalPlan, RemovalTarget } from "./reports.ts";
 import { attachmentKind, attachmentsOf, grantedIdsOf, listAll, type Stored, storedOn } from "./stored.ts";
 
 /** Also finds a former member, because what it held can outlast its removal. */
-async function resolveTarget({ nodes }: ServiceContext, stored: Stored, given: string): Promise<RemovalTarget> {
+async function resolveTarget({ nodes }: CoreContext, stored: Stored, given: string): Promise<RemovalTarget> {
   const members = nodes.list();
   const formation = nodes.formation();
   const ids = [...formation.nodes.keys(), ...formation.tombstones];
@@ -36,7 +36,7 @@ async function resolveTarget({ nodes }: ServiceContext, stored: Stored, given: s
 }
 
 /** Changes nothing, and needs no quorum. */
-export async function planRemoval(context: ServiceContext, order: PlainValue): Promise<RemovalPlan> {
+export async function planRemoval(context: CoreContext, order: PlainValue): Promise<RemovalPlan> {
   const fields = new FieldReader(order ?? {}, "node");
   const given = fields.take("node");
   const isGone = fields.boolean("gone", false);

@@ -1,13 +1,13 @@
-import { shortId } from "@revoada/fabric";
-import { onAbort } from "@revoada/fabric/util";
+import { type NodeService, type ServiceMethod, type ServiceProblem, shortId } from "@revoada/fabric";
+import { auditFields, onAbort } from "@revoada/fabric/util";
 import { ifGone } from "@revoada/workload/objects";
-import { answerOn } from "../../control/plain.ts";
-import type { NodeService, ServiceContext, ServiceProblem } from "../../service.ts";
+import type { CoreContext } from "../../service.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
 import { strandedVoters, toFillSeat } from "./stranded-voters.ts";
 
 /** The condition `degraded` fails health already. These add the way out. */
-function problemsOf({ cluster }: ServiceContext): readonly ServiceProblem[] {
+function problemsOf({ cluster }: CoreContext): readonly ServiceProblem[] {
+  if (!cluster.isRunning()) return [];
   const names = cluster.names();
   return strandedVoters(cluster.formation()).map((id) => {
     const name = names.of(id) ?? shortId(id);
@@ -18,11 +18,20 @@ function problemsOf({ cluster }: ServiceContext): readonly ServiceProblem[] {
   });
 }
 
-function serve(context: ServiceContext): void {
-  const answer = answerOn(context.control);
-  answer("node.planLeave", async () => ({ volumes: await (await import("./lost-volumes.ts")).ownVolumes(context) }));
-  answer("node.planRemoval", async (order) => (await import("./plan.ts")).planRemoval(context, order));
-  answer("node.removeGone", async (order, signal) => (await import("./gone.ts")).removeGone(context, order, signal));
+const methods: readonly ServiceMethod<CoreContext>[] = [
+  {
+    name: "node.planLeave",
+    answer: async (_, { host }) => ({ volumes: await (await import("./lost-volumes.ts")).ownVolumes(host) }),
+  },
+  { name: "node.planRemoval", answer: async (order, { host }) => (await import("./plan.ts")).planRemoval(host, order) },
+  {
+    name: "node.removeGone",
+    audit: { input: auditFields("name", "id") },
+    answer: async (order, { host, signal }) => (await import("./gone.ts")).removeGone(host, order, signal),
+  },
+];
+
+function serve(context: CoreContext): void {
   const withdraw = context.transport.handle(ownVolumesProtocol, {
     onRequest: async (_, { peer }) => (await import("./lost-volumes.ts")).answerOwnVolumes(context, peer),
   });
@@ -30,18 +39,6 @@ function serve(context: ServiceContext): void {
 }
 
 /** Tells what the loss of a node costs, and frees what a machine held that is gone. */
-export function removalService(): NodeService {
-  return {
-    name: "removal",
-    create() {
-      let started: ServiceContext | undefined;
-      return {
-        problems: () => (started?.cluster.isRunning() === true ? problemsOf(started) : []),
-        start(context) {
-          started = context;
-          serve(context);
-        },
-      };
-    },
-  };
+export function removalService(): NodeService<CoreContext> {
+  return { name: "removal", create: () => ({ start: serve, methods, problems: problemsOf }) };
 }

@@ -2,12 +2,12 @@
 import type { ObjectCatalog, PrivateCatalog, ReadOptions, ResourceSelector } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { allStored } from "@revoada/pod-host/volumes";
 import { usableObject } from "@revoada/workload/controller";
 import { grantedAnnotation, machineIdsOf } from "@revoada/workload/internal";
 import type { KubernetesObject, Node, VolumeAttachment } from "@revoada/workload/objects";
+import type { CoreContext } from "../../service.ts";
 import { reading } from "../overview/overview.ts";
-import type { ServiceContext } from "../../service.ts";
-import { allStored } from "../../../../pod-host/src/volumes/claims.ts";
 import type { RemovalTarget } from "./reports.ts";
 
 export interface Stored {
@@ -17,7 +17,7 @@ export interface Stored {
 
 export const attachmentKind = { group: "storage.k8s.io", kind: "VolumeAttachment" } as const;
 
-export function storedOn({ cluster }: ServiceContext, options: ReadOptions): Stored {
+export function storedOn({ cluster }: CoreContext, options: ReadOptions): Stored {
   const catalog = reading(cluster.catalog(), options);
   return { catalog, objects: objectCatalog(catalog, storedObjectCodec(defaultFormats())) };
 }

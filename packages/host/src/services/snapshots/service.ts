@@ -1,19 +1,20 @@
-import { shortId } from "@revoada/fabric";
+import { type NodeService, type ServiceInstance, shortId } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
-import { messageOf } from "@revoada/fabric/util";
-import { sleep } from "@revoada/workload/controller";
+import { messageOf, sleep } from "@revoada/fabric/util";
+import { programsKey } from "@revoada/pod-host";
 import { snapshotDefaults } from "../../defaults.ts";
-import type { NodeOptions } from "../../options.ts";
-import type { NodeService, ServiceContext } from "../../service.ts";
+import { type CoreContext, faceCatalogKey } from "../../service.ts";
+import { keepingMachines } from "./restore.ts";
 
 const checkMs = 60_000;
 /** Snapshots must not take the last disk space from the log. */
 const minFreeBytes = 256 * 2 ** 20;
 
-async function keepSaving(context: ServiceContext, keep: number, intervalMs: number): Promise<void> {
-  const { cluster, directory, node, provided, clock, logger, metrics, signal } = context;
+async function keepSaving(context: CoreContext, keep: number, intervalMs: number): Promise<void> {
+  const { cluster, directory, node, service, clock, logger, metrics, signal } = context;
   const spareBytes = async (): Promise<number> =>
-    (await nodeDisk(directory).freeBytes()) - Math.max(minFreeBytes, 1.25 * (provided.programs?.diskReserveBytes ?? 0));
+    (await nodeDisk(directory).freeBytes()) -
+    Math.max(minFreeBytes, 1.25 * (service(programsKey)?.diskReserveBytes ?? 0));
   for (let waitMs = checkMs; ;) {
     await sleep(Math.min(waitMs, intervalMs), { clock, signal });
     if (signal.aborted) return;
@@ -22,7 +23,11 @@ async function keepSaving(context: ServiceContext, keep: number, intervalMs: num
       if (cluster.formation().nodes.get(node.id)?.replica !== "voter") continue;
       const { saveIfDue } = await import("./save.ts");
       await saveIfDue({
-        ...{ directory, keep, intervalMs, spareBytes, signal },
+        directory,
+        keep,
+        intervalMs,
+        spareBytes,
+        signal,
         cluster: shortId(cluster.origin().genesis.clusterId),
         catalog: cluster.catalog(),
         nowMs: clock.wallMs(),
@@ -36,18 +41,34 @@ async function keepSaving(context: ServiceContext, keep: number, intervalMs: num
   }
 }
 
-/** Keeps recent snapshots in the data directory while this node is a voter. */
-export function snapshotService(options: NodeOptions["snapshots"] = {}): NodeService {
-  const { keep = snapshotDefaults.keep, intervalMs = snapshotDefaults.intervalMs } = options;
-  const start = (context: ServiceContext): AsyncDisposable => {
-    const abort = new AbortController();
-    const saving = keep > 0 ? keepSaving({ ...context, signal: abort.signal }, keep, intervalMs) : undefined;
-    return {
-      async [Symbol.asyncDispose]() {
-        abort.abort();
-        await saving;
+function create(keep: number, intervalMs: number): ServiceInstance<CoreContext> {
+  const started = Promise.withResolvers<CoreContext>();
+  return {
+    start(context) {
+      started.resolve(context);
+      const abort = new AbortController();
+      const saving = keep > 0 ? keepSaving({ ...context, signal: abort.signal }, keep, intervalMs) : undefined;
+      return {
+        async [Symbol.asyncDispose]() {
+          abort.abort();
+          await saving;
+        },
+      };
+    },
+    offers: [faceCatalogKey.offer((catalog) => keepingMachines(catalog, started.promise))],
+    methods: [
+      {
+        name: "snapshot.notes",
+        answer: async (_, { host }) => (await import("@revoada/backup")).readSnapshotNotes(host.catalog),
       },
-    };
+    ],
   };
-  return { name: "snapshots", create: () => ({ start }) };
+}
+
+/** Keeps recent snapshots in the data directory while this node is a voter, and adapts a snapshot that is restored. */
+export function snapshotService(
+  options: { readonly keep?: number | undefined; readonly intervalMs?: number | undefined } = {},
+): NodeService<CoreContext> {
+  const { keep = snapshotDefaults.keep, intervalMs = snapshotDefaults.intervalMs } = options;
+  return { name: "snapshots", create: () => create(keep, intervalMs) };
 }

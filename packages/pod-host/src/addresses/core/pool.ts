@@ -1,6 +1,5 @@
-import { FabricError } from "@revoada/fabric";
+import { defaultPodRange, FabricError } from "@revoada/fabric";
 import { formatIpv4, ipv4Number } from "@revoada/fabric/util";
-import { defaultPodRange } from "../../../../host/src/defaults.ts";
 
 /** Nodes gossip one character for each address. */
 export const maxPoolSize = 256;

@@ -1,0 +1,29 @@
+import { type ServiceHost, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { privateKey } from "@revoada/fabric/objects";
+import type { Backups } from "../backups.ts";
+import type { BackupStatus } from "../core/types.ts";
+import type { BackupContent, BackupVolumes } from "../host.ts";
+
+/** The backups of a node. */
+export interface NodeBackups {
+  /** Loads the code. */
+  open(): Promise<Backups>;
+  /** Known on the voters of a cluster that uses backups. */
+  status(): BackupStatus | undefined;
+}
+
+/** Offered by `backups()`. */
+export const backupsKey: ServiceKey<NodeBackups> = serviceKey("revoada.backups");
+
+/** The blobs of pushed images and files. Without it, a backup holds none. */
+export const backupContentKey: ServiceKey<() => Promise<BackupContent>> = serviceKey("revoada.backup-content");
+
+/** The local volumes of a node. Without it, a backup holds none of that node. */
+export const backupVolumesKey: ServiceKey<(host: ServiceHost) => Promise<BackupVolumes | undefined>> =
+  serviceKey("revoada.backup-volumes");
+
+/** Tells whether a node could hold an IPv4 address. Without it, a restore keeps any floating address. */
+export const linkCheckKey: ServiceKey<(address: string) => boolean> = serviceKey("revoada.link-check");
+
+/** Exists in the catalog of a cluster that uses backups. */
+export const backupStateKey: Uint8Array = privateKey("backup", Buffer.from("state"));

@@ -1,0 +1,56 @@
+import { BlockList } from "node:net";
+import { linkCheckKey } from "@revoada/backup/service";
+import { type NodeService, type ServiceHost, type ServiceInstance, type ServiceKey, serviceKey } from "@revoada/fabric";
+import { ownInterfaces } from "@revoada/fabric/node";
+import { programsKey } from "@revoada/pod-host";
+import type { AddressReport } from "@revoada/pod-host/client";
+import { apiProbeKey } from "../service.ts";
+
+type Needs = Pick<ServiceHost, "objects" | "nodes" | "service" | "clock" | "signal">;
+
+interface AddressPool {
+  list(): Promise<AddressReport>;
+  set(order: unknown): Promise<AddressReport>;
+}
+
+export const addressesKey: ServiceKey<AddressPool> = serviceKey("revoada.addresses");
+
+const load = () => import("@revoada/pod-host/addresses");
+
+/** A node that was given its link holds any address there. */
+function isOnLink(host: Needs | undefined, address: string): boolean {
+  if ((host?.service(programsKey)?.addressInterface ?? "none") !== "none") return true;
+  const subnets = new BlockList();
+  for (const { address: own, cidr, family } of ownInterfaces())
+    if (family === "IPv4" && cidr !== null) subnets.addSubnet(own, Number(cidr.split("/")[1]));
+  return subnets.check(address);
+}
+
+function create(): ServiceInstance<Needs> {
+  const started = Promise.withResolvers<Needs>();
+  let host: Needs | undefined;
+  const pool: AddressPool = {
+    list: async () => (await load()).listAddresses(await started.promise),
+    set: async (order) => (await load()).setAddresses(await started.promise, order),
+  };
+  return {
+    start(given) {
+      host = given;
+      started.resolve(given);
+    },
+    offers: [
+      addressesKey.offer(pool),
+      linkCheckKey.offer((address) => isOnLink(host, address)),
+      apiProbeKey.offer(async (address, port) => (await load()).whyApiIsSilent(await started.promise, address, port)),
+    ],
+    methods: [
+      { name: "address.list", answer: () => pool.list() },
+      { name: "address.set", answer: (order) => pool.set(order) },
+    ],
+  };
+}
+
+/** Lets every node show and change the pool of floating addresses, also one that holds none. */
+export function addressService(): NodeService<Needs> {
+  return { name: "addresses", create };
+}

@@ -1,0 +1,45 @@
+import {
+  type ClusterOverview,
+  InvalidValueError,
+  type NodeService,
+  overviewKey,
+  type ServiceInstance,
+} from "@revoada/fabric";
+import { ServiceMissingError } from "../../errors.ts";
+import type { CoreContext } from "../../service.ts";
+import { forwardedOverview } from "../../thread/forwarded-overview.ts";
+import { observerKey } from "../incidents/service.ts";
+
+async function open(context: CoreContext): Promise<ClusterOverview> {
+  const observer = await context.service(observerKey);
+  if (observer === undefined) throw new ServiceMissingError(observerKey.name);
+  return (await import("./overview.ts")).openOverview(context, observer);
+}
+
+function create(): ServiceInstance<CoreContext> {
+  const started = Promise.withResolvers<CoreContext>();
+  let opened: ClusterOverview | undefined;
+  const overview = forwardedOverview(async (method, argument = "") => {
+    opened ??= await open(await started.promise);
+    return opened[method](argument);
+  });
+  return {
+    start: started.resolve,
+    offers: [overviewKey.offer(overview)],
+    methods: [
+      { name: "incident.list", answer: () => overview.incidents() },
+      {
+        name: "incident.evidence",
+        answer(id) {
+          if (typeof id !== "string") throw new InvalidValueError("incident", id, "the id of an incident");
+          return overview.evidence(id);
+        },
+      },
+    ],
+  };
+}
+
+/** Gathers incidents, health, backups, addresses and volumes for the page and the commands. Loads the code on first use. */
+export function overviewService(): NodeService<CoreContext> {
+  return { name: "overview", create };
+}

@@ -1,0 +1,7 @@
+/**
+ * The cluster's pool of floating addresses. These work on any node, also on one that holds none.
+ *
+ * @packageDocumentation
+ */
+export { whyApiIsSilent } from "./api-address.ts";
+export { type AddressNode, listAddresses, setAddresses } from "./orders.ts";

@@ -1,0 +1,8 @@
+/**
+ * Removes what a stopped node has left on its machine.
+ *
+ * @packageDocumentation
+ */
+export { containerDirectory, removeContainers, removePodNetwork } from "./pods/container-runtime.ts";
+export { keepVolumes } from "./pods/local-volumes.ts";
+export { processDirectory, stopProcesses } from "./pods/process-runtime.ts";

@@ -1,0 +1,9 @@
+/**
+ * What a tool needs to give orders about pods, addresses and volumes, and to read the reports. It loads none of the node.
+ *
+ * @packageDocumentation
+ */
+export { checkAddressPool, type PoolSurroundings } from "./addresses/core/pool.ts";
+export type { AddressOrder, AddressReport } from "./addresses/report.ts";
+export type { PodOrder } from "./pods/pod-control.ts";
+export type { MoveProgress, VolumeLine } from "./volumes/reports.ts";

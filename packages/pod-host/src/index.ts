@@ -1,0 +1,21 @@
+/**
+ * A node's side of pods, as a service: runtimes, volumes, the pod network, floating addresses and the kubelet port. Each value loads its code when
+ * the node starts.
+ *
+ * @packageDocumentation
+ */
+export type { AddressOptions } from "./addresses/options.ts";
+export { containers, csi, devicePlugins, nfs, processes, workloads } from "./factories.ts";
+export { foundedKey, type NodeRegistry, programsKey, registryKey } from "./keys.ts";
+export type { PodHostNeeds } from "./needs.ts";
+export type { PodNetworkOptions, ProcessOptions } from "./pods/options.ts";
+export type { WorkloadOptions } from "./pods/pod-runner.ts";
+export type {
+  OpenedRuntime,
+  PodHostPort,
+  RuntimeContext,
+  RuntimeNetwork,
+  RuntimePlugin,
+} from "./pods/runtime-plugin.ts";
+export { programMembers } from "./program-members.ts";
+export type { NetworkPolicyReport, NodePrograms, RuntimeReport } from "./programs.ts";

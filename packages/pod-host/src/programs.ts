@@ -1,0 +1,42 @@
+import type { BackupVolumes } from "@revoada/backup";
+import type { PodAccess } from "@revoada/fabric";
+
+/** The programs of a node. */
+export interface NodePrograms extends PodAccess {
+  /** The link for floating addresses, if the node was given one. */
+  readonly addressInterface?: string | undefined;
+  readonly diskReserveBytes: number | undefined;
+  reports(): readonly RuntimeReport[];
+  /** True if a program of this node may be using a PersistentVolumeClaim. */
+  usesClaim?(claim: { readonly namespace: string; readonly name: string }): Promise<boolean>;
+  /** Runs work while pods of this node are frozen. */
+  readonly whileFrozen?: BackupVolumes["whileFrozen"];
+  readonly checkFreezer?: BackupVolumes["checkFreezer"];
+  networkPolicies?(): NetworkPolicyReport | undefined;
+  /** The node stops and will come back. */
+  prepareStop(): Promise<void>;
+  /** Hands over what the node cannot once it has left. The result undoes that, in case the cluster refuses. */
+  prepareLeave?(): Promise<() => void>;
+  /** Stops all programs for good. Their volumes stay. */
+  end(): Promise<void>;
+}
+
+/** The state of a runtime or of Service forwarding, as `status` shows it. */
+export interface RuntimeReport {
+  readonly name: string;
+  readonly state: "running" | "starting" | "unused";
+  /** The version or mode. */
+  readonly detail?: string;
+  readonly error?: string;
+}
+
+/** The state of NetworkPolicies on a node, as `status` shows it. */
+export interface NetworkPolicyReport {
+  /** `unknown` until the node has reached a quorum. Its earlier rules stay in force meanwhile. */
+  readonly mode: "enforced" | "paused" | "unknown";
+  /** How many the cluster has. Absent on a node that runs no pods. */
+  readonly policies?: number;
+  /** How many pods of this node they isolate. */
+  readonly isolatedPods?: number;
+  readonly problems: readonly string[];
+}

@@ -1,0 +1,12 @@
+/**
+ * What every node needs to know about pods, also one that runs none: what a restricted node may read and write, and which nodes are alive. It loads
+ * neither the agent nor the scheduler.
+ *
+ * @packageDocumentation
+ */
+export { WitnessedNodes, type WitnessedNodesOptions } from "./driver/witnessed-nodes.ts";
+export { tokenLifetime } from "./helpers/token-lifetime.ts";
+export { nodeAuthorizer } from "./node-rights/authorizer.ts";
+export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
+export { kindsOpenToNodes } from "./node-rights/reads.ts";
+export type { KeyRange, NodeAuthorizerOptions } from "./node-rights/scope.ts";
