@@ -1,29 +1,46 @@
 /** What the bundler has to change, so that the bundle behaves as the sources do. */
 import { createRequire } from "node:module";
-import { join, posix, relative } from "node:path";
+import { join, relative } from "node:path";
+import { parseSync } from "oxc-parser";
 import type { Plugin } from "rolldown";
 import { root } from "../workspace.ts";
-import { type BundledPackage, installedPath } from "./modules.ts";
+import { type BundledPackage, commandModule, installedPath, startModules } from "./modules.ts";
 
-/** Gives each module the `import.meta` of its installed path. All chunks lie one folder below the bundle's root. */
-export function installedLocations(packages: readonly BundledPackage[]): Plugin {
+/**
+ * A chunk is a script, which has neither `import.meta` nor `import()`. It gets them from `__bundle`, the `ChunkHost` of the loader. No line moves,
+ * and stack traces use only lines.
+ */
+export function moduleFeatures(packages: readonly BundledPackage[]): Plugin {
   return {
-    name: "installed-locations",
+    name: "module-features",
     transform: {
-      filter: { id: /\/src\/.*\.ts$/, code: "import.meta." },
+      filter: { id: /\/src\/.*\.ts$/, code: [/import\.meta\./, /await import\(\w/] },
       handler(code, id) {
         const source = relative(root, id);
         if (!packages.some(({ folder }) => source.startsWith(`${folder}/src/`))) return undefined;
-        const path = `../${installedPath(source, packages)}`;
-        const joined = 'process.getBuiltinModule("node:path").join';
-        const values: Readonly<Record<string, string>> = {
-          url: `new URL("${path}", import.meta.url).href`,
-          filename: `${joined}(import.meta.dirname, "${path}")`,
-          dirname: `${joined}(import.meta.dirname, "${posix.dirname(path)}")`,
-        };
-        // No line moves, and stack traces use only lines.
-        const changed = code.replaceAll(/\bimport\.meta\.(\w+)/g, (all, name: string) => values[name] ?? all);
+        const meta = `__bundle.meta("${installedPath(source, packages)}").`;
+        const changed = code
+          .replaceAll("import.meta.", meta)
+          .replaceAll(/await import\((?=\w)/g, "await __bundle.load(");
         return { code: changed, map: null };
+      },
+    },
+  };
+}
+
+/** Nor has a script a top-level `await`. So in the modules that run a program, what follows the imports and exports becomes a function. */
+export function topLevelAwait(): Plugin {
+  const programs = new Set([...startModules, commandModule].map((source) => join(root, source)));
+  return {
+    name: "top-level-await",
+    transform: {
+      filter: { id: [...programs] },
+      handler(code, id) {
+        const { body } = parseSync(id, code).program;
+        const start = body.findLast(({ type }) => /^(Import|Export)/.test(type))?.end ?? 0;
+        const changed = `${code.slice(0, start)}__bundle.run(async () => {${code.slice(start)}});`;
+        // Our manifests declare that no module has side effects.
+        return { code: changed, map: null, moduleSideEffects: true };
       },
     },
   };
@@ -52,13 +69,5 @@ export function withoutResolver(): Plugin {
       filter: { id: /\/apps\/node\/src\/tuning\/module-resolution\.ts$/ },
       handler: () => "export const withFastResolution = (_entryUrl, load) => load();",
     },
-  };
-}
-
-/** Our manifests declare that no module has side effects, but importing this one runs the command. */
-export function keepCommand(): Plugin {
-  return {
-    name: "keep-command",
-    transform: { filter: { id: /\/apps\/node\/src\/cli\/main\.ts$/ }, handler: () => ({ moduleSideEffects: true }) },
   };
 }

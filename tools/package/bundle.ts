@@ -1,7 +1,7 @@
 /**
  * Bundles the sources of the program into a directory. The result is the same for every architecture, and holds no Node.
  *
- * All code is in `chunks/`. `node_modules/@revoada/` has the manifests, the assets, and a file of one or two lines for each entry.
+ * All code is in `chunks/`, for `loader.js` to run. `node_modules/@revoada/` has the manifests, the assets, and for each entry a file that calls the loader.
  */
 import { execFile } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -10,7 +10,8 @@ import { dirname, join, posix, relative, resolve } from "node:path";
 import { promisify } from "node:util";
 import { type OutputChunk, rolldown } from "rolldown";
 import { root, sourceFiles } from "../workspace.ts";
-import { installedLocations, keepCommand, reflectionFirst, withoutResolver } from "./bundle-plugins.ts";
+import { moduleFeatures, reflectionFirst, topLevelAwait, withoutResolver } from "./bundle-plugins.ts";
+import { chunkText } from "./chunk-text.ts";
 import { lineTable } from "./line-tables.ts";
 import {
   type BundledPackage,
@@ -20,8 +21,6 @@ import {
   mainModule,
   startModules,
 } from "./modules.ts";
-
-const prelude = "tools/package/runtime/prelude.ts";
 
 /** A bundle on the disk. */
 export interface Bundle {
@@ -38,11 +37,12 @@ export async function bundleProgram(directory: string): Promise<Bundle> {
     mkdirSync(dirname(join(directory, path)), { recursive: true, mode: 0o755 });
     writeFileSync(join(directory, path), content);
   };
-  const [chunks, page] = await Promise.all([makeChunks(packages), bundlePage()]);
-  write("package.json", JSON.stringify({ private: true, type: "module" }));
+  const [chunks, loader, page] = await Promise.all([makeChunks(packages), bundleLoader(), bundlePage()]);
+  write("package.json", JSON.stringify({ private: true, type: "commonjs" }));
+  write("loader.js", loader);
   write(installedPath("packages/face-ui/dist/page.json", packages), page);
   for (const chunk of chunks) {
-    write(`chunks/${chunk.fileName}`, withLazyBuiltins(chunk.code));
+    write(`chunks/${chunk.fileName}`, chunkText(chunk.code));
     if (chunk.map === null) continue;
     const table = lineTable(chunk.code, chunk.map as unknown as SourceMapPayload, traceName);
     write(`chunks/${chunk.fileName}.lines`, JSON.stringify(table));
@@ -66,7 +66,7 @@ export async function bundleProgram(directory: string): Promise<Bundle> {
 async function makeChunks(packages: readonly BundledPackage[]): Promise<readonly OutputChunk[]> {
   await using build = await rolldown({
     cwd: root,
-    input: Object.fromEntries([prelude, ...entryModules(packages)].map((source) => [chunkName(source), source])),
+    input: Object.fromEntries(entryModules(packages).map((source) => [chunkName(source), source])),
     platform: "node",
     tsconfig: false,
     preserveEntrySignatures: "strict",
@@ -74,13 +74,17 @@ async function makeChunks(packages: readonly BundledPackage[]): Promise<readonly
     // Optional native helpers of `ws`, which no installation has.
     external: ["bufferutil", "utf-8-validate"],
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
-    plugins: [installedLocations(packages), keepCommand(), reflectionFirst(), withoutResolver()],
+    plugins: [moduleFeatures(packages), topLevelAwait(), reflectionFirst(), withoutResolver()],
     onLog: (_level, log) => {
       throw new Error(log.message);
     },
   });
   const { output } = await build.generate({
-    format: "esm",
+    format: "cjs",
+    strict: true,
+    dynamicImportInCjs: false,
+    // The name of a chunk is the key of its cached code.
+    entryFileNames: "[name]-[hash].js",
     dir: root,
     // Errors take their names from their classes.
     keepNames: true,
@@ -91,6 +95,15 @@ async function makeChunks(packages: readonly BundledPackage[]): Promise<readonly
     sourcemapExcludeSources: true,
   });
   return output.filter((file) => file.type === "chunk");
+}
+
+async function bundleLoader(): Promise<string> {
+  await using build = await rolldown({
+    input: join(import.meta.dirname, "runtime/loader.ts"),
+    platform: "node",
+    tsconfig: false,
+  });
+  return (await build.generate({ format: "cjs", strict: true })).output[0].code;
 }
 
 async function bundlePage(): Promise<string> {
@@ -107,33 +120,26 @@ function traceName(source: string): string {
   return relative(root, resolve(root, source)).replace(/^.*\/node_modules\//, "");
 }
 
-/**
- * An `import` of a built-in module reads all of its exports, and so loads what Node would load on demand: all of undici for `node:http`. This reads
- * only the named ones. No line moves.
- */
-function withLazyBuiltins(code: string): string {
-  return code.replaceAll(
-    /^import \{([^}]*)\} from ("node:[\w/]+");$/gm,
-    (_all, names: string, module: string) =>
-      `const {${names.replaceAll(" as ", ": ")}} = process.getBuiltinModule(${module});`,
-  );
-}
-
 function entryFile(source: string, path: string, chunks: readonly OutputChunk[]): string {
-  const link = (module: string): string => {
-    const chunk = chunks.find(({ isEntry, name }) => isEntry && name === chunkName(module));
-    if (chunk === undefined) throw new Error(`the bundle has no chunk for ${module}`);
-    return JSON.stringify(posix.relative(posix.dirname(path), `chunks/${chunk.fileName}`));
-  };
-  // A static import would be compiled before the prelude has turned on the cache.
-  if (startModules.includes(source)) return `import ${link(prelude)};\nawait import(${link(source)});\n`;
-  return `export * from ${link(source)};\n`;
+  const chunk = chunks.find(({ isEntry, name }) => isEntry && name === chunkName(source));
+  if (chunk === undefined) throw new Error(`the bundle has no chunk for ${source}`);
+  const loader = `require("${posix.relative(posix.dirname(path), "loader.js")}")`;
+  if (startModules.includes(source)) return `${loader}.start("${chunk.fileName}");\n`;
+  // Node finds the names that an ES module can import by reading this text.
+  const names = chunk.exports.map((name) => `exports.${name} = chunk.${name};\n`);
+  return `const chunk = ${loader}.loadChunk("${chunk.fileName}");\n${names.join("")}`;
 }
 
 function manifestOf({ manifest, exported }: BundledPackage): string {
   const exports = Object.fromEntries(
     [...exported].map(([subpath, source]) => [subpath, source.replace(/^.*?\/src\/(.*)\.ts$/, "./dist/$1.js")]),
   );
-  const { name, version, license, type } = manifest;
-  return JSON.stringify({ name, version, license, type, exports: { ...exports, "./package.json": "./package.json" } });
+  const { name, version, license } = manifest;
+  return JSON.stringify({
+    name,
+    version,
+    license,
+    type: "commonjs",
+    exports: { ...exports, "./package.json": "./package.json" },
+  });
 }

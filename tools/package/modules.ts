@@ -5,6 +5,9 @@ import { type WorkspacePackage, workspacePackages } from "../workspace.ts";
 /** The command line. */
 export const mainModule = "apps/node/src/main.ts";
 
+/** Importing it runs the command. */
+export const commandModule = "apps/node/src/cli/main.ts";
+
 /** Modules that a process or a thread starts with. */
 export const startModules: readonly string[] = [
   mainModule,

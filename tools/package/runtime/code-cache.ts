@@ -1,56 +1,85 @@
-/** Keeps V8's compiled code between starts. Whoever can write a cache can run code as its reader, so no two users share one. */
-import { mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
-import { enableCompileCache, flushCompileCache } from "node:module";
-import { basename, dirname, isAbsolute, join } from "node:path";
+/**
+ * Keeps V8's compiled code between starts.
+ *
+ * Node's own cache is made before a module runs, so it lacks nearly all functions. This one is made afterwards, and has those that were called.
+ */
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { Script } from "node:vm";
+import { crc32 } from "node:zlib";
 
-/** Node writes the cache at exit, which a killed daemon never reaches. A start is usually over by then. */
-const flushDelaysMs = [3000, 30_000];
+const checksumBytes = 4;
+/** A file is replaced once its code has grown by this factor. */
+const worthwhileGrowth = 1.05;
 
-/** Whether a directory belongs to this user, and no other may write to it. */
-function isPrivate(directory: string): boolean {
-  const found = statSync(directory, { throwIfNoEntry: false });
-  return found !== undefined && found.uid === process.geteuid?.() && (found.mode & 0o022) === 0;
+interface Compiled {
+  readonly script: Script;
+  readonly file: string;
+  readonly sourceChecksum: number;
+  /** Zero if there was no usable cache. */
+  readonly cachedBytes: number;
 }
 
-/** Makes a private directory within a private one. Undefined if either is not private, or the disk is full or read-only. */
-function privateChild(parent: string | undefined, name: string): string | undefined {
+/** A file has a CRC-32 of the source and the code, then the code. V8 checks neither, and would crash on what a power cut leaves. */
+function readCode(file: string, sourceChecksum: number): Buffer | undefined {
   try {
-    if (parent === undefined || !isAbsolute(parent) || !isPrivate(parent)) return undefined;
-    const path = join(parent, name);
-    mkdirSync(path, { recursive: true, mode: 0o700 });
-    return isPrivate(path) ? path : undefined;
+    const bytes = readFileSync(file);
+    const code = bytes.subarray(checksumBytes);
+    return bytes.readUInt32BE(0) === crc32(code, sourceChecksum) ? code : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** The user's cache of one installation. Those of earlier installations are deleted. */
-function userCache(installation: string, environment: NodeJS.ProcessEnv): string | undefined {
-  const base = environment["CACHE_DIRECTORY"] ?? environment["XDG_CACHE_HOME"];
-  const all = privateChild(base ?? privateChild(environment["HOME"], ".cache"), "revoada-code");
-  const own = privateChild(all, basename(installation));
-  if (own === undefined) return undefined;
+/** The cached code of one kind of process or thread. */
+export class CodeCache {
+  readonly #directory: string;
+  readonly #unsaved: Compiled[] = [];
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  /** Compiles a script, from the cache if possible. `name` is its name there. */
+  compile(filename: string, name: string): Script {
+    const source = readFileSync(filename);
+    const sourceChecksum = crc32(source);
+    const file = join(this.#directory, `${name}.code`);
+    const cachedData = readCode(file, sourceChecksum);
+    const script = new Script(source.toString(), { filename, cachedData });
+    const cachedBytes = script.cachedDataRejected === false ? (cachedData?.length ?? 0) : 0;
+    this.#unsaved.push({ script, file, sourceChecksum, cachedBytes });
+    return script;
+  }
+
+  /** Saves the scripts that had no cache. Costs nothing if there are none. */
+  saveMissing(): void {
+    for (const compiled of this.#unsaved.splice(0)) if (compiled.cachedBytes === 0) save(compiled);
+  }
+
+  /** Saves one script if more of it has run than its cache has. False if none was left. */
+  improveOne(): boolean {
+    const compiled = this.#unsaved.pop();
+    if (compiled !== undefined) save(compiled);
+    return compiled !== undefined;
+  }
+}
+
+function save({ script, file, sourceChecksum, cachedBytes }: Compiled): void {
+  const code = script.createCachedData();
+  if (code.length < cachedBytes * worthwhileGrowth) return;
+  const checksum = Buffer.alloc(checksumBytes);
+  checksum.writeUInt32BE(crc32(code, sourceChecksum));
+  const temporary = `${file}.${process.pid}`;
   try {
-    const others = readdirSync(dirname(own)).filter((name) => name !== basename(own));
-    for (const name of others) rmSync(join(dirname(own), name), { recursive: true, force: true });
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    try {
+      writeFileSync(temporary, Buffer.concat([checksum, code]), { mode: 0o600 });
+      renameSync(temporary, file);
+    } finally {
+      rmSync(temporary, { force: true });
+    }
   } catch {
-    // A process of the other installation is writing there. The next start tries again.
+    // On a full or read-only disk, starts are only slower.
   }
-  return own;
-}
-
-/** The owner of an installation has the cache within it, so that both are deleted together. Undefined if there is no safe place. */
-export function codeCacheDirectory(installation: string, environment: NodeJS.ProcessEnv): string | undefined {
-  return privateChild(installation, "cache") ?? userCache(installation, environment);
-}
-
-/** Applies to the modules that this thread loads from now on. Node's own variables for its cache take precedence. */
-export function keepCodeCache(installation: string): void {
-  if (process.env["NODE_DISABLE_COMPILE_CACHE"] !== undefined) return;
-  if (process.env["NODE_COMPILE_CACHE"] === undefined) {
-    const directory = codeCacheDirectory(installation, process.env);
-    if (directory === undefined) return;
-    enableCompileCache(directory);
-  }
-  for (const delayMs of flushDelaysMs) setTimeout(flushCompileCache, delayMs).unref();
 }

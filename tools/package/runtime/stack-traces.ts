@@ -14,31 +14,30 @@ export interface LineTable {
 
 const tables = new Map<string, LineTable | undefined>();
 
-function tableOf(chunkUrl: string): LineTable | undefined {
+function tableOf(chunk: string): LineTable | undefined {
   try {
-    if (!tables.has(chunkUrl))
-      tables.set(chunkUrl, JSON.parse(readFileSync(new URL(`${chunkUrl}.lines`), "utf8")) as LineTable);
+    if (!tables.has(chunk)) tables.set(chunk, JSON.parse(readFileSync(`${chunk}.lines`, "utf8")) as LineTable);
   } catch {
     // Out of descriptors, for example. The trace names the chunk instead.
   }
-  return tables.get(chunkUrl);
+  return tables.get(chunk);
 }
 
-function describeFrame(frame: NodeJS.CallSite, chunksUrl: string): string {
+function describeFrame(frame: NodeJS.CallSite, chunks: string): string {
   const text = (frame as { toString(): string }).toString();
-  const url = frame.getFileName();
+  const path = frame.getFileName();
   const line = frame.getLineNumber() ?? 0;
-  const table = url?.startsWith(chunksUrl) === true ? tableOf(url) : undefined;
+  const table = path?.startsWith(chunks) === true ? tableOf(path) : undefined;
   const source = table?.sources[table.files[line - 1] ?? -1];
   if (source === undefined) return text;
-  return text.replace(`${url}:${line}:${frame.getColumnNumber()}`, () => `${source}:${table?.lines[line - 1]}`);
+  return text.replace(`${path}:${line}:${frame.getColumnNumber()}`, () => `${source}:${table?.lines[line - 1]}`);
 }
 
-/** Applies to this thread. `chunksUrl` is the folder of the chunks, with its last slash. */
-export function nameSourcesInTraces(chunksUrl: string): void {
+/** Applies to this thread. `chunks` is the folder of the chunks. */
+export function nameSourcesInTraces(chunks: string): void {
   // oxlint-disable-next-line typescript/unbound-method -- Node's own function, which has no use for `this`
   const format = Error.prepareStackTrace;
   Error.prepareStackTrace = (error, frames): unknown =>
     // Node adds the code of its own errors to the first line.
-    [format(error, []), ...frames.map((frame) => describeFrame(frame, chunksUrl))].join("\n    at ");
+    [format(error, []), ...frames.map((frame) => describeFrame(frame, chunks))].join("\n    at ");
 }

@@ -13,6 +13,9 @@ const collectionsAfterLoad = 3;
 const startupSamples = 16;
 /** Nor is that of a shorter burst, such as the join of a node. */
 const busySamplesUntilLoad = 4;
+/** On a slow or busy machine a start loads code for longer: until a pause of this many samples, but not beyond the next limit. */
+const quietSamplesAfterLoading = 12;
+const longestLoadingSamples = 60;
 /** After this many busy samples the write path is optimized. Early optimization would then only reach periodic code, such as gossip. */
 const warmUpSamples = 80;
 /** The young generation doubles only while it is smaller than this. V8's own limit is 128 MiB on large hosts. */
@@ -64,6 +67,7 @@ export class V8Policy {
   #workerSamples = 0;
   #lastWorkerSample = 0;
   #last: Sample | undefined;
+  #isLoading = true;
 
   flagsFor(sample: Sample): string {
     this.#samples += 1;
@@ -79,7 +83,8 @@ export class V8Policy {
     this.#hadLoad = phase !== "dormant" && (this.#hadLoad || this.#busySamples >= busySamplesUntilLoad);
     if (this.#hadLoad) this.#collectionsDue = sample.collections + collectionsAfterLoad;
     // Once a flag has changed, V8 rejects all cached code, that of Node's own modules too. So a start runs with the defaults while its heap is small.
-    if (phase === "starting" && sample.youngBytes < youngGrowthBytes) return "";
+    this.#isLoading &&= sample.youngBytes < youngGrowthBytes && (phase === "starting" || this.#isStillBusy());
+    if (this.#isLoading) return "";
     const isCollecting = phase === "dormant" && sample.collections < this.#collectionsDue;
     const isIdle = phase === "idle" || phase === "dormant";
     return [
@@ -107,6 +112,10 @@ export class V8Policy {
     const quietSamples = this.#samples - this.#lastBusySample;
     if (quietSamples < quietSamplesUntilIdle) return "active";
     return this.#hadLoad && quietSamples < quietSamplesUntilDormant ? "idle" : "dormant";
+  }
+
+  #isStillBusy(): boolean {
+    return this.#samples <= longestLoadingSamples && this.#samples - this.#lastBusySample < quietSamplesAfterLoading;
   }
 
   #mayWorkerGrow({ utilization, isWorker = false }: Sample): boolean {
