@@ -1,16 +1,8 @@
 /** Makes the Debian package. */
 import { hash } from "node:crypto";
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
+import { root } from "../workspace.ts";
 import type { Architecture } from "./node-binary.ts";
 import { shells } from "./program-tree.ts";
 import { runProgram } from "./programs.ts";
@@ -38,6 +30,8 @@ const completionPaths: Readonly<Record<(typeof shells)[number], string>> = {
   zsh: "usr/share/zsh/vendor-completions/_revoada",
   fish: "usr/share/fish/vendor_completions.d/revoada.fish",
 };
+
+const pages = ["CHANGELOG.md", "docs/upgrading.md"];
 
 /** Each maintainer script, and the files that run before its own lines. */
 const scripts = {
@@ -72,6 +66,7 @@ export async function buildDeb({ program, architecture, staging, output, ...opti
   symlinkSync("../lib/revoada/current/revoada", place("usr/bin/revoada"));
   for (const shell of shells) cpSync(join(completions, `revoada.${shell}`), place(completionPaths[shell]));
   writeFileSync(place("usr/share/doc/revoada/copyright"), copyright(program));
+  for (const page of pages) cpSync(join(root, page), place(`usr/share/doc/revoada/${basename(page)}`));
 
   const files = readdirSync(staging, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -116,7 +111,7 @@ The licences of Node and of the bundled libraries are in /usr/lib/revoada/packag
 
 function maintainerScript(name: string, first: readonly string[], version: string): string {
   const pathOf = (file: string): string => join(import.meta.dirname, "debian", file);
-  const own = existsSync(pathOf(name)) ? readFileSync(pathOf(name), "utf8").replace(/^#!.*\n/, "") : "";
+  const own = readFileSync(pathOf(name), "utf8").replace(/^#!.*\n/, "");
   const parts = ["#!/bin/sh\nset -e\n", ...first.map((file) => readFileSync(pathOf(file), "utf8")), own];
   return parts.join("\n").replaceAll("@VERSION@", version);
 }

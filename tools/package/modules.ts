@@ -21,9 +21,10 @@ export const startModules: readonly string[] = [
   "packages/workload/src/supervisor/root-builder-main.ts",
 ];
 
-/** Modules that a thread imports by their URL. */
+/** Modules that a thread or the loader imports by their path. */
 const urlModules = [
   "apps/node/src/face-packages.ts",
+  "apps/node/src/shared-packages.ts",
   "packages/content-p2p/src/hash/worker-main.ts",
   "packages/face-nomad/src/worker/render-templates.ts",
   "packages/face-pure-raft/src/reading-thread.ts",

@@ -1,13 +1,13 @@
-import { createRequire, isBuiltin, type ModuleHooks, registerHooks, type ResolveHookSync } from "node:module";
+import { createRequire, isBuiltin } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { sharePackages } from "./shared-packages.ts";
 
 const packageName = /^(?:@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/;
 
 /** Where `npm install --global` puts packages, with Node from its makers and from a distribution. The packaged program is not beside them. */
 const globalPrefixes = ["/usr/local/lib", "/usr/lib"];
 const loadTimeoutMs = 5000;
-let sharing: ModuleHooks | undefined;
 
 /** Whether a string is a valid package name and not a Node builtin. */
 export function isPackageName(name: string): boolean {
@@ -26,22 +26,9 @@ export function locatePackage(name: string, directory: string = process.cwd()): 
   return undefined;
 }
 
-/** A plugin gets the program's own `@revoada` packages, whether or not it has copies: classes and module state must exist once. */
-const resolveShared: ResolveHookSync = (specifier, context, nextResolve) => {
-  // The lookup below comes back here, with this module as the parent.
-  if (!specifier.startsWith("@revoada/") || context.parentURL === import.meta.url)
-    return nextResolve(specifier, context);
-  try {
-    return { url: pathToFileURL(createRequire(import.meta.url).resolve(specifier)).href, shortCircuit: true };
-  } catch {
-    return nextResolve(specifier, context);
-  }
-};
-
 /** Loads the module at a path that {@link locatePackage} gave. Rejects with what loading it throws. */
 export async function importPackage(path: string): Promise<Readonly<Record<string, unknown>>> {
-  // The hook stays, because a plugin imports its parts later.
-  sharing ??= registerHooks({ resolve: resolveShared });
+  sharePackages();
   return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
 }
 

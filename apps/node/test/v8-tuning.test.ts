@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { V8Policy } from "../src/tuning/v8-tuning.ts";
+import { LoadingPhase, V8Policy } from "../src/tuning/v8-tuning.ts";
 
 const flags = (policy: V8Policy, utilization: number, youngMiB = 8, oldMiB = 30, collections = 0) =>
   policy.flagsFor({ utilization, youngBytes: youngMiB * 2 ** 20, oldBytes: oldMiB * 2 ** 20, collections }).split(" ");
@@ -62,6 +62,15 @@ test("a start changes no flag until its young generation is large", () => {
   const policy = new V8Policy();
   expect(after(policy, 1, 15)).toEqual([""]);
   expect(flags(policy, 1, 32)).toEqual(expect.arrayContaining(["--battery-saver-mode", "--heap-growing-percent=100"]));
+});
+
+test("a slow start loads until it pauses, for 15 s at most, and while its young generation is small", () => {
+  const lengthOf = (busySamples: number, youngMiB = 8) => {
+    const phase = new LoadingPhase();
+    const sampleAt = (at: number) => ({ utilization: at < busySamples ? 1 : 0, youngBytes: youngMiB * 2 ** 20 });
+    return Array.from({ length: 100 }, (_, at) => phase.includes(sampleAt(at))).indexOf(false);
+  };
+  expect([lengthOf(3), lengthOf(30), lengthOf(100), lengthOf(30, 32)]).toEqual([14, 41, 60, 0]);
 });
 
 test("a busy start or a short burst does not enable TurboFan, and a second of load does", () => {

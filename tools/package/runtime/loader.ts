@@ -33,6 +33,7 @@ const unsettledExitCode = 13;
 const root = import.meta.dirname;
 const chunks = join(root, "chunks");
 const packagesUrl = pathToFileURL(join(root, "node_modules/@revoada/")).href;
+const sharingModule = "./node_modules/@revoada/node/dist/shared-packages.js";
 const nodeRequire = createRequire(import.meta.filename);
 const modules = new Map<string, { exports: unknown }>();
 let cache: CodeCache | undefined;
@@ -44,7 +45,12 @@ const host: ChunkHost = {
     const resolve = (name: string): string => pathToFileURL(nodeRequire.resolve(name)).href;
     return { url: pathToFileURL(filename).href, filename, dirname: dirname(filename), resolve };
   },
-  load: async (url) => (url.startsWith(packagesUrl) ? nodeRequire(fileURLToPath(url)) : import(url)),
+  async load(url) {
+    if (url.startsWith(packagesUrl)) return nodeRequire(fileURLToPath(url)) as unknown;
+    // A plugin's module. In a task thread, it is the first.
+    (nodeRequire(sharingModule) as { sharePackages(): void }).sharePackages();
+    return (await import(url)) as unknown;
+  },
   run(body) {
     const fail = (): void => void (process.exitCode ??= unsettledExitCode);
     process.on("beforeExit", fail);

@@ -67,7 +67,6 @@ export class V8Policy {
   #workerSamples = 0;
   #lastWorkerSample = 0;
   #last: Sample | undefined;
-  #isLoading = true;
 
   flagsFor(sample: Sample): string {
     this.#samples += 1;
@@ -83,8 +82,7 @@ export class V8Policy {
     this.#hadLoad = phase !== "dormant" && (this.#hadLoad || this.#busySamples >= busySamplesUntilLoad);
     if (this.#hadLoad) this.#collectionsDue = sample.collections + collectionsAfterLoad;
     // Once a flag has changed, V8 rejects all cached code, that of Node's own modules too. So a start runs with the defaults while its heap is small.
-    this.#isLoading &&= sample.youngBytes < youngGrowthBytes && (phase === "starting" || this.#isStillBusy());
-    if (this.#isLoading) return "";
+    if (phase === "starting" && sample.youngBytes < youngGrowthBytes) return "";
     const isCollecting = phase === "dormant" && sample.collections < this.#collectionsDue;
     const isIdle = phase === "idle" || phase === "dormant";
     return [
@@ -112,10 +110,6 @@ export class V8Policy {
     const quietSamples = this.#samples - this.#lastBusySample;
     if (quietSamples < quietSamplesUntilIdle) return "active";
     return this.#hadLoad && quietSamples < quietSamplesUntilDormant ? "idle" : "dormant";
-  }
-
-  #isStillBusy(): boolean {
-    return this.#samples <= longestLoadingSamples && this.#samples - this.#lastBusySample < quietSamplesAfterLoading;
   }
 
   #mayWorkerGrow({ utilization, isWorker = false }: Sample): boolean {
@@ -147,6 +141,21 @@ export class V8Policy {
   #bufferPercent(oldBytes: number): number {
     if (this.#samples - this.#lastPromotingSample < quietSamplesUntilIdle) return 0;
     return 10 * Math.round((10 * bufferBytes) / Math.max(oldBytes, bufferBytes));
+  }
+}
+
+/** Tells whether the start may still be loading code. No flag changes until then, since V8 would reject the cached code. */
+export class LoadingPhase {
+  #samples = 0;
+  #lastBusySample = 0;
+  #isOver = false;
+
+  includes({ utilization, youngBytes }: Pick<Sample, "utilization" | "youngBytes">): boolean {
+    this.#samples += 1;
+    if (utilization > busyUtilization) this.#lastBusySample = this.#samples;
+    const hasPaused = this.#samples - this.#lastBusySample >= quietSamplesAfterLoading;
+    this.#isOver ||= hasPaused || this.#samples > longestLoadingSamples || youngBytes >= youngGrowthBytes;
+    return !this.#isOver;
   }
 }
 
@@ -199,6 +208,7 @@ export function tuneV8(): void {
   const policy = new V8Policy();
   const collections = new CollectionCounter();
   const load = new LoadMeter();
+  const loading = new LoadingPhase();
   let applied = "";
   const adjust = (): void => {
     let [youngBytes, oldBytes] = [0, 0];
@@ -206,7 +216,9 @@ export function tuneV8(): void {
       if (space.space_name === "new_space") youngBytes = space.space_size;
       else oldBytes += space.space_used_size;
     }
-    const flags = policy.flagsFor({ ...load.sample(), youngBytes, oldBytes, collections: collections.count });
+    const sample = { ...load.sample(), youngBytes, oldBytes, collections: collections.count };
+    const flags = policy.flagsFor(sample);
+    if (loading.includes(sample)) return;
     if (flags !== applied) setFlagsFromString(flags);
     applied = flags;
   };
