@@ -21,11 +21,13 @@ export class Daemons implements AsyncDisposable {
     directory: string,
     flags: readonly string[] | ((index: number) => readonly string[]) = [],
     strategy = "homelab",
+    packagedCommand?: string,
   ) {
-    // A fleet shares a compile cache, which an installed daemon does not have.
-    const environment = { NODE_DISABLE_COMPILE_CACHE: "1" };
+    // A fleet shares a compile cache, which a daemon that npm has installed does not have. A package keeps its own.
+    const environment = packagedCommand === undefined ? { NODE_DISABLE_COMPILE_CACHE: "1" } : {};
+    const program = packagedCommand === undefined ? [process.execPath, compiledMain] : [packagedCommand];
     // Not detached: Linux schedules by session, and etcd's members share this one.
-    const host = { program: [process.execPath, compiledMain], detached: false, environment };
+    const host = { program, detached: false, environment };
     const flagsOf = typeof flags === "function" ? flags : () => flags;
     this.fleet = new Fleet({
       directory,

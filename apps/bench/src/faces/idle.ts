@@ -1,4 +1,4 @@
-/** What three daemons with the Kubernetes API cost while nothing happens, and how long a command and a daemon take to start. */
+/** What three packaged daemons with the Kubernetes API cost while nothing happens, and how long a command and a daemon take to start. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { type Daemon, type Fleet, stablePort, until } from "@revoada/node/unstable/fleet";
@@ -6,11 +6,12 @@ import { EtcdCluster } from "../etcd/cluster.ts";
 import { elapsedMs, pause } from "../host.ts";
 import { ApiClient } from "../k8s/api-client.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
+import { installPackage, type Installation } from "../packaged.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, milliseconds, ratio, words } from "../table.ts";
 import type { Member } from "../turns.ts";
-import { compiledMain, Daemons } from "./daemons.ts";
+import { Daemons } from "./daemons.ts";
 import { followerOf } from "./recovery.ts";
 
 type Rows = readonly (readonly string[])[];
@@ -42,8 +43,8 @@ async function idleRows(daemons: Daemons, { quick, etcd }: Scope): Promise<Rows>
   ];
 }
 
-function nodeMs(...args: readonly string[]): Promise<number> {
-  return elapsedMs(() => promisify(execFile)(process.execPath, args, { timeout: 30_000 }));
+function runMs(program: string, ...args: readonly string[]): Promise<number> {
+  return elapsedMs(() => promisify(execFile)(program, args, { timeout: 30_000 }));
 }
 
 /** Kills a daemon, and measures from the start of its next process until its own API answers a read. */
@@ -57,14 +58,19 @@ async function readyMs(fleet: Fleet, daemon: Daemon, port: number): Promise<numb
   return performance.now() - startMs;
 }
 
-async function startRows(daemons: Daemons, ports: readonly number[], { quick }: Scope): Promise<Rows> {
+async function startRows(
+  daemons: Daemons,
+  { command, node }: Installation,
+  ports: readonly number[],
+  { quick }: Scope,
+): Promise<Rows> {
   const { fleet } = daemons;
   const times: Record<"bare" | "status" | "ready", number[]> = { bare: [], status: [], ready: [] };
   for (let round = 0; round < (quick ? 1 : 5); round++) {
     const follower = await followerOf(fleet);
     for (let turn = 0; turn < 3; turn++) {
-      times.bare.push(await nodeMs("-e", "0"));
-      times.status.push(await nodeMs(compiledMain, "status", "--data-dir", follower.directory));
+      times.bare.push(await runMs(node, "-e", "0"));
+      times.status.push(await runMs(command, "status", "--data-dir", follower.directory));
     }
     times.ready.push(await readyMs(fleet, follower, ports[fleet.daemons.indexOf(follower)] as number));
     await fleet.whole({ alive: ports.length });
@@ -73,16 +79,19 @@ async function startRows(daemons: Daemons, ports: readonly number[], { quick }: 
   const bareMs = median(times.bare);
   const cells = (tookMs: number): string[] => [milliseconds(tookMs), milliseconds(bareMs), ratio(tookMs / bareMs)];
   return [
-    ["`revoada status`, beside `node -e 0`", ...cells(median(times.status)), "4×"],
-    ["killed follower → its API answers, beside `node -e 0`", ...cells(median(times.ready)), "25×"],
+    ["`revoada status`, beside `node -e 0`", ...cells(median(times.status)), "2.5×"],
+    ["killed follower → its API answers, beside `node -e 0`", ...cells(median(times.ready)), "15×"],
   ];
 }
 
 export async function measure(scope: Scope): Promise<string> {
   await using directory = new TemporaryDirectory("idle");
   const ports = await Promise.all(Array.from({ length: 3 }, stablePort));
-  await using daemons = new Daemons(directory.path, (at) => ["--face", `kubernetes?listen=127.0.0.1:${ports[at]}`]);
+  await using release = new TemporaryDirectory("package");
+  const installation = await installPackage(release.path);
+  const flagsOf = (at: number): string[] => ["--face", `kubernetes?listen=127.0.0.1:${ports[at]}`];
+  await using daemons = new Daemons(directory.path, flagsOf, "homelab", installation.command);
   await daemons.form();
-  const rows = [...(await idleRows(daemons, scope)), ...(await startRows(daemons, ports, scope))];
+  const rows = [...(await idleRows(daemons, scope)), ...(await startRows(daemons, installation, ports, scope))];
   return markdownTable([words(""), "measured", "baseline", "ratio", "aim"], rows);
 }
