@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { buildImage, Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { copyPackages } from "./packages.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../../docs/getting-started.md"), "utf8");
 const blocks = new Map(Array.from(page.matchAll(/^```sh\n# (.*?)\n(.*?)^```$/gms), ([, place, text]) => [place, text]));
@@ -15,13 +16,9 @@ const network =
   "ip -brief link | cut -d@ -f1; ip -4 -oneline address | awk '{print $4}'; ip route; ip rule; nft list ruleset";
 const services = "systemctl show --property MainPID revoada containerd";
 
-/** Stand-ins for the downloads of Node, of the packages' dependencies and of the images. */
+/** Stand-ins for `scp` and for the download of the images. What the package recommends is installed already. */
 const downloads = `
-  curl() { mkdir -p node/bin; ln -s /opt/node node/bin/node; tar -cz node; }
-  npm() {
-    printf '#!/bin/sh\\nexec node --conditions=@revoada/source /opt/revoada/apps/node/src/main.ts "$@"' >/usr/local/bin/revoada
-    chmod +x /usr/local/bin/revoada
-  }
+  cp /mnt/revoada_*.deb .
   for image in /mnt/*.tar; do ctr --namespace k8s.io images import $image; done`;
 
 let folder: string;
@@ -67,6 +64,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
     folder = mkdtempSync(join(tmpdir(), "revoada-debian-"));
     const shared = join(folder, "shared");
     mkdirSync(shared);
+    await copyPackages(shared);
     const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
     const images = ["docker.io/library/busybox:1.37", /sandbox_image = "(.+)"/.exec(defaults)![1]!];
     for (const [index, name] of images.entries())
@@ -85,7 +83,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
         emptyNetworks.set(guest, await guest.run(network));
       }),
     );
-  });
+  }, 300_000);
 
   beforeEach(({ onTestFailed }) =>
     onTestFailed(async () => {
