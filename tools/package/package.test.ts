@@ -57,7 +57,8 @@ function runChunk(code: string): { readonly exports: Record<string, unknown>; re
 
 test("a chunk exports a constant as a value, and a variable stays live", () => {
   const { exports } = runChunk(`let count = 0;\nfunction add() { count += 1; }\n${getter("count")}\n${getter("add")}`);
-  (Object.getOwnPropertyDescriptor(exports, "add")?.value as () => void)();
+  expect(Object.getOwnPropertyDescriptor(exports, "add")).toHaveProperty("value");
+  (exports["add"] as () => void)();
   expect(exports["count"]).toBe(1);
 });
 

@@ -42,7 +42,7 @@ test("under sudo with another user's home and installation, there is no cache", 
   const environment = { HOME: directory("home") };
   vi.spyOn(process, "geteuid").mockReturnValue(statSync(folder).uid + 1);
   expect(codeCacheDirectory(directory("release"), environment)).toBeUndefined();
-  expect(readdirSync(folder, { recursive: true }).toSorted()).toEqual(["home", "release"]);
+  expect(readdirSync(folder, { recursive: true, encoding: "utf8" }).toSorted()).toEqual(["home", "release"]);
 });
 
 /** In a process of its own, because V8 remembers what it has compiled. */
