@@ -10,6 +10,7 @@ import { type NodeStatus, version } from "@revoada/host/client";
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { copyPackages } from "./packages.ts";
 
 /** `.ci/install` puts it there. */
 const previousTree = "/opt/previous";
@@ -135,11 +136,7 @@ describe.skipIf(!canRun)("a cluster of the previous release", { timeout: 300_000
     mkdirSync(shared());
     const guestOf = (name: string) => new DebianGuest(name, join(folder, name), shared());
     guests = [guestOf("a"), guestOf("b"), guestOf("c")];
-    const build = join(import.meta.dirname, "../../../../tools/package/main.ts");
-    await Promise.all([
-      promisify(execFile)(process.execPath, [build, "--quick", "--output", shared()]),
-      bootGuests().then(formPreviousCluster),
-    ]);
+    await Promise.all([copyPackages(shared()), bootGuests().then(formPreviousCluster)]);
   }, 300_000);
 
   beforeEach(({ onTestFailed }) =>
