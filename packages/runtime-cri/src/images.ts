@@ -8,6 +8,9 @@ import type { CriClient } from "./cri/client.ts";
 /** The registry name of images that were pushed to the cluster. */
 const clusterRegistry = "revoada.internal";
 const pullTimeoutMs = 3_600_000;
+/** How containerd and CRI-O report a registry's 401 or 403. */
+const deniedPull = /unauthorized|forbidden|denied|authentication required|authorization failed/i;
+const credentialsRemedy = "give the pod imagePullSecrets: a node's config.json and credential providers are not used";
 
 /** When images that no container uses are deleted. Only images that this node pulled are affected. */
 export interface ImageRetention {
@@ -89,6 +92,16 @@ export class Images {
     return deleted;
   }
 
+  /** An image that came from the mirror is listed under the name that it was pulled for. */
+  async list(): Promise<readonly { readonly names: readonly string[]; readonly sizeBytes: number }[]> {
+    const pulledFor = new Map(Object.entries(this.#ledger.sources).map(([name, source]) => [source, name]));
+    const { items } = await this.#client.call("ListImages");
+    return items.map(({ repoDigests, repoTags, size }) => ({
+      names: [...new Set([...repoDigests, ...repoTags].map((name) => pulledFor.get(name) ?? name))],
+      sizeBytes: size,
+    }));
+  }
+
   /** Where the runtime keeps images and writable layers. */
   async directory(): Promise<string | undefined> {
     return (await this.#client.call("ImageFsInfo")).items[0]?.fsId.mountpoint;
@@ -131,7 +144,8 @@ export class Images {
         failure = error.message;
       }
     }
-    throw new PodRuntimeError("RUNTIME_IMAGE_NOT_FOUND", `failed to pull image "${name}": ${failure}`);
+    const remedy = credentials.length === 0 && deniedPull.test(failure) ? `; ${credentialsRemedy}` : "";
+    throw new PodRuntimeError("RUNTIME_IMAGE_NOT_FOUND", `failed to pull image "${name}": ${failure}${remedy}`);
   }
 
   async #diskUsage(): Promise<number> {

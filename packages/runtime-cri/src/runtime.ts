@@ -159,7 +159,12 @@ class Runtime implements CriRuntime {
     const imageDirectory = await this.#context.images.directory();
     const reclaim = async (): Promise<void> => void (await this.collectImages());
     if (imageDirectory !== undefined)
-      this.storage = { directory: imageDirectory, layers: () => this.#layers(), reclaim };
+      this.storage = {
+        directory: imageDirectory,
+        layers: () => this.#layers(),
+        reclaim,
+        images: () => this.#context.images.list(),
+      };
     const { logFileBytes = 10 * 1024 * 1024 } = this.#options;
     this.#loops = [
       this.#every(processPollMs, "detect exits", async () => {

@@ -11,7 +11,7 @@ export {
 } from "./contract/external-volume.ts";
 export { gitVersionOf, kubernetesVersion } from "./contract/kubernetes-version.ts";
 export {
-  choosesVolume, isDefaultClass, isLocalClass, isPlaceholder, isReclaimable, localClass, localProvisioner, localVolume,
+  choosesVolume, isDefaultClass, isLocalClass, isPlaceholder, isReclaimable, localClass, localProvisioner, localStorageClass, localVolume,
   localVolumeName, nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume, selectedNodeAnnotation,
   statedClassOf, type StorageClass, storageClassRef, whyNoDirectory,
 } from "./contract/local-volume.ts";

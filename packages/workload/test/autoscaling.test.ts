@@ -87,7 +87,10 @@ test("a policy bounds how many pods are added within its period", () => {
 
 test("a target of size 0 is left alone", () => {
   const decision = autoscale({ spec: half, replicas: 0, loads: [], memory: nothing, wallMs: 0 });
-  expect(decision).toMatchObject({ replicas: 0, conditions: [{ type: "ScalingActive", reason: "ScalingDisabled" }] });
+  expect(decision).toMatchObject({
+    replicas: 0,
+    conditions: [{ type: "AbleToScale" }, { type: "ScalingActive", reason: "ScalingDisabled" }],
+  });
 });
 
 test("the request of a sidecar counts like its usage", () => {

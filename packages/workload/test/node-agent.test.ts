@@ -74,7 +74,7 @@ describe("a pod that is bound to the node", () => {
     const { status } = await fixture.pod("job", isFinished);
     expect(status?.phase).toBe("Failed");
     expect(status?.containerStatuses?.map(({ state }) => state?.terminated?.reason)).toEqual(["Completed", "Error"]);
-    expect(conditionOf(status?.conditions, "Ready")).toMatchObject({ status: "False", reason: "PodCompleted" });
+    expect(conditionOf(status?.conditions, "Ready")).toMatchObject({ status: "False", reason: "PodFailed" });
   });
 
   test.each(["Never", "Always"] as const)(

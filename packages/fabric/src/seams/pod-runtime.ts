@@ -212,6 +212,8 @@ export interface RuntimeStorage {
   >;
   /** Deletes what no pod needs, if the disk is nearly full. */
   reclaim(): Promise<void>;
+  /** The images that it holds, under the names that pods use. */
+  images?(): Promise<readonly { readonly names: readonly string[]; readonly sizeBytes: number }[]>;
 }
 
 /** Options of {@link PodRuntime.start}. */

@@ -38,6 +38,8 @@ export interface ContainerStatus {
 
 export interface Image {
   readonly id: string;
+  readonly repoTags: readonly string[];
+  readonly repoDigests: readonly string[];
   readonly size: number;
   readonly uid: Integer;
   readonly username: string;
@@ -83,6 +85,7 @@ export interface Responses {
   readonly ImageStatus: { readonly image: Image | null; readonly info: Strings };
   readonly PullImage: { readonly id: string };
   readonly RemoveImage: unknown;
+  readonly ListImages: { readonly items: readonly Image[] };
   readonly ImageFsInfo: { readonly items: readonly { readonly fsId: { readonly mountpoint: string } }[] };
   readonly Mounts: { readonly items: readonly SnapshotMount[] };
   readonly View: { readonly items: readonly SnapshotMount[] };

@@ -28,6 +28,7 @@ const messageTypes: Readonly<Record<Method, readonly [request: string, response:
   Exec: ["Exec", "Url"],
   Attach: ["Attach", "Url"],
   PortForward: ["Id", "Url"],
+  ListImages: ["Empty", "Images"],
   ImageStatus: ["ImageRequest", "ImageStatus"],
   PullImage: ["PullImage", "Id"],
   RemoveImage: ["ImageRequest", "Empty"],

@@ -94,7 +94,8 @@ message Statistics {
 message Exec { string id = 1; repeated string cmd = 2; bool tty = 3; bool stdin = 4; bool stdout = 5; bool stderr = 6; }
 message Attach { string id = 1; bool stdin = 2; bool tty = 3; bool stdout = 4; bool stderr = 5; }
 
-message Image { string id = 1; uint64 size = 4; Integer uid = 5; string username = 6; bool pinned = 8; }
+message Image { string id = 1; repeated string repoTags = 2; repeated string repoDigests = 3; uint64 size = 4; Integer uid = 5; string username = 6; bool pinned = 8; }
+message Images { repeated Image items = 1; }
 message ImageRequest { ImageSpec image = 1; bool verbose = 2; }
 message ImageStatus { Image image = 1; map<string, string> info = 2; }
 message PullImage {

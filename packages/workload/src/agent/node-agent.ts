@@ -40,6 +40,7 @@ import { bootId, hostInfo } from "./host-info.ts";
 import { MemoryManager, type MemoryOptions } from "./eviction/memory-manager.ts";
 import type { NodeMetrics } from "./metrics/node-metrics.ts";
 import { NodeDevices } from "./node-devices.ts";
+import { reportImages } from "./node-images.ts";
 import { NodeSession } from "./node-session.ts";
 import { shutDownPods } from "./shutdown.ts";
 import { callPod, podStatistics, textStream } from "./calls/pod-calls.ts";
@@ -209,6 +210,7 @@ class RunningAgent implements NodeAgent {
     const unsubscribe = options.onTokenChange?.(() => this.#refreshVolumes());
     context.signal.addEventListener("abort", () => unsubscribe?.());
     void this.#staticPods.run(options.staticPods);
+    void reportImages({ ...context, objects, runtimes, nodeName: node.name });
     void options.port?.then((port) => {
       this.#port = port;
       return retry("failed to register the node's port", context, () => this.#register());

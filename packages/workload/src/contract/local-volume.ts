@@ -74,6 +74,18 @@ export function mountOptionsOf({ metadata, spec }: PersistentVolume): readonly s
   return metadata.annotations?.["volume.beta.kubernetes.io/mount-options"]?.split(",") ?? spec?.mountOptions ?? [];
 }
 
+/** The object of the built-in class. */
+export function localStorageClass(isDefault: boolean): StorageClass {
+  return {
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata: { name: localClass, annotations: { "storageclass.kubernetes.io/is-default-class": String(isDefault) } },
+    provisioner: localProvisioner,
+    reclaimPolicy: "Delete",
+    volumeBindingMode: "WaitForFirstConsumer",
+  };
+}
+
 /** Why an empty directory is not what a claim or its class asks for; undefined if it is. */
 export function whyNoDirectory(
   claim: PersistentVolumeClaim,

@@ -44,3 +44,10 @@ export function containerStatusOf({ status }: Pod, container: string): Container
     .flatMap((statuses) => statuses ?? [])
     .find(({ name }) => name === container);
 }
+
+/** How an event refers to a container, such as `spec.initContainers{prepare}`. */
+export function containerPathOf({ spec }: Pod, container: string): string {
+  const lists = ["initContainers", "ephemeralContainers"] as const;
+  const list = lists.find((one) => spec[one]?.some(({ name }) => name === container)) ?? "containers";
+  return `spec.${list}{${container}}`;
+}

@@ -69,6 +69,7 @@ export interface Condition {
   readonly message?: string;
   readonly lastTransitionTime?: string;
   readonly lastUpdateTime?: string;
+  readonly lastHeartbeatTime?: string;
   readonly lastProbeTime?: string | null;
   readonly observedGeneration?: number;
 }

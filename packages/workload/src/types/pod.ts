@@ -173,6 +173,12 @@ export interface ContainerStatus {
   readonly allocatedResources?: Readonly<Record<string, Quantity>>;
   /** The requests and limits in effect. They differ from the spec during a resize. */
   readonly resources?: ResourceRequirements;
+  readonly volumeMounts?: readonly {
+    readonly name: string;
+    readonly mountPath: string;
+    readonly readOnly?: boolean;
+    readonly recursiveReadOnly?: string;
+  }[];
 }
 
 export type PodPhase = "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";

@@ -52,7 +52,7 @@ export interface PersistentVolume extends KubernetesObject {
     readonly volumeAttributesClassName?: string;
     readonly volumeMode?: string;
   };
-  readonly status?: { readonly phase?: string; readonly message?: string };
+  readonly status?: { readonly phase?: string; readonly message?: string; readonly lastPhaseTransitionTime?: string };
 }
 
 /** What a CSI driver asks of the cluster. The kind is `CSIDriver`. */

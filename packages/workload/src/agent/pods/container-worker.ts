@@ -161,6 +161,7 @@ export class ContainerWorker {
     const message = messageOf(error);
     const reason = isFabricError(error) ? failureReasons[error.code] : undefined;
     if (reason === undefined) return this.block("ContainerCreating", message);
+    if (reason === "ErrImageNeverPull") this.#warn(reason, message);
     this.#warn("Failed", `Error: ${message}`);
     if (reason === "ErrImagePull") return this.#backOffPull(message);
     if (reason !== "StartError") return this.block(reason, message, 5 * retryMs);

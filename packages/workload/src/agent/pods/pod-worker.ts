@@ -16,7 +16,7 @@ import { claimRefsOf } from "../../core/engine/pod-claims.ts";
 import type { PodDirectory } from "../../faces/worker.ts";
 import { durationMs } from "../../helpers/int64.ts";
 import { objectOf } from "../../helpers/objects.ts";
-import { containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
+import { containerPathOf, containerStatusOf, isPodFinished } from "../../helpers/pods.ts";
 import { retry } from "../../helpers/retry.ts";
 import type { RuntimeClass } from "../../types/core.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
@@ -298,7 +298,7 @@ export abstract class PodWorker {
 
   event(type: "Normal" | "Warning", reason: string, message: string, container?: string): void {
     const { nodeName: host, recordEvent } = this.dependencies;
-    const field = container === undefined ? {} : { fieldPath: `spec.containers{${container}}` };
+    const field = container === undefined ? {} : { fieldPath: containerPathOf(this.#pod, container) };
     recordEvent({ about: this.#pod, type, reason, message, component: "kubelet", host, ...field });
   }
 

@@ -131,6 +131,15 @@ function stateOf(container: Container, facts: StatusFacts): ContainerState {
   return { waiting: { reason: facts.verdict?.reason ?? waiting } };
 }
 
+function mountsOf({ volumeMounts = [] }: Container): Partial<ContainerStatus> {
+  if (volumeMounts.length === 0) return {};
+  return {
+    volumeMounts: volumeMounts.map(({ name, mountPath, readOnly }) =>
+      readOnly === true ? { name, mountPath, readOnly, recursiveReadOnly: "Disabled" } : { name, mountPath },
+    ),
+  };
+}
+
 function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
   const { run, previous, isReady, isStarted } = facts.progress(container.name);
   const state = stateOf(container, facts);
@@ -150,6 +159,7 @@ function statusOf(container: Container, facts: StatusFacts): ContainerStatus {
     imageID: run?.imageId ?? "",
     ...(run === undefined ? {} : { containerID: containerId(run, facts) }),
     ...(facts.sizes && sizeOf(container, facts.sizes)),
+    ...mountsOf(container),
   };
 }
 
@@ -164,7 +174,8 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
   const { pod, plan, verdict } = facts;
   const isOver = plan.outcome !== undefined || verdict !== undefined;
   const unready = statuses.filter(({ ready }) => !ready).map(({ name }) => name);
-  const completed = { reason: "PodCompleted" };
+  const hasSucceeded = isOver && phaseOf(facts) === "Succeeded";
+  const completed = { reason: hasSucceeded ? "PodCompleted" : "PodFailed" };
   const notReady = { reason: "ContainersNotReady", message: `containers with unready status: [${unready.join(" ")}]` };
   const containers = isOver ? completed : unready.length > 0 ? notReady : undefined;
   const gates = (pod.spec.readinessGates ?? [])
@@ -184,7 +195,7 @@ function conditionsOf(facts: StatusFacts, statuses: readonly ContainerStatus[]):
   return [
     condition("PodScheduled", undefined),
     condition("PodReadyToStartContainers", facts.network === undefined || isOver ? {} : undefined),
-    condition("Initialized", plan.isInitialized ? undefined : initializing),
+    { ...condition("Initialized", plan.isInitialized ? undefined : initializing), ...(hasSucceeded && completed) },
     condition("ContainersReady", containers),
     condition("Ready", containers ?? (gates.length > 0 ? gated : undefined)),
     ...(verdict?.isDisruption === true

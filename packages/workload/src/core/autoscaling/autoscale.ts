@@ -117,6 +117,7 @@ export function autoscale(view: AutoscalerView): AutoscalerDecision {
       memory,
       currentMetrics: [],
       conditions: [
+        condition("AbleToScale", true, "SucceededGetScale", "the target's current scale was read"),
         condition(
           "ScalingActive",
           false,

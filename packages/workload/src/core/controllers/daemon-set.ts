@@ -24,6 +24,17 @@ const ownTolerations: readonly Toleration[] = [
   { key: "node.kubernetes.io/unschedulable", operator: "Exists", effect: "NoSchedule" },
 ];
 
+/** Network plugins keep pods away with this taint until their own pod, which needs no pod network, has run. */
+const hostNetworkToleration: Toleration = {
+  key: "node.kubernetes.io/network-unavailable",
+  operator: "Exists",
+  effect: "NoSchedule",
+};
+
+function tolerationsOf({ tolerations = [], hostNetwork }: PodSpec): readonly Toleration[] {
+  return [...tolerations, ...ownTolerations, ...(hostNetwork === true ? [hostNetworkToleration] : [])];
+}
+
 export interface DaemonSetView {
   readonly set: DaemonSet;
   readonly nodes: readonly Node[];
@@ -59,7 +70,7 @@ function specFor(set: DaemonSet, node: string): PodSpec {
         },
       },
     },
-    tolerations: [...(spec.tolerations ?? []), ...ownTolerations],
+    tolerations: tolerationsOf(spec),
   };
 }
 
@@ -67,7 +78,7 @@ function specFor(set: DaemonSet, node: string): PodSpec {
 function isWanted({ spec }: DaemonSet, node: Node, hasPod: boolean): boolean {
   const effects = hasPod ? ["NoExecute"] : ["NoExecute", "NoSchedule"];
   const { template } = spec;
-  const tolerations = [...(template.spec.tolerations ?? []), ...ownTolerations];
+  const tolerations = tolerationsOf(template.spec);
   return (
     (template.spec.nodeName || node.metadata.name) === node.metadata.name &&
     isNodeSelected(template.spec, node) &&

@@ -215,7 +215,10 @@ export function reconcileService(view: ServiceView, moment: Moment): Plan {
   const next: Endpoints = {
     apiVersion: "v1",
     kind: "Endpoints",
-    metadata: { ...(endpoints?.metadata ?? metadataOf(service, service.metadata.name, moment)), labels },
+    metadata: {
+      ...(endpoints?.metadata ?? metadataOf(service, service.metadata.name, moment)),
+      labels: { ...labels, "endpoints.kubernetes.io/managed-by": "endpoint-controller" },
+    },
     subsets: subsetsOf(groups, service),
   };
   write(service, next, endpoints, plan);

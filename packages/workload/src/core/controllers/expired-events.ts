@@ -13,12 +13,10 @@ export function reconcileEvents(events: Iterable<Event>, moment: Moment): Plan {
   let count = 0;
   for (const event of events) {
     const { series, lastTimestamp, eventTime, metadata } = event;
-    const atMs =
-      timeOf(series?.lastObservedTime) ??
-      timeOf(lastTimestamp) ??
-      timeOf(eventTime) ??
-      timeOf(metadata.creationTimestamp);
-    if (atMs === undefined || moment.wallMs < atMs + keepMs) continue;
+    const lastMs = timeOf(series?.lastObservedTime) ?? timeOf(lastTimestamp) ?? timeOf(eventTime);
+    // A client may report something that happened long ago, or have a wrong clock.
+    const times = [lastMs, timeOf(metadata.creationTimestamp)].filter((atMs) => atMs !== undefined);
+    if (times.length === 0 || moment.wallMs < Math.max(...times) + keepMs) continue;
     plan.drop(event);
     count += 1;
     if (count >= maxBurst) break;

@@ -4,17 +4,17 @@ import {
   isPlaceholder,
   isReclaimable,
   localClass,
-  localProvisioner,
+  localStorageClass,
   nodeOfClaim,
   nodeOfVolume,
   type PersistentVolume,
   placeholderVolume,
   statedClassOf,
-  type StorageClass,
   storageClassRef,
 } from "../../contract/local-volume.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { createdMs, refOf } from "../../helpers/objects.ts";
+import { timestamp } from "../../helpers/time.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { attachmentsByVolume, claimsByVolume, nameKey, podsByClaim, volumesByClaim } from "../engine/lookups.ts";
@@ -38,24 +38,12 @@ const component = "persistentvolume-controller";
 /** Keeps a volume while it is bound or attached. */
 const protection = "kubernetes.io/pv-protection";
 
-/** Publishes the built-in class on first use, so that a cluster without volumes stores nothing for them. */
+/** Publishes the built-in class on first use, where no API server has done so. */
 function publishLocalClass(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
   const ref = storageClassRef(claim);
   if (statedClassOf(claim) !== localClass || view.index.get(ref) !== undefined) return;
-  const isDefault = defaultClassOf(view) === localClass;
-  const storageClass: StorageClass = {
-    apiVersion: "storage.k8s.io/v1",
-    kind: "StorageClass",
-    metadata: {
-      name: localClass,
-      ...newIdentity(plan.moment),
-      annotations: { "storageclass.kubernetes.io/is-default-class": String(isDefault) },
-    },
-    provisioner: localProvisioner,
-    reclaimPolicy: "Delete",
-    volumeBindingMode: "WaitForFirstConsumer",
-  };
-  plan.put(storageClass);
+  const storageClass = localStorageClass(defaultClassOf(view) === localClass);
+  plan.put({ ...storageClass, metadata: { ...storageClass.metadata, ...newIdentity(plan.moment) } });
 }
 
 /** Creates the volume for which another scheduler waits, on the node that it has selected. */
@@ -70,12 +58,26 @@ function serveOtherScheduler(claim: PersistentVolumeClaim, view: ClusterView, pl
     plan.put({ ...volume, metadata: { ...volume.metadata, ...newIdentity(plan.moment) } });
 }
 
+/** Says on the claim what it waits for. Once it has a pod, the scheduler says so there. */
+function explainWait(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
+  const { namespace, name } = claim.metadata;
+  const ref = storageClassRef(claim);
+  if (ref.name !== "" && ref.name !== localClass && view.index.get(ref) === undefined) {
+    const message = `storageclass.storage.k8s.io "${ref.name}" not found`;
+    plan.event({ about: claim, type: "Warning", reason: "ProvisioningFailed", message, component });
+  } else if (waitsForPod(view, claim) && view.index.find(podsByClaim, nameKey(namespace, name)).length === 0) {
+    const message = "the claim is bound when a pod that uses it is scheduled";
+    plan.event({ about: claim, type: "Normal", reason: "WaitForFirstConsumer", message, component });
+  }
+}
+
 /** Gives a claim without a volume its default class, and hands it to an external provisioner unless it waits for a pod. */
 function request(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
   const storageClassName = missingDefaultClass(view, claim);
   if (storageClassName !== undefined)
     return plan.put({ ...claim, spec: { ...claim.spec, storageClassName } } as PersistentVolumeClaim);
   if (whyNotIntended(view, claim) !== undefined) return;
+  explainWait(claim, view, plan);
   if (whyNotProvisioned(view, claim) === undefined) return serveOtherScheduler(claim, view, plan);
   const storageClass = externalClassOf(view, claim);
   if (storageClass === undefined || (waitsForPod(view, claim) && selectedNodeOf(claim) === undefined)) return;
@@ -126,7 +128,8 @@ function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
 function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
   const phase = phaseOf(volume, view);
   const { deletionTimestamp, finalizers = [] } = volume.metadata;
-  let next: PersistentVolume | undefined = { ...volume, status: { ...volume.status, phase } };
+  const transition = phase !== volume.status?.phase && { lastPhaseTransitionTime: timestamp(plan.moment.wallMs) };
+  let next: PersistentVolume | undefined = { ...volume, status: { ...volume.status, phase, ...transition } };
   if (phase === "Released" && isPlaceholder(volume)) next = undefined;
   else if (isReclaimable(next)) {
     // Its node deletes the directory and then the object, unless it has left the cluster.

@@ -59,7 +59,11 @@ export function revisionHistory(
     metadata: {
       name: `${namePrefix}-${hash}`,
       ...newIdentity(plan.moment, metadata.namespace),
-      labels: { ...template.metadata?.labels, [revisionLabel]: hash },
+      labels: {
+        ...template.metadata?.labels,
+        [revisionLabel]: hash,
+        ...(owner.kind === "StatefulSet" && { "controller.kubernetes.io/hash": hash }),
+      },
       ownerReferences: [controllerReference(owner)],
     },
     data,

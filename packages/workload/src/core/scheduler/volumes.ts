@@ -61,15 +61,25 @@ function localClaim(claim: PersistentVolumeClaim, volume: PersistentVolume): Per
   };
 }
 
+/** Tells backup tools that no user has written the reference, so that a restore drops it. */
+const chosenMark = { "pv.kubernetes.io/bound-by-controller": "yes" };
+
 /** Makes a claim and a volume refer to each other. Returns the bound claim. */
 export function bindVolume(claim: PersistentVolumeClaim, volume: PersistentVolume, plan: Plan): PersistentVolumeClaim {
   const { storageClassName = "" } = volume.spec ?? {};
   const bound = (uniqueVolumeName(volume) === undefined ? localClaim : externalClaim)(claim, volume);
   const next: PersistentVolumeClaim = {
-    ...withAnnotations(bound, { "pv.kubernetes.io/bind-completed": "yes" }),
+    ...withAnnotations(bound, { "pv.kubernetes.io/bind-completed": "yes", ...(!claim.spec?.volumeName && chosenMark) }),
     spec: { storageClassName, ...claim.spec, volumeName: volume.metadata.name },
   };
-  const reserved: PersistentVolume = { ...volume, spec: { ...volume.spec, claimRef: referenceTo(claim) } };
+  const { metadata } = volume;
+  const reserved: PersistentVolume = {
+    ...volume,
+    metadata: volume.spec?.claimRef
+      ? metadata
+      : { ...metadata, annotations: { ...metadata.annotations, ...chosenMark } },
+    spec: { ...volume.spec, claimRef: referenceTo(claim) },
+  };
   if (!isSame(next, claim)) plan.put(next);
   if (!volume.spec?.claimRef?.uid) plan.put(reserved);
   return next;

@@ -40,7 +40,11 @@ export function defaultClassOf({ index }: StorageView): string | undefined {
     .filter(isDefaultClass)
     // A class from `revoada apply` has no creation time, and was made default on purpose.
     .map((one) => ({ name: one.metadata.name, atMs: createdMs(one) || Number.MAX_SAFE_INTEGER }))
-    .toSorted((a, b) => b.atMs - a.atMs || (a.name < b.name ? -1 : 1));
+    // Times are whole seconds, and the built-in class is there first.
+    .toSorted(
+      (a, b) =>
+        b.atMs - a.atMs || Number(a.name === localClass) - Number(b.name === localClass) || (a.name < b.name ? -1 : 1),
+    );
   const isPublished = index.get({ group: storageGroup, kind: "StorageClass", name: localClass }) !== undefined;
   return newest?.name ?? (isPublished ? undefined : localClass);
 }

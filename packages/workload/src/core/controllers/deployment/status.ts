@@ -32,12 +32,15 @@ function countsOf({ current, old }: Rollout): Counts {
   };
 }
 
-function availableCondition({ deployment }: Rollout, counts: Counts): Condition {
+function availableCondition({ deployment }: Rollout, counts: Counts, now: string): Condition {
   const isAvailable =
     counts.availableReplicas >= (deployment.spec.replicas ?? 1) - declaredLimitsOf(deployment).maxUnavailable;
+  const status = isAvailable ? "True" : "False";
+  const before = conditionOf(deployment.status?.conditions, "Available");
   return {
     type: "Available",
-    status: isAvailable ? "True" : "False",
+    status,
+    lastUpdateTime: before?.status === status ? (before.lastUpdateTime ?? before.lastTransitionTime ?? now) : now,
     reason: isAvailable ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
     message: isAvailable ? "Deployment has minimum availability." : "Deployment does not have minimum availability.",
   };
@@ -99,7 +102,7 @@ export function statusOf(rollout: Rollout, plan: Plan): DeploymentStatus {
   const counts = countsOf(rollout);
   const now = timestamp(plan.moment.wallMs);
   const progress = progressCondition(rollout, counts, plan);
-  let conditions = withCondition(status.conditions, availableCondition(rollout, counts), now);
+  let conditions = withCondition(status.conditions, availableCondition(rollout, counts, now), now);
   if (progress !== undefined) conditions = withCondition(conditions, progress, now);
   const failure = conditionOf(rollout.current?.replicaSet.status?.conditions, "ReplicaFailure");
   conditions = withReplicaFailure(conditions, failure?.message, now);

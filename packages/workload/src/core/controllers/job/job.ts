@@ -95,7 +95,7 @@ function remove(job: Job, active: readonly Pod[], surplus: readonly Pod[], plan:
 }
 
 function recordEvent(job: Job, reason: string, message: string, plan: Plan): void {
-  const type = reason === "Completed" || reason.startsWith("Successful") ? "Normal" : "Warning";
+  const type = /^(Completed|Resumed|Suspended|Successful)/.test(reason) ? "Normal" : "Warning";
   plan.event({ about: job, type, reason, message, component });
 }
 
@@ -128,7 +128,7 @@ function statusOf(
   const { suspend = false, completionMode } = job.spec;
   let { conditions } = job.status ?? {};
   const setCondition = (condition: Condition): void => {
-    conditions = withCondition(conditions, condition, now);
+    conditions = withCondition(conditions, { ...condition, lastProbeTime: now }, now);
   };
   const wasSuspended = conditionOf(conditions, "Suspended") !== undefined;
   if (suspend && verdict === undefined)
@@ -180,6 +180,9 @@ export function reconcileJob(given: Job, candidates: readonly Pod[], moment: Mom
   if (isSame(status, job.status) && job === given) return plan;
   const next = { ...job, status } as Job;
   plan.put(next);
+  const isSuspended = isConditionTrue(status.conditions, "Suspended");
+  if (isSuspended !== isConditionTrue(job.status?.conditions, "Suspended"))
+    recordEvent(next, isSuspended ? "Suspended" : "Resumed", isSuspended ? "Job suspended" : "Job resumed", plan);
   if (isJobFinished(next) && verdict !== undefined)
     recordEvent(
       next,

@@ -24,6 +24,9 @@ const ownRoleLabels = new Set(["master", "worker", "observer", "arbiter", "boots
 /** Records that the formation cordoned the node, so that lifting that cordon makes it schedulable again. */
 const cordonAnnotation = "revoada.dev/cordoned";
 const unschedulableTaint = "node.kubernetes.io/unschedulable";
+/** Tells CSI tooling that controllers attach this node's volumes. */
+const attachAnnotation = "volumes.kubernetes.io/controller-managed-attach-detach";
+const silence = { status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" } as const;
 
 /** kubectl shows the part after the prefix as the node's role. */
 function roleLabel(role: string): string {
@@ -40,7 +43,9 @@ function labelsOf(node: Node | undefined, member: ClusterMember): Readonly<Recor
     ...Object.fromEntries(own),
     "kubernetes.io/hostname": member.name,
     "kubernetes.io/os": "linux",
-    ...(architecture === undefined ? {} : { "kubernetes.io/arch": architecture }),
+    // Deprecated, but the kubelet still sets them, and old charts select by them.
+    "beta.kubernetes.io/os": "linux",
+    ...(architecture && { "kubernetes.io/arch": architecture, "beta.kubernetes.io/arch": architecture }),
     "topology.kubernetes.io/zone": member.zone,
     ...(member.rack === undefined ? {} : { "revoada.dev/rack": member.rack }),
     ...(role === undefined ? {} : { [roleLabel(role)]: "" }),
@@ -95,25 +100,57 @@ function readyCondition(
       reason: "NodeRestarting",
       message: "the daemon does not answer; its pods stay while it may return",
     };
-  return { type: "Ready", status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" };
+  return { type: "Ready", ...silence };
 }
 
-/** A pressure's condition first appears with the pressure, because nodes of older releases do not check for it. */
+/** The kubelet's events for the start and the end of a pressure. */
+const pressureEvents: Readonly<Record<string, readonly [start: string, end: string]>> = {
+  MemoryPressure: ["NodeHasInsufficientMemory", "NodeHasSufficientMemory"],
+  DiskPressure: ["NodeHasDiskPressure", "NodeHasNoDiskPressure"],
+};
+
+function pressureCondition(resource: string, message: string | undefined, standing: NodeStanding): Condition {
+  const type = `${resource}Pressure`;
+  if (message !== undefined) return { type, status: "True", reason: `${resource}Low`, message };
+  if (standing === "lost") return { type, ...silence };
+  return { type, status: "False", reason: `${resource}Sufficient`, message: "the node reports no pressure" };
+}
+
 function conditionsOf(
   node: Node | undefined,
-  ready: Condition,
   member: ClusterMember,
+  standing: NodeStanding,
   now: string,
 ): readonly Condition[] {
-  let conditions = withCondition(node?.status?.conditions, ready, now);
-  for (const [resource, message] of Object.entries({ Disk: member.diskPressure, Memory: member.memoryPressure })) {
-    const type = `${resource}Pressure`;
-    if (message !== undefined)
-      conditions = withCondition(conditions, { type, status: "True", reason: `${resource}Low`, message }, now);
-    else if (conditionOf(conditions, type) !== undefined)
-      conditions = withCondition(conditions, { type, status: "False", reason: `${resource}Sufficient` }, now);
+  const own = [
+    pressureCondition("Memory", member.memoryPressure, standing),
+    pressureCondition("Disk", member.diskPressure, standing),
+    // A kubelet, too, has no threshold for process ids unless it is given one.
+    pressureCondition("PID", undefined, standing),
+    readyCondition(node, member, standing),
+  ];
+  let conditions = node?.status?.conditions ?? [];
+  // Gossip is the heartbeat. Recording each one would make an idle cluster write.
+  for (const one of own) conditions = withCondition(conditions, { ...one, lastHeartbeatTime: now }, now);
+  // Scripts read `conditions[-1]` for `Ready`.
+  return conditions.toSorted((one, other) => Number(one.type === "Ready") - Number(other.type === "Ready"));
+}
+
+function recordTransitions(before: Node | undefined, next: Node, plan: Plan): void {
+  const tell = (type: "Normal" | "Warning", reason: string): void => {
+    const message = `Node ${next.metadata.name} status is now: ${reason}`;
+    plan.event({ about: next, type, reason, message, component });
+  };
+  const statusOf = (node: Node | undefined, type: string): string | undefined =>
+    conditionOf(node?.status?.conditions, type)?.status;
+  for (const [type, [start, end]] of Object.entries(pressureEvents)) {
+    const isPressed = statusOf(next, type) === "True";
+    if (isPressed !== (statusOf(before, type) === "True")) tell("Normal", isPressed ? start : end);
   }
-  return conditions;
+  const ready = statusOf(next, "Ready");
+  if (ready === statusOf(before, "Ready")) return;
+  if (ready === "True") tell("Normal", "NodeReady");
+  else tell("Warning", "NodeNotReady");
 }
 
 /** Creates or updates a member's Node object from the formation and the failure detector. */
@@ -125,7 +162,6 @@ export function reconcileNode(
 ): Plan {
   const plan = new Plan(moment);
   const now = timestamp(moment.wallMs);
-  const ready = readyCondition(node, member, standing);
   const { [cordonAnnotation]: _, ...annotations } = node?.metadata.annotations ?? {};
   const isCordoned = (member.record?.flags ?? []).length > 0;
   const { allocatable } = node?.status ?? {};
@@ -139,22 +175,22 @@ export function reconcileNode(
       ...node?.metadata,
       name: member.name,
       labels: labelsOf(node, member),
-      annotations: { ...annotations, ...(isCordoned ? { [cordonAnnotation]: "true" } : {}) },
+      annotations: {
+        ...annotations,
+        [attachAnnotation]: "true",
+        ...(isCordoned ? { [cordonAnnotation]: "true" } : {}),
+      },
     },
     spec: specOf(node, member, standing, now),
     status: {
       addresses: [{ type: "Hostname", address: member.name }],
       ...node?.status,
       ...(allocatable && { allocatable: withExtendedResources(allocatable, extendedAllocatableOf(node)) }),
-      conditions: conditionsOf(node, ready, member, now),
+      conditions: conditionsOf(node, member, standing, now),
     },
   };
   if (node !== undefined && isSame(node, next)) return plan;
   plan.put(next);
-  if (conditionOf(node?.status?.conditions, "Ready")?.status !== ready.status) {
-    const reason = ready.status === "True" ? "NodeReady" : "NodeNotReady";
-    const message = `Node ${member.name} status is now: ${reason}`;
-    plan.event({ about: next, type: ready.status === "True" ? "Normal" : "Warning", reason, message, component });
-  }
+  recordTransitions(node, next, plan);
   return plan;
 }
