@@ -362,7 +362,7 @@ describe("a Nomad job with a claim", options, () => {
   test("follows a CSI volume when its machine dies, and waits for a local one", async () => {
     await joinWorker("c");
     await cluster.apply(claimOf("moving"), claimOf("staying", { storageClassName: "local-path" }));
-    await eventually("the driver", async () => Boolean(await find("CSINode", "c")));
+    await eventually("the driver", async () => JSON.stringify((await find("CSINode", "c")) ?? {}).includes("nodeID"));
     for (const name of ["moving", "staying"]) await runJob(name);
     for (const name of ["moving", "staying"]) await jobHasLogged(name, "c", "c\n");
     await driver.cutPower("c");

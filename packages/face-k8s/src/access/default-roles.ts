@@ -10,15 +10,16 @@ const marks = {
 const read = ["get", "list", "watch"];
 const write = ["create", "delete", "deletecollection", "patch", "update"];
 
-/** Rules as `verbs / groups / resources`; `core` is the core group. */
+/** Rules as `verbs / groups / resources`, and optionally `/ names`; `core` is the core group. */
 function rules(...lines: readonly string[]): readonly PolicyRule[] {
   return lines.map((line) => {
-    const [verbs = "", groups = "", resources = ""] = line.split(" / ");
+    const [verbs = "", groups = "", resources = "", names] = line.split(" / ");
     const named = verbs.split(",").flatMap((verb) => (verb === "read" ? read : verb === "write" ? write : verb));
     return {
       verbs: named,
       apiGroups: groups.split(",").map((group) => (group === "core" ? "" : group)),
       resources: resources.split(","),
+      ...(names !== undefined && { resourceNames: names.split(",") }),
     };
   });
 }
@@ -85,7 +86,9 @@ const editRules = rules(
 const nodeRules = rules(
   "create / authentication.k8s.io / tokenreviews",
   "create / authorization.k8s.io / localsubjectaccessreviews,subjectaccessreviews",
-  "read / core / services,configmaps,secrets,persistentvolumeclaims,persistentvolumes,endpoints",
+  "read / core / services,configmaps,secrets",
+  "get / core / endpoints,persistentvolumeclaims,persistentvolumes,serviceaccounts",
+  "get,patch,update / core / persistentvolumeclaims/status",
   "create,read / core / nodes",
   "patch,update / core / nodes,nodes/status",
   "create,patch,update / core / events",
@@ -95,7 +98,97 @@ const nodeRules = rules(
   "create,get,list,watch / certificates.k8s.io / certificatesigningrequests",
   "create,delete,get,patch,update / coordination.k8s.io / leases",
   "read / node.k8s.io / runtimeclasses",
+  "get / storage.k8s.io / volumeattachments",
+  "read / storage.k8s.io / csidrivers",
+  "create,delete,get,patch,update / storage.k8s.io / csinodes",
+  "get / resource.k8s.io / resourceclaims",
+  "deletecollection / resource.k8s.io / resourceslices",
 );
+
+/** The group `extensions` is gone, but old charts' Roles still name it, and users can grant only what they have. */
+const extensionsViewRules = rules(
+  "read / extensions / daemonsets,daemonsets/status,deployments,deployments/scale,deployments/status,ingresses,ingresses/status",
+  "read / extensions / networkpolicies,replicasets,replicasets/scale,replicasets/status,replicationcontrollers/scale",
+);
+const extensionsEditRules = rules(
+  "write / extensions / daemonsets,deployments,deployments/rollback,deployments/scale,ingresses,networkpolicies",
+  "write / extensions / replicasets,replicasets/scale,replicationcontrollers/scale",
+);
+
+const recordEvents = "create,patch,update / core,events.k8s.io / events";
+const approver = (signer: string): string => `approve / certificates.k8s.io / signers / kubernetes.io/${signer}`;
+
+/** The roles that add-ons bind to their own accounts, by their names after `system:`. */
+const addOnRules: Readonly<Record<string, readonly string[]>> = {
+  "certificates.k8s.io:certificatesigningrequests:nodeclient": [
+    "create / certificates.k8s.io / certificatesigningrequests/nodeclient",
+  ],
+  "certificates.k8s.io:certificatesigningrequests:selfnodeclient": [
+    "create / certificates.k8s.io / certificatesigningrequests/selfnodeclient",
+  ],
+  "certificates.k8s.io:kube-apiserver-client-approver": [approver("kube-apiserver-client")],
+  "certificates.k8s.io:kube-apiserver-client-kubelet-approver": [approver("kube-apiserver-client-kubelet")],
+  "certificates.k8s.io:kubelet-serving-approver": [approver("kubelet-serving")],
+  "certificates.k8s.io:legacy-unknown-approver": [approver("legacy-unknown")],
+  heapster: ["read / core / events,namespaces,nodes,pods", "read / extensions / deployments"],
+  "kube-aggregator": ["read / core / endpoints,services"],
+  "kube-dns": ["list,watch / core / endpoints,services"],
+  "kube-scheduler": [
+    recordEvents,
+    "read / core / namespaces,nodes,persistentvolumeclaims,persistentvolumes,pods,replicationcontrollers,services",
+    "delete / core / pods",
+    "create / core / bindings,pods/binding",
+    "patch,update / core / pods/status",
+    "update / core / pods/finalizers",
+    "read / apps,extensions / replicasets",
+    "read / apps / statefulsets",
+    "read / policy / poddisruptionbudgets",
+    "read / storage.k8s.io / csidrivers,csinodes,csistoragecapacities,volumeattachments",
+    "read / resource.k8s.io / deviceclasses,resourceslices",
+    "read,patch,update / resource.k8s.io / resourceclaims,resourceclaims/status",
+    "create / coordination.k8s.io / leases",
+    "read,update / coordination.k8s.io / leases / kube-scheduler",
+    "read,write / coordination.k8s.io / leasecandidates",
+    "create / authentication.k8s.io / tokenreviews",
+    "create / authorization.k8s.io / subjectaccessreviews",
+  ],
+  "kubelet-api-admin": [
+    "read,proxy / core / nodes",
+    "* / core / nodes/configz,nodes/healthz,nodes/log,nodes/metrics,nodes/pods,nodes/proxy,nodes/stats",
+  ],
+  "node-bootstrapper": ["create,read / certificates.k8s.io / certificatesigningrequests"],
+  "node-problem-detector": [recordEvents, "get / core / nodes", "patch / core / nodes/status"],
+  "node-proxier": [
+    recordEvents,
+    "read / core / nodes",
+    "list,watch / core / endpoints,services",
+    "list,watch / discovery.k8s.io / endpointslices",
+    "list,watch / networking.k8s.io / servicecidrs",
+  ],
+  "persistent-volume-provisioner": [
+    recordEvents,
+    "watch / core / events",
+    "create,delete,read / core / persistentvolumes",
+    "read,update / core / persistentvolumeclaims",
+    "read / storage.k8s.io / storageclasses",
+  ],
+  "volume-scheduler": [
+    "read,patch,update / core / persistentvolumeclaims,persistentvolumes",
+    "read / storage.k8s.io / storageclasses",
+  ],
+};
+
+const authenticationReader = "extension-apiserver-authentication-reader";
+const schedulerLocking = "system::leader-locking-kube-scheduler";
+
+function systemRole(name: string, given: readonly PolicyRule[]): KubeObject {
+  return {
+    apiVersion: `${rbac}/v1`,
+    kind: "Role",
+    metadata: { ...marks, name, namespace: "kube-system" },
+    rules: given,
+  };
+}
 
 /** The standard roles. */
 export const defaultRoles: readonly KubeObject[] = [
@@ -145,24 +238,24 @@ export const defaultRoles: readonly KubeObject[] = [
     rules("create / authentication.k8s.io / tokenreviews", "create / authorization.k8s.io / subjectaccessreviews"),
   ),
   role("system:node", nodeRules),
-  {
-    apiVersion: `${rbac}/v1`,
-    kind: "Role",
-    metadata: { ...marks, name: "extension-apiserver-authentication-reader", namespace: "kube-system" },
-    rules: [
-      {
-        verbs: read,
-        apiGroups: [""],
-        resources: ["configmaps"],
-        resourceNames: ["extension-apiserver-authentication"],
-      },
-    ],
-  },
+  ...Object.entries(addOnRules).map(([name, lines]) => role(`system:${name}`, rules(...lines))),
+  systemRole(authenticationReader, rules("read / core / configmaps / extension-apiserver-authentication")),
+  systemRole(
+    schedulerLocking,
+    rules(
+      "watch / core / configmaps",
+      "get,update / core / configmaps / kube-scheduler",
+      "create,read,update / coordination.k8s.io / leases,leasecandidates",
+    ),
+  ),
   aggregated("admin", "admin"),
   aggregated("edit", "edit"),
   aggregated("view", "view"),
   role("system:aggregate-to-view", viewRules, { [aggregateTo("view")]: "true" }),
   role("system:aggregate-to-edit", editRules, { [aggregateTo("edit")]: "true" }),
+  // Roles of their own, so that an upgraded cluster gets them without a change to one that its operator may have edited.
+  role("system:aggregate-to-view:extensions", extensionsViewRules, { [aggregateTo("view")]: "true" }),
+  role("system:aggregate-to-edit:extensions", extensionsEditRules, { [aggregateTo("edit")]: "true" }),
   role(
     "system:aggregate-to-admin",
     rules(
@@ -173,24 +266,51 @@ export const defaultRoles: readonly KubeObject[] = [
   ),
 ];
 
-function binding(name: string, ...groups: readonly string[]): KubeObject {
+const group = (name: string): object => ({ apiGroup: rbac, kind: "Group", name });
+const user = (name: string): object => ({ apiGroup: rbac, kind: "User", name });
+const systemAccount = (name: string): object => ({ kind: "ServiceAccount", name, namespace: "kube-system" });
+
+function binding(name: string, ...subjects: readonly object[]): KubeObject {
   return {
     apiVersion: `${rbac}/v1`,
     kind: "ClusterRoleBinding",
     metadata: { name, annotations: { ...marks.annotations }, labels: { ...marks.labels } },
     roleRef: { apiGroup: rbac, kind: "ClusterRole", name },
-    subjects: groups.map((group) => ({ apiGroup: rbac, kind: "Group", name: group })),
+    subjects,
   };
 }
 
+function systemBinding(name: string, roleName: string, ...subjects: readonly object[]): KubeObject {
+  return {
+    apiVersion: `${rbac}/v1`,
+    kind: "RoleBinding",
+    metadata: { ...marks, name, namespace: "kube-system" },
+    roleRef: { apiGroup: rbac, kind: "Role", name: roleName },
+    subjects,
+  };
+}
+
+const scheduler = user("system:kube-scheduler");
+
 /** The standard bindings. */
 export const defaultBindings: readonly KubeObject[] = [
-  binding("cluster-admin", "system:masters"),
-  binding("system:discovery", "system:authenticated"),
-  binding("system:basic-user", "system:authenticated"),
-  binding("system:public-info-viewer", "system:authenticated", "system:unauthenticated"),
-  binding("system:monitoring", "system:monitoring"),
-  binding("system:service-account-issuer-discovery", "system:serviceaccounts"),
+  binding("cluster-admin", group("system:masters")),
+  binding("system:discovery", group("system:authenticated")),
+  binding("system:basic-user", group("system:authenticated")),
+  binding("system:public-info-viewer", group("system:authenticated"), group("system:unauthenticated")),
+  binding("system:monitoring", group("system:monitoring")),
+  binding("system:service-account-issuer-discovery", group("system:serviceaccounts")),
   // As in Kubernetes, this binding has no subjects: the role can read every Secret.
   binding("system:node"),
+  binding("system:kube-dns", systemAccount("kube-dns")),
+  binding("system:node-proxier", user("system:kube-proxy")),
+  binding("system:kube-scheduler", scheduler),
+  binding("system:volume-scheduler", scheduler),
+  systemBinding(schedulerLocking, schedulerLocking, scheduler, systemAccount("kube-scheduler")),
+  systemBinding(
+    `system::${authenticationReader}`,
+    authenticationReader,
+    user("system:kube-controller-manager"),
+    scheduler,
+  ),
 ];

@@ -93,6 +93,7 @@ export function defaultClassRule(cluster: Cluster): AdmissionPlugin {
       if (isClaim && statedClassOf(typed(object)) !== undefined) return;
       const { objects } = await cluster.store.list(builtinKind(group, kind), target.signal);
       const createdAt = (candidate: KubeObject): string => candidate.metadata.creationTimestamp ?? "";
+      const isBuiltIn = ({ metadata }: KubeObject): number => Number(metadata.name === localClass);
       const [newest] = objects
         .map((found) => found.object)
         .filter((one) =>
@@ -100,8 +101,8 @@ export function defaultClassRule(cluster: Cluster): AdmissionPlugin {
             ? isDefaultClass(typed(one))
             : one.metadata.annotations?.[`${kind.toLowerCase()}.kubernetes.io/is-default-class`] === "true",
         )
-        .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)));
-      // The built-in class appears with its first claim, which must not change what the others may bind to.
+        .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)) || isBuiltIn(a) - isBuiltIn(b));
+      // The built-in class is of no use to a claim that chooses its volume.
       if (isClaim && newest?.metadata.name === localClass && choosesVolume(typed(object))) return;
       if (newest !== undefined) spec[field] = newest.metadata.name;
     },

@@ -7,22 +7,17 @@ import { copy, equal, type KubeObject, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import { refOf } from "../kinds/kind.ts";
-import { createInitialObjects, withIdentity } from "./bootstrap.ts";
+import { createInitialObjects } from "./bootstrap.ts";
 import { createDnsService } from "./dns-service.ts";
+import { withIdentity } from "./identity.ts";
+import { endpointKey, isPrimaryServer } from "./primary-server.ts";
 
-/** The gossip key under which a node publishes the URL of its Kubernetes API. */
-const endpointKey = "face.kubernetes";
 const serviceNameLabel = "kubernetes.io/service-name";
 const resyncMs = 10_000;
 
 /** The host of the address that a node advertises to its peers. */
 export function advertisedHost(node: ClusterNode | undefined): string | undefined {
   return node?.addresses[0]?.replace(/:\d+$/, "").replaceAll(/[[\]]/g, "");
-}
-
-/** True on the live API server with the lowest node id. This only avoids duplicate work: writes are safe because they compare revisions. */
-export function isPrimaryServer({ nodes, node }: Pick<ServedFaceContext, "nodes" | "node">): boolean {
-  return !nodes.list().some(({ id, isAlive, facts }) => isAlive && facts.has(endpointKey) && id < node.id);
 }
 
 /** The Endpoints and EndpointSlices of the Service `kubernetes`: live API servers that pods can reach. */

@@ -1,14 +1,17 @@
 import { formatIpv4 } from "@revoada/fabric/util";
+import { isDefaultClass, localStorageClass } from "@revoada/workload/internal";
 import { timestamp } from "@revoada/workload/objects";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";
 import { addressObject, type AddressRange } from "../admission/service-addresses.ts";
-import type { KubeObject } from "../api/object.ts";
+import { type KubeObject, listAt, typed, untyped } from "../api/object.ts";
+import { builtinKind } from "../kinds/builtin.ts";
+import { automanagedLabel, builtinApiServices } from "./local-api-services.ts";
 import { formationKinds } from "./formation-kinds.ts";
 import { refOf } from "../kinds/kind.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import type { Store } from "../store/store.ts";
-import { randomUid } from "../write/random-names.ts";
+import { withIdentity } from "./identity.ts";
 
 function namespace(name: string): KubeObject {
   return {
@@ -41,7 +44,7 @@ const initialObjects: readonly KubeObject[] = [
 ];
 
 /** The service range, and the Service `kubernetes` on its first address. */
-function serviceObjects({ start, size }: AddressRange): readonly KubeObject[] {
+function serviceObjects({ start, size }: AddressRange, now: string): readonly KubeObject[] {
   const clusterIP = formatIpv4(start + 1);
   const service = {
     apiVersion: "v1",
@@ -59,51 +62,65 @@ function serviceObjects({ start, size }: AddressRange): readonly KubeObject[] {
     },
     status: { loadBalancer: {} },
   };
-  const cidrs = [`${formatIpv4(start)}/${32 - Math.log2(size)}`];
-  return [
-    service,
-    addressObject(clusterIP, service),
-    { apiVersion: "networking.k8s.io/v1", kind: "ServiceCIDR", metadata: { name: "kubernetes" }, spec: { cidrs } },
-  ];
-}
-
-/** The metrics API has none, so that metrics-server can create its own. The core group's name `v1.` is not a valid catalog key. */
-function localApiServices({ groups }: KindRegistry): readonly KubeObject[] {
-  return groups
-    .filter(({ name, isCustom }) => !isCustom && name !== "" && name !== "metrics.k8s.io")
-    .flatMap(({ name: group, versions }) =>
-      versions.map(({ version }) => ({
-        apiVersion: "apiregistration.k8s.io/v1",
-        kind: "APIService",
-        metadata: { name: `${version}.${group}` },
-        spec: { group, version, groupPriorityMinimum: 17_000, versionPriority: 15 },
-      })),
-    );
-}
-
-/** Adds a uid and a creation time to an object that bypasses the write path. */
-export function withIdentity(
-  object: KubeObject,
-  { clock, random }: Pick<ServedFaceContext, "clock" | "random">,
-): KubeObject {
-  return {
-    ...object,
-    metadata: { ...object.metadata, uid: randomUid(random), creationTimestamp: timestamp(clock.wallMs()) },
+  const range = {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "ServiceCIDR",
+    metadata: { name: "kubernetes" },
+    spec: { cidrs: [`${formatIpv4(start)}/${32 - Math.log2(size)}`] },
+    status: {
+      conditions: [
+        {
+          type: "Ready",
+          status: "True",
+          reason: "",
+          message: "cluster IPs come from this range",
+          lastTransitionTime: now,
+        },
+      ],
+    },
   };
+  return [service, addressObject(clusterIP, service), range];
 }
 
-/** Creates the standard namespaces, roles and other initial objects that are missing. Existing ones are left unchanged. */
+/** The built-in class, which installers look for before they make a claim. It is the default unless another one is. */
+async function storageClass(store: Store, signal: AbortSignal): Promise<KubeObject> {
+  const { objects } = await store.list(builtinKind("storage.k8s.io", "StorageClass"), signal);
+  return untyped(localStorageClass(!objects.some(({ object }) => isDefaultClass(typed(object)))));
+}
+
+/** A stored object with what earlier releases left out of it; undefined if it lacks nothing. No user could have set or removed these. */
+function upgraded(stored: KubeObject, wanted: KubeObject): KubeObject | undefined {
+  if (wanted.kind === "ServiceCIDR" && listAt(stored, "status", "conditions").length === 0)
+    return { ...stored, status: wanted["status"] };
+  const { metadata } = stored;
+  if (wanted.kind === "APIService" && metadata.labels?.[automanagedLabel] === undefined)
+    return { ...stored, metadata: { ...metadata, labels: { ...metadata.labels, ...wanted.metadata.labels } } };
+  return undefined;
+}
+
+/** Creates the standard namespaces, roles and other initial objects that are missing. What an operator has changed stays. */
 export async function createInitialObjects(
   { store, registry }: { readonly store: Store; readonly registry: KindRegistry },
   context: ServedFaceContext,
   serviceRange: AddressRange,
 ): Promise<void> {
-  const { signal } = context;
-  const create = async (object: KubeObject): Promise<void> => {
-    const kind = registry.ofObject(object);
-    const { name = "", namespace: scope = "" } = object.metadata;
-    if (kind === undefined || (await store.stored(kind, scope, name, { signal })) !== undefined) return;
-    await store.write([{ ref: refOf(kind, scope, name), expect: 0, object: withIdentity(object, context) }], signal);
+  const { clock, signal } = context;
+  const ensure = async (wanted: KubeObject): Promise<void> => {
+    const kind = registry.ofObject(wanted);
+    if (kind === undefined) return;
+    const { name = "", namespace: scope = "" } = wanted.metadata;
+    const stored = await store.stored(kind, scope, name, { signal });
+    // An object that cannot be read must not keep the API from starting.
+    const current = stored && store.listable.present(kind, stored);
+    const object = stored === undefined ? withIdentity(wanted, context) : current && upgraded(current, wanted);
+    if (object !== undefined)
+      await store.write([{ ref: refOf(kind, scope, name), expect: stored?.revision ?? 0, object }], signal);
   };
-  await Promise.all([...initialObjects, ...localApiServices(registry), ...serviceObjects(serviceRange)].map(create));
+  const objects = [
+    ...initialObjects,
+    ...builtinApiServices(registry),
+    ...serviceObjects(serviceRange, timestamp(clock.wallMs())),
+    await storageClass(store, signal),
+  ];
+  await Promise.all(objects.map(ensure));
 }

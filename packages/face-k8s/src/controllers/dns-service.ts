@@ -5,7 +5,7 @@ import type { KubeObject } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import { refOf } from "../kinds/kind.ts";
-import { withIdentity } from "./bootstrap.ts";
+import { withIdentity } from "./identity.ts";
 
 const name = "kube-dns";
 const namespace = "kube-system";

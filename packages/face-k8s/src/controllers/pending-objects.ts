@@ -2,7 +2,7 @@ import type { CatalogObject, Revision, ServedFaceContext } from "@revoada/fabric
 import { keepWatching, WorkQueue } from "@revoada/workload/controller";
 import type { Kind } from "../kinds/kind.ts";
 import type { Found, Store } from "../store/store.ts";
-import { isPrimaryServer } from "./api-endpoints.ts";
+import { isPrimaryServer } from "./primary-server.ts";
 
 const recheckMs = 1_000;
 

@@ -5,14 +5,14 @@ import { checkLabelName, checkPathSegment } from "../api/names.ts";
 import { type FieldErrors, invalidEach, requiredName, validAmount } from "./checks.ts";
 import { containerResourceErrors } from "./resources.ts";
 
-/** Validates an object reference. A scale target requires an API version. */
+/** Validates an object reference. A scale target requires an API group, unless it is the one scalable kind of the core group. */
 function referenceErrors(path: string, reference: unknown, isMeasured: boolean): FieldErrors {
   const version = textAt(reference, "apiVersion");
   return [
     ...["kind", "name"].flatMap((field) =>
       requiredName(`${path}.${field}`, textAt(reference, field), checkPathSegment),
     ),
-    ...(!isMeasured && (version === "" || (!version.includes("/") && version !== "v1"))
+    ...(!isMeasured && !version.includes("/") && textAt(reference, "kind") !== "ReplicationController"
       ? [invalid(`${path}.apiVersion`, version, "apiVersion must specify API group")]
       : []),
   ];

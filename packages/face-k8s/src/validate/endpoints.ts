@@ -1,5 +1,6 @@
-import { duplicate, required } from "../api/field-error.ts";
-import { checkLabelName } from "../api/names.ts";
+import { isIP } from "node:net";
+import { duplicate, invalid, required } from "../api/field-error.ts";
+import { checkLabelName, checkSubdomainName } from "../api/names.ts";
 import { at, type KubeObject, listAt, textAt } from "../api/object.ts";
 import { absentOrOneOf, type FieldErrors, oneOf, optionalName, validAddress, validPort } from "./checks.ts";
 import { protocols } from "./ports.ts";
@@ -23,9 +24,24 @@ export function endpointSliceErrors(slice: KubeObject): FieldErrors {
       ...(addresses.length === 0 ? [required(`${path}.addresses`, "must contain at least 1 address")] : []),
       ...(hasIps ? addresses.flatMap((address, place) => validAddress(`${path}.addresses[${place}]`, address)) : []),
       ...optionalName(`${path}.hostname`, textAt(endpoint, "hostname"), checkLabelName),
+      ...optionalName(`${path}.nodeName`, textAt(endpoint, "nodeName"), checkSubdomainName),
     ];
   });
   return [...oneOf("addressType", at(slice, "addressType"), ["FQDN", "IPv4", "IPv6"]), ...endpoints, ...ports];
+}
+
+/** Finds the addresses of the other IP family than the slice's. */
+export function addressTypeErrors(slice: KubeObject): FieldErrors {
+  const type = textAt(slice, "addressType");
+  const otherFamily = type === "IPv4" ? 6 : 4;
+  if (!type.startsWith("IPv")) return [];
+  return listAt(slice, "endpoints").flatMap((endpoint, index) =>
+    listAt(endpoint, "addresses").flatMap((address, place) =>
+      isIP(String(address)) === otherFamily
+        ? [invalid(`endpoints[${index}].addresses[${place}]`, address, `must be an ${type} address`)]
+        : [],
+    ),
+  );
 }
 
 export function endpointsErrors(endpoints: KubeObject): FieldErrors {

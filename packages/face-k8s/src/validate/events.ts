@@ -1,8 +1,8 @@
 import { invalid, required, type FieldError } from "../api/field-error.ts";
 import { type KubeObject, textAt } from "../api/object.ts";
-import { checkQualifiedName } from "../api/names.ts";
+import { checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { inStoredVersion } from "../kinds/conversion.ts";
-import { type FieldErrors, invalidEach } from "./checks.ts";
+import { type FieldErrors, invalidEach, oneOf, unchanged } from "./checks.ts";
 
 /** The length limits for events with `eventTime`. */
 const texts: readonly (readonly [string, number])[] = [
@@ -33,4 +33,36 @@ export function eventErrors(given: KubeObject): FieldErrors {
   }
   if (textAt(event, "message").length > 1024) errors.push(invalid("message", "", "can have at most 1024 characters"));
   return errors;
+}
+
+/** `events.k8s.io` is stricter than the core group. */
+export function newEventErrors(event: KubeObject): FieldErrors {
+  if (event.apiVersion === "v1") return [];
+  const { name = "" } = event.metadata;
+  return [
+    ...invalidEach("metadata.name", name, checkSubdomainName(name)),
+    ...(textAt(event, "eventTime") === "" ? [required("eventTime")] : []),
+    ...oneOf("type", event["type"], ["Normal", "Warning"]),
+  ];
+}
+
+const immutableFields = [
+  ...[
+    "regarding",
+    "related",
+    "reason",
+    "note",
+    "type",
+    "action",
+    "eventTime",
+    "reportingController",
+    "reportingInstance",
+  ],
+  ...["deprecatedCount", "deprecatedFirstTimestamp", "deprecatedLastTimestamp", "deprecatedSource"],
+];
+
+/** In `events.k8s.io`, only an event's `series` and metadata can change. */
+export function eventUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
+  if (next.apiVersion === "v1") return [];
+  return immutableFields.flatMap((field) => unchanged(field, next[field] || undefined, previous[field] || undefined));
 }

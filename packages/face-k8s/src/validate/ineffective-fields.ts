@@ -64,6 +64,17 @@ function pathsOf(
   return isSet ? [path] : [];
 }
 
+/** No node offers huge pages, so a pod that asks for some stays pending. */
+function hugePageLimits(path: string, spec: unknown): readonly string[] {
+  return ["initContainers", "containers"].flatMap((list) =>
+    listAt(spec, list).flatMap((container, index) =>
+      Object.entries(mapAt(container, "resources", "limits"))
+        .filter(([name, amount]) => name.startsWith("hugepages-") && amount !== "0")
+        .map(([name]) => `${path}.${list}[${index}].resources.limits[${name}]`),
+    ),
+  );
+}
+
 /** Names the fields of a pod spec that have no effect, and those with which the pod does not start. `getsClaims`: its StatefulSet adds some. */
 export function ineffectiveFieldWarnings(path: string, spec: unknown, getsClaims: boolean): readonly string[] {
   const find = (fields: readonly Field[]): readonly string[] =>
@@ -93,7 +104,7 @@ export function ineffectiveFieldWarnings(path: string, spec: unknown, getsClaims
     ...find(isProcess ? ignoredByProcesses : []).map(
       (field) => `${field}: has no effect on a pod that runs as processes`,
     ),
-    ...[...volumes, ...find(isProcess ? [] : refusedByContainers)].map(
+    ...[...volumes, ...hugePageLimits(path, spec), ...find(isProcess ? [] : refusedByContainers)].map(
       (field) => `${field}: is not supported on this cluster, so the pod will not start`,
     ),
   ];

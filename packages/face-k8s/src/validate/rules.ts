@@ -24,8 +24,8 @@ import {
   secretUpdateErrors,
 } from "./config.ts";
 import { customDnsWarnings } from "./custom-dns.ts";
-import { endpointsErrors, endpointSliceErrors } from "./endpoints.ts";
-import { eventErrors } from "./events.ts";
+import { addressTypeErrors, endpointsErrors, endpointSliceErrors } from "./endpoints.ts";
+import { eventErrors, eventUpdateErrors, newEventErrors } from "./events.ts";
 import { type FieldErrors, isEmptyEnum, unchanged } from "./checks.ts";
 import { cronJobErrors, jobErrors, jobUpdateErrors } from "./jobs.ts";
 import { disruptionBudgetErrors, leaseErrors, limitRangeErrors, quotaErrors, quotaUpdateErrors } from "./limits.ts";
@@ -42,10 +42,11 @@ import {
   signingRequestErrors,
   signingRequestStatusErrors,
 } from "./rbac.ts";
-import { serviceErrors, serviceUpdateErrors } from "./service.ts";
+import { balancerClassErrors, ipFamilyErrors, serviceErrors, serviceUpdateErrors } from "./service.ts";
 import { statusUpdateErrors } from "./status.ts";
 import {
   attachmentErrors,
+  attributesClassErrors,
   capacityErrors,
   csiNodeErrors,
   driverErrors,
@@ -53,6 +54,7 @@ import {
   storageClassErrors,
   storageClassUpdateErrors,
 } from "./storage.ts";
+import { hostPathVolumeErrors } from "./volumes.ts";
 import { cronJobWarnings, podWarnings, serviceWarnings, templateWarnings } from "./warnings.ts";
 import { withoutEffectWarnings } from "./without-effect.ts";
 import {
@@ -74,6 +76,8 @@ interface Rules {
   readonly errors?: (object: KubeObject) => FieldErrors;
   /** Also runs for an update that changes only metadata. */
   readonly annotationErrors?: (object: KubeObject) => FieldErrors;
+  /** Checks that came later than some stored objects, which therefore keep the faults that they have. */
+  readonly newErrors?: (object: KubeObject) => FieldErrors;
   readonly updateErrors?: CheckChange;
   /** Update validators by subresource. */
   readonly subresourceErrors?: Readonly<Record<string, CheckChange>>;
@@ -83,6 +87,10 @@ interface Rules {
 
 function immutable(...path: readonly string[]): CheckChange {
   return (next, previous) => unchanged(path.join("."), at(next, ...path), at(previous, ...path));
+}
+
+function allOf(...checks: readonly CheckChange[]): CheckChange {
+  return (next, previous) => checks.flatMap((check) => check(next, previous));
 }
 
 const immutableSelector = immutable("spec", "selector");
@@ -96,11 +104,16 @@ const roleBinding: Rules = {
 const core: Readonly<Record<string, Rules>> = {
   ConfigMap: { errors: configMapErrors, updateErrors: configMapUpdateErrors, warnings: customDnsWarnings },
   Endpoints: { errors: endpointsErrors },
-  Event: { checkName: checkPathSegment, errors: eventErrors },
+  Event: {
+    checkName: checkPathSegment,
+    errors: eventErrors,
+    newErrors: newEventErrors,
+    updateErrors: eventUpdateErrors,
+  },
   LimitRange: { errors: limitRangeErrors },
   Namespace: { checkName: checkLabelName },
   Node: { errors: nodeErrors, updateErrors: nodeUpdateErrors },
-  PersistentVolume: { errors: volumeErrors, updateErrors: volumeUpdateErrors },
+  PersistentVolume: { errors: volumeErrors, newErrors: hostPathVolumeErrors, updateErrors: volumeUpdateErrors },
   PersistentVolumeClaim: { errors: claimErrors, updateErrors: claimUpdateErrors },
   Pod: {
     errors: podErrors,
@@ -115,6 +128,7 @@ const core: Readonly<Record<string, Rules>> = {
   Service: {
     checkName: checkLabelName,
     errors: serviceErrors,
+    newErrors: (service) => [...ipFamilyErrors(service), ...balancerClassErrors(service)],
     updateErrors: serviceUpdateErrors,
     warnings: serviceWarnings,
   },
@@ -146,7 +160,11 @@ const others: Readonly<Record<string, Rules>> = {
     subresourceErrors: { approval: signingRequestStatusErrors, status: signingRequestStatusErrors },
   },
   "coordination.k8s.io/Lease": { errors: leaseErrors },
-  "discovery.k8s.io/EndpointSlice": { errors: endpointSliceErrors, updateErrors: immutable("addressType") },
+  "discovery.k8s.io/EndpointSlice": {
+    errors: endpointSliceErrors,
+    newErrors: addressTypeErrors,
+    updateErrors: immutable("addressType"),
+  },
   "networking.k8s.io/Ingress": { errors: ingressErrors, warnings: ingressWarnings },
   "networking.k8s.io/IngressClass": { errors: ingressClassErrors, updateErrors: immutable("spec", "controller") },
   "networking.k8s.io/NetworkPolicy": { errors: networkPolicyErrors },
@@ -163,13 +181,20 @@ const others: Readonly<Record<string, Rules>> = {
     updateErrors: immutable("spec", "attachRequired"),
   },
   "storage.k8s.io/CSINode": { errors: csiNodeErrors },
-  "storage.k8s.io/CSIStorageCapacity": { errors: capacityErrors },
+  "storage.k8s.io/CSIStorageCapacity": {
+    errors: capacityErrors,
+    updateErrors: allOf(immutable("storageClassName"), immutable("nodeTopology")),
+  },
   "storage.k8s.io/StorageClass": {
     errors: storageClassErrors,
     annotationErrors: fencingErrors,
     updateErrors: storageClassUpdateErrors,
   },
   "storage.k8s.io/VolumeAttachment": { errors: attachmentErrors, updateErrors: immutable("spec") },
+  "storage.k8s.io/VolumeAttributesClass": {
+    errors: attributesClassErrors,
+    updateErrors: allOf(immutable("driverName"), immutable("parameters")),
+  },
 };
 
 const none: Rules = {};
@@ -196,6 +221,14 @@ function withoutStoredEnums(kind: Kind, found: FieldErrors, stored: KubeObject |
   return found.filter((error) => !isEmptyEnum(error) || !before.has(fieldOf(error.path)));
 }
 
+function newErrorsOf(kind: Kind, object: KubeObject, stored: KubeObject | undefined): FieldErrors {
+  const { newErrors } = rulesOf(kind);
+  const found = newErrors?.(object) ?? [];
+  if (stored === undefined || found.length === 0) return found;
+  const before = new Set(newErrors?.(stored).map(({ path }) => path));
+  return found.filter(({ path }) => !before.has(path));
+}
+
 /** Validates a new object. `stored` is its version in the catalog, if it is admitted after it was written. */
 export function objectErrors(kind: Kind, object: KubeObject, stored?: KubeObject): FieldErrors {
   const { checkName = checkSubdomainName, errors, annotationErrors } = rulesOf(kind);
@@ -203,6 +236,7 @@ export function objectErrors(kind: Kind, object: KubeObject, stored?: KubeObject
     ...metadataErrors(object.metadata, { checkName, isCustom: kind.custom !== undefined }),
     ...(annotationErrors?.(object) ?? []),
     ...withoutStoredEnums(kind, errors?.(object) ?? [], stored),
+    ...newErrorsOf(kind, object, stored),
   ];
   return found.length > 0 || errors === undefined ? found : unusableErrors(kind, object);
 }
@@ -229,6 +263,7 @@ export function changeErrors(kind: Kind, part: string, next: KubeObject, previou
     ...own,
     ...(updateErrors?.(next, previous) ?? []),
     ...withoutStoredEnums(kind, errors?.(next) ?? [], previous),
+    ...newErrorsOf(kind, next, previous),
   ];
   return found.length > 0 || errors === undefined ? found : unusableErrors(kind, next);
 }

@@ -183,6 +183,25 @@ export function serviceErrors(service: KubeObject): FieldErrors {
   ];
 }
 
+/** Refuses what needs IPv6, as a Kubernetes cluster without it does. A headless Service without a selector gets no address and may list any. */
+export function ipFamilyErrors(service: KubeObject): FieldErrors {
+  const spec = service["spec"];
+  if (isHeadless(service) && at(spec, "selector") === undefined) return [];
+  const singleStack = "this cluster is not configured for dual-stack services";
+  const errors: FieldError[] = [];
+  if (textAt(spec, "ipFamilyPolicy") === "RequireDualStack")
+    errors.push(invalid("spec.ipFamilyPolicy", "RequireDualStack", singleStack));
+  if (listAt(spec, "clusterIPs").length > 1)
+    errors.push(invalid("spec.clusterIPs", at(spec, "clusterIPs"), singleStack));
+  for (const [index, family] of listAt(spec, "ipFamilies").entries())
+    if (family === "IPv6") errors.push(invalid(`spec.ipFamilies[${index}]`, family, "not configured on this cluster"));
+  return errors;
+}
+
+export function balancerClassErrors(service: KubeObject): FieldErrors {
+  return optionalName("spec.loadBalancerClass", textAt(service, "spec", "loadBalancerClass"), checkQualifiedName);
+}
+
 /** The cluster IP is immutable while the type needs one. */
 export function serviceUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   const [now, before] = [next["spec"], previous["spec"]];

@@ -52,6 +52,14 @@ export function storageClassErrors(storageClass: KubeObject): FieldErrors {
   ];
 }
 
+export function attributesClassErrors(attributes: KubeObject): FieldErrors {
+  const hasParameters = Object.keys(mapAt(attributes, "parameters")).length > 0;
+  return [
+    ...requiredName("driverName", textAt(attributes, "driverName").toLowerCase(), checkQualifiedName),
+    ...(hasParameters ? [] : [required("parameters", "must contain at least one key/value pair")]),
+  ];
+}
+
 export function driverErrors(driver: KubeObject): FieldErrors {
   const tokens = listAt(driver, "spec", "tokenRequests");
   const repeats = repeatsIn(tokens.map((token) => textAt(token, "audience")));

@@ -51,6 +51,12 @@ const hostPath: CheckSource = (path, source) => {
   ];
 };
 
+/** Validates the `hostPath` of a PersistentVolume. */
+export function hostPathVolumeErrors(volume: Json): FieldErrors {
+  const source = at(volume, "spec", "hostPath");
+  return isMap(source) ? hostPath("spec.hostPath", source) : [];
+}
+
 /** Validates the sources and paths of a projected volume. */
 function projectionErrors(path: string, volume: Json): FieldErrors {
   const places = new Set<string>();

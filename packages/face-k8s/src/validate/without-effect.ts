@@ -18,6 +18,11 @@ const is =
   (value: unknown): boolean =>
     value === wanted;
 
+function annotation(key: string, advice = ""): Field {
+  const when = (annotations: unknown): boolean => Object.hasOwn(annotations as object, key);
+  return { path: "metadata.annotations", when, why: `the key ${key}${advice}` };
+}
+
 const isNotCsi: NonNullable<Field["when"]> = (_, volume) => !isMap(at(volume, "spec", "csi"));
 
 const foreignVolumes = [
@@ -41,6 +46,8 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
   ],
   "core.v1.Node": [{ path: "spec.configSource" }],
   "core.v1.Pod": [
+    annotation("kubernetes.io/ingress-bandwidth"),
+    annotation("kubernetes.io/egress-bandwidth"),
     {
       path: "metadata.annotations",
       when: (annotations) => Object.keys(annotations as object).some((key) => key.startsWith(appArmorPrefix)),
@@ -65,11 +72,7 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
         String(options) !== "ro" && isNotCsi(options, volume) && !isMap(at(volume, "spec", "nfs")),
       why: "only ro applies to a directory of a node",
     },
-    {
-      path: "metadata.annotations",
-      when: (annotations) => Object.hasOwn(annotations as object, "pv.beta.kubernetes.io/gid"),
-      why: "the key pv.beta.kubernetes.io/gid; use the pod's supplementalGroups",
-    },
+    annotation("pv.beta.kubernetes.io/gid", "; use the pod's supplementalGroups"),
     { path: "spec.persistentVolumeReclaimPolicy", when: is("Recycle"), why: "the volume is retained" },
   ],
   "core.v1.PersistentVolumeClaim": [
@@ -78,7 +81,15 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
       when: (_, claim) => (at(claim, "spec", "storageClassName") ?? "local-path") === "local-path",
     },
   ],
-  "core.v1.Service": [{ path: "spec.trafficDistribution" }, { path: "spec.healthCheckNodePort" }],
+  "core.v1.Secret": [
+    { path: "type", when: is("bootstrap.kubernetes.io/token"), why: "nodes join with revoada's own tokens" },
+  ],
+  "core.v1.Service": [
+    annotation("service.kubernetes.io/topology-mode"),
+    annotation("service.kubernetes.io/topology-aware-hints"),
+    { path: "spec.trafficDistribution" },
+    { path: "spec.healthCheckNodePort" },
+  ],
   "discovery.v1.EndpointSlice": [{ path: "endpoints.*.hints" }],
   "networking.v1.ServiceCIDR": [
     {

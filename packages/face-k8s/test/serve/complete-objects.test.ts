@@ -1,6 +1,7 @@
+import { systemClock } from "@revoada/fabric/node";
 import { refOf, valueOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { adminClient, mergePatch } from "../support/client.ts";
+import { adminClient, created, eventually, mergePatch } from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 /** Writes past the API, as controllers and `revoada apply` do. */
@@ -40,4 +41,84 @@ test("an event without eventTime has one in events.k8s.io, and an edit there doe
     eventTime: "2020-01-02T03:04:05.000000Z",
   });
   expect((await admin("/api/v1/namespaces/default/events/a")).json).not.toHaveProperty("eventTime");
+});
+
+const member = (reason: string, labels = {}) => ({
+  apiVersion: "v1",
+  kind: "Node",
+  metadata: { name: "a", uid: "uid-a", labels },
+  spec: { providerID: "revoada://a" },
+  status: { conditions: [{ type: "Ready", status: reason === "NodeAlive" ? "True" : "Unknown", reason }] },
+});
+const leasePath = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/a";
+
+test("a member has a CSINode and a Lease, which is renewed after ten minutes and cut short when the node is lost", async () => {
+  let nowMs = Date.parse("2030-01-01T00:00:00Z");
+  await using face = await startTestFace({ clock: { ...systemClock(), wallMs: () => nowMs } });
+  const admin = await adminClient(face);
+  const expectLease = (leaseDurationSeconds: number, minute: string) =>
+    eventually(admin, leasePath).toMatchObject({
+      spec: { holderIdentity: "a", leaseDurationSeconds, renewTime: `2030-01-01T00:${minute}:00.000000Z` },
+    });
+  await store(face, member("NodeAlive"));
+  await expectLease(2_400, "00");
+  await eventually(admin, "/apis/storage.k8s.io/v1/csinodes/a").toHaveProperty(
+    "metadata.ownerReferences.0.uid",
+    "uid-a",
+  );
+  nowMs += 660_000;
+  await store(face, member("NodeAlive", { changed: "yes" }));
+  await expectLease(2_400, "11");
+  nowMs += 60_000;
+  await store(face, member("NodeStatusUnknown"));
+  await expectLease(40, "11");
+  await store(face, member("NodeAlive"));
+  await expectLease(2_400, "12");
+});
+
+const classes = "/apis/storage.k8s.io/v1/storageclasses";
+const defaultMark = "storageclass.kubernetes.io/is-default-class";
+
+test("a new cluster has a default StorageClass, and one made in the same second takes its place", async () => {
+  await using face = await startTestFace({ clock: { ...systemClock(), wallMs: () => 1_900_000_000_000 } });
+  const admin = await adminClient(face);
+  expect((await admin(`${classes}/local-path`)).json).toHaveProperty(["metadata", "annotations", defaultMark], "true");
+  await created(admin, classes, {
+    metadata: { name: "nas", annotations: { [defaultMark]: "true" } },
+    provisioner: "a",
+  });
+  const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+  const claim = await created(admin, "/api/v1/namespaces/default/persistentvolumeclaims", {
+    metadata: { name: "a" },
+    spec,
+  });
+  expect(claim).toHaveProperty("spec.storageClassName", "nas");
+});
+
+test("an upgraded cluster gets the objects and fields that it lacks, and keeps its operator's edits", async () => {
+  await using before = await startTestFace();
+  const operator = await adminClient(before);
+  const roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
+  const range = "/apis/networking.k8s.io/v1/servicecidrs/kubernetes";
+  const apiService = "/apis/apiregistration.k8s.io/v1/apiservices/v1.apps";
+  await operator(`${roles}/system:kube-scheduler`, { method: "DELETE" });
+  await operator(`${classes}/local-path`, { method: "DELETE" });
+  await operator(`${range}/status`, mergePatch({ status: { conditions: null } }));
+  await operator(apiService, mergePatch({ metadata: { labels: null } }));
+  await created(operator, classes, {
+    metadata: { name: "nas", annotations: { [defaultMark]: "true" } },
+    provisioner: "a",
+  });
+  const edit = mergePatch({ metadata: { labels: null }, rules: [] });
+  const edited = (await operator(`${roles}/system:aggregate-to-edit`, edit)).json;
+
+  await using after = await startTestFace({ catalog: before.catalog });
+  const admin = await adminClient(after);
+  expect((await admin(`${roles}/system:aggregate-to-edit`)).json).toEqual(edited);
+  expect((await admin(`${roles}/system:kube-scheduler`)).status).toBe(200);
+  expect((await admin(`${classes}/local-path`)).json).toHaveProperty(["metadata", "annotations", defaultMark], "false");
+  expect((await admin(range)).json).toHaveProperty("status.conditions.0.type", "Ready");
+  expect((await admin(apiService)).json).toHaveProperty("metadata.labels", {
+    "kube-aggregator.kubernetes.io/automanaged": "onstart",
+  });
 });

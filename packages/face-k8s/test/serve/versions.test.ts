@@ -33,7 +33,21 @@ test("an events.k8s.io Event as client-go records it is accepted outside of the 
 
 test("an events.k8s.io Event is stored as a core Event", async () => {
   const regarding = { kind: "Pod", name: "p", namespace: "default" };
-  const event = { metadata: { name: "e" }, regarding, note: "text", reason: "R", type: "Normal", deprecatedCount: 2 };
+  const origin = {
+    eventTime: "2030-01-01T00:00:00.000000Z",
+    reportingController: "c",
+    reportingInstance: "i",
+    action: "A",
+  };
+  const event = {
+    metadata: { name: "e" },
+    ...origin,
+    regarding,
+    note: "text",
+    reason: "R",
+    type: "Normal",
+    deprecatedCount: 2,
+  };
   const created = await ask(`/apis/events.k8s.io/v1/${events}`, { method: "POST", body: event });
   expect(created.json).toMatchObject({ apiVersion: "events.k8s.io/v1", note: "text", regarding });
   const core = await ask(`/api/v1/${events}/e`);
