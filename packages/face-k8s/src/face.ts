@@ -25,7 +25,7 @@ import { aggregateRoles } from "./controllers/role-aggregation.ts";
 import { AuditLog } from "./http/audit.ts";
 import type { Exchange } from "./http/exchange.ts";
 import type { ServerLimits } from "./http/limits.ts";
-import { ApiServer } from "./http/server.ts";
+import { serveApi } from "./http/server.ts";
 import { builtinKind } from "./kinds/builtin.ts";
 import { Api } from "./serve/api.ts";
 import { Discovery } from "./serve/discovery.ts";
@@ -79,11 +79,12 @@ async function startFace(settings: KubernetesSettings, context: ServedFaceContex
     const api = await buildApi(running, { serviceRange, limits, audit, login, address: () => address });
     const unsubscribe = access.onChange?.(() => api.reauthenticate());
     signal.addEventListener("abort", () => unsubscribe?.());
-    const server = await ApiServer.start(
+    const server = await serveApi(
       {
         host,
         port,
         names: [node.name, advertised, formatIpv4(serviceRange.start + 1), ...names],
+        directory: node.directory,
         limits,
         access,
         clock,

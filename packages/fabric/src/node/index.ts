@@ -12,6 +12,7 @@ export { keepCertificate, type KeepCertificateOptions, type ServerCredentials } 
 export { makeDirectories } from "./make-directories.ts";
 export { nodeDisk } from "./node-disk.ts";
 export { ownInterfaces } from "./own-interfaces.ts";
+export { type HttpListener, type HttpTlsOptions, serveHttp, type ServeHttpOptions } from "./serve-http.ts";
 export { readJsonFile, replaceFile } from "./state-file.ts";
 export { syncDirectory } from "./sync-directory.ts";
 export { systemClock } from "./system-clock.ts";

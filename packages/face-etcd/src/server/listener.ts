@@ -1,11 +1,9 @@
-import { once } from "node:events";
 import { readFile } from "node:fs/promises";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { createServer as createTlsServer } from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import type { ServedFaceContext } from "@revoada/fabric";
-import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
-import { splitAddress, whenAborted } from "@revoada/fabric/util";
+import { type HttpListener, type HttpTlsOptions, serveHttp } from "@revoada/fabric/node";
+import { splitAddress } from "@revoada/fabric/util";
 import { capacityOf } from "../core/limits.ts";
 import { hostOf, type Settings } from "../settings.ts";
 import type { Exchange } from "../wire/exchange.ts";
@@ -25,6 +23,10 @@ const serverOptions = {
   headersTimeout: 30_000,
   // The body of a watch request may stay open.
   requestTimeout: 0,
+  ALPNProtocols: ["h2", "http/1.1"],
+  handshakeTimeout: greetingMs,
+  requestCert: true,
+  rejectUnauthorized: false,
 };
 
 /** The hosts at which other nodes reach this one. */
@@ -37,19 +39,10 @@ export function ownHosts({ node, nodes }: ServedFaceContext): readonly string[] 
   );
 }
 
-async function tlsServer(context: ServedFaceContext, { host, names, advertise }: Settings): Promise<Server> {
-  const server = createTlsServer({
-    ...serverOptions,
-    ALPNProtocols: ["h2", "http/1.1"],
-    handshakeTimeout: greetingMs,
-    requestCert: true,
-    rejectUnauthorized: false,
-  });
-  acceptRequestBeforeDrain(server);
-  const all = new Set(["localhost", "127.0.0.1", "::1", context.node.name, host, ...ownHosts(context), ...names]);
-  if (advertise !== undefined) all.add(hostOf(advertise));
-  await keepCertificate({ ...context, names: [...all] }, (credentials) => server.setSecureContext(credentials));
-  return server;
+function tlsOptions(context: ServedFaceContext, { host, names, advertise }: Settings): HttpTlsOptions {
+  const all = ["localhost", "127.0.0.1", "::1", context.node.name, host, ...ownHosts(context), ...names];
+  if (advertise !== undefined) all.push(hostOf(advertise));
+  return { access: context.access, names: all, directory: context.node.directory };
 }
 
 /** Half of the files that the process may open. Its log and its peers need the others. */
@@ -83,33 +76,32 @@ export async function listen(
   settings: Settings,
   route: (exchange: Exchange) => void,
   strangers: Strangers | undefined,
-): Promise<{ readonly port: number; readonly closed: Promise<void> }> {
+): Promise<HttpListener> {
   const handle = (exchange: Exchange): void => {
     strangers?.requested(exchange);
     route(exchange);
   };
-  const server = settings.tls ? await tlsServer(context, settings) : createServer(serverOptions);
   const capacity = capacityOf(context);
-  server.maxConnections = Math.min(capacity.connections, await spareFiles());
-  const event = settings.tls ? "secureConnection" : "connection";
-  const http1Listeners = server.listeners(event);
-  server.removeAllListeners(event).on(event, (socket: Socket) =>
-    detectVersion(socket, (isHttp2) => {
-      if (isHttp2) serveHttp2(socket, capacity, handle);
-      else for (const listener of http1Listeners) Reflect.apply(listener, server, [socket]);
-    }),
-  );
-  server.on(event, (socket: Socket) => strangers?.connected(socket));
-  server.on("request", (request, response) => handle(http1Exchange(request, response)));
-  const sockets = new Set<Socket>();
-  server.on("connection", (socket: Socket) => sockets.add(socket.on("close", () => sockets.delete(socket))));
-  await once(server.listen(settings.port, settings.host), "listening");
-  server.on("error", (error) => context.logger.warn("failed to accept a connection", { error }));
-  const { port } = server.address() as AddressInfo;
-  const closed = new Promise<void>((resolve) => server.once("close", resolve));
-  whenAborted(context.signal, () => {
-    server.close();
-    for (const socket of sockets) socket.destroy();
+  const options = {
+    host: settings.host,
+    port: settings.port,
+    maxConnections: Math.min(capacity.connections, await spareFiles()),
+    server: serverOptions,
+    tls: settings.tls ? tlsOptions(context, settings) : undefined,
+    clock: context.clock,
+    logger: context.logger,
+    signal: context.signal,
+  };
+  return serveHttp(options, (server) => {
+    const event = settings.tls ? "secureConnection" : "connection";
+    const http1Listeners = server.listeners(event);
+    server.removeAllListeners(event).on(event, (socket: Socket) =>
+      detectVersion(socket, (isHttp2) => {
+        if (isHttp2) serveHttp2(socket, capacity, handle);
+        else for (const listener of http1Listeners) Reflect.apply(listener, server, [socket]);
+      }),
+    );
+    server.on(event, (socket: Socket) => strangers?.connected(socket));
+    server.on("request", (request, response) => handle(http1Exchange(request, response)));
   });
-  return { port, closed };
 }

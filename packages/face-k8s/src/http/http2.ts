@@ -1,6 +1,5 @@
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { createServer, type ServerHttp2Session } from "node:http2";
-import type { Server } from "node:https";
 import type { TLSSocket } from "node:tls";
 import type { Clock } from "@revoada/fabric";
 import type { ServerLimits } from "./limits.ts";

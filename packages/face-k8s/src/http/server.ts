@@ -1,9 +1,7 @@
-import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { createServer, type Server } from "node:https";
 import type { Duplex } from "node:stream";
 import type { Clock, ClusterAccess, Logger } from "@revoada/fabric";
-import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { type HttpListener, serveHttp } from "@revoada/fabric/node";
 import { addHttp2, applicationProtocols, idleMs } from "./http2.ts";
 import type { ServerLimits } from "./limits.ts";
 
@@ -12,6 +10,8 @@ export interface ServerOptions {
   readonly port: number;
   /** Names and addresses that the certificate is for, besides `host`. */
   readonly names: readonly string[];
+  /** Where the last certificate is kept. */
+  readonly directory: string;
   readonly limits: ServerLimits;
   readonly access: Pick<ClusterAccess, "certificateAuthority" | "serverCertificate" | "onChange">;
   readonly clock: Clock;
@@ -36,41 +36,27 @@ const serviceNames = [
 
 const closeMs = 2_000;
 
-/** The HTTPS server. Client certificates are optional, since clients may use tokens. */
-export class ApiServer implements AsyncDisposable {
-  readonly #options: ServerOptions;
-  readonly #server: Server;
-  readonly #sockets = new Set<Duplex>();
-  readonly #stop = new AbortController();
+/** Node's default handler destroys the socket at once, which can discard its response. */
+function refuseRequest({ code = "" }: NodeJS.ErrnoException, socket: Duplex, clock: Clock): void {
+  if (!code.startsWith("HPE_")) socket.destroy();
+  if (!socket.writable) return;
+  const status = code === "HPE_HEADER_OVERFLOW" ? "431 Request Header Fields Too Large" : "400 Bad Request";
+  socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
+  socket.once(
+    "close",
+    clock.schedule(closeMs, () => socket.destroy()),
+  );
+}
 
-  private constructor(options: ServerOptions, server: Server) {
-    this.#options = options;
-    this.#server = server;
-    server.on("connection", (socket) => {
-      this.#sockets.add(socket);
-      socket.once("close", () => this.#sockets.delete(socket));
-    });
-    // Node's default handler destroys the socket at once, which can discard its response.
-    server.on("clientError", ({ code = "" }: NodeJS.ErrnoException, socket) => {
-      if (!code.startsWith("HPE_")) socket.destroy();
-      if (!socket.writable) return;
-      const status = code === "HPE_HEADER_OVERFLOW" ? "431 Request Header Fields Too Large" : "400 Bad Request";
-      socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
-      socket.once(
-        "close",
-        options.clock.schedule(closeMs, () => socket.destroy()),
-      );
-    });
-    server.on("tlsClientError", (error) => options.logger.debug("a TLS handshake failed", { error: error.message }));
-  }
-
-  /** Starts listening. Rejects if the port is in use. */
-  static async start(options: ServerOptions, handlers: Handlers): Promise<ApiServer> {
-    const { limits } = options;
-    const names = [...new Set([options.host, ...serviceNames, ...options.names])].filter(
-      (name) => name !== "0.0.0.0" && name !== "::",
-    );
-    const server = createServer({
+/** Starts the HTTPS server. Client certificates are optional, since clients may use tokens. Rejects if the port is in use. */
+export function serveApi(options: ServerOptions, handlers: Handlers): Promise<HttpListener> {
+  const { host, port, limits, access, directory, clock, logger } = options;
+  const names = [host, ...serviceNames, ...options.names].filter((name) => name !== "0.0.0.0" && name !== "::");
+  const listener = {
+    host,
+    port,
+    maxConnections: limits.connections,
+    server: {
       requestCert: true,
       rejectUnauthorized: false,
       maxHeaderSize: limits.headerBytes,
@@ -79,37 +65,17 @@ export class ApiServer implements AsyncDisposable {
       requestTimeout: limits.requestMs,
       keepAliveTimeout: idleMs,
       ALPNProtocols: applicationProtocols,
-    });
-    acceptRequestBeforeDrain(server);
-    server.maxConnections = limits.connections;
-    const self = new ApiServer(options, server);
+    },
+    tls: { access, names, directory },
+    drainMs: closeMs,
+    clock,
+    logger,
+  };
+  return serveHttp(listener, (server, closing) => {
+    server.on("clientError", (error, socket) => refuseRequest(error, socket, clock));
+    server.on("tlsClientError", (error: Error) => logger.debug("a TLS handshake failed", { error: error.message }));
     server.on("request", handlers.onRequest);
     server.on("upgrade", handlers.onUpgrade);
-    self.#stop.signal.addEventListener("abort", addHttp2(server, options, handlers.onRequest));
-    try {
-      await keepCertificate({ ...options, names, signal: self.#stop.signal }, (credentials) =>
-        server.setSecureContext({ ...credentials, minVersion: "TLSv1.2" }),
-      );
-      await once(server.listen(options.port, options.host), "listening");
-    } catch (error) {
-      self.#stop.abort();
-      throw error;
-    }
-    server.on("error", (error) => options.logger.warn("the API server reported an error", { error: error.message }));
-    return self;
-  }
-
-  get port(): number {
-    const address = this.#server.address();
-    return typeof address === "object" && address !== null ? address.port : this.#options.port;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#stop.abort();
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    this.#server.closeIdleConnections();
-    const cancel = this.#options.clock.schedule(closeMs, () => this.#sockets.forEach((socket) => socket.destroy()));
-    await closed;
-    cancel();
-  }
+    closing.addEventListener("abort", addHttp2(server, options, handlers.onRequest));
+  });
 }

@@ -1,11 +1,10 @@
-import { once, setMaxListeners } from "node:events";
+import { setMaxListeners } from "node:events";
 import { readFile, rename, writeFile } from "node:fs/promises";
-import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
-import { createServer as createTlsServer } from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import { type IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
 import { join } from "node:path";
 import type { ServedFaceContext, StartedFace } from "@revoada/fabric";
-import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { type HttpListener, type HttpTlsOptions, serveHttp } from "@revoada/fabric/node";
 import { formatAddress, splitAddress } from "@revoada/fabric/util";
 import { BurstLimit } from "@revoada/workload/controller";
 import { prepareBootstrap } from "../api/acl.ts";
@@ -21,11 +20,10 @@ const maxConnections = 16_384;
 /** Longer than the 90 s for which Go's clients reuse an idle connection. */
 const keepAliveMs = 120_000;
 
-/** Creates an HTTPS server whose certificate is renewed while it runs, and writes `ca.pem` for clients. */
-async function tlsServer({ context, settings }: Api): Promise<Server> {
+function tlsOptions({ context, settings }: Api): HttpTlsOptions {
   const { node, nodes } = context;
   const addresses = nodes.list().find(({ id }) => id === node.id)?.addresses ?? [];
-  const names = new Set([
+  const names = [
     "localhost",
     "127.0.0.1",
     "::1",
@@ -35,47 +33,53 @@ async function tlsServer({ context, settings }: Api): Promise<Server> {
     settings.host,
     ...addresses.map((address) => splitAddress(address).host),
     ...settings.names,
-  ]);
-  const server = createTlsServer();
-  acceptRequestBeforeDrain(server);
-  const authorityFile = join(node.directory, "ca.pem");
-  await keepCertificate({ ...context, names: [...names] }, async ({ cert, key, ca }) => {
-    // Only if it has changed, so that the API starts on a full disk.
-    if ((await readFile(authorityFile, "utf8").catch(() => undefined)) !== ca) {
-      await writeFile(`${authorityFile}.new`, ca);
-      await rename(`${authorityFile}.new`, authorityFile);
-    }
-    server.setSecureContext({ cert, key });
-  });
-  return server;
+  ];
+  return {
+    access: context.access,
+    names,
+    directory: node.directory,
+    onCertificate: ({ ca }) => publishAuthority(join(node.directory, "ca.pem"), ca),
+  };
 }
 
-async function listen(api: Api): Promise<Server> {
-  const { settings } = api;
-  const { signal } = api.context;
-  const server = settings.tls ? await tlsServer(api) : createServer();
-  const sockets = new Set<Socket>();
-  server.maxConnections = maxConnections;
-  server.keepAliveTimeout = keepAliveMs;
-  server.on("connection", (socket) => sockets.add(socket.once("close", () => sockets.delete(socket))));
-  server.on("request", (message, response) => void serve(new Request(api, message, response)));
-  server.on("upgrade", (message: IncomingMessage, socket: Socket, head: Buffer) => {
-    // An upgrade is routed and refused like any request. The handler that accepts it takes the socket over.
-    const response = new ServerResponse(message).once("finish", () => socket.destroySoon());
-    socket.on("error", () => socket.destroy()).unshift(head);
-    response.shouldKeepAlive = false;
-    try {
-      response.assignSocket(socket);
-      void serve(new Request(api, message, response));
-    } catch {
-      // The upgrade was pipelined behind a request that is still being answered.
-      socket.destroy();
-    }
+/** Writes the file for clients only if it has changed, so that the API starts on a full disk. */
+async function publishAuthority(file: string, ca: string): Promise<void> {
+  if ((await readFile(file, "utf8").catch(() => undefined)) === ca) return;
+  await writeFile(`${file}.new`, ca);
+  await rename(`${file}.new`, file);
+}
+
+/** An upgrade is routed and refused like any request. The handler that accepts it takes the socket over. */
+function serveUpgrade(api: Api, message: IncomingMessage, socket: Socket, head: Buffer): void {
+  const response = new ServerResponse(message).once("finish", () => socket.destroySoon());
+  socket.on("error", () => socket.destroy()).unshift(head);
+  response.shouldKeepAlive = false;
+  try {
+    response.assignSocket(socket);
+    void serve(new Request(api, message, response));
+  } catch {
+    // The upgrade was pipelined behind a request that is still being answered.
+    socket.destroy();
+  }
+}
+
+function listen(api: Api): Promise<HttpListener> {
+  const { host, port, tls } = api.settings;
+  const { clock, logger, signal } = api.context;
+  const options = {
+    host,
+    port,
+    maxConnections,
+    server: { keepAliveTimeout: keepAliveMs },
+    tls: tls ? tlsOptions(api) : undefined,
+    clock,
+    logger,
+    signal,
+  };
+  return serveHttp(options, (server) => {
+    server.on("request", (message, response) => void serve(new Request(api, message, response)));
+    server.on("upgrade", (message, socket: Socket, head) => serveUpgrade(api, message, socket, head));
   });
-  signal.throwIfAborted();
-  signal.addEventListener("abort", () => sockets.forEach((socket) => socket.destroy()));
-  await once(server.listen({ host: settings.host, port: settings.port, backlog: 4096 }), "listening");
-  return server;
 }
 
 export async function startServer(given: ServedFaceContext, settings: NomadSettings): Promise<StartedFace> {
@@ -91,13 +95,13 @@ export async function startServer(given: ServedFaceContext, settings: NomadSetti
       syncNodes(tx);
     });
     if (settings.acl) prepareBootstrap(api);
-    const server = await listen(api);
-    const url = `${settings.tls ? "https" : "http"}://${formatAddress(settings.host, (server.address() as AddressInfo).port)}`;
+    const listener = await listen(api);
+    const url = `${settings.tls ? "https" : "http"}://${formatAddress(settings.host, listener.port)}`;
     return {
       endpoints: [{ type: "tcp", url }],
       async [Symbol.asyncDispose]() {
         stop.abort();
-        await new Promise((resolve) => server.close(resolve));
+        await listener.closed;
       },
     };
   } catch (error) {

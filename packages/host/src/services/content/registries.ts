@@ -1,11 +1,9 @@
-import { once } from "node:events";
-import { createServer, type IncomingMessage, type Server } from "node:http";
-import { Server as SecureServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage } from "node:http";
 import { hostname } from "node:os";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterContent, RegistryAccess } from "@revoada/content-p2p/cluster";
-import { acceptRequestBeforeDrain, keepCertificate } from "@revoada/fabric/node";
+import { type HttpTlsOptions, makeDirectories, serveHttp } from "@revoada/fabric/node";
 import { hostOf } from "@revoada/fabric/util";
 import { auditRegistry } from "../../audit/registry-requests.ts";
 import { advertisedAddresses } from "../../peers/addresses.ts";
@@ -16,6 +14,7 @@ const accessClaim = "revoada.dev/registry";
 const [firstRetryMs, maxRetryMs] = [250, 30_000];
 /** An upload may take any time, but not go silent for longer than this. It also covers waiting for the copies of a layer. */
 const idleTimeoutMs = 900_000;
+const headersTimeoutMs = 60_000;
 const maxConnections = 512;
 /** Where the container runtime pulls if no `--registry` is on loopback. CRI-O's configuration names it, so it should not change between starts. */
 const runtimeAddress = "127.0.0.1:7399";
@@ -69,7 +68,7 @@ export class Registries {
   }
 
   async #listen(address: string): Promise<string> {
-    const { access, logger } = this.#options;
+    const { access, clock, logger } = this.#options;
     const { signal } = this.#closing;
     const callers = new WeakMap<IncomingMessage, string | undefined>();
     const verifyToken = async (token: string, request?: IncomingMessage): Promise<RegistryAccess | undefined> => {
@@ -78,41 +77,34 @@ export class Registries {
       if (request !== undefined) callers.set(request, claims && (typeof id === "string" ? id : "token"));
       return claim === "pull" || claim === "push" ? claim : undefined;
     };
-    const server: Server = isLoopback(address) ? createServer() : new SecureServer();
-    const auditor = this.#options.auditor("registry");
-    if (auditor !== undefined) server.on("request", auditRegistry(auditor, callers));
-    server.on("request", this.#content.registry({ verifyToken, anonymousPull: isLoopback(address) }));
-    server.requestTimeout = 0;
-    server.timeout = idleTimeoutMs;
-    server.maxConnections = maxConnections;
-    const failed = new AbortController();
-    try {
-      if (server instanceof SecureServer)
-        await this.#certify(server, address, AbortSignal.any([signal, failed.signal]));
-      signal.throwIfAborted();
-      const port = Number(address.split(":").at(-1));
-      await once(server.listen({ host: hostOf(address), port, signal }), "listening", { signal });
-    } catch (error) {
-      failed.abort();
-      throw error;
-    }
-    server.on("error", (error) => logger.warn("the registry failed to accept a connection", { error: String(error) }));
-    signal.addEventListener("abort", () => server.closeAllConnections());
-    const { port } = server.address() as AddressInfo;
+    const options = {
+      host: hostOf(address),
+      port: Number(address.split(":").at(-1)),
+      maxConnections,
+      server: { requestTimeout: 0, headersTimeout: headersTimeoutMs },
+      tls: isLoopback(address) ? undefined : await this.#tlsOptions(address),
+      clock,
+      logger,
+      signal,
+    };
+    const { port } = await serveHttp(options, (server) => {
+      const auditor = this.#options.auditor("registry");
+      if (auditor !== undefined) server.on("request", auditRegistry(auditor, callers));
+      server.on("request", this.#content.registry({ verifyToken, anonymousPull: isLoopback(address) }));
+      server.timeout = idleTimeoutMs;
+    });
     const url = `${isLoopback(address) ? "http" : "https"}://${address.replace(/\d+$/, String(port))}`;
     this.urls.push(url);
     logger.info("serving the registry", { url });
     return url;
   }
 
-  /** Gives the server a certificate, and renews it until `signal` aborts. */
-  async #certify(server: SecureServer, address: string, signal: AbortSignal): Promise<void> {
-    const { node } = this.#options;
+  async #tlsOptions(address: string): Promise<HttpTlsOptions> {
+    const { access, node } = this.#options;
     const addresses = [...advertisedAddresses(undefined, [address]), ...advertisedAddresses(node.advertise, [])];
-    const names = [...new Set([hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)])];
-    acceptRequestBeforeDrain(server);
-    await keepCertificate({ ...this.#options, names, signal }, ({ cert, key }) =>
-      server.setSecureContext({ cert, key }),
-    );
+    // Each address has a certificate of its own. On a full disk the listener does without a copy.
+    const directory = join(this.#options.directory, "listeners", encodeURIComponent(address));
+    await makeDirectories(directory).catch(() => undefined);
+    return { access, names: [hostname(), "localhost", "127.0.0.1", ...addresses.map(hostOf)], directory };
   }
 }
