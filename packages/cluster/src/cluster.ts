@@ -15,7 +15,7 @@ import {
   type RunningCluster,
 } from "@revoada/formation";
 import type { Node } from "./create-node.ts";
-import { LocalNodes, type LocalOptions } from "./local-nodes.ts";
+import { LocalNodes, type LocalOptions, type StartOptions } from "./local-nodes.ts";
 
 /**
  * Runs a declaration: on real nodes in this process, or as one member over the layers that it is given.
@@ -81,8 +81,8 @@ export class Cluster extends ClusterOperations implements AsyncDisposable {
    * Starts the nodes and waits until they are ready, or starts the given layers and then the face. Rejects with `CLUSTER_ALREADY_STARTED`,
    * `NODE_PACKAGE_MISSING`, `FACE_UNKNOWN_PROTOCOL`, `NODE_NOT_READY`, or the error of a layer.
    */
-  start(): Promise<void> {
-    return this.#runner.start();
+  start(options?: StartOptions): Promise<void> {
+    return this.#runner instanceof LocalNodes ? this.#runner.start(options) : this.#runner.start();
   }
 
   /** Stops everything. Nodes in this process lose their programs and their data. Rejects with `CLUSTER_NOT_STARTED`. */
@@ -198,9 +198,9 @@ export class ClusterBuilder {
   }
 
   /** A running cluster. */
-  async start(): Promise<Cluster> {
+  async start(options?: StartOptions): Promise<Cluster> {
     const cluster = this.build();
-    await cluster.start();
+    await cluster.start(options);
     return cluster;
   }
 }

@@ -16,11 +16,13 @@ export interface CreateNodeOptions extends NodeOptions {
 export interface Node extends HostedNode, AsyncDisposable {
   /**
    * Waits until the cluster has its first shape and a quorum, and this node serves its faces. Rejects with `NODE_NOT_READY` and the reason after
-   * `timeoutMs`, by default a minute, or when a face keeps failing.
+   * `timeoutMs`, by default ten minutes, when a face keeps failing, or when the node has stopped.
    */
   ready(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
 
+/** Long enough for machines that boot late, and for a busy one. */
+export const defaultReadyMs = 600_000;
 const readyPollMs = 25;
 /** Lets a face that failed for lack of a leader try again. */
 const faceFailureMs = 5_000;
@@ -57,6 +59,10 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     await restarting?.catch(() => undefined);
     await current[how]();
   };
+  const ended = (restarts ? runAgain(run, stopped.signal) : run()).catch((error: unknown): NodeEnd => ({
+    reason: "failed",
+    error,
+  }));
   return {
     name: current.name,
     get cluster() {
@@ -65,10 +71,10 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     get overview() {
       return current.overview;
     },
-    ended: (restarts ? runAgain(run, stopped.signal) : run()).catch((error: unknown) => ({ reason: "failed", error })),
+    ended,
     status: () => current.status(),
     service: (key) => current.service(key),
-    ready: ({ timeoutMs = 60_000 } = {}) => awaitReady(() => current.status(), timeoutMs),
+    ready: ({ timeoutMs = defaultReadyMs } = {}) => awaitReady(() => current.status(), ended, timeoutMs),
     kubeconfig: (order) => current.kubeconfig(order),
     addresses: () => current.addresses(),
     setAddresses: (order) => current.setAddresses(order),
@@ -84,9 +90,15 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
   };
 }
 
-async function awaitReady(status: () => NodeStatus, timeoutMs: number): Promise<void> {
+async function awaitReady(status: () => NodeStatus, ended: Promise<NodeEnd>, timeoutMs: number): Promise<void> {
+  let end: NodeEnd | undefined;
+  void ended.then((reason) => (end = reason));
   const untilMs = performance.now() + timeoutMs;
   for (let soundMs = performance.now(); ; await sleep(readyPollMs)) {
+    if (end !== undefined) {
+      const cause = end.reason === "failed" ? end.error : undefined;
+      throw new FabricError("NODE_NOT_READY", `the node is not ready: it has ended as ${end.reason}`, { cause });
+    }
     const { condition, awaits, faces, consensus } = status();
     const isFormed = condition !== "forming" && condition !== "no-quorum" && !consensus.joint;
     const face = faces.find(({ state }) => state === "failed") ?? faces.find(({ state }) => state === "starting");

@@ -13,4 +13,4 @@ export * from "@revoada/host/plugins";
 export { cluster3mnw, quorum3m, solo } from "@revoada/topology";
 export { Cluster, ClusterBuilder } from "./cluster.ts";
 export { createNode, type CreateNodeOptions, type Node } from "./create-node.ts";
-export type { LocalNodeOptions, LocalOptions } from "./local-nodes.ts";
+export type { LocalNodeOptions, LocalOptions, StartOptions } from "./local-nodes.ts";

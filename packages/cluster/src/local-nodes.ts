@@ -10,7 +10,7 @@ import {
   type RunningCluster,
 } from "@revoada/formation";
 import { declaredFace } from "./builtin-faces.ts";
-import { createNode, type CreateNodeOptions, type Node } from "./create-node.ts";
+import { createNode, type CreateNodeOptions, defaultReadyMs, type Node } from "./create-node.ts";
 
 const chosenOptions = ["directory", "declaration", "join", "expect"] as const;
 /** The options of `createNode` that a cluster in this process leaves to its user. */
@@ -22,6 +22,12 @@ export interface LocalOptions {
   readonly count?: number;
   /** The options of each node, or a function of its index. */
   readonly each?: LocalNodeOptions | ((index: number) => LocalNodeOptions);
+}
+
+/** Options of a cluster's start. */
+export interface StartOptions {
+  /** How long nodes in this process may take to form the cluster and serve their faces. Default: ten minutes. */
+  readonly timeoutMs?: number;
 }
 
 /** Real nodes in this process, on loopback, in a temporary directory. */
@@ -66,11 +72,11 @@ export class LocalNodes implements AsyncDisposable {
     return this.first().cluster.running();
   }
 
-  async start(): Promise<void> {
+  async start(options: StartOptions = {}): Promise<void> {
     if (this.#taken !== undefined) throw new ClusterAlreadyStartedError(this.#declaration.id());
     const taken = (this.#taken = new ReleaseStack());
     await this.#inTurn(() =>
-      this.#start(taken).catch(async (error: unknown) => {
+      this.#start(taken, options).catch(async (error: unknown) => {
         this.#taken = undefined;
         // Report the original error rather than a cleanup failure.
         await taken.release().catch(() => undefined);
@@ -98,7 +104,8 @@ export class LocalNodes implements AsyncDisposable {
     return turn;
   }
 
-  async #start(taken: ReleaseStack): Promise<void> {
+  async #start(taken: ReleaseStack, { timeoutMs = defaultReadyMs }: StartOptions): Promise<void> {
+    const untilMs = performance.now() + timeoutMs;
     const { count } = this.#options;
     const nodes = this.#nodes;
     const { removeTree } = await import("@revoada/fabric/runtime");
@@ -111,7 +118,7 @@ export class LocalNodes implements AsyncDisposable {
       const entrance = { directory: join(root, String(index + 1)), declaration: this.#declaration, join: token };
       nodes.push(await createNode({ ...(await this.#optionsOf(index)), ...entrance }));
     }
-    for (const node of nodes) await node.ready();
+    for (const node of nodes) await node.ready({ timeoutMs: untilMs - performance.now() });
     this.#isRunning = true;
   }
 

@@ -146,3 +146,10 @@ test("a node starts itself again under its next key", async () => {
   const next = await node.rotateKey({ timeoutMs: 20_000 });
   await expect.poll(() => node.status()).toMatchObject({ id: next, replica: "voter" });
 });
+
+test("ready() rejects when the node stops while it waits for others", async () => {
+  const node = await createNode({ ...place(), declaration: ofThree });
+  const outcome = node.ready().catch((error: unknown) => error);
+  await node.stop();
+  expect(await outcome).toMatchObject({ code: "NODE_NOT_READY", message: expect.stringContaining("stopped") });
+});

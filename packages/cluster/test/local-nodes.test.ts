@@ -110,3 +110,21 @@ test("programs end with the cluster", async () => {
   await cluster.shutdown();
   expect(() => process.kill(pid(), 0)).toThrow("ESRCH");
 });
+
+test("a topology of one's own runs on one node", async () => {
+  await using cluster = await one()
+    .topology({ ...solo(), name: "own" })
+    .start();
+  expect(await cluster.apply({ format: "yaml", body })).toHaveLength(1);
+});
+
+test("a start that cannot form the cluster ends at the deadline of its caller", async () => {
+  const withoutMasters = {
+    ...solo(),
+    name: "own",
+    validate: () => [{ code: "TOPOLOGY_WRONG_MASTERS", message: "no" }],
+  };
+  await expect(one().topology(withoutMasters).start({ timeoutMs: 500 })).rejects.toMatchObject({
+    code: "NODE_NOT_READY",
+  });
+});

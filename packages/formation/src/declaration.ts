@@ -48,7 +48,7 @@ export class ClusterDeclaration {
   static create(strategy: FabricStrategy, face: FabricFace, topology: TopologyStrategy): ClusterDeclaration {
     proveLiveness(strategy);
     const voters = quorumSizeOf(strategy);
-    if (strategy.consensus.protocol === "standalone" && topology.name !== "solo") {
+    if (strategy.consensus.protocol === "standalone" && topology.minNodes > 1) {
       throw new StandaloneTopologyError(strategy.name, topology.name);
     }
     if (topology.minNodes < voters) throw new TopologyTooSmallError(topology.name, topology.minNodes, voters);

@@ -21,10 +21,13 @@ export class SignaturePromiseError extends FabricError {
   }
 }
 
-/** A quorum of one under a topology of several masters. */
+/** A quorum of one under a topology that needs several nodes. */
 export class StandaloneTopologyError extends FabricError {
   constructor(strategy: string, topology: string) {
-    super("CLUSTER_STANDALONE_TOPOLOGY", `strategy ${strategy} has one voter and needs topology solo, not ${topology}`);
+    super(
+      "CLUSTER_STANDALONE_TOPOLOGY",
+      `strategy ${strategy} has one voter and needs a topology that starts with one node, such as solo, not ${topology}`,
+    );
   }
 }
 

@@ -111,11 +111,12 @@ describe("an incoherent declaration is refused", () => {
     expect(codeOf(() => ClusterDeclaration.create(signed, face, quorum3m()))).toBe("no error");
   });
 
-  test("where a quorum of one stands under any other topology than Solo", () => {
+  test("where a quorum of one stands under a topology that needs several nodes", () => {
     expect(codeOf(() => ClusterDeclaration.create(prescribedSolo(), raw, quorum3m()))).toBe(
       "CLUSTER_STANDALONE_TOPOLOGY",
     );
     expect(codeOf(() => ClusterDeclaration.create(prescribedSolo(), raw, solo()))).toBe("no error");
+    expect(codeOf(() => ClusterDeclaration.create(prescribedSolo(), raw, { ...solo(), name: "own" }))).toBe("no error");
   });
 
   test("where the voters are even or the detector is outpaced", () => {

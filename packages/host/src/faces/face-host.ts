@@ -14,6 +14,14 @@ import type { TaskServices } from "../thread/task.ts";
 const [firstRetryMs, maxRetryMs, stableMs] = [500, 30_000, 60_000];
 /** Other nodes may join at any time, and the face should be served soon after. */
 const maxFormingRetryMs = 4_000;
+/** With these a start only waits for the cluster: for more nodes, for a leader, or for a master that has the keys. */
+const waitingCodes = [
+  "CATALOG_READ_ONLY",
+  "RAFT_NO_QUORUM",
+  "RAFT_NOT_LEADER",
+  "RAFT_OUTCOME_UNKNOWN",
+  "ACCESS_NOT_HELD",
+];
 const startWaitMs = 10_000;
 
 /** A face's entry in `revoada status`. */
@@ -75,7 +83,7 @@ class HostedFace {
   #endpoints: readonly string[] | undefined;
   #lastPort: string | undefined;
   #error: string | undefined;
-  /** Its last start was refused because the cluster is still forming, which is no failure of the face. */
+  /** Its last start was refused because the cluster is forming or has no leader, which is no failure of the face. */
   #awaitsCluster = false;
 
   constructor(plugin: FacePlugin, options: FaceHostOptions) {
@@ -137,7 +145,7 @@ class HostedFace {
     if (message.includes("EADDRINUSE")) this.#lastPort = undefined;
     this.#endpoints = undefined;
     this.#error = message;
-    this.#awaitsCluster = isFabricError(error, "CATALOG_READ_ONLY");
+    this.#awaitsCluster = isFabricError(error, ...waitingCodes);
     this.#firstOutcome.resolve();
   }
 
