@@ -20,6 +20,7 @@ const jobs = {
   start: ["--conditions=@revoada/source", join("apps", "node", "src", "demo", "main.ts")],
   test: [join("node_modules", "vitest", "vitest.mjs"), "run"],
   verify: [join("tools", "verify.ts")],
+  add: [join("tools", "add.ts")],
   pack: [join("tools", "pack.ts")],
   package: [join("tools", "package", "main.ts")],
   compile: [join("node_modules", "typescript", "bin", "tsc"), "-b", join("apps", "node", "tsconfig.src.json")],

@@ -1,6 +1,6 @@
 /** Runs the programs that the checks are made of. */
 import { spawnSync } from "node:child_process";
-import { delimiter, join } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { root } from "./workspace.ts";
 
 export interface RunResult {
@@ -14,7 +14,7 @@ export interface RunResult {
 export function run(command: string, commandArguments: readonly string[], folder = "."): RunResult {
   const path = [join(root, "node_modules", ".bin"), process.env["PATH"] ?? ""].join(delimiter);
   const done = spawnSync(command, commandArguments, {
-    cwd: join(root, folder),
+    cwd: resolve(root, folder),
     encoding: "utf8",
     maxBuffer: 64 * 1024 * 1024,
     env: { ...process.env, PATH: path, TURBO_TELEMETRY_DISABLED: "1", NO_COLOR: "1", NODE_NO_WARNINGS: "1" },

@@ -1,12 +1,11 @@
 /** Runs the examples of the library as a user gets them: packed, and installed by npm into an empty project. */
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { installPackages, packagesNeededBy, packPackages } from "./tarballs.ts";
 import { readSource, root } from "./workspace.ts";
-
-const tarballs: Record<string, string> = {};
 
 function run(cwd: string, [command = "", ...words]: readonly string[], variables = {}): string {
   const env = { ...process.env, LONG_TESTS: undefined, TEST_TALLY: undefined, ...variables };
@@ -15,13 +14,10 @@ function run(cwd: string, [command = "", ...words]: readonly string[], variables
   return stdout;
 }
 
-/** The overrides stand in for a registry: npm takes only the tarballs that the dependencies need. */
-function project(ours: readonly string[], others = {}): string {
+function project(...names: readonly string[]): string {
   const directory = mkdtempSync(join(tmpdir(), "revoada-project-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const dependencies = { ...Object.fromEntries(ours.map((name) => [name, tarballs[name]])), ...others };
-  writeFileSync(join(directory, "package.json"), JSON.stringify({ type: "module", dependencies, overrides: tarballs }));
-  run(directory, ["npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", "--prefer-offline"]);
+  installPackages(directory, packagesNeededBy(names));
   return directory;
 }
 
@@ -32,25 +28,27 @@ function testExample(name: string, directory: string): void {
   expect(run(root, vitest, { EXAMPLE_COPY: copy })).toContain("1 passed, 0 failed");
 }
 
-beforeAll(() => {
-  run(root, [process.execPath, "tools/pack.ts"]);
-  for (const file of readdirSync(join(root, "tarballs")))
-    tarballs[file.replace(/^revoada-(.*)-[\d.]+\.tgz$/, "@revoada/$1")] = `file:${join(root, "tarballs", file)}`;
-}, 300_000);
+beforeAll(() => packPackages(packagesNeededBy(["cluster", "face-k8s", "face-ui"])), 300_000);
 
 test("cluster and the Kubernetes face serve the official client", { timeout: 300_000 }, () => {
   const [, version] = /"@kubernetes\/client-node": (\S+)/.exec(readSource("pnpm-workspace.yaml")) ?? [];
-  testExample(
-    "kubernetes-in-tests",
-    project(["@revoada/cluster", "@revoada/face-k8s"], { "@kubernetes/client-node": version }),
-  );
+  const directory = project("cluster", "face-k8s");
+  run(directory, [
+    "npm",
+    "install",
+    "--no-audit",
+    "--no-fund",
+    "--prefer-offline",
+    `@kubernetes/client-node@${version}`,
+  ]);
+  testExample("kubernetes-in-tests", directory);
 });
 
 test(
   "cluster alone runs a durable cluster, installs nothing optional, and names what is missing",
   { timeout: 300_000 },
   () => {
-    const directory = project(["@revoada/cluster"]);
+    const directory = project("@revoada/cluster");
     const installed = readdirSync(join(directory, "node_modules/@revoada"));
     expect(installed.filter((name) => /^face-(?!pure-raft)|cri|pod-network|p2p|^node$/.test(name))).toEqual([]);
     testExample("durable-cluster", directory);
@@ -69,7 +67,7 @@ test(
 );
 
 test("the page is served without its sources and without a bundler", { timeout: 300_000 }, () => {
-  const directory = project(["@revoada/cluster", "@revoada/face-ui"]);
+  const directory = project("cluster", "face-ui");
   expect(readdirSync(join(directory, "node_modules"))).not.toContain("rolldown");
   const script = `
     import { memoryFaceContext } from "@revoada/fabric/memory";

@@ -10,6 +10,7 @@ const steps: readonly string[] = [
   "sherif",
   "knip",
   "api:check",
+  "docs:check",
   "publint",
   "attw",
   "changes:check",

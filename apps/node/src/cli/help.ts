@@ -36,16 +36,19 @@ function columns(rows: readonly Row[], width: number, alignedWith: readonly Row[
   });
 }
 
-function flagLabel(flag: FlagSpec): string {
+/** A flag as it is typed, indented so that long names line up. */
+export function flagLabel(flag: FlagSpec): string {
   const short = flag.short === undefined ? "    " : `-${flag.short}, `;
   return `${short}--${flag.name}${flag.value === undefined ? "" : ` ${flag.value}`}`;
 }
 
-function flagMeaning(flag: FlagSpec): string {
+/** A flag's summary, with its choices. */
+export function flagMeaning(flag: FlagSpec): string {
   return flag.choices === undefined ? flag.summary : `${flag.summary} (${flag.choices.join(", ")})`;
 }
 
-function usageOf(command: CommandSpec): string {
+/** A command with its arguments. */
+export function usageOf(command: CommandSpec): string {
   const argumentsText = (command.arguments ?? [])
     .map(({ name, required, repeatable }) => {
       const shown = repeatable === true ? `${name}…` : name;

@@ -196,7 +196,7 @@ export const settings: Settings = {
   ),
   listen: setting("listen", hostPort, `where peers connect (default: ${defaultListen}; port 0 for any)`),
   advertise: setting("advertise", hostPort, "the address that peers connect to (default: the listen address)"),
-  faceListen: setting("face-listen", hostPort, "where the face's own API listens, for faces that have one"),
+  faceListen: setting("face-listen", hostPort, "obsolete, and refused; give a face its setting listen"),
   adminListen: setting(
     "admin-listen",
     hostPort,

@@ -1,0 +1,66 @@
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { commandName, type CommandSpec } from "../src/cli/command.ts";
+import { commands } from "../src/cli/commands.ts";
+import { helpGroups } from "../src/cli/help-groups.ts";
+import { flagLabel, flagMeaning, usageOf } from "../src/cli/help.ts";
+import { commonFlags } from "../src/cli/parse.ts";
+
+const prose = (text: string): string => text.replaceAll(/[<*|]/g, "\\$&");
+
+function flagTable(flags: CommandSpec["flags"]): readonly string[] {
+  const rows = flags.map(
+    (flag) => `| \`${flagLabel(flag).trim().replaceAll("|", "\\|")}\` | ${prose(flagMeaning(flag))} |`,
+  );
+  return rows.length === 0 ? [] : ["| flag | meaning |", "|---|---|", ...rows, ""];
+}
+
+/** Commands that take the daemon's settings link to their page. */
+function flagsOf(command: CommandSpec): readonly string[] {
+  const settings = commands.find((one) => commandName(one) === "up")?.flags ?? [];
+  const isSetting = (flag: CommandSpec["flags"][number]): boolean => settings.some(({ name }) => name === flag.name);
+  if (command.flags.filter(isSetting).length < settings.length / 2) return flagTable(command.flags);
+  const own = command.flags.filter((flag) => !isSetting(flag));
+  return ["It takes [the daemon's settings](settings.md) as flags.", "", ...flagTable(own)];
+}
+
+function section(command: CommandSpec): readonly string[] {
+  const details = command.details === undefined ? [] : [prose(command.details.join(" ")), ""];
+  const examples = command.examples.flatMap((example) => [`# ${example.meaning}`, example.command]);
+  return [
+    `### ${commandName(command)}`,
+    "",
+    `\`${usageOf(command)}\`: ${prose(command.summary)}`,
+    "",
+    ...details,
+    ...(examples.length === 0 ? [] : ["```sh", ...examples, "```", ""]),
+    ...flagsOf(command),
+  ];
+}
+
+test("the page of commands is the help of the command line", async () => {
+  const groupOf = ({ path }: CommandSpec): string =>
+    [...helpGroups].find(([, words]) => words.includes(path[0] ?? ""))?.[0] ?? "Other";
+  const groups = Array.from(helpGroups, ([title, words]) => {
+    const place = ({ path }: CommandSpec): number => words.indexOf(path[0] ?? "");
+    const members = commands.filter((command) => groupOf(command) === title).toSorted((a, b) => place(a) - place(b));
+    const firstOfWord = members.filter(({ path }, index) => path[0] !== members[index - 1]?.path[0]);
+    const links = firstOfWord.map(({ path }) => `[${path[0]}](#${path.join("-")})`);
+    return { title, members, links };
+  });
+  const page = [
+    "# Commands",
+    "",
+    "The same text as `revoada COMMAND --help`, made from the code by `pnpm vitest run --project node commands-page -u`.",
+    "",
+    "| group | commands |",
+    "|---|---|",
+    ...groups.map(({ title, links }) => `| ${title} | ${links.join(" · ")} |`),
+    "",
+    "Every command takes these flags:",
+    "",
+    ...flagTable(commonFlags),
+    ...groups.flatMap(({ title, members }) => [`## ${title}`, "", ...members.flatMap(section)]),
+  ];
+  await expect(page.join("\n")).toMatchFileSnapshot(join(import.meta.dirname, "../../../docs/commands.md"));
+});
