@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError } from "@revoada/fabric";
 import type { HostedNode, NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
-import { refuseUnknown, type NodeStatus } from "@revoada/host/client";
+import { refuseUnknown } from "@revoada/host/client";
 import { declaredFace } from "./builtin-faces.ts";
 
 /** Options of {@link createNode}. */
@@ -74,7 +74,7 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
     ended,
     status: () => current.status(),
     service: (key) => current.service(key),
-    ready: ({ timeoutMs = defaultReadyMs } = {}) => awaitReady(() => current.status(), ended, timeoutMs),
+    ready: ({ timeoutMs = defaultReadyMs } = {}) => awaitReady(() => current, ended, timeoutMs),
     kubeconfig: (order) => current.kubeconfig(order),
     addresses: () => current.addresses(),
     setAddresses: (order) => current.setAddresses(order),
@@ -90,7 +90,7 @@ export async function createNode({ layers: own = {}, restarts = true, ...options
   };
 }
 
-async function awaitReady(status: () => NodeStatus, ended: Promise<NodeEnd>, timeoutMs: number): Promise<void> {
+async function awaitReady(node: () => HostedNode, ended: Promise<NodeEnd>, timeoutMs: number): Promise<void> {
   let end: NodeEnd | undefined;
   void ended.then((reason) => (end = reason));
   const untilMs = performance.now() + timeoutMs;
@@ -99,7 +99,12 @@ async function awaitReady(status: () => NodeStatus, ended: Promise<NodeEnd>, tim
       const cause = end.reason === "failed" ? end.error : undefined;
       throw new FabricError("NODE_NOT_READY", `the node is not ready: it has ended as ${end.reason}`, { cause });
     }
-    const { condition, awaits, faces, consensus } = status();
+    // It is stopping, or starting itself again.
+    if (!node().cluster.isRunning()) {
+      if (performance.now() < untilMs) continue;
+      throw new FabricError("NODE_NOT_READY", "the node is not ready: it is not running", { retryable: true });
+    }
+    const { condition, awaits, faces, consensus } = node().status();
     const isFormed = condition !== "forming" && condition !== "no-quorum" && !consensus.joint;
     const face = faces.find(({ state }) => state === "failed") ?? faces.find(({ state }) => state === "starting");
     if (isFormed && face === undefined) return;

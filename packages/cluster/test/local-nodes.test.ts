@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Cluster, prescribedHomelab, prescribedSolo, processes, quorum3m, solo, workloads } from "@revoada/cluster";
+import { FabricError } from "@revoada/fabric";
 import { kubernetes } from "@revoada/face-k8s/plugin";
 import { expect, onTestFinished, test, vi } from "vitest";
 
@@ -118,13 +119,10 @@ test("a topology of one's own runs on one node", async () => {
   expect(await cluster.apply({ format: "yaml", body })).toHaveLength(1);
 });
 
-test("a start that cannot form the cluster ends at the deadline of its caller", async () => {
-  const withoutMasters = {
-    ...solo(),
-    name: "own",
-    validate: () => [{ code: "TOPOLOGY_WRONG_MASTERS", message: "no" }],
-  };
-  await expect(one().topology(withoutMasters).start({ timeoutMs: 500 })).rejects.toMatchObject({
-    code: "NODE_NOT_READY",
-  });
+test("a start whose face waits for a leader ends at the deadline of its caller", async () => {
+  const waiting = { name: "slow", serve: () => Promise.reject(new FabricError("RAFT_NO_QUORUM", "no leader")) };
+  const start = one()
+    .nodeOptions({ faces: [waiting] })
+    .start({ timeoutMs: 500 });
+  await expect(start).rejects.toMatchObject({ code: "NODE_NOT_READY" });
 });

@@ -54,6 +54,14 @@ test("a face that waits for the cluster to form is starting, and is soon tried a
   expect(faces.reports()[0]?.state).toBe("failed");
 });
 
+test.for(["RAFT_NO_QUORUM", "RAFT_OUTCOME_UNKNOWN", "ACCESS_NOT_HELD"])(
+  "a face whose start fails with %s is still starting",
+  async (code) => {
+    const { faces } = await host([{ name: "web", serve: () => Promise.reject(new FabricError(code, "later")) }]);
+    expect(await faces.awaitStart("web")).toMatchObject({ state: "starting", error: "later" });
+  },
+);
+
 test("awaitStart reports the outcome of a face's first start, and nothing for other names", async () => {
   const { faces } = await host([missing, listening()]);
   const names = ["missing", "web", "other"];
