@@ -78,7 +78,7 @@ function verdict(changed: Series, alerts: readonly string[], minute = 30): strin
 }
 
 test("the manual's table lists exactly the rules", () => {
-  expect(read("docs/operations.md").match(/(?<=^\| `)Revoada\w+/gm)).toEqual(rules.map(({ alert }) => alert));
+  expect(read("docs/monitoring.md").match(/(?<=^\| `)Revoada\w+/gm)).toEqual(rules.map(({ alert }) => alert));
 });
 
 test("each metric of a rule is one that the source reports", () => {

@@ -105,6 +105,12 @@ const settings: Record<string, Setting> = {
     output: /weights$/,
   },
   "credentials.md": { before: solo, output: /anna[^]*revoked/ },
+  "dns.md": { before: solo, after: "revoada apply -f example.yaml", output: /coredns-custom/ },
+  "duties.md": {
+    edit: (example) => `${example} console.log(reportsDuty(1).name);`,
+    after: "node example.ts",
+    output: /reports/,
+  },
   "errors.md": {
     before: solo,
     edit: (example) => `import { connectNode } from "@revoada/node";
@@ -116,6 +122,11 @@ const settings: Record<string, Setting> = {
     output: /written/,
   },
   "etcd.md": { output: /^OK$/m },
+  "faces.md": {
+    edit: (example) => `${example} console.log(facePlugin({}).name);`,
+    after: "node example.ts",
+    output: /lamps/,
+  },
   "files.md": {
     files: { "web.nomad.hcl": job, "production.hcl": 'word = "production"' },
     before: solo,
@@ -153,20 +164,14 @@ const settings: Record<string, Setting> = {
     output: /NetworkPolicies are enforced/,
   },
   "nomad.md": { files: { "web.nomad.hcl": job }, output: /^hello$/m },
+  "oidc.md": { after: "revoada config validate --config example.yaml", output: /valid/ },
   "operations.md": { after: "revoada status --data-dir /var/lib/revoada || true", output: /forming/ },
-  "plugins.md": {
-    edit: (example) => `${example}
-      import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
-      for (const { run } of topologyStrategyContract(() => topology({ name: "own", parameters: new Map() }))) await run();
-      console.log("follows the contract");`,
-    after: "node example.ts",
-    output: /follows the contract/,
-  },
   "programs.md": {
     before: `mount -t tmpfs srv /srv; mkdir -m 755 /srv/www; ${solo} --processes on`,
     after: "revoada apply -f example.yaml; eventually sh -c 'revoada get deployments | grep 3/3'",
     output: /web +3\/3/,
   },
+  "recovery.md": { before: solo, output: /healthy[^]*no incidents/ },
   "restore.md": {
     files: {
       password: "correct horse",
@@ -183,6 +188,14 @@ const settings: Record<string, Setting> = {
     files: { "web.service": "[Service]\nExecStart=/bin/sh -c 'echo hello; sleep 600'\n" },
     output: /active \(running\)/,
   },
+  "topologies.md": {
+    edit: (example) => `${example}
+      import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
+      for (const { run } of topologyStrategyContract(() => topology({ name: "own", parameters: new Map() }))) await run();
+      console.log("follows the contract");`,
+    after: "node example.ts",
+    output: /follows the contract/,
+  },
   "ui.md": { output: /http:\/\/127.0.0.1:7480\/#login=/ },
   "volumes.md": {
     files: {
@@ -197,18 +210,21 @@ const settings: Record<string, Setting> = {
       revoada apply -f db.yaml; eventually sh -c 'revoada volume ls | grep bound && revoada get node attic -o json | grep -q runtimeHandlers'`,
     output: /moved from garage to attic/,
   },
+  "workers.md": { before: solo, output: /rvd1/ },
 };
 
+/** These have tests of their own, or are made from the code. */
+const otherPages = ["commands", "database", "devices", "getting-started", "installing", "services", "upgrading"];
+
 const examples = readdirSync(docs)
-  // These pages have tests of their own.
-  .filter((page) => page.endsWith(".md") && !["database.md", "getting-started.md"].includes(page))
+  .filter((page) => page.endsWith(".md") && !otherPages.includes(page.replace(".md", "")))
   .flatMap((page) => {
     const [, language, text] = /^```(sh|ts|yaml)\n(.*?)^```$/ms.exec(readFileSync(join(docs, page), "utf8")) ?? [];
     return text === undefined ? [] : [{ page, language, text }];
   });
 
 test("each page with an example has a setting here", () => {
-  expect(examples.map(({ page }) => page)).toEqual(Object.keys(settings));
+  expect(examples.map(({ page }) => page)).toEqual(Object.keys(settings).toSorted());
 });
 
 test.skipIf(whyNoContainers() !== undefined).concurrent.for(examples)(
