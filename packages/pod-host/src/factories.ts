@@ -4,7 +4,7 @@ import { parseAddress, refuseUnknown } from "@revoada/fabric/util";
 import { checkAddressOptions } from "./addresses/options.ts";
 import type { PodHostNeeds } from "./needs.ts";
 import type { ProcessOptions } from "./pods/options.ts";
-import type { WorkloadOptions } from "./pods/pod-runner.ts";
+import type { WorkloadOptions } from "./pods/workload-options.ts";
 import type { RuntimePlugin } from "./pods/runtime-plugin.ts";
 import { requirePackage } from "./require-package.ts";
 

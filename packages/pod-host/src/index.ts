@@ -9,7 +9,7 @@ export { containers, csi, devicePlugins, nfs, processes, workloads } from "./fac
 export { foundedKey, type NodeRegistry, programsKey, registryKey } from "./keys.ts";
 export type { PodHostNeeds } from "./needs.ts";
 export type { PodNetworkOptions, ProcessOptions } from "./pods/options.ts";
-export type { WorkloadOptions } from "./pods/pod-runner.ts";
+export type { WorkloadOptions } from "./pods/workload-options.ts";
 export type {
   OpenedRuntime,
   PodHostPort,

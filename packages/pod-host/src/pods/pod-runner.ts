@@ -1,89 +1,50 @@
 import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { podTokenIssuer } from "@revoada/access";
 import {
   type AgentAccess,
   type AgentCall,
   type AgentStream,
-  type DeviceSource,
-  FacePackageError,
   type NodeId,
   PodRuntimeError,
   type ServiceProblem,
-  type VolumePlugin,
 } from "@revoada/fabric";
-import { privateCatalog, updateObject } from "@revoada/fabric/objects";
-import { removeTree } from "@revoada/fabric/runtime";
+import { updateObject } from "@revoada/fabric/objects";
 import { hostOf, waitAtMost } from "@revoada/fabric/util";
-import { workloadKeys } from "@revoada/workload";
 import {
   agentAccess,
   AgentError,
-  nodeAgent,
   type NodeAgent,
-  removeDevices,
-  removePluginMounts,
   serveAgentCalls,
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
-import { type FaceWorkerModule, retry, type TaskContext } from "@revoada/workload/controller";
-import { claimRefsOf, gitVersionOf, withRuntimeProblem } from "@revoada/workload/internal";
+import { retry, type TaskContext } from "@revoada/workload/controller";
+import { claimRefsOf, withRuntimeProblem } from "@revoada/workload/internal";
 import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { NodeAddresses } from "../addresses/node-addresses.ts";
-import type { AddressOptions } from "../addresses/options.ts";
 import { registryKey } from "../keys.ts";
 import { KubeletListener } from "../kubelet/listener.ts";
 import type { PodHostNeeds } from "../needs.ts";
 import type { PolicyMode } from "../policies/policy-mode.ts";
 import type { NetworkPolicyReport, RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";
-import { networkDirectory, removePodNetwork } from "./container-runtime.ts";
-import { claimDirectory, reclaimVolumes } from "./local-volumes.ts";
+import { networkDirectory } from "./container-runtime.ts";
 import { delayShutdown, isMachineShuttingDown, orderShutdown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
-import { directoryProblem, probeFile, watchReadiness } from "./node-readiness.ts";
-import type { PodNetworkOptions } from "./options.ts";
-import type { OpenedRuntime, RuntimeContext, RuntimePlugin } from "./runtime-plugin.ts";
-import { staticManifests } from "./static-manifests.ts";
+import { directoryProblem, watchReadiness } from "./node-readiness.ts";
+import { removePrograms } from "./remove-programs.ts";
+import type { RuntimeContext } from "./runtime-plugin.ts";
+import { Runtimes } from "./runtimes.ts";
+import { startAgent } from "./start-agent.ts";
+import type { WorkloadOptions } from "./workload-options.ts";
 
 /** How long a stopping node waits for the cluster to extend its session. */
 const restartNoticeMs = 5_000;
 const agentStopMs = 3_000;
-/** The grace period of all pods when the node leaves its cluster. */
-const leaveGraceMs = 10_000;
 /** How long a runtime may take to come up before the node's pods move. */
 const runtimeWaitMs = 60_000;
 /** A gossip value has at most 512 bytes. */
 const maxProblemLength = 170;
-
-/** The OOM killer spares `Guaranteed` pods, and would pick the daemon before them. Only root can lower its score. */
-function outliveGuaranteedPods(): void {
-  writeFile("/proc/self/oom_score_adj", "-999").catch(() => undefined);
-}
-
-/** Options of `workloads()`. */
-export interface WorkloadOptions {
-  /** Such as `processes()` and `containers()`. A node without any runs no pods. */
-  readonly runtimes?: readonly RuntimePlugin[] | undefined;
-  /** Such as `csi()` and `nfs()`. Local volumes need none. */
-  readonly volumes?: readonly VolumePlugin[] | undefined;
-  /** Such as `devicePlugins()`. */
-  readonly devices?: DeviceSource | undefined;
-  /** Needs `@revoada/pod-network`. On by default with `containers()`. */
-  readonly network?: PodNetworkOptions | undefined;
-  /** Turns `network` on. Any node with a network holds floating addresses once the cluster has a pool. */
-  readonly addresses?: AddressOptions | undefined;
-  /** Pods are evicted when less than this is free. */
-  readonly diskReserveBytes?: number | undefined;
-  readonly memoryReserveBytes?: number | undefined;
-  /**
-   * Where Prometheus finds what a kubelet serves: an address, or `off`. The default, `auto`, listens beside the peer port once any node serves
-   * the Kubernetes API: on 10250, or on a free port if that is taken or the host is loopback.
-   */
-  readonly metricsListen?: string | undefined;
-}
 
 type PodRunnerOptions = PodHostNeeds & WorkloadOptions & { readonly policyMode: PolicyMode };
 
@@ -100,9 +61,8 @@ export class PodRunner implements AsyncDisposable {
   readonly #context: TaskContext;
   readonly #addresses: NodeAddresses;
   #starting: Promise<void>;
-  readonly #reports = new Map<string, RuntimeReport>();
   #address: string;
-  readonly #runtimes = new Map<string, OpenedRuntime>();
+  readonly #runtimes = new Runtimes();
   #network: NodeNetwork | undefined;
   #agent: NodeAgent | undefined;
   readonly #calls: ServedAgentCalls;
@@ -133,18 +93,14 @@ export class PodRunner implements AsyncDisposable {
   }
 
   reports(): readonly RuntimeReport[] {
-    const runtimes = [...this.#reports.values()].map((one) => {
-      const error = this.#runtimes.get(one.name)?.problem?.();
-      return error === undefined ? one : { ...one, error };
-    });
-    runtimes.push(...this.#addresses.reports(), ...this.#kubelet.reports());
+    const runtimes = [...this.#runtimes.reports(), ...this.#addresses.reports(), ...this.#kubelet.reports()];
     return this.#network === undefined ? runtimes : [...runtimes, this.#network.report()];
   }
 
   /** Asks the runtimes, which also know the programs of pods that the cluster has forgotten. */
   async usesClaim(claim: { readonly namespace: string; readonly name: string }): Promise<boolean> {
     if (this.#agent === undefined) return true;
-    const held = await Promise.all(this.#runtimes.values().map(({ runtime }) => runtime.pods()));
+    const held = await Promise.all(this.#runtimes.opened.map(({ runtime }) => runtime.pods()));
     const known = new Map(this.#agent.pods().map((pod) => [pod.metadata.uid, claimRefsOf(pod)]));
     return held
       .flat()
@@ -171,7 +127,7 @@ export class PodRunner implements AsyncDisposable {
   async prepareStop(): Promise<void> {
     if (await isMachineShuttingDown()) return this.#shutDown();
     await this.#addresses.agent?.handOver(true);
-    if (!this.#hasRuntime() || this.#agent === undefined) return;
+    if (!this.#runtimes.hasAny || this.#agent === undefined) return;
     const extended = this.#agent
       .prepareRestart()
       .catch((error: unknown) => this.#options.logger.warn("failed to extend the session for the restart", { error }));
@@ -191,15 +147,8 @@ export class PodRunner implements AsyncDisposable {
 
   /** Stops all pods and removes what was created for them, except persistent volumes: the node has left its cluster. */
   async endPrograms(): Promise<void> {
-    const { directory, runtimes = [], volumes = [], devices, logger } = this.#options;
-    const report = (error: unknown): void => logger.error("failed to remove the pods of this node", { error });
     await (this.#stopping ??= this.#stop());
-    await Promise.all(runtimes.map(async (plugin) => plugin.remove?.(directory, leaveGraceMs).catch(report)));
-    await removePluginMounts(join(directory, "pods", "volumes"), volumes).catch(report);
-    await removeDevices(join(directory, "pods", "volumes"), devices).catch(report);
-    await removePodNetwork(directory).catch(report);
-    await removeTree(join(directory, "pods", "volumes", "pods")).catch(report);
-    await removeTree(join(directory, "pods", probeFile)).catch(report);
+    await removePrograms(this.#options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -211,7 +160,7 @@ export class PodRunner implements AsyncDisposable {
     const handedOver = this.#addresses.agent?.handOver(false);
     // A daemon that has just restarted must first find its programs.
     await Promise.all([handedOver, waitAtMost(runtimeWaitMs, this.#starting, this.#context)]);
-    if (!this.#hasRuntime() || this.#agent === undefined) return;
+    if (!this.#runtimes.hasAny || this.#agent === undefined) return;
     this.#options.logger.info("the machine is shutting down; stopping its pods");
     this.#announce("notReady", "the machine is shutting down");
     await this.#agent.prepareShutdown({ graceMs: Number.POSITIVE_INFINITY });
@@ -226,7 +175,7 @@ export class PodRunner implements AsyncDisposable {
     if (this.#agent !== undefined)
       await waitAtMost(agentStopMs, this.#agent[Symbol.asyncDispose](), { clock: this.#options.clock });
     await this.#network?.[Symbol.asyncDispose]();
-    for (const { runtime } of this.#runtimes.values()) await runtime[Symbol.asyncDispose]();
+    await this.#runtimes[Symbol.asyncDispose]();
   }
 
   async #start(): Promise<void> {
@@ -235,12 +184,19 @@ export class PodRunner implements AsyncDisposable {
       ({ address }) => address,
       () => this.#address,
     );
-    for (const plugin of this.#options.runtimes ?? []) await this.#open(plugin);
-    if (this.#hasRuntime()) void retry("failed to set systemd's order of shutdown", this.#context, orderShutdown);
+    await this.#openRuntimes();
+    if (this.#runtimes.hasAny) void retry("failed to set systemd's order of shutdown", this.#context, orderShutdown);
     await retry("failed to start the pod network", this.#context, () => this.#startNetwork());
     if (this.#abort.signal.aborted) return;
-    this.#startAgent();
-    if (!this.#hasRuntime()) return;
+    this.#agent = startAgent(this.#options, {
+      task: this.#context,
+      address: this.#address,
+      runtimes: this.#runtimes,
+      network: () => this.#network,
+      port: this.#kubelet.port,
+      announce: (problem, message) => this.#announce(problem, message),
+    });
+    if (!this.#runtimes.hasAny) return;
     const report = (message: string): void => this.#announce("notReady", message);
     void retry("failed to check the node's readiness", this.#context, () =>
       watchReadiness(() => this.#problem(), report, this.#context),
@@ -258,12 +214,7 @@ export class PodRunner implements AsyncDisposable {
   async #problem(): Promise<string | undefined> {
     if (this.#options.cluster.replica().isStalled())
       return "the replica is stalled: its disk may be full, failing or hung";
-    for (const [name, opened] of this.#runtimes) {
-      const problem = opened.problem?.();
-      if (problem !== undefined)
-        return `the ${opened.containers === undefined ? name : "container"} runtime failed: ${problem}`;
-    }
-    return directoryProblem(join(this.#options.directory, "pods"));
+    return this.#runtimes.problem() ?? directoryProblem(join(this.#options.directory, "pods"));
   }
 
   #announce(problem: keyof typeof nodeProblemKeys, message: string): void {
@@ -285,10 +236,8 @@ export class PodRunner implements AsyncDisposable {
     });
   }
 
-  /** Retries until the runtime answers. Without it, the agent would take the runtime's pods for stopped. */
-  #open(plugin: RuntimePlugin): Promise<void> {
-    const { name } = plugin;
-    const { node, transport, network = {} } = this.#options;
+  async #openRuntimes(): Promise<void> {
+    const { node, transport, runtimes = [], network = {} } = this.#options;
     const context: RuntimeContext = {
       ...this.#options,
       address: this.#address,
@@ -296,21 +245,7 @@ export class PodRunner implements AsyncDisposable {
       networkOptions: network,
       network: () => this.#network,
     };
-    this.#reports.set(name, { name, state: "starting" });
-    return retry("failed to open a runtime", this.#context, async () => {
-      const opened = await plugin.open(context).catch((error: unknown) => {
-        this.#reports.set(name, { name, state: "starting", error: (error as Error).message });
-        throw error;
-      });
-      if (opened === undefined) this.#reports.delete(name);
-      else if ("skipped" in opened)
-        this.#reports.set(name, { name, state: "unused", detail: `not used: ${opened.skipped}` });
-      else {
-        const { detail } = opened;
-        this.#runtimes.set(name, opened);
-        this.#reports.set(name, { name, state: "running", ...(detail === undefined ? {} : { detail }) });
-      }
-    });
+    for (const plugin of runtimes) await this.#runtimes.open(plugin, context, this.#context);
   }
 
   async #startNetwork(): Promise<void> {
@@ -318,8 +253,8 @@ export class PodRunner implements AsyncDisposable {
     if (config === undefined) return;
     const directory = networkDirectory(this.#options.directory);
     const isRouter = config.mode !== undefined && config.mode !== "auto" && config.mode !== "off";
-    if (!this.#hasRuntime() && !isRouter && !this.#addresses.needsForwarding && !existsSync(directory)) return;
-    const containers = this.#containers();
+    if (!this.#runtimes.hasAny && !isRouter && !this.#addresses.needsForwarding && !existsSync(directory)) return;
+    const { containers } = this.#runtimes;
     const module = await import("./node-network.ts");
     this.#network = await module.NodeNetwork.start({
       ...{ ...this.#context, config, objects, nodes, directory, signer, deriveKey, metrics },
@@ -337,50 +272,6 @@ export class PodRunner implements AsyncDisposable {
     });
   }
 
-  #startAgent(): void {
-    const { node, cluster, catalog, objects, directory, access, faces, clock, random, logger, metrics } = this.#options;
-    const volumes = join(directory, "pods", "volumes");
-    const claims = { ...this.#context, node: node.name, objects, random, directory: join(volumes, "claims") };
-    const [opened, containers] = [[...this.#runtimes.values()], this.#containers()];
-    const { diskReserveBytes, memoryReserveBytes } = this.#options;
-    if (this.#hasRuntime()) void reclaimVolumes(claims);
-    if (this.#hasRuntime()) outliveGuaranteedPods();
-    const evictions = {
-      disk: { reserveBytes: diskReserveBytes, onPressure: this.#announce.bind(this, "diskPressure") },
-      memory: { reserveBytes: memoryReserveBytes, onPressure: this.#announce.bind(this, "memoryPressure") },
-    };
-    this.#agent = nodeAgent({
-      runsAsNodeUser: opened.some(({ runsAsNodeUser }) => runsAsNodeUser),
-      staticPods: staticManifests(join(directory, "manifests"), faces),
-      loadWorker: (face) => this.#loadWorker(face),
-      node: { id: node.id, name: node.name, address: this.#address, formerIds: node.formerIds },
-      runtimes: opened.map(({ runtime }) => runtime),
-      directory: volumes,
-      volumePlugins: this.#hasRuntime() ? this.#options.volumes : [],
-      devices: this.#hasRuntime() ? this.#options.devices : undefined,
-      ...(this.#hasRuntime() ? evictions : {}),
-      claimDirectory: (...claim) => claimDirectory(claims, ...claim),
-      serviceEnvironment: (pod) => this.#network?.environment(pod) ?? {},
-      drainMs: (pod) => this.#network?.drainMs(pod) ?? 0,
-      session: {
-        keys: privateCatalog(catalog, workloadKeys),
-        leases: catalog.leases,
-        strategy: () => cluster.declaration.strategy.sessions,
-      },
-      nodeInfo: {
-        kubeletVersion: gitVersionOf(node.version),
-        containerRuntimeVersion: containers?.version ?? "",
-      },
-      objects,
-      issueToken: podTokenIssuer(access, clock),
-      onTokenChange: (listener) => access.onChange(listener),
-      port: this.#kubelet.port,
-      clock,
-      logger,
-      metrics,
-    });
-  }
-
   async #call(call: AgentCall): Promise<AgentStream> {
     const [agent, { renderMetrics }] = [this.#agent, this.#options];
     const problem = agent === undefined ? "the node's runtimes have not started" : this.#notReady;
@@ -388,20 +279,5 @@ export class PodRunner implements AsyncDisposable {
       return (await import("../kubelet/pages.ts")).openPage(call.path, { agent, problem, renderMetrics });
     if (agent === undefined) throw new AgentError("AGENT_NOT_RUNNING", problem);
     return agent.open(call);
-  }
-
-  async #loadWorker(face: string): Promise<FaceWorkerModule> {
-    const plugin = this.#options.faces.find(({ name }) => name === face);
-    if (plugin === undefined) throw new FacePackageError(face, "this node's `faces` setting does not list it");
-    if (plugin.worker === undefined) throw new FacePackageError(face, "it has no pod worker");
-    return (await plugin.worker()) as FaceWorkerModule;
-  }
-
-  #containers(): OpenedRuntime["containers"] {
-    return this.#runtimes.values().find(({ containers }) => containers !== undefined)?.containers;
-  }
-
-  #hasRuntime(): boolean {
-    return this.#runtimes.size > 0;
   }
 }

@@ -6,7 +6,8 @@ import { PolicyMode } from "../policies/policy-mode.ts";
 import { programMembers } from "../program-members.ts";
 import { serveVolumes, volumeMethods } from "../volumes/serve.ts";
 import { podMethods } from "./pod-control.ts";
-import { PodRunner, type WorkloadOptions } from "./pod-runner.ts";
+import { PodRunner } from "./pod-runner.ts";
+import type { WorkloadOptions } from "./workload-options.ts";
 
 /** Runs the node's agent with its runtimes, network and volumes. */
 export function workloadService(options: WorkloadOptions): ServiceInstance<PodHostNeeds> {
