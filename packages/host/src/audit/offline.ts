@@ -13,7 +13,8 @@ export async function auditOffline(paths: DataPaths, verb: string, resource?: st
     const { uid } = await stat(paths.audit);
     // The node could not read the files that another user writes.
     if (uid !== (process.geteuid?.() ?? uid)) throw new Error(`${paths.audit} belongs to user ${uid}`);
-    const [{ identity: key }, formerKeys] = [await loadIdentity(paths.key), await readFormerIds(paths)];
+    const { identity: key } = await loadIdentity(paths.key);
+    const formerKeys = await readFormerIds(paths);
     if (key.id !== (await readNodeFile(paths))?.node) throw new Error(`${paths.key} is not the node's key`);
     const { openFileLog } = await import("./file-log.ts");
     // The configured size is unknown here, so nothing is deleted.

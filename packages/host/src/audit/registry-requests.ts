@@ -16,7 +16,9 @@ export function auditRegistry(
       const caller = callers.get(request);
       const status = response.headersSent ? response.statusCode : undefined;
       auditor.record({
-        ...{ caller, from, verb },
+        caller,
+        from,
+        verb,
         resource: URL.parse(url, "http://registry")?.pathname,
         outcome: outcomeOf(status, caller !== undefined),
         code: status?.toString(),

@@ -115,7 +115,9 @@ async function createToken(
   const fields = new FieldReader(parameters ?? {}, "token");
   const ttlMs = wholeNumber(fields, "ttlMs", tokenDefaults.ttlMs, maxTokenTtlMs);
   const uses = wholeNumber(fields, "uses", tokenDefaults.uses, maxTokenUses);
-  const [label, role, fullRights] = [fields.take("label"), fields.take("role"), fields.boolean("fullRights", false)];
+  const label = fields.take("label");
+  const role = fields.take("role");
+  const fullRights = fields.boolean("fullRights", false);
   fields.finish();
   if (label !== undefined && typeof label !== "string")
     throw new InvalidValueError(fields.at("label"), label, "a text");
@@ -124,7 +126,8 @@ async function createToken(
     throw new InvalidValueError(fields.at("role"), role, "worker or observer: other nodes always have full rights");
   requireUnlimited(host.cluster, "create tokens");
   const named = label === undefined ? {} : { label };
-  const [rights, names] = [host.cluster.rights(), host.cluster.names()];
+  const rights = host.cluster.rights();
+  const names = host.cluster.names();
   const outdated = limits.limitedTo === undefined || fullRights ? [] : await rights.enforce(signal);
   const created = await host.cluster.createToken({ ttlMs, uses, signal, fullRights, ...named, ...limits });
   const token = host.attestor.encodeToken(created);
@@ -208,7 +211,8 @@ function identityOf(host: ControlHost): unknown {
 function exportedChain({ cluster, attestor, wallMs }: ControlHost, parameters: PlainValue): Uint8Array {
   const fields = new FieldReader(parameters ?? {}, "export");
   const signed = fields.boolean("signed", false);
-  const [from, to] = [heightOf(fields, "from"), heightOf(fields, "to")];
+  const from = heightOf(fields, "from");
+  const to = heightOf(fields, "to");
   fields.finish();
   const chain = cluster.exportChain();
   if (!signed) return chain;

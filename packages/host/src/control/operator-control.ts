@@ -160,7 +160,8 @@ async function mayRunUnseen(cluster: ClusterMember, node: NodeId): Promise<boole
 
 /** The members with their names. */
 export function membersOf(cluster: ClusterMember): readonly ClusterNode[] {
-  const [membership, names] = [cluster.gossip(), cluster.names()];
+  const membership = cluster.gossip();
+  const names = cluster.names();
   return listNodes(cluster.formation(), membership.view(), names);
 }
 

@@ -110,7 +110,9 @@ function describeDeclaration(cluster: ClusterMember): DeclarationReport {
 
 async function switchTo({ cluster, findTopology }: SwitchHost, parameters: PlainValue): Promise<SwitchReport> {
   const fields = new FieldReader(parameters ?? {}, "switch");
-  const [name, minNodes, given] = [fields.take("topology"), fields.take("minNodes"), fields.take("strategy")];
+  const name = fields.take("topology");
+  const minNodes = fields.take("minNodes");
+  const given = fields.take("strategy");
   const withinMs = wholeNumber(fields, "withinMs", defaultSwitchMs, maxSwitchMs);
   const dryRun = fields.boolean("dryRun", false);
   fields.finish();

@@ -70,8 +70,11 @@ export function decodeNodeFile(bytes: Uint8Array, path: string): NodeFile {
 function readBody(body: Uint8Array, path: string): NodeFile {
   try {
     const fields = new FieldReader(decodeCanonical(new Uint8Array(body), { maxBytes: maxBodyBytes }), "node");
-    const [genesis, chain, listen] = [fields.bytes("genesis"), fields.take("chain"), fields.take("listen")];
-    const [zone, declaration] = [fields.take("zone"), fields.take("declaration")];
+    const genesis = fields.bytes("genesis");
+    const chain = fields.take("chain");
+    const listen = fields.take("listen");
+    const zone = fields.take("zone");
+    const declaration = fields.take("declaration");
     if (zone !== undefined && typeof zone !== "string") throw new InvalidValueError("node.zone", zone, "a name");
     const rack = fields.take("rack");
     if (rack !== undefined && typeof rack !== "string") throw new InvalidValueError("node.rack", rack, "a name");

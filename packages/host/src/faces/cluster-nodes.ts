@@ -44,7 +44,8 @@ export class RunningNodes implements ClusterNodes, Disposable {
   constructor(cluster: ClusterMember, clock: Clock) {
     this.#cluster = cluster;
     this.#clock = clock;
-    const [{ machine, consensus }, membership] = [cluster.replica(), cluster.gossip()];
+    const { machine, consensus } = cluster.replica();
+    const membership = cluster.gossip();
     this.#stopWatching = machine.onApplied(() => this.#look());
     this.#stopFollowing = consensus.onChange(({ leader }) => {
       if (leader === this.#leader || !cluster.isRunning()) return;

@@ -11,7 +11,9 @@ import type { TaskRunner } from "../thread/task-runner.ts";
 import type { TaskServices } from "../thread/task.ts";
 
 /** The back-off after failures. It begins anew once a face has run for `stableMs`. */
-const [firstRetryMs, maxRetryMs, stableMs] = [500, 30_000, 60_000];
+const firstRetryMs = 500;
+const maxRetryMs = 30_000;
+const stableMs = 60_000;
 /** Other nodes may join at any time, and the face should be served soon after. */
 const maxFormingRetryMs = 4_000;
 /** With these a start only waits for the cluster: for more nodes, for a leader, or for a master that has the keys. */

@@ -208,10 +208,14 @@ function shiftOf(
   const role = "role" in transition ? transition.role : undefined;
   const replica = "replica" in transition ? transition.replica : undefined;
   const spec = {
-    ...{ height, verb, node: names.get(node) ?? node.slice(0, 12), nodeId: node },
+    height,
+    verb,
+    node: names.get(node) ?? node.slice(0, 12),
+    nodeId: node,
     ...(role === undefined ? {} : { role }),
     ...(replica === undefined ? {} : { replica }),
-    ...{ reason: command.reason, proposer: command.proposer },
+    reason: command.reason,
+    proposer: command.proposer,
   };
   return { height, timeMs: command.timeMs, spec, hash };
 }

@@ -131,7 +131,8 @@ export const restartingKey = "restarting";
 /** Puts a node's status together. */
 export function describeStatus(cluster: ClusterMember, facts: NodeFacts): CoreStatus {
   const health = cluster.health();
-  const [replica, origin] = [cluster.replica(), cluster.origin()];
+  const replica = cluster.replica();
+  const origin = cluster.origin();
   const formation = cluster.formation();
   const consensus = replica.consensus.status();
   const leadership =
@@ -203,11 +204,14 @@ function describeMembers(
   cluster: ClusterMember,
   leader: NodeId | undefined,
 ): readonly MemberStatusLine[] {
-  const [{ members }, names] = [cluster.gossip().view(), cluster.names()];
+  const { members } = cluster.gossip().view();
+  const names = cluster.names();
   const reasons = new Map(cluster.replica().holdsReplica() ? cluster.rights().withFullRights() : []);
   const ids = [...new Set([...formation.nodes.keys(), ...members.keys()])].toSorted();
   return ids.map((id) => {
-    const [record, member, fullRights] = [formation.nodes.get(id), members.get(id), reasons.get(id)];
+    const record = formation.nodes.get(id);
+    const member = members.get(id);
+    const fullRights = reasons.get(id);
     const version = releaseOf(member);
     return {
       id,

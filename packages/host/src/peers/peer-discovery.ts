@@ -168,7 +168,13 @@ export class PeerDiscovery implements AsyncDisposable {
   async #open(source: DiscoverySource, group: Uint8Array): Promise<Discovery> {
     const { privateKey, transport, listen = defaultListen, advertise, clock, random, logger, metrics } = this.#options;
     const discovery = await source({
-      ...{ privateKey, group, listen, clock, random, logger, metrics },
+      privateKey,
+      group,
+      listen,
+      clock,
+      random,
+      logger,
+      metrics,
       addresses: () => advertisedAddresses(advertise, transport.listening()),
       isKnown: (id) => this.#isKnown(id),
       isWelcome: (id) => !this.#isRemoved(id) || this.#refuse(id),

@@ -39,7 +39,8 @@ export class Forks {
   async setAside(layers: NodeLayers, options: LogParts): Promise<void> {
     const { directory, walName, store } = this.#paths;
     const aside = join(this.#folder, new Date(options.clock.wallMs()).toISOString().replaceAll(":", "-"));
-    const [wal, copy] = [join(directory, walName), join(aside, walName)];
+    const wal = join(directory, walName);
+    const copy = join(aside, walName);
     await markRolledBack(this.#paths);
     await mkdir(copy, { recursive: true, mode: 0o700 });
     for (const name of await readdir(wal)) {

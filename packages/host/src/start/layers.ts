@@ -43,7 +43,10 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     transport: () => transport,
     membership(parts) {
       const membership = layers.membership({
-        ...{ ...parts, ...environment, attestor, generation: origin.generation },
+        ...parts,
+        ...environment,
+        attestor,
+        generation: origin.generation,
         addresses: () => advertisedAddresses(config.advertise, transport.listening(), hosts),
         addressesOf: (peer) => discovery.addressesOf(peer),
       });

@@ -52,14 +52,19 @@ export async function prepareNode(options: PrepareOptions): Promise<PreparedNode
     privateKey: identity.seed,
     listen: [config.listen ?? file?.listen ?? defaultListen],
     addresses: peers.entries(),
-    ...{ clock, random, logger, metrics },
+    clock,
+    random,
+    logger,
+    metrics,
   });
   const discovery = makeDiscovery(options, identity.seed, transport, peers);
   try {
     const expectation = expectationOf(options, identity, file);
     if (expectation !== undefined) requireDiscovery(expectation, discovery);
     const parts: Parts = {
-      ...{ identity, name, formerIds },
+      identity,
+      name,
+      formerIds,
       attestor: layers.attestor(identity.identity),
       transport,
       peers,

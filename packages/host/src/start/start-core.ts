@@ -60,7 +60,9 @@ export async function startCore(
     // Load and bind before writing anything, so that a missing package or a port conflict does not leave a new cluster on disk.
     const services = declaration && (await createServices(declaration));
     const data = taken.use(await DataDirectory.open(directory));
-    const [{ clock, random }, metrics, disk] = [layers, createMetrics(), nodeDisk(directory)];
+    const { clock, random } = layers;
+    const metrics = createMetrics();
+    const disk = nodeDisk(directory);
     const admin = new AdminEndpoint(metrics);
     if (config.adminListen !== undefined) taken.use(await admin.open(config.adminListen));
     const tasks = taken.use(new TaskRunner({ memoryBytes: config.faceMemoryBytes, logger, metrics }));

@@ -179,7 +179,8 @@ export class AddressAgent implements AsyncDisposable {
 
   #update(): void {
     const { node, nodes, metrics } = this.#context;
-    const [pool, forwarding] = [this.#sources.pool(), this.#sources.forwarding()];
+    const pool = this.#sources.pool();
+    const forwarding = this.#sources.forwarding();
     const balancers = (forwarding?.services ?? []).filter(({ isLoadBalancer }) => isLoadBalancer && pool.loadBalancer);
     this.#services = Map.groupBy(balancers, ({ loadBalancerIps }) => loadBalancerIps[0]);
     metrics.gauge("revoada_address_pending_services", this.#services.get(undefined)?.length ?? 0);
@@ -213,7 +214,10 @@ export class AddressAgent implements AsyncDisposable {
   #keeperOf(address: string): AddressKeeper {
     const { node, clock } = this.#context;
     return new AddressKeeper({
-      ...{ address, node, clock, links: this.#host.links },
+      address,
+      node,
+      clock,
+      links: this.#host.links,
       ...catalogPorts(address, this.#context, this.#sources.informer),
       situation: () => this.#situationOf(address),
       chooseWitnesses: (device) => this.#host.witnesses(device, this.#sources.pool().witness),
@@ -229,7 +233,9 @@ export class AddressAgent implements AsyncDisposable {
     const { informer } = this.#sources;
     const { id } = this.#context.node;
     const claim = readClaim(informer.get(claimRef(address))?.value["spec"]);
-    const [candidates, score, fitness] = [this.#candidates(address), this.#score(address), this.#fitness(address)];
+    const candidates = this.#candidates(address);
+    const score = this.#score(address);
+    const fitness = this.#fitness(address);
     const isOutranked = candidates.some((one) => one.id !== id && this.#fitness(address, one) > fitness);
     const { reach } = this.#host.linkStateOf(address);
     return {

@@ -120,7 +120,8 @@ export class AddressHost {
 
   /** The named witness or the gateway while it answers, else the voters on the segment. */
   witnesses(device: string, setting: string): Promise<readonly string[]> {
-    const [key, nowMs] = [`${device} ${setting}`, this.#context.clock.monotonicMs()];
+    const key = `${device} ${setting}`;
+    const nowMs = this.#context.clock.monotonicMs();
     const known = this.#witnesses.get(key);
     if (known !== undefined && nowMs < known.untilMs) return known.chosen;
     const chosen = this.#choose(device, setting);

@@ -54,7 +54,8 @@ export class AddressKeeper {
     this.#halt();
     await this.#writing;
     const { claim, revision } = this.#ports.situation();
-    const [holding, askedMs] = [this.#holding, this.#ports.clock.monotonicMs()];
+    const holding = this.#holding;
+    const askedMs = this.#ports.clock.monotonicMs();
     if (!this.#isOwn(claim) || holding?.isOnLink !== true) return false;
     await this.#claim(claim.witnesses, revision, restartMs);
     if (this.#ports.situation().claim?.lease !== this.#granted) return false;

@@ -56,7 +56,8 @@ export class Holding {
 
   /** Needs most of each set of witnesses. Never puts back an address that has expired: a successor may have counted that silence. */
   async renewByWitnesses(sets: readonly (readonly string[])[]): Promise<boolean> {
-    const [ports, device] = [this.#ports, this.device];
+    const ports = this.#ports;
+    const device = this.device;
     const askedMs = ports.clock.monotonicMs();
     // The network delivers a routed address to one node, whatever the others believe.
     if (device === routedDevice)

@@ -120,7 +120,10 @@ export async function listAddresses(context: AddressNode, known?: AddressPool): 
     };
   });
   return {
-    ...{ pool: pool.ranges, api: pool.apiAddress, witness: pool.witness, loadBalancer: pool.loadBalancer },
+    pool: pool.ranges,
+    api: pool.apiAddress,
+    witness: pool.witness,
+    loadBalancer: pool.loadBalancer,
     free: pool.addresses.length - addresses.length,
     addresses,
     pending: balancers.filter(({ ip }) => ip === undefined).map(({ service, reason }) => ({ service, reason })),

@@ -80,7 +80,8 @@ export class KubeletListener {
   async #untilReplayed(): Promise<void> {
     const { cluster, clock, signal } = this.#context;
     const { consensus } = cluster.replica();
-    const [{ commitIndex }, untilMs] = [consensus.status(), clock.monotonicMs() + replayWaitMs];
+    const { commitIndex } = consensus.status();
+    const untilMs = clock.monotonicMs() + replayWaitMs;
     while (!signal.aborted && consensus.status().appliedIndex < commitIndex && clock.monotonicMs() < untilMs)
       await sleep(50, this.#context);
   }

@@ -75,13 +75,18 @@ export class KubeletServer {
     if (target === undefined) throw new InvalidValueError("node", id, "a member");
     const ca = await access.certificateAuthority();
     const names = [target.name, address];
-    const [known, nowMs] = [this.#sites.get(id), clock.wallMs()];
+    const known = this.#sites.get(id);
+    const nowMs = clock.wallMs();
     const isFresh =
       known?.names === names.join() && known.issuedMs <= nowMs && nowMs < known.issuedMs + certificateUseMs;
     if (isFresh && known.certificate.verify(new X509Certificate(ca).publicKey)) return known;
     const { certificate: cert, privateKey: key } = await access.serverCertificate(names, { consistency: "stale" });
     const server = createServer({
-      ...{ cert, key, ca, requestCert: true, rejectUnauthorized: false },
+      cert,
+      key,
+      ca,
+      requestCert: true,
+      rejectUnauthorized: false,
       handshakeTimeout: stepMs,
       keepAliveTimeout: idleMs,
     });
@@ -140,7 +145,9 @@ export class KubeletServer {
     const path = (request.url ?? "").replace(/\/?(\?.*)?$/, "");
     const refuse = (status: 401 | 403, body: string): Answer => {
       this.#context.auditor("metrics")?.record({
-        ...{ caller: user?.name, from: request.socket.remoteAddress, code: String(status) },
+        caller: user?.name,
+        from: request.socket.remoteAddress,
+        code: String(status),
         verb: (request.method ?? "").toLowerCase(),
         resource: `nodes/${name}${path}`,
         outcome: status === 401 ? "unauthenticated" : "denied",

@@ -127,7 +127,10 @@ export async function openContainers(
     sandboxReady: async (pod, isNew) => network().protect?.(pod, isNew),
     onHostPorts: () => context.network()?.refresh(),
     ...(mirror === undefined ? {} : { mirror }),
-    ...{ address, witness, logger, logRoot },
+    address,
+    witness,
+    logger,
+    logRoot,
   });
   const { name, version, cniConfigDirectory } = runtime.info;
   if (name === "cri-o")

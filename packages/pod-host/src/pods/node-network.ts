@@ -117,7 +117,9 @@ export class NodeNetwork implements AsyncDisposable {
       this.refresh();
     });
     this.policies = new NodePolicies({
-      ...{ ...options, ...options.policies, range },
+      ...options,
+      ...options.policies,
+      range,
       whyNoRules: () => (this.#kernel === undefined ? "its node does not use the built-in pod network" : undefined),
       networkNodes: () => (this.#isReady() ? this.#informer.list({ kind: "Node" }) : undefined),
     });

@@ -82,7 +82,8 @@ function parseOrder(parameters: PlainValue): PodOrder {
   const call = new FieldReader(fields.take("call"), "call");
   fields.finish();
   const verb = call.oneOf("verb", ["logs", "exec"]);
-  const [pod, container] = [parsePod(call.take("pod")), call.string("container", { maxLength: maxNameLength })];
+  const pod = parsePod(call.take("pod"));
+  const container = call.string("container", { maxLength: maxNameLength });
   if (verb === "exec") {
     const command = call.take("command");
     const isText = (one: unknown): one is string => typeof one === "string";

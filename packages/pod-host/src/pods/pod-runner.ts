@@ -135,7 +135,8 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async prepareLeave(): Promise<() => void> {
-    const [{ node, nodes }, { agent }] = [this.#options, this.#addresses];
+    const { node, nodes } = this.#options;
+    const { agent } = this.#addresses;
     // A leave that the cluster will refuse must not break connections.
     if (agent !== undefined)
       await nodes.checkOrder?.("remove", node.id).then(
@@ -257,7 +258,14 @@ export class PodRunner implements AsyncDisposable {
     const { containers } = this.#runtimes;
     const module = await import("./node-network.ts");
     this.#network = await module.NodeNetwork.start({
-      ...{ ...this.#context, config, objects, nodes, directory, signer, deriveKey, metrics },
+      ...this.#context,
+      config,
+      objects,
+      nodes,
+      directory,
+      signer,
+      deriveKey,
+      metrics,
       node: { name: node.name, address: this.#address },
       reserved: [node.adminListen ?? "", ...(service(registryKey)?.addresses ?? [])],
       addresses: this.#addresses,
@@ -273,7 +281,8 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async #call(call: AgentCall): Promise<AgentStream> {
-    const [agent, { renderMetrics }] = [this.#agent, this.#options];
+    const agent = this.#agent;
+    const { renderMetrics } = this.#options;
     const problem = agent === undefined ? "the node's runtimes have not started" : this.#notReady;
     if (call.verb === "metrics")
       return (await import("../kubelet/pages.ts")).openPage(call.path, { agent, problem, renderMetrics });

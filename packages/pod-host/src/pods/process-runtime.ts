@@ -28,7 +28,11 @@ export async function openProcesses(
     directory: processDirectory(directory),
     users: { allowNodeUser: ownUser, allowedIds: [...defaultUserPolicy.allowedIds, ...ids] },
     ...(searchPath === undefined ? {} : { searchPath }),
-    ...{ address, witness, clock, random, logger },
+    address,
+    witness,
+    clock,
+    random,
+    logger,
   });
   const unenforced = (await runtime.unenforced?.().catch(() => undefined)) ?? [];
   return { runtime, runsAsNodeUser: ownUser, detail: unenforced.join("; ") || undefined };

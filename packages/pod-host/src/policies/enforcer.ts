@@ -53,7 +53,9 @@ export class Enforcer {
   /** False, without a change, while pods, namespaces or nodes are not known. */
   async sync(policies: readonly StoredPolicy[]): Promise<boolean> {
     const { whyNoRules, networkNodes, localPods } = this.#options;
-    const [stored, namespaces, nodes] = [this.#pods.items(), this.#namespaces.items(), networkNodes()];
+    const stored = this.#pods.items();
+    const namespaces = this.#namespaces.items();
+    const nodes = networkNodes();
     if (stored === undefined || namespaces === undefined || nodes === undefined) return false;
     const pods = [...localPods().map(identityOfPod), ...stored].filter(({ usesNodeAddress }) => !usesNodeAddress);
     const coverage =
@@ -79,7 +81,9 @@ export class Enforcer {
   /** Returns the problems for the status. */
   #tellUncovered(policies: readonly StoredPolicy[], pods: readonly PodIdentity[]): readonly string[] {
     const { node, whyNoRules, clock } = this.#options;
-    const [nowMs, toldMs, problems] = [clock.monotonicMs(), new Map<string, number>(), [] as string[]];
+    const nowMs = clock.monotonicMs();
+    const toldMs = new Map<string, number>();
+    const problems = [] as string[];
     for (const pod of pods) {
       const why = pod.usesNodeAddress ? "it uses the address of its node" : whyNoRules();
       if (pod.node !== node.name || why === undefined) continue;
@@ -93,7 +97,10 @@ export class Enforcer {
       if (!isDue) continue;
       this.#events.record({
         about: { apiVersion: "v1", kind: "Pod", metadata: { namespace, name, uid } },
-        ...{ type: "Warning", reason: "NetworkPolicyNotEnforced", component: "kubelet", host: node.name },
+        type: "Warning",
+        reason: "NetworkPolicyNotEnforced",
+        component: "kubelet",
+        host: node.name,
         message: `The node does not enforce the NetworkPolicy ${policy.name} for this pod: ${why}`,
       });
     }

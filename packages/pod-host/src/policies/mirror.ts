@@ -70,7 +70,8 @@ export class Mirror<Item> {
     const { catalog, range, clock } = this.#options;
     const request = { ...range, keysOnly, count: false };
     let page = await catalog.range(request, { signal });
-    const [{ revision }, pages] = [page, [page.entries]];
+    const { revision } = page;
+    const pages = [page.entries];
     for (let last = page.entries.at(-1); page.more && last !== undefined; last = page.entries.at(-1)) {
       await new Promise<void>((resolve) => clock.nextTurn(resolve));
       page = await catalog.range({ ...request, start: keyAfter(last.key), revision }, { signal, consistency: "stale" });

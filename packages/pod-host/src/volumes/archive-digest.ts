@@ -32,7 +32,8 @@ async function hashContent(reader: ByteReader, extents: readonly Extent[], layou
  */
 export async function archiveDigest(chunks: ByteSource): Promise<string> {
   const reader = new ByteReader(chunks, damaged);
-  const [layout, data] = [createHash("sha256"), createHash("sha256")];
+  const layout = createHash("sha256");
+  const data = createHash("sha256");
   let hasEnded = false;
   try {
     while ((await reader.peek(1)).length > 0) {
@@ -44,11 +45,9 @@ export async function archiveDigest(chunks: ByteSource): Promise<string> {
       const { fields: header, records, size } = await readHeader(reader);
       const realSize = records.get("GNU.sparse.realsize");
       const name = records.get("GNU.sparse.name") ?? records.get("path") ?? header.slice(0, 100).split("\0", 1)[0];
-      const [modeAndOwner, time, typeAndLink] = [
-        header.slice(100, 124),
-        header.slice(136, 148),
-        header.slice(156, 257),
-      ];
+      const modeAndOwner = header.slice(100, 124);
+      const time = header.slice(136, 148);
+      const typeAndLink = header.slice(156, 257);
       const device = /^[34]/.test(typeAndLink) ? header.slice(329, 345) : "";
       const others = [...records].flatMap(([key, value]) => (incidental.test(key) ? [] : `${key}=${value}`)).toSorted();
       layout.update(JSON.stringify([name, Number(realSize ?? size), modeAndOwner, time, typeAndLink, device, others]));

@@ -15,12 +15,22 @@ const reserveInodes = 1_000;
 
 /** ACLs and file capabilities are attributes too. SELinux labels belong to the machine. */
 const commonFlags = [
-  ...["--file=-", "--blocking-factor=128", "--numeric-owner", "--no-unquote"],
-  ...["--xattrs", "--xattrs-include=*", "--xattrs-exclude=security.selinux"],
+  "--file=-",
+  "--blocking-factor=128",
+  "--numeric-owner",
+  "--no-unquote",
+  "--xattrs",
+  "--xattrs-include=*",
+  "--xattrs-exclude=security.selinux",
 ];
 /** The files that tar ignores are sockets, which end with their program. */
 const packFlags = [
-  ...["--create", "--format=pax", "--sort=name", "--sparse", "--sparse-version=1.0", "--warning=no-file-ignored"],
+  "--create",
+  "--format=pax",
+  "--sort=name",
+  "--sparse",
+  "--sparse-version=1.0",
+  "--warning=no-file-ignored",
   "--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime",
 ];
 /** With `--ignore-zeros`, tar reads to the end of the stream, where the sender may still fail. */

@@ -75,7 +75,8 @@ export async function* callRemote(
       const next = await waitAtMost(silenceMs, messages.next(), { clock: context.clock, signal });
       if (next === undefined) throw silent;
       if (next.done === true) return;
-      const [type, body] = [next.value[0], next.value.subarray(1)];
+      const type = next.value[0];
+      const body = next.value.subarray(1);
       if (type === types.error) throw parseError(body);
       if (type === types.data) yield body;
     }

@@ -41,12 +41,16 @@ export async function storedLines(context: VolumeNode): Promise<readonly VolumeL
   return (await allStored(context, { group: "", kind: "PersistentVolumeClaim" })).map((stored): VolumeLine => {
     const claim = usableObject<PersistentVolumeClaim>(stored);
     const { namespace = "default", name } = stored.ref;
-    const [key, named] = [claimText({ namespace, name }), volumes.get(volumeNameOf(claim))];
+    const key = claimText({ namespace, name });
+    const named = volumes.get(volumeNameOf(claim));
     const volume = named?.spec?.claimRef?.uid === claim.metadata.uid ? named : undefined;
     return {
-      ...{ namespace, name, volume: volume?.metadata.name },
+      namespace,
+      name,
+      volume: volume?.metadata.name,
       kind: (["local", "hostPath", "nfs", "csi"] as const).find((kind) => volume?.spec?.[kind] !== undefined),
-      ...{ node: nodeOfClaim(claim), path: volume && pathOfVolume(volume) },
+      node: nodeOfClaim(claim),
+      path: volume && pathOfVolume(volume),
       capacityBytes: parseQuantity((volume?.spec?.capacity ?? claim.spec?.resources?.requests)?.["storage"]),
       users: [...(users.get(key) ?? [])].toSorted(),
       state: holds.has(key) ? "held" : stateOf(context, claim, volume !== undefined),

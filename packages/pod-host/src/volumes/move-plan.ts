@@ -27,7 +27,8 @@ function refuse(message: string): never {
 /** Where a claim's data is, or why it has none to move. */
 async function locate(context: VolumeNode, name: ClaimName): Promise<PlannedCopy | string> {
   const { claim, volume } = await readClaim(context, name);
-  const [source, path] = [nodeOfClaim(claim.object), volume && pathOfVolume(volume.object)];
+  const source = nodeOfClaim(claim.object);
+  const path = volume && pathOfVolume(volume.object);
   if (volume !== undefined && path === undefined) return "has no local volume: its data follows its pods";
   if (controllerOf(claim.object)?.kind === "Pod") return "is ephemeral, and ends with its pod";
   if (claim.object.metadata.deletionTimestamp !== undefined) refuse(`claim ${claimText(name)} is being deleted`);
@@ -104,10 +105,8 @@ export async function planMove(
     checkSize(bytes);
     copies.push({ ...copy, bytes });
   }
-  const [needed, spare] = [
-    copies.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 20,
-    Math.max(0, spareBytes) / 2 ** 20,
-  ];
+  const needed = copies.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 20;
+  const spare = Math.max(0, spareBytes) / 2 ** 20;
   if (needed > spare)
     refuse(`the move needs ${Math.ceil(needed)} MiB, and node ${target} has ${Math.floor(spare)} MiB to spare`);
   await checkPods(

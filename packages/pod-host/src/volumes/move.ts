@@ -24,8 +24,12 @@ async function* carryOut(
   signal: AbortSignal,
 ): AsyncGenerator<MoveProgress, void> {
   const progress = (copy: PlannedCopy, step: MoveProgress["step"], bytes: number): MoveProgress => ({
-    ...{ step, ...copy.claim, from: copy.source, to: target },
-    ...{ bytes, totalBytes: copy.bytes },
+    step,
+    ...copy.claim,
+    from: copy.source,
+    to: target,
+    bytes,
+    totalBytes: copy.bytes,
   });
   const claims = copies.map(({ claim }) => claim);
   await using hold = await holdClaims(context, claims, { reason: `moving to node ${target}`, target, signal });
@@ -88,7 +92,8 @@ export async function* answerMove(
   signal: AbortSignal,
 ): AsyncGenerator<MoveProgress, void> {
   const fields = new FieldReader(parameters ?? {}, "move");
-  const [claim, to] = [fields.read("claim", parseClaimName), fields.string("to", limits)];
+  const claim = fields.read("claim", parseClaimName);
+  const to = fields.string("to", limits);
   fields.finish();
   yield* moveVolume(context, claim, to, signal);
 }

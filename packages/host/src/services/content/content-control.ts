@@ -53,7 +53,8 @@ export class ContentControl {
 
   stream(parameters: PlainValue, signal: AbortSignal): AsyncIterable<PlainValue> {
     const fields = new FieldReader(parameters, "content");
-    const [name, hash] = [optionalText(fields, "name"), optionalText(fields, "hash")];
+    const name = optionalText(fields, "name");
+    const hash = optionalText(fields, "hash");
     const expected = hash === undefined ? undefined : parseContentHash(hash.toLowerCase(), "hash");
     switch (fields.oneOf("verb", ["add", "import", "get", "pin"])) {
       case "add":

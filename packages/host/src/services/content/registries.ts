@@ -11,7 +11,8 @@ import type { ContentServiceOptions } from "./options.ts";
 
 /** The claim that makes a cluster token a registry token. Tokens of other faces cannot carry it. */
 const accessClaim = "revoada.dev/registry";
-const [firstRetryMs, maxRetryMs] = [250, 30_000];
+const firstRetryMs = 250;
+const maxRetryMs = 30_000;
 /** An upload may take any time, but not go silent for longer than this. It also covers waiting for the copies of a layer. */
 const idleTimeoutMs = 900_000;
 const headersTimeoutMs = 60_000;
@@ -73,7 +74,8 @@ export class Registries {
     const callers = new WeakMap<IncomingMessage, string | undefined>();
     const verifyToken = async (token: string, request?: IncomingMessage): Promise<RegistryAccess | undefined> => {
       const claims = await access.verifyToken(token);
-      const [claim, id] = [claims?.[accessClaim], claims?.["jti"]];
+      const claim = claims?.[accessClaim];
+      const id = claims?.["jti"];
       if (request !== undefined) callers.set(request, claims && (typeof id === "string" ? id : "token"));
       return claim === "pull" || claim === "push" ? claim : undefined;
     };

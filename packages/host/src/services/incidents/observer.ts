@@ -74,7 +74,8 @@ export class Observer {
   /** Call after each change of gossip, formation or leader. True if the quorum may be about to end or return, which no event reports. */
   look(): boolean {
     const { cluster, nodes } = this.#context;
-    const [before, formation] = [this.#formation, cluster.formation()];
+    const before = this.#formation;
+    const formation = cluster.formation();
     this.#formation = formation;
     if (!cluster.replica().holdsReplica()) {
       [this.#outage, this.#leaderTerm] = [undefined, undefined];
@@ -86,7 +87,8 @@ export class Observer {
     const isPlanned = (id: NodeId): boolean => members.get(id)?.keys.get(memberKeys.restarting) === "1";
     for (const [node, record] of before.nodes) {
       if (record.state === "failed") continue;
-      const [member, state] = [members.get(node), formation.nodes.get(node)?.state];
+      const member = members.get(node);
+      const state = formation.nodes.get(node)?.state;
       const deadMs = member?.status === "dead" ? member.statusSinceMs : undefined;
       const known = this.#deaths.get(node);
       this.#deaths.delete(node);
@@ -138,7 +140,9 @@ export class Observer {
       this.#outage ??= {
         id: `q${this.#leaderTerm}`,
         nodes: unheard.map((id) => ({ id, name: this.nameOf(id) })).toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-        ...{ lostMs: sinceMs, term: this.#leaderTerm, generation: this.#formation.generation },
+        lostMs: sinceMs,
+        term: this.#leaderTerm,
+        generation: this.#formation.generation,
         graceUntilMs: sinceMs + (isPlanned ? sessionTimings(sessions).restartMs : membership.suspicionMs),
       };
     return unheard !== undefined || this.#outage !== undefined;

@@ -11,11 +11,13 @@ import type { IncidentContext, Observer } from "./observer.ts";
 import { podsAt, podsOfWaiting, untilPodChange } from "./pod-history.ts";
 import { IncidentStore, type Journal, sealHeightsOf } from "./store.ts";
 
-const [askTimeoutMs, maxAsked] = [500, 4];
+const askTimeoutMs = 500;
+const maxAsked = 4;
 /** How often waiting programs are looked at when none of their pods changes. */
 const recheckMs = 30_000;
 /** After reading pods, the recorder rests for this many times as long, up to a limit. */
-const [restFactor, maxRestMs] = [4, 2_000];
+const restFactor = 4;
+const maxRestMs = 2_000;
 
 /** Writes incidents from the chain, the history of pods, and what this node has observed. */
 export class Recorder {
@@ -102,7 +104,8 @@ export class Recorder {
     const timed = await Promise.all(
       after.entries.map(async (one) => (isNew(one) ? this.#withLastHeartbeat(one) : one)),
     );
-    const [startedMs, revision] = [clock.monotonicMs(), catalog.revision()];
+    const startedMs = clock.monotonicMs();
+    const revision = catalog.revision();
     const listed: Entry[] = [];
     for (const entry of timed)
       listed.push(withVote(isNew(entry) ? await this.#withLostPods(entry, listed) : entry, formation));

@@ -28,7 +28,8 @@ function isRecorder({ cluster, nodes, transport }: IncidentContext): boolean {
 /** Observes until the signal aborts, and calls `onChange` when there may be something to record. */
 function observe(context: IncidentContext, observer: Observer, onChange: () => void): void {
   const { cluster, nodes, transport, clock, signal } = context;
-  const [{ machine, consensus }, catalog] = [cluster.replica(), cluster.catalog()];
+  const { machine, consensus } = cluster.replica();
+  const catalog = cluster.catalog();
   let cancelPoll: (() => void) | undefined;
   let sealedHeight: number | undefined;
   let situation = "";
@@ -55,7 +56,10 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
     sealedHeight = height;
   };
   const stops = [
-    ...[machine.onApplied(onApplied), nodes.onChange(look), consensus.onChange(look), () => cancelPoll?.()],
+    machine.onApplied(onApplied),
+    nodes.onChange(look),
+    consensus.onChange(look),
+    () => cancelPoll?.(),
     transport.handle(incidentProtocol, {
       onRequest: async (node) =>
         Buffer.from(JSON.stringify(observer.testify(Buffer.from(node.subarray(0, 64)).toString()))),

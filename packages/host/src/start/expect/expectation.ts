@@ -135,7 +135,9 @@ export class Expectation {
   open(side: Side, binding: Uint8Array, word: Uint8Array): FieldReader | undefined {
     try {
       const outer = new FieldReader(decodeCanonical(word, { maxBytes: maxWordBytes }), "word");
-      const [version, body, mac] = [outer.take("version"), outer.take("body"), outer.take("mac")];
+      const version = outer.take("version");
+      const body = outer.take("body");
+      const mac = outer.take("mac");
       outer.finish();
       if (version !== 1 || !(body instanceof Uint8Array) || !(mac instanceof Uint8Array)) return undefined;
       const expected = this.#mac(side, binding, body);

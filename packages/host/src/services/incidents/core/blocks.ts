@@ -39,10 +39,15 @@ function opened(block: ExcerptBlock, observations: Observations): Omit<Entry, "s
   // The leader had noticed when it evicted.
   const firstNoticedMs = noticedMs && Math.min(noticedMs, block.timeMs);
   return {
-    ...{ id: String(block.height), kind: "node", nodes: [{ id: block.node, name, role, replica }] },
+    id: String(block.height),
+    kind: "node",
+    nodes: [{ id: block.node, name, role, replica }],
     cause: seen?.isPlanned === true ? "stopped" : causeOf(block),
     ...((noticedMs ?? 0) > block.timeMs + lateNoticeMs ? {} : { lostMs, noticedMs: firstNoticedMs }),
-    ...{ blocks: [named(block, name)], pods: [], revision, isRoleVacant: role !== undefined },
+    blocks: [named(block, name)],
+    pods: [],
+    revision,
+    isRoleVacant: role !== undefined,
   };
 }
 

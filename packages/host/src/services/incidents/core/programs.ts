@@ -13,7 +13,8 @@ import {
 import { type Entry, isWaiting, type TrackedPod } from "./entry.ts";
 
 /** With these, all incidents fit into one transaction. */
-const [maxListedBytes, maxReasonLength] = [12_000, 240];
+const maxListedBytes = 12_000;
+const maxReasonLength = 240;
 const replacementWaitMinutes = 5;
 const startMs = 60_000;
 const shutdownMs = 5 * 60_000;
@@ -31,7 +32,8 @@ export function programOf(pod: Pod): { readonly name: string; readonly family: s
   const { namespace = "default", name: own, labels = {} } = pod.metadata;
   const { kind = "Pod", name: owner = own } = controllerOf(pod) ?? {};
   // These owners come and go with their pods: Nomad's allocations, and the ReplicaSets of a Deployment.
-  const [job, suffix] = [labels["nomad.revoada.dev/job"], `-${labels["pod-template-hash"]}`];
+  const job = labels["nomad.revoada.dev/job"];
+  const suffix = `-${labels["pod-template-hash"]}`;
   const name = job ?? (owner.endsWith(suffix) ? owner.slice(0, -suffix.length) : owner);
   const part = kind === "StatefulSet" ? own : labels["nomad.revoada.dev/group"];
   return { name, family: [namespace, kind, name, part].join("/") };
@@ -57,7 +59,8 @@ export function withLostPods(entry: Entry, all: readonly Pod[], earlier: readonl
     .filter((pod) => isPodReady(pod) || isStarting(pod) || wasShutDown(pod))
     .filter((pod) => controllerOf(pod)?.kind !== "DaemonSet" && !pod.metadata.annotations?.[mirrorAnnotation])
     .map((pod): TrackedPod => {
-      const [{ namespace = "default", uid = "" }, { name, family }] = [pod.metadata, programOf(pod)];
+      const { namespace = "default", uid = "" } = pod.metadata;
+      const { name, family } = programOf(pod);
       return { uid, family, program: { namespace, name, pod: pod.metadata.name, state: "waiting" } };
     });
   let bytes = 0;
@@ -110,7 +113,8 @@ export function withPods(
   const follow = ({ uid, family, program, missingSinceMs = now.wallMs }: TrackedPod, revision: number): TrackedPod => {
     const { namespace, name, pod: podName } = program;
     const next = (outcome: Outcome): TrackedPod => ({
-      ...{ uid, family },
+      uid,
+      family,
       program: { namespace, name, pod: podName, ...outcome },
     });
     const members = families.get(family) ?? [];
