@@ -30,7 +30,7 @@ export async function packageServices(
         create: () => loadInTime(async () => service.create(), createTimeoutMs),
       });
     } catch (error) {
-      services.push({ name: `services[${index}]`, isOptional: true, create: () => Promise.reject(error as Error) });
+      services.push({ name: `services[${index}]`, isOptional: true, create: () => Promise.reject(error) });
     }
   }
   return services;

@@ -143,7 +143,8 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
         if (status === undefined) return [];
         // What cannot be encoded would fail the whole answer.
         const details = JSON.parse(JSON.stringify(status.details ?? null)) as PlainValue;
-        return { name, summary: `${status.summary}`, ...(details === null ? {} : { details }) };
+        if (typeof status.summary !== "string") throw new Error("its status has no summary");
+        return { name, summary: status.summary, ...(details === null ? {} : { details }) };
       } catch (error) {
         return { name, summary: `cannot report its state: ${messageOf(error)}` };
       }
