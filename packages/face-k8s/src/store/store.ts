@@ -72,8 +72,8 @@ const pageSize = 1000;
 /** A page is decoded without yielding to the event loop. */
 const pageBytes = 2 * 1024 * 1024;
 const conversionBatch = 50;
-/** What all releases before 0.4.0 call themselves. Their API servers and controllers fail on an exact integer beyond 2^53. */
-const roundingVersion = "0.1.0";
+/** The releases before 0.4.0. Their API servers and controllers fail on an exact integer beyond 2^53. */
+const roundingReleases = /^0\.[1-3]\.|^0\.4\.0-pre$/;
 
 /** Reads and writes catalog objects in their API representation. */
 export class Store {
@@ -375,7 +375,7 @@ export class Store {
   /** The name of a node for which the integers of this object have to be stored rounded, if there is one. */
   roundsFor(object: KubeObject): string | undefined {
     if (!hasLargeNumber(object)) return undefined;
-    return this.#nodes?.list().find(({ facts }) => facts.get("version") === roundingVersion)?.name;
+    return this.#nodes?.list().find(({ facts }) => roundingReleases.test(facts.get("version") ?? ""))?.name;
   }
 
   #storable(object: KubeObject): ObjectValue {

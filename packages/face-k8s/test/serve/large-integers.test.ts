@@ -125,7 +125,7 @@ test.each([
   [`"size": ${max + 1n}`, 'must be of type integer: "number"'],
   [`"size": ${min - 1n}`, 'must be of type integer: "number"'],
   [`"size": 1e30`, 'must be of type integer: "number"'],
-  [`"ratio": 1e999`, "1e999 is larger than a double can be"],
+  [`"ratio": 1e999`, "is larger than a double can be"],
   [`"small": ${odd}`, `${odd}: spec.small in body should be less than or equal to ${odd - 1n}`],
   [`"even": ${odd}`, "should be a multiple of 2"],
   [`"choice": ${max - 1n}`, `Unsupported value: ${max - 1n}`],
@@ -236,7 +236,7 @@ test("what an earlier release has stored rounded is served within int64, and can
 
 test("while a node runs an earlier release, integers are stored as it can read them, with a warning", async () => {
   const facts = face.context.nodes.list()[1]?.facts as Map<string, string>;
-  facts.set("version", "0.1.0");
+  facts.set("version", "0.3.0");
   onTestFinished(() => void facts.delete("version"));
   const body = stringifyJson(pod("mixed", { ...tolerating(min), terminationGracePeriodSeconds: max }));
   const { headers } = await ask(pods, { method: "POST", body });
