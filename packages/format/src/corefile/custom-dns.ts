@@ -83,7 +83,8 @@ export function readCustomDns(data: Readonly<Record<string, unknown>>): CustomDn
   const unread = new Set(keys);
   const textOf = (key: string): string => {
     unread.delete(key);
-    return String(data[key] ?? "");
+    const value = data[key];
+    return typeof value === "string" ? value : "";
   };
   const file: Reading["file"] = (path) => {
     const key = path.slice(path.lastIndexOf("/") + 1);
