@@ -25,6 +25,9 @@ const features: readonly (readonly [CommandKind, string])[] = [
   ["timedRestore", "restores that never reuse a revision"],
 ];
 
+/** What waits for a release, without a command of its own. */
+const featuresOfReleases = [["0.4.0", "exact 64-bit integers in the Kubernetes API"]] as const;
+
 /** An upgrade that some members still lack. */
 export interface PendingUpgrade {
   /** The newest release that a member runs. */
@@ -54,6 +57,16 @@ function compareReleases(a: string, b: string): number {
   return compareVersions(a, b) || Number(b.includes("-")) - Number(a.includes("-"));
 }
 
+/** Empty for a member that has not been heard. */
+function lackedBy(member: Member | undefined): readonly string[] {
+  const release = releaseOf(member);
+  if (release === undefined) return [];
+  return [
+    ...features.filter(([kind]) => knownCommandsOf(member) < commandKinds[kind]),
+    ...featuresOfReleases.filter(([since]) => compareReleases(release, since) < 0),
+  ].map(([, name]) => name);
+}
+
 /** Undefined if all members run one release. Members that are down count, because they may return. */
 export function pendingUpgrade({ nodes }: Formation, { members }: MembershipView): PendingUpgrade | undefined {
   const releases = new Set([...nodes.keys()].flatMap((id) => releaseOf(members.get(id)) ?? []));
@@ -65,9 +78,8 @@ export function pendingUpgrade({ nodes }: Formation, { members }: MembershipView
     return record.state === "failed" && compareReleases(record.version, newest) < 0 ? [{ id }] : [];
   });
   if (behind.length === 0) return undefined;
-  const known = behind.filter(({ version }) => version !== undefined).map(({ id }) => knownCommandsOf(members.get(id)));
-  const waiting = features.filter(([kind]) => known.some((newestKnown) => newestKnown < commandKinds[kind]));
-  return { version: newest, behind, waiting: waiting.map(([, name]) => name) };
+  const lacked = new Set(behind.flatMap(({ id }) => lackedBy(members.get(id))));
+  return { version: newest, behind, waiting: [...lacked] };
 }
 
 /**

@@ -4,6 +4,7 @@ import { pendingUpgrade, releaseOf, upgradeKeys } from "../src/releases.ts";
 
 const member = (keys: Readonly<Record<string, string>>): Member => ({ keys: new Map(Object.entries(keys)) }) as never;
 const current = member({ version: "0.4.0", commands: "20" });
+const integers = "exact 64-bit integers in the Kubernetes API";
 const previous = member({ version: "0.1.0", commands: "17" });
 
 /** All members joined under a release that reports 0.1.0. */
@@ -39,7 +40,7 @@ describe("an upgrade", () => {
     expect(upgradeOf({ a: current, b: previous })).toEqual({
       version: "0.4.0",
       behind: [{ id: "b", version: "0.3.0" }],
-      waiting: ["the etcd API's own history and higher limits", "restores that never reuse a revision"],
+      waiting: ["the etcd API's own history and higher limits", "restores that never reuse a revision", integers],
     });
     const older = member({ version: "0.1.0", commands: "13" });
     expect(upgradeOf({ a: current, b: previous, c: older })?.waiting).toContain("committed node names");
@@ -47,7 +48,7 @@ describe("an upgrade", () => {
 
   test("waits for a prerelease, and for no feature that it has", () => {
     const pre = member({ version: "0.1.0", commands: "20" });
-    expect(upgradeOf({ a: current, b: pre })).toMatchObject({ behind: [{ id: "b" }], waiting: [] });
+    expect(upgradeOf({ a: current, b: pre })).toMatchObject({ behind: [{ id: "b" }], waiting: [integers] });
   });
 
   test("waits for a failed member that joined with an older release, but not for one that is yet to be heard", () => {
