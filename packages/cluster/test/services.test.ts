@@ -70,7 +70,17 @@ test("`provides` and `provided` of earlier releases reach services and runtimes"
   const registry = { addresses: [], url: async () => "http://127.0.0.1:5000" };
   const mirror: NodeService = { name: "mirror", create: () => ({ start: () => undefined, provides: { registry } }) };
   const seen = Promise.withResolvers<Provided>();
-  const service = workloads({ runtimes: [{ name: "own", open: async ({ provided }) => void seen.resolve(provided) }] });
+  const service = workloads({
+    runtimes: [
+      {
+        name: "own",
+        async open({ provided }) {
+          seen.resolve(provided);
+          return undefined;
+        },
+      },
+    ],
+  });
   await using node = await createNode({ ...place(), services: [mirror, service] });
   const provided = await seen.promise;
   expect(Object.keys(provided)).toEqual(["programs", "registry"]);
