@@ -67,7 +67,13 @@ export function exportedPlugin(
 async function builtinPlugin(url: string, settings: ServedFaceSettings): Promise<FacePlugin> {
   const plugin = await ((await import(url)) as FacePluginModule).facePlugin(settings);
   const fast = <Part>(load?: () => Promise<Part>): typeof load => load && (() => withFastResolution(url, load));
-  return { ...plugin, serve: fast(plugin.serve), controller: fast(plugin.controller), worker: fast(plugin.worker) };
+  return {
+    ...plugin,
+    serve: fast(plugin.serve),
+    controller: fast(plugin.controller),
+    worker: fast(plugin.worker),
+    admission: fast(plugin.admission),
+  };
 }
 
 /** Adapts a package that exports `servedFace`, and perhaps `./controller` and `./worker`. */

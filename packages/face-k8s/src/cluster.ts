@@ -1,4 +1,4 @@
-import type { ServedFaceContext } from "@revoada/fabric";
+import type { FaceControllerContext, ServedFaceContext } from "@revoada/fabric";
 import { spend } from "@revoada/format";
 import { Authorizer } from "@revoada/workload/rbac";
 import { livePolicy } from "./access/live-policy.ts";
@@ -11,6 +11,7 @@ import { webhookConverter } from "./kinds/conversion-webhook.ts";
 import { PodStreams } from "./serve/pod-streams.ts";
 import { Endpoints } from "./serve/proxy.ts";
 import { createInitialObjects } from "./controllers/bootstrap.ts";
+import { registerDefinitions } from "./kinds/register-definitions.ts";
 import { KindRegistry } from "./kinds/registry.ts";
 import { Informer } from "./store/informer.ts";
 import { Store } from "./store/store.ts";
@@ -39,7 +40,7 @@ export class Cluster {
   readonly apiServices: Informer;
   readonly streams: PodStreams;
   readonly endpoints: Endpoints;
-  readonly #context: ServedFaceContext;
+  readonly #context: FaceControllerContext;
   readonly #informers: Informer[] = [];
 
   /** Connects to a ready pod of a Service through its agent, so the API server needs no pod network. */
@@ -49,7 +50,7 @@ export class Cluster {
     return this.endpoints.dial(service, port, signal);
   };
 
-  private constructor(context: ServedFaceContext, versions: VersionFormat) {
+  private constructor(context: FaceControllerContext, versions: VersionFormat) {
     this.#context = context;
     this.store = new Store(context, webhookConverter(this.dial, context.signal), versions);
     this.streams = new PodStreams(this.store, context.agents, context.nodes);
@@ -96,6 +97,23 @@ export class Cluster {
     await Promise.all(cluster.#informers.map((informer) => informer.ready));
     context.signal.throwIfAborted();
     return cluster;
+  }
+
+  /** A view for admission alone, on a node that need not serve the API. It writes nothing. */
+  static async observe(context: FaceControllerContext): Promise<Cluster> {
+    const cluster = new Cluster(context, new VersionFormat());
+    await Promise.all(cluster.#informers.map((informer) => informer.ready));
+    context.signal.throwIfAborted();
+    registerDefinitions(cluster.definitions, cluster.registry);
+    return cluster;
+  }
+
+  /** Resolves once the informers of these kinds have reached their revisions. */
+  async synced(revisions: ReadonlyMap<string, number>, signal: AbortSignal): Promise<void> {
+    for (const informer of this.#informers) {
+      const revision = revisions.get(informer.kind.kind);
+      if (revision !== undefined) await informer.synced(revision, signal);
+    }
   }
 
   /** Starts an informer for a built-in kind. */

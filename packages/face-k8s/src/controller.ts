@@ -4,11 +4,15 @@
  * @packageDocumentation
  */
 import type { FaceControllerContext } from "@revoada/workload/controller";
+import { watchForAbsentServers } from "./controllers/absent-servers.ts";
 import { runAutoscalers } from "./controllers/autoscaler.ts";
 import { trackQuotaUsage } from "./controllers/quota-usage.ts";
+import { ReviewedWrites } from "./controllers/reviewed-writes.ts";
 
-/** Starts the HorizontalPodAutoscaler and ResourceQuota controllers. They stop when the context's signal aborts. */
+/** Starts the HorizontalPodAutoscaler and ResourceQuota controllers, and the stand-in for the API servers' admission. They stop when the context's signal aborts. */
 export async function start(context: FaceControllerContext): Promise<void> {
-  runAutoscalers(context);
-  trackQuotaUsage(context);
+  const writes = new ReviewedWrites(context);
+  runAutoscalers(context, writes);
+  trackQuotaUsage(context, writes);
+  watchForAbsentServers(context, writes);
 }

@@ -140,16 +140,17 @@ async function buildApi(context: ServedFaceContext, options: ApiOptions): Promis
   publishApiEndpoints(cluster, context, options.serviceRange);
   registerCustomGroups({ apiServices, definitions, store }, context);
   keepNodeObjects(cluster, context);
+  const isPrimary = (): boolean => isPrimaryServer(context);
   const facePods = new FacePodAdmission(dynamicAdmission(cluster, context), store);
-  completePending(store, context, podAdmission(builtinKind("", "Pod"), { writer, facePods }, context));
-  completePending(store, context, tokenSecrets(cluster, context));
+  completePending(store, context, podAdmission(builtinKind("", "Pod"), { writer, facePods }, context), isPrimary);
+  completePending(store, context, tokenSecrets(cluster, writer, context), isPrimary);
   const aggregator = new Aggregator({
     ...context,
     apiServices,
     registry,
     writer,
     dial,
-    isPrimary: () => isPrimaryServer(context),
+    isPrimary,
   });
   const parts: ResourceDependencies = {
     store,

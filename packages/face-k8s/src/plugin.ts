@@ -52,8 +52,13 @@ export function facePlugin(settings: ServedFaceSettings): FacePlugin {
     protocol: "kubernetes",
     source: { module: import.meta.url, settings },
     serve: async () => (await import("./face.ts")).servedFace(settings),
-    triggers: [{ group: "autoscaling" }, { group: "", kind: "ResourceQuota" }],
+    triggers: [
+      { group: "admissionregistration.k8s.io" },
+      { group: "autoscaling" },
+      { group: "", kind: "ResourceQuota" },
+    ],
     controller: () => import("./controller.ts"),
+    admission: () => import("./admission/write-reviewer.ts"),
     kinds: { load: async (context) => (await import("./command-line.ts")).faceKinds(context) },
   };
 }

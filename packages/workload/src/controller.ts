@@ -14,6 +14,7 @@ export {
   refusedPod,
 } from "./core/admission/face-pods.ts";
 export { admissionGate, admissionRefusalOf, hasAdmissionGate, refusalAnnotation } from "./core/admission/gate.ts";
+export type { ControllerWrite, WriteOutcome, WriteStep } from "./contract/controller-writes.ts";
 export { type Findings, type Shape, shapeFault, shapes, withoutNulls } from "./core/engine/shape.ts";
 export { derivedUid } from "./driver/derived-uid.ts";
 export type { FaceControllerContext, FaceControllerModule } from "@revoada/fabric";
@@ -29,5 +30,6 @@ export { type MachineLoad, MachineLoads } from "./faces/machine-loads.ts";
 export { keepInMemory } from "./faces/memory-directory.ts";
 export { type Reconcile, WorkQueue } from "./faces/work-queue.ts";
 export type { FaceWorker, FaceWorkerContext, FaceWorkerModule, PodDirectory, ProgramSpec } from "./faces/worker.ts";
+export type { AdmissionModule, WriteReviewer } from "./faces/write-reviewer.ts";
 export { keepWatching, retry, sleep, type TaskContext } from "./helpers/retry.ts";
 export { uuidOf } from "./helpers/uuid.ts";

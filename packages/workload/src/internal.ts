@@ -29,6 +29,7 @@ export {
   sessionStopMs, sessionTtlMs, sessionVersion, subjectOfKey,
 } from "./contract/session.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
+export { admissionGroup, AdmissionRules } from "./core/admission/admission-rules.ts";
 export {
   admitPod, completePod, defaultAccount, type ObjectLister, type PodDefaults, serviceAccountNameOf,
 } from "./core/admission/admit-pod.ts";

@@ -29,6 +29,7 @@ import {
 import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { workloadDuty, workloadKeys } from "@revoada/workload";
+import type { WriteReviewer } from "@revoada/workload/controller";
 import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/internal";
 import {
   type Condition,
@@ -167,6 +168,7 @@ export class TestCluster implements AsyncDisposable {
   /** What the controllers see instead of `nodes`. */
   members: ClusterNodes | undefined;
   sessions: SessionStrategy | undefined;
+  reviewer: WriteReviewer | undefined;
   readonly errors: string[] = [];
   readonly counted = new Set<string>();
   readonly listedLeases: Lease[] = [];
@@ -213,6 +215,7 @@ export class TestCluster implements AsyncDisposable {
       nodes: () => this.members ?? this.nodes,
       sessions: () => this.sessions,
       random: this.random,
+      reviewer: this.reviewer,
       placement: () => ({ policy: "spread" }),
       leases: { list: async () => this.listedLeases },
       ...(certificateAuthority === undefined ? {} : { certificateAuthority: async () => certificateAuthority }),

@@ -24,6 +24,8 @@ export interface FacePlugin {
   readonly controller?: (() => Promise<FaceControllerModule>) | undefined;
   /** Loads a `FaceWorkerModule` of `@revoada/workload`, which has the types of pods, once a pod on this node names the face. */
   readonly worker?: (() => Promise<{ podWorker(context: object): object }>) | undefined;
+  /** Loads an `AdmissionModule` of `@revoada/workload`, on the master that runs the controllers, once a policy or webhook may match one of their writes. */
+  readonly admission?: (() => Promise<{ writeReviewer(context: FaceControllerContext): object }>) | undefined;
   readonly boot?: FaceBootFiles | undefined;
   /** Its file formats. Commands make the plugin without settings, for these and for `kinds`. */
   readonly files?: readonly FaceFileFormat[];

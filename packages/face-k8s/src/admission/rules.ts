@@ -98,6 +98,15 @@ export function dynamicAdmission(cluster: Cluster, context: Pick<ServedFaceConte
   return new Admission(dynamicPlugins(cluster, context));
 }
 
+/** What reviews the writes of controllers, which apply the built-in checks themselves. Policies and webhooks get the defaults that they would in Kubernetes. */
+export function controllerAdmission(
+  cluster: Cluster,
+  context: Pick<ServedFaceContext, "random" | "logger">,
+): Admission {
+  const defaults = podDefaultsRule(cluster);
+  return new Admission([defaults, defaultClassRule(cluster), ...dynamicPlugins(cluster, context), defaults]);
+}
+
 /** The admission chain: built-in plugins first, then policies and webhooks. */
 export function clusterAdmission(
   cluster: Cluster,

@@ -162,7 +162,8 @@ export class Webhooks implements AdmissionPlugin {
     } catch (error) {
       if (error instanceof StatusError || isFabricError(error, "FORMAT_BUDGET_EXCEEDED")) throw error;
       const text = `failed calling webhook ${JSON.stringify(name)}: ${messageOf(error)}`;
-      if (textAt(webhook, "failurePolicy") !== "Ignore") throw internalError(text, error);
+      const isIgnored = textAt(webhook, "failurePolicy") === "Ignore" || target.restores?.(webhook) === true;
+      if (!isIgnored) throw internalError(text, error);
       this.#dependencies.logger.warn("ignoring a failed webhook", { webhook: name, error: text });
       return undefined;
     }

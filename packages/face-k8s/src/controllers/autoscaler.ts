@@ -13,6 +13,7 @@ import {
   counterOf,
   groupOf,
   type HorizontalPodAutoscaler,
+  type KubernetesObject,
   objectOf,
   type Pod,
   timestamp,
@@ -29,6 +30,7 @@ import { scaled, scaleOf } from "../kinds/scale.ts";
 import { UsageSampler } from "../stream/usage-sampler.ts";
 import { recordEvent } from "./events.ts";
 import type { MetricsAdapters } from "./metrics-adapters.ts";
+import type { ReviewedWrites } from "./reviewed-writes.ts";
 
 const selector = { group: "autoscaling", kind: "HorizontalPodAutoscaler" };
 const component = "horizontal-pod-autoscaler";
@@ -39,8 +41,8 @@ const conflictRetryMs = 500;
 type Status = NonNullable<HorizontalPodAutoscaler["status"]>;
 
 /** Scales the targets of HorizontalPodAutoscalers by the usage that agents report, and by the values of metrics adapters. */
-export function runAutoscalers(context: FaceControllerContext): void {
-  const controller = new Autoscalers(context);
+export function runAutoscalers(context: FaceControllerContext, writes: ReviewedWrites): void {
+  const controller = new Autoscalers(context, writes);
   const queue = new WorkQueue(context, (key) => controller.reconcile(key));
   new Informer(context, [selector], undefined, isDecodable).onChange((changes) => {
     for (const change of changes) {
@@ -57,6 +59,7 @@ function labelsOf({ value }: CatalogObject): Pod["metadata"]["labels"] {
 
 class Autoscalers {
   readonly #context: FaceControllerContext;
+  readonly #writes: ReviewedWrites;
   readonly #sampler: UsageSampler;
   readonly #memories = new Map<string, AutoscalerMemory>();
   /** Started by the first autoscaler that has a target. */
@@ -64,7 +67,8 @@ class Autoscalers {
   /** Loaded by the first autoscaler that needs it, because it brings much of the API server with it. */
   #adapters: Promise<MetricsAdapters> | undefined;
 
-  constructor(context: FaceControllerContext) {
+  constructor(context: FaceControllerContext, writes: ReviewedWrites) {
+    this.#writes = writes;
     this.#context = context;
     this.#sampler = new UsageSampler(context);
   }
@@ -99,7 +103,12 @@ class Autoscalers {
     const memory = this.#memories.get(key) ?? { recommendations: [{ atMs: wallMs - 1, replicas }], changes: [] };
     const decision = autoscale({ spec, replicas, loads, readings, memory, wallMs });
     const isRescaled = decision.replicas !== replicas;
-    if (isRescaled && !(await this.#rescale(kind, target, decision.replicas))) return conflictRetryMs;
+    const outcome = isRescaled ? await this.#rescale(kind, target, decision.replicas) : true;
+    if (outcome === false) return conflictRetryMs;
+    if (typeof outcome === "string") {
+      await this.#reportRefusal(stored, replicas, decision.replicas, outcome);
+      return syncMs;
+    }
     this.#memories.set(key, decision.memory);
     await this.#write(stored, {
       currentReplicas: replicas,
@@ -117,6 +126,22 @@ class Autoscalers {
         component,
       });
     return syncMs;
+  }
+
+  async #reportRefusal(stored: CatalogObject, replicas: number, wanted: number, refusal: string): Promise<void> {
+    const message = `the HPA controller was unable to update the target scale: ${refusal}`;
+    await this.#write(stored, {
+      currentReplicas: replicas,
+      desiredReplicas: replicas,
+      conditions: [{ type: "AbleToScale", status: "False", reason: "FailedUpdateScale", message }],
+    });
+    await recordEvent(this.#context, {
+      about: autoscalerOf(stored),
+      type: "Warning",
+      reason: "FailedRescale",
+      message: `New size: ${wanted}; error: ${refusal}`,
+      component,
+    });
   }
 
   async #readings(
@@ -188,15 +213,22 @@ class Autoscalers {
     });
   }
 
-  /** Sets the replicas, unless the target's spec changed while usage was measured. */
-  async #rescale(kind: Kind, measured: CatalogObject, replicas: number): Promise<boolean> {
+  /** Sets the replicas, unless the target's spec changed while usage was measured. Resolves with the message if admission refuses it. */
+  async #rescale(kind: Kind, measured: CatalogObject, replicas: number): Promise<boolean | string> {
     const { objects, signal } = this.#context;
     const current = await objects.get(measured.ref, { signal });
     if (current === undefined || !equal(at(current.value, "spec"), at(measured.value, "spec"))) return false;
     const next = scaled(kind, untyped(objectOf(current)), { spec: { replicas } });
     delete next.metadata.resourceVersion;
     next.metadata.generation = counterOf(next.metadata.generation ?? 0) + 1;
-    const write: ObjectWrite = { type: "put", ref: current.ref, value: valueOf(typed(next)) };
+    const admitted = await this.#writes.admit({
+      account: component,
+      resource: [kind.plural, "scale"],
+      stored: current,
+      next: typed<KubernetesObject>(next),
+    });
+    if (typeof admitted === "string") return admitted;
+    const write: ObjectWrite = { type: "put", ref: current.ref, value: valueOf(admitted) };
     return (await objects.write({ expect: [current], writes: [write] }, { signal })).succeeded;
   }
 
@@ -207,11 +239,21 @@ class Autoscalers {
     for (const condition of status.conditions ?? [])
       conditions = withCondition(conditions, condition, timestamp(clock.wallMs()));
     const next: HorizontalPodAutoscaler = { ...autoscaler, status: { ...autoscaler.status, ...status, conditions } };
-    if (!equal(next, autoscaler))
-      await objects.write(
-        { expect: [stored], writes: [{ type: "put", ref: stored.ref, value: valueOf(next) }] },
-        { signal },
-      );
+    if (equal(next, autoscaler)) return;
+    const admitted = await this.#writes.admit({
+      account: component,
+      resource: ["horizontalpodautoscalers", "status"],
+      stored,
+      next,
+    });
+    if (typeof admitted === "string") {
+      const event = { type: "Warning", reason: "FailedUpdateStatus", message: admitted, component } as const;
+      return recordEvent(this.#context, { ...event, about: autoscaler });
+    }
+    await objects.write(
+      { expect: [stored], writes: [{ type: "put", ref: stored.ref, value: valueOf(admitted) }] },
+      { signal },
+    );
   }
 }
 

@@ -2,7 +2,8 @@ import { KeyedMutex } from "@revoada/fabric/util";
 import { type TaskContext, WorkQueue } from "@revoada/workload/controller";
 import { timestamp } from "@revoada/workload/objects";
 import { equal, type Json, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
-import { cleanupFinalizer, customKinds, isEstablished } from "../kinds/custom-kinds.ts";
+import { cleanupFinalizer, isEstablished } from "../kinds/custom-kinds.ts";
+import { groupOfDefinition, registerDefinitions } from "../kinds/register-definitions.ts";
 import type { KindRegistry } from "../kinds/registry.ts";
 import type { Informer, Lookup } from "../store/informer.ts";
 import type { Store } from "../store/store.ts";
@@ -24,7 +25,7 @@ export interface DefinitionDependencies {
 /** Establishes CustomResourceDefinitions, and deletes the objects of terminating ones. */
 export function serveDefinitions(parts: DefinitionDependencies, options: TaskContext): void {
   const { definitions, registry } = parts;
-  const inGroup = definitions.groupBy((definition) => [groupOf(definition)]);
+  const inGroup = registerDefinitions(definitions, registry);
   const reconcile = async (key: string): Promise<number | void> => {
     const found = definitions.get("", key);
     if (found === undefined) return undefined;
@@ -36,17 +37,10 @@ export function serveDefinitions(parts: DefinitionDependencies, options: TaskCon
   const queue = new WorkQueue(options, (key) => lock.run(key.slice(key.indexOf(".")), () => reconcile(key)));
   definitions.onChange(({ ref, object, previous }) => {
     queue.add(ref.name);
-    for (const group of new Set([object, previous].filter((one) => one !== undefined).map(groupOf))) {
-      const members = inGroup(group);
-      registry.setCustom(group, members.filter(isEstablished).flatMap(customKinds));
-      // Another definition may have been waiting for these names.
-      for (const other of members) if (!isEstablished(other)) queue.add(other.metadata.name ?? "");
-    }
+    // Another definition may have been waiting for these names.
+    for (const group of new Set([object, previous].filter((one) => one !== undefined).map(groupOfDefinition)))
+      for (const other of inGroup(group)) if (!isEstablished(other)) queue.add(other.metadata.name ?? "");
   });
-}
-
-function groupOf(definition: KubeObject): string {
-  return textAt(definition, "spec", "group");
 }
 
 async function acceptNames(
@@ -58,7 +52,9 @@ async function acceptNames(
   const { definitions, writer, nowMs } = parts;
   const target = controllerTarget(name, definitions.kind, { name: definition }, signal, "status");
   const accept = (current: KubeObject): KubeObject => {
-    const others = inGroup(groupOf(current)).filter((one) => one.metadata.name !== definition && isEstablished(one));
+    const others = inGroup(groupOfDefinition(current)).filter(
+      (one) => one.metadata.name !== definition && isEstablished(one),
+    );
     const status = acceptedStatus(current, others, timestamp(nowMs()));
     return { ...current, status };
   };

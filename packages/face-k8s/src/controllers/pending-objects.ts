@@ -1,8 +1,7 @@
-import type { CatalogObject, Revision, ServedFaceContext } from "@revoada/fabric";
+import type { CatalogObject, FaceControllerContext, Revision } from "@revoada/fabric";
 import { keepWatching, WorkQueue } from "@revoada/workload/controller";
 import type { Kind } from "../kinds/kind.ts";
 import type { Found, Store } from "../store/store.ts";
-import { isPrimaryServer } from "./primary-server.ts";
 
 const recheckMs = 1_000;
 
@@ -16,15 +15,20 @@ export interface Completion {
   onOutdated?(listener: () => void): void;
 }
 
-/** Runs a {@link Completion} on the primary API server, without caching the kind. */
-export function completePending(store: Store, context: ServedFaceContext, completion: Completion): void {
+/** Runs a {@link Completion} while `isResponsible` holds, without caching the kind. */
+export function completePending(
+  store: Store,
+  context: FaceControllerContext,
+  completion: Completion,
+  isResponsible: () => boolean,
+): void {
   const { objects, signal } = context;
   const { kind } = completion;
   const queue = new WorkQueue(context, async (key) => {
     const [namespace = "", name = ""] = key.split("/");
     const found = await store.get(kind, namespace, name, { signal });
     if (found === undefined || !completion.isPending(found.object)) return undefined;
-    return isPrimaryServer(context) ? completion.complete(found) : recheckMs;
+    return isResponsible() ? completion.complete(found) : recheckMs;
   });
   const consider = (object: CatalogObject): void => {
     try {

@@ -1,4 +1,4 @@
-import type { ServedFaceContext } from "@revoada/fabric";
+import type { FaceControllerContext } from "@revoada/fabric";
 import { admissionGate } from "@revoada/workload/controller";
 import { faceOfPod } from "@revoada/workload/internal";
 import { controllerOf } from "@revoada/workload/objects";
@@ -21,13 +21,13 @@ const accountNames: Readonly<Record<string, string>> = {
 };
 
 /**
- * Runs admission on pods that controllers created. Controllers write to the catalog directly, so they gate a pod while webhooks or policies apply to pods.
- * A refused pod stays gated, with the reason in an event.
+ * Runs admission on gated pods: those of other faces, of `revoada apply`, and of controllers that have no reviewer, as in earlier releases.
+ * A refused pod stays gated, with the reason in an event. Without `writer`, only the pods of other faces are admitted.
  */
 export function podAdmission(
   kind: Kind,
-  { writer, facePods }: { readonly writer: Writer; readonly facePods: FacePodAdmission },
-  context: ServedFaceContext,
+  { writer, facePods }: { readonly writer?: Writer; readonly facePods: FacePodAdmission },
+  context: FaceControllerContext,
 ): Completion {
   return {
     kind,
@@ -46,9 +46,9 @@ export function podAdmission(
       };
       try {
         const isCurrent = await (face === undefined
-          ? writer.admitStored(target, pod, found, controllerOptions(component))
+          ? writer?.admitStored(target, pod, found, controllerOptions(component))
           : facePods.admit(target, pod, found));
-        return isCurrent ? undefined : 0;
+        return isCurrent === false ? 0 : undefined;
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
         if (face !== undefined) await facePods.recordRefusal(target, error.message, found);

@@ -20,6 +20,7 @@ import { equal, textAt } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";
 import { builtinKinds } from "../kinds/builtin.ts";
 import { qualifiedPlural } from "../kinds/kind.ts";
+import type { ReviewedWrites } from "./reviewed-writes.ts";
 
 const quotaSelector = { group: "", kind: "ResourceQuota" };
 /** The pause after recounting a namespace, which coalesces bursts of changes. */
@@ -46,7 +47,7 @@ async function selectorOf(
 }
 
 /** Recounts the quotas of a namespace at one revision. Resolves with whether the namespace has quotas. */
-async function recount(context: FaceControllerContext, namespace: string): Promise<boolean> {
+async function recount(context: FaceControllerContext, reviewed: ReviewedWrites, namespace: string): Promise<boolean> {
   const { objects, signal } = context;
   const { items, revision } = await objects.list({ ...quotaSelector, namespace }, { signal });
   const counted = new Map<string, readonly KubernetesObject[] | number>();
@@ -66,7 +67,7 @@ async function recount(context: FaceControllerContext, namespace: string): Promi
       );
     }
     const status = quotaStatus(quota, counted);
-    if (!equal(status, quota.status)) await storeCount(context, item, status);
+    if (!equal(status, quota.status)) await storeCount(context, reviewed, item, status);
   }
   return items.length > 0;
 }
@@ -74,6 +75,7 @@ async function recount(context: FaceControllerContext, namespace: string): Promi
 /** A busy namespace is charged during every count, so dropping the count on a conflict would never release usage. Any other change triggers a new count. */
 async function storeCount(
   { objects, signal }: FaceControllerContext,
+  reviewed: ReviewedWrites,
   counted: CatalogObject,
   status: NonNullable<ResourceQuota["status"]>,
 ): Promise<void> {
@@ -82,19 +84,27 @@ async function storeCount(
   for (let attempt = 0; latest !== undefined && attempt < maxAttempts; attempt += 1) {
     const next = withLaterCharges(status, objectOf(counted), objectOf(latest));
     if (next === undefined) return;
-    const writes = [{ type: "put", ref, value: valueOf(next) }] as const;
+    const admitted = await reviewed.admit({
+      account: "resourcequota-controller",
+      resource: ["resourcequotas", "status"],
+      stored: latest,
+      next,
+    });
+    // The work queue logs it, and counts again later.
+    if (typeof admitted === "string") throw new Error(admitted);
+    const writes = [{ type: "put", ref, value: valueOf(admitted) }] as const;
     if ((await objects.write({ expect: [latest], writes }, { signal })).succeeded) return;
     latest = await objects.get(ref, { signal });
   }
 }
 
 /** Keeps `status.used` of ResourceQuotas equal to the objects that exist. */
-export function trackQuotaUsage(context: FaceControllerContext): void {
+export function trackQuotaUsage(context: FaceControllerContext, reviewed: ReviewedWrites): void {
   const { objects, signal } = context;
   const limited = new Set<string>();
   const queue = new WorkQueue(context, async (namespace) => {
     limited.add(namespace);
-    if (!(await recount(context, namespace))) limited.delete(namespace);
+    if (!(await recount(context, reviewed, namespace))) limited.delete(namespace);
     await sleep(pauseMs, context);
   });
   const affectsQuota = ({ kind, namespace = "" }: ResourceRef): boolean =>

@@ -1,11 +1,25 @@
-import type { User } from "@revoada/workload/rbac";
+import { serviceAccountUser, type User } from "@revoada/workload/rbac";
 import type { WriteOptions } from "../api/options.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/target.ts";
 
-/** The user that a controller writes as. */
+/** The controllers that are service accounts in Kubernetes. The others are parts of its API server. */
+const accounts: Readonly<Record<string, string>> = {
+  "clusterrole-aggregation-controller": "clusterrole-aggregation-controller",
+  csrsigning: "certificate-controller",
+  "token-controller": "system:kube-controller-manager",
+};
+
+/** The user of a service account in `kube-system`, or the user of this name if it starts with `system:`. */
+export function controllerUser(account: string): User {
+  if (account.startsWith("system:")) return { name: account, groups: ["system:authenticated"] };
+  return serviceAccountUser("kube-system", account);
+}
+
+/** The user that a controller of the API server writes as. Its rights come from `system:masters`, which no binding can take away. */
 function systemUser(controller: string): User {
-  return { name: `system:controller:${controller}`, groups: ["system:masters", "system:authenticated"] };
+  const { name, groups } = controllerUser(accounts[controller] ?? "system:apiserver");
+  return { name, groups: [...groups, "system:masters"] };
 }
 
 export function controllerTarget(

@@ -4,8 +4,11 @@ import { serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
 import { copy, equal, type Json, mapAt, textAt } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
+import { ignoreGone, type Writer } from "../write/writer.ts";
 import type { Completion } from "./pending-objects.ts";
+import { controllerOptions, controllerTarget } from "./system-user.ts";
 
+const controller = "token-controller";
 const tokenTtlMs = 10 * 365 * 86_400_000;
 const missingAccountRetryMs = 2_000;
 
@@ -48,12 +51,13 @@ function needsAuthority(secret: unknown, issuer: Issuer | undefined): boolean {
  * Fills Secrets of type `kubernetes.io/service-account-token`, and again after a rotation of the token key or the authority. Deleting the Secret or
  * the account revokes the token.
  */
-export function tokenSecrets(cluster: Cluster, context: ServedFaceContext): Completion {
+export function tokenSecrets(cluster: Cluster, writer: Writer, context: ServedFaceContext): Completion {
   const { access, signal } = context;
   let issuer: Issuer | undefined;
   let hasSeenAny = false;
+  const kind = builtinKind("", "Secret");
   return {
-    kind: builtinKind("", "Secret"),
+    kind,
     isPending(secret) {
       if (textAt(secret, "type") !== "kubernetes.io/service-account-token") return false;
       hasSeenAny = true;
@@ -69,7 +73,7 @@ export function tokenSecrets(cluster: Cluster, context: ServedFaceContext): Comp
       signal.addEventListener("abort", () => unsubscribe?.());
       queue.add("issuer");
     },
-    async complete({ ref, revision, object }) {
+    async complete({ ref, object }) {
       const current = await issuerOf(access);
       const { namespace = "", name, uid, annotations } = object.metadata;
       const accountName = annotations?.["kubernetes.io/service-account.name"] ?? "";
@@ -93,7 +97,8 @@ export function tokenSecrets(cluster: Cluster, context: ServedFaceContext): Comp
         "ca.crt": current.authority,
       };
       secret.metadata.annotations = { ...annotations, "kubernetes.io/service-account.uid": serviceaccount.uid };
-      await cluster.store.write([{ ref, expect: revision, object: secret }], signal);
+      const target = controllerTarget(controller, kind, ref, signal);
+      await ignoreGone(writer.update(target, () => secret, controllerOptions(controller)));
       return undefined;
     },
   };

@@ -19,4 +19,6 @@ export interface WriteTarget extends Payer {
   readonly options?: Json;
   /** True if the name was made of `generateName`. */
   readonly isNameGenerated?: boolean;
+  /** True if a controller needs this write to bring a webhook back, which therefore cannot refuse it by being down. */
+  readonly restores?: (webhook: unknown) => boolean;
 }

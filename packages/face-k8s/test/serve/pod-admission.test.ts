@@ -141,7 +141,7 @@ test("a mutating policy injects a sidecar into the pods of a Deployment", async 
   expect((await ask(`${scope}/pods`)).json).not.toHaveProperty("items.0.spec.schedulingGates");
 });
 
-test("a controller's pod that a policy denies stays gated, and users cannot remove the gate", async () => {
+test("an applied pod that a policy denies stays gated, and users cannot remove the gate", async () => {
   const scope = await namespace("denied");
   await podPolicy(
     "validating",
@@ -149,7 +149,9 @@ test("a controller's pod that a policy denies stays gated, and users cannot remo
     { validations: [{ expression: "false", message: "no pods here" }] },
     { validationActions: ["Deny"] },
   );
-  await deploy("denied", 1);
+  const ref = { kind: "Pod", namespace: "denied", name: "applied" };
+  const value = { apiVersion: "v1", kind: "Pod", ...pod("applied") };
+  await face.context.objects.write({ expect: [], writes: [{ type: "put", ref, value }] });
   await eventually(ask, `${scope}/events?fieldSelector=reason=FailedCreate`).toHaveProperty(
     "items.0.message",
     expect.stringContaining("no pods here"),

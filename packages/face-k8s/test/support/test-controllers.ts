@@ -9,6 +9,7 @@ import {
 import { jsonObjectCodec, type MemoryCatalog } from "@revoada/fabric/memory";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { foundWorkloads, workloadDuty, workloadKeys } from "@revoada/workload";
+import { writeReviewer } from "../../src/admission/write-reviewer.ts";
 import { start } from "../../src/controller.ts";
 
 /** Runs the controllers over an in-memory catalog. No node runs pods. */
@@ -30,6 +31,7 @@ export async function startControllers(catalog: MemoryCatalog, context: ServedFa
     codec: jsonObjectCodec(),
     nodes: () => nodes,
     random: context.random,
+    reviewer: writeReviewer(context),
     placement: () => ({ policy: "spread" }),
     certificateAuthority: () => context.access.certificateAuthority(),
   });

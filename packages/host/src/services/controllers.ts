@@ -3,6 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import {
   type Duty,
+  type FacePlugin,
   isFabricError,
   type NodeService,
   podAccessKey,
@@ -19,15 +20,15 @@ import { runFaceControllers } from "../faces/face-controllers.ts";
 import { untilExists } from "../faces/triggers.ts";
 import type { CoreContext } from "../service.ts";
 import type { TaskRunner } from "../thread/task-runner.ts";
-import { runTask, type TaskServices } from "../thread/task.ts";
+import { runTask, type Task, type TaskServices } from "../thread/task.ts";
 
 const retryMs = 500;
 /** A node becomes a learner during a failover, when it may have pods to start. */
 const learnerDelayMs = 5_000;
 
-/** Without any of these, the built-in controllers only look after Nodes and garbage, which is not worth a thread. */
+/** Without any of these, the built-in controllers only look after Nodes and garbage, and evaluate no policies, which is not worth a thread. */
 const workloadTriggers: readonly ResourceSelector[] = [
-  ...["apps", "batch", "policy"].map((group) => ({ group })),
+  ...["admissionregistration.k8s.io", "apps", "batch", "policy"].map((group) => ({ group })),
   ...["Pod", "ReplicationController", "Service", "PersistentVolumeClaim"].map((kind) => ({ group: "", kind })),
 ];
 
@@ -68,7 +69,10 @@ function controllersOf(node: Promise<CoreContext>): Duty {
         strategy: () => cluster.declaration.strategy,
         signal: AbortSignal.any([signal, stop.signal]),
       };
-      const running = Promise.all([runBuiltInControllers(tasks, services), runFaceControllers(faces, tasks, services)]);
+      const running = Promise.all([
+        runBuiltInControllers(tasks, services, faces),
+        runFaceControllers(faces, tasks, services),
+      ]);
       return {
         async [Symbol.asyncDispose]() {
           stop.abort();
@@ -80,19 +84,24 @@ function controllersOf(node: Promise<CoreContext>): Duty {
 }
 
 /** Runs the scheduler and the built-in controllers until the signal aborts. */
-export function runBuiltInControllers(tasks: TaskRunner, services: TaskServices): Promise<void> {
+export function runBuiltInControllers(
+  tasks: TaskRunner,
+  services: TaskServices,
+  faces: readonly FacePlugin[] = [],
+): Promise<void> {
+  const task = { kind: "workloads", plugin: faces.find(({ admission }) => admission !== undefined) } as const;
   return retry("controllers failed; retrying", services, async () => {
-    if (!tasks.isInUse) await runUntilWorkloadsExist(services);
-    await tasks.run({ kind: "workloads" }, services);
+    if (!tasks.isInUse) await runUntilWorkloadsExist(task, services);
+    await tasks.run(task, services);
   });
 }
 
-async function runUntilWorkloadsExist(services: TaskServices): Promise<void> {
+async function runUntilWorkloadsExist(task: Task, services: TaskServices): Promise<void> {
   const stop = new AbortController();
   let running: Promise<void> | undefined;
   try {
     await untilExists(workloadTriggers, services, () => {
-      running = runTask({ kind: "workloads" }, { ...services, signal: stop.signal });
+      running = runTask(task, { ...services, signal: stop.signal });
     });
   } finally {
     stop.abort();

@@ -26,7 +26,8 @@ void new Channel<object, ThreadApi>(workerData as MessagePort, {
 });
 
 parentPort?.on("message", (port: TaskPort) =>
-  acceptTask(port, async (task, services) =>
-    runTask(task.kind === "workloads" ? task : { ...task, plugin: await loadPlugin(task.plugin) }, services),
-  ),
+  acceptTask(port, async (task, services) => {
+    if (task.kind !== "workloads") return runTask({ ...task, plugin: await loadPlugin(task.plugin) }, services);
+    return runTask({ ...task, plugin: task.plugin && (await loadPlugin(task.plugin)) }, services);
+  }),
 );

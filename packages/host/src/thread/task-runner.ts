@@ -79,7 +79,11 @@ export class TaskRunner implements AsyncDisposable {
   /** Runs a task until the signal aborts. Rejects if it fails to start, or with `FACE_THREAD_FAILED`; the caller starts it again. */
   async run(task: Task, services: TaskServices): Promise<void> {
     services.signal.throwIfAborted();
-    if (task.kind === "workloads") return this.#runInThread(task.kind, task, services);
+    if (task.kind === "workloads") {
+      const source = task.plugin?.source;
+      if (task.plugin !== undefined && source === undefined) return runTask(task, services);
+      return this.#runInThread(task.kind, { ...task, plugin: structuredClone(source) }, services);
+    }
     const { plugin } = task;
     if (task.kind === "face" && plugin.source === undefined) {
       // The plugin of a package that was installed late learns its source when it is loaded.

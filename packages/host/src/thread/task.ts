@@ -15,6 +15,7 @@ import type {
 import { keySpace } from "@revoada/fabric/key-space";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { lazyReviewer } from "./lazy-reviewer.ts";
 
 /** Work whose cost users control: a served face, the controller of a face, or the built-in controllers with the scheduler. */
 export type Task<Plugin = FacePlugin> =
@@ -27,7 +28,8 @@ export type Task<Plugin = FacePlugin> =
       readonly memoryBytes?: number;
     }
   | { readonly kind: "controller"; readonly plugin: Plugin }
-  | { readonly kind: "workloads"; readonly plugin?: undefined };
+  /** `plugin` reviews the controllers' writes. */
+  | { readonly kind: "workloads"; readonly plugin?: Plugin | undefined };
 
 /** What a task uses of its node. */
 export interface TaskServices extends Omit<ServedFaceContext, "node" | "objects" | "keys" | "space" | "formats"> {
@@ -65,6 +67,7 @@ async function start(task: Task, services: TaskServices): Promise<AsyncDisposabl
     const { workloadDuty } = await import("@revoada/workload");
     return workloadDuty({
       ...{ codec, random, leases },
+      reviewer: lazyReviewer(task.plugin, { ...context, objects }),
       nodes: () => nodes,
       placement: () => strategy().placement,
       sessions: () => strategy().sessions,

@@ -27,6 +27,7 @@ import { nextTime } from "./next-time.ts";
 import { Mirror } from "./mirror.ts";
 import type { WorkloadDutyOptions } from "./options.ts";
 import { RestoreWait } from "./restore-wait.ts";
+import { ReviewRunner } from "./review-runner.ts";
 import { isAt, ownKey, toTransaction } from "./transaction.ts";
 
 /** The most writes in one transaction. Halved after a conflict. */
@@ -131,7 +132,7 @@ export class WorkloadDriver implements AsyncDisposable {
     const activation = await activate({ keys: this.#keys, objects: this.#objects, codec, catalog });
     await this.#readEpoch();
     const state = new ClusterState();
-    const engine = new Engine(state);
+    const engine = new Engine(state, this.#options.reviewer !== undefined);
     const mirror = new Mirror(state, engine, logger, activation.since > 0);
     const sessions = await this.#keys.range(sessionRange, { consistency: "linearizable" });
     const claims = await this.#keys.range({ ...claimRange, revision: sessions.revision });
@@ -195,6 +196,8 @@ export class WorkloadDriver implements AsyncDisposable {
     const { state, engine, inbox, list } = session;
     const { clock } = this.#context;
     let { certificateAuthority } = this.#options;
+    const { reviewer } = this.#options;
+    const reviews = reviewer && new ReviewRunner(reviewer, engine, this.#context, () => inbox.wake());
     while (!this.#signal.aborted) {
       this.#applyChanges(session);
       await list.advance();
@@ -207,6 +210,7 @@ export class WorkloadDriver implements AsyncDisposable {
       this.#readStrategy(session);
       const untilEpochMs = await this.#endRestoration(state);
       const wallMs = clock.wallMs();
+      reviews?.advance(wallMs);
       const nextMs = engine.queueDue(wallMs);
       if (engine.isIdle && !engine.hasEvents && !list.isScanning) {
         await inbox.wait(Math.min(maxWaitMs, Math.max(1, Math.min(untilEpochMs, nextMs - wallMs))));
@@ -220,6 +224,7 @@ export class WorkloadDriver implements AsyncDisposable {
       });
       this.#context.metrics.observe("revoada_workload_turn_ms", clock.monotonicMs() - startMs);
       this.#reportFailures(engine);
+      reviews?.start();
       if (staged.writes.length + staged.claims.length > 0) await this.#write(staged, session);
       else {
         engine.commit(0);

@@ -1,5 +1,6 @@
 import type { ClusterNodes, Leases, PlacementStrategy, Random, SessionStrategy } from "@revoada/fabric";
 import type { ObjectCodec } from "@revoada/fabric/objects";
+import type { WriteReviewer } from "../faces/write-reviewer.ts";
 
 /** Options of {@link workloadDuty}. */
 export interface WorkloadDutyOptions {
@@ -16,6 +17,8 @@ export interface WorkloadDutyOptions {
   readonly leases?: Pick<Leases, "list">;
   /** The certificate of the cluster's authority, as PEM: each namespace gets a copy in the ConfigMap `kube-root-ca.crt`. */
   readonly certificateAuthority?: () => Promise<string>;
+  /** Runs admission policies and webhooks on the controllers' writes. Without it, new pods wait for an API server, and collectors delete nothing that a rule matches. */
+  readonly reviewer?: WriteReviewer | undefined;
   /** Calls `listener` when that certificate may have changed, until the returned function is called. */
   readonly onAuthorityChange?: (listener: () => void) => () => void;
 }

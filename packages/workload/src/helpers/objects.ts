@@ -38,6 +38,13 @@ export function groupOf(apiVersion: string): string | undefined {
   return slash < 0 ? undefined : apiVersion.slice(0, slash);
 }
 
+/** The resource of a built-in kind, such as `networkpolicies`. */
+export function pluralOf(kind: string): string {
+  const name = kind.toLowerCase();
+  if (name.endsWith("s")) return name.endsWith("ss") ? `${name}es` : name;
+  return /[^aeiou]y$/.test(name) ? `${name.slice(0, -1)}ies` : `${name}s`;
+}
+
 /** The catalog reference of an object. */
 export function refOf(object: KubernetesObject): ResourceRef {
   const { name, namespace } = object.metadata;

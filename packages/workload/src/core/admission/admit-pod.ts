@@ -143,10 +143,14 @@ export function hasPodAdmission(list: ObjectLister): boolean {
     .some(({ resources = [] }) => resources.some((resource) => /^(pods|\*)(\/\*)?$/.test(resource)));
 }
 
-/** Admits a pod that a controller creates. The returned quotas must be written in the same transaction as the pod. */
+/**
+ * Admits a pod that a controller creates. The returned quotas must be written in the same transaction as the pod. Unless policies and webhooks have
+ * reviewed it, it gets a gate if they cover pods.
+ */
 export function admitPod(
   given: Pod,
   list: ObjectLister,
+  isReviewed = false,
 ): { readonly pod: Pod; readonly quotas: readonly ResourceQuota[] } | Refusal {
   const { name, generateName, namespace = "" } = given.metadata;
   // The prefix instead of the random name, so that repeated refusals are counted in one event.
@@ -173,7 +177,7 @@ export function admitPod(
   if ("refusal" in completed) return refuse(completed.refusal);
   const { pod } = completed;
   // Webhooks may add what the checks below require, so the API server checks gated pods after mutating them.
-  const isGated = hasPodAdmission(list);
+  const isGated = !isReviewed && hasPodAdmission(list);
   const violation = podSecurityViolation(pod.spec, namespaceObject, "enforce");
   const refusal = violation === undefined ? limitRangeRefusal(pod, limitRanges) : `violates ${violation}`;
   if (refusal !== undefined && !isGated) return refuse(refusal);

@@ -59,7 +59,8 @@ export function withCountedPods(list: ObjectLister, isReplaced: (pod: Pod) => bo
   return (kind, ...rest) => (kind === "ResourceQuota" ? [...list(kind, ...rest)].map(counted) : list(kind, ...rest));
 }
 
-function isExempt(pod: Pod, namespace: KubernetesObject | undefined): boolean {
+/** True for the pod of a face that its namespace exempts from admission. */
+export function isExempt(pod: Pod, namespace: KubernetesObject | undefined): boolean {
   const faces = namespace?.metadata.annotations?.[exemptFacesAnnotation]?.split(",") ?? [];
   return faces.some((face) => face.trim() === faceOfPod(pod));
 }

@@ -82,7 +82,8 @@ function trim(cronJob: CronJob, jobs: readonly Job[], plan: Plan): void {
     ["Failed", failedJobsHistoryLimit],
   ] as const) {
     const finished = oldestFirst.filter(({ status }) => isConditionTrue(status?.conditions, type));
-    for (const job of finished.slice(0, Math.max(0, finished.length - limit))) if (!plan.isFull) plan.remove(job);
+    for (const job of finished.slice(0, Math.max(0, finished.length - limit)))
+      if (!plan.isFull) plan.tryRemove(job, cronJob);
   }
 }
 

@@ -177,7 +177,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
     const pods = wanted.get(nodeOf(pod) ?? "");
     if (pods === undefined) misplaced.push(pod);
     // A finished pod is recreated.
-    else if (isPodFinished(pod)) plan.remove(pod);
+    else if (isPodFinished(pod)) plan.tryRemove(pod, set);
     else pods.push(pod);
   }
   if (set.metadata.deletionTimestamp === undefined) {
@@ -187,8 +187,7 @@ export function reconcileDaemonSet(view: DaemonSetView, moment: Moment): Plan {
     for (const pod of new Set([...misplaced, ...removed, ...wanted.values().flatMap(duplicatesAmong)])) {
       if (plan.isFull) break;
       if (pod.metadata.deletionTimestamp !== undefined) continue;
-      plan.remove(pod);
-      tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
+      if (plan.tryRemove(pod, set)) tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
     }
     const empty = [...wanted].filter(([, pods]) => pods.length === 0).map(([node]) => node);
     for (const node of [...empty, ...surged]) {

@@ -142,7 +142,8 @@ function isManaged({ metadata }: EndpointSlice): boolean {
 
 /** A terminating Service gets no new objects. The garbage collector or the namespace controller would delete them again, without end. */
 function write(service: Service, next: KubernetesObject, before: KubernetesObject | undefined, plan: Plan): void {
-  if (before === undefined ? service.metadata.deletionTimestamp === undefined : !isSame(next, before)) plan.put(next);
+  if (before === undefined ? service.metadata.deletionTimestamp === undefined : !isSame(next, before))
+    plan.attemptFor(service, () => plan.put(next));
 }
 
 function writeSlices(

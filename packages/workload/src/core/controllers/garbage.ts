@@ -93,7 +93,8 @@ function finalize(object: KubernetesObject, view: ClusterView, plan: Plan): void
   if (!finalizers.includes(foregroundFinalizer)) return;
   for (const dependent of dependents) {
     if (plan.isFull) return;
-    if (dependent.metadata.deletionTimestamp === undefined) collect(dependent, view, plan);
+    if (dependent.metadata.deletionTimestamp === undefined)
+      plan.attemptFor(dependent, () => collect(dependent, view, plan));
   }
   const isBlocking = ({ metadata }: KubernetesObject): boolean =>
     (metadata.ownerReferences ?? []).some(

@@ -1,5 +1,6 @@
 import { withCondition } from "../../helpers/conditions.ts";
 import { isSame } from "../../helpers/canonical.ts";
+import { pluralOf } from "../../helpers/objects.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { ConfigMap, Namespace, ServiceAccount } from "../../types/core.ts";
 import type { Condition, KubernetesObject } from "../../types/meta.ts";
@@ -9,12 +10,6 @@ import { type Moment, newIdentity, Plan } from "./plan.ts";
 const contentFinalizer = "kubernetes";
 export const rootCertificates = "kube-root-ca.crt";
 
-function pluralOf(kind: string): string {
-  const name = kind.toLowerCase();
-  if (name.endsWith("s")) return name.endsWith("ss") ? `${name}es` : name;
-  return /[^aeiou]y$/.test(name) ? `${name.slice(0, -1)}ies` : `${name}s`;
-}
-
 function countsText(names: readonly string[]): string {
   const counts = new Map<string, number>();
   for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
@@ -22,8 +17,22 @@ function countsText(names: readonly string[]): string {
   return parts.toSorted().join(", ");
 }
 
+/** `refusals`: the first of each kind. */
+function contentFailure(refusals: readonly string[]): Condition {
+  const type = "NamespaceDeletionContentFailure";
+  if (refusals.length === 0) {
+    const message = "All content successfully deleted, may be waiting on finalization";
+    return { type, status: "False", reason: "ContentDeleted", message };
+  }
+  const message = `Failed to delete all resource types, ${refusals.length} remaining: ${refusals.toSorted().join(", ")}`;
+  return { type, status: "True", reason: "ContentDeletionFailed", message };
+}
+
 /** The conditions of a terminating namespace. */
-function remainingConditions(remaining: readonly KubernetesObject[]): readonly Condition[] {
+function remainingConditions(
+  remaining: readonly KubernetesObject[],
+  refusals: readonly string[],
+): readonly Condition[] {
   const condition = (type: string, isTrue: boolean, reason: string, message: string): Condition => ({
     type,
     status: isTrue ? "True" : "False",
@@ -51,12 +60,7 @@ function remainingConditions(remaining: readonly KubernetesObject[]): readonly C
       "ParsedGroupVersions",
       "All legacy kube types successfully parsed",
     ),
-    condition(
-      "NamespaceDeletionContentFailure",
-      false,
-      "ContentDeleted",
-      "All content successfully deleted, may be waiting on finalization",
-    ),
+    contentFailure(refusals),
     kinds === ""
       ? condition("NamespaceContentRemaining", false, "ContentRemoved", "All content successfully removed")
       : condition("NamespaceContentRemaining", true, "SomeResourcesRemain", `Some resources are remaining: ${kinds}`),
@@ -87,20 +91,27 @@ function terminate({ namespace, content, isContentComplete }: NamespaceView, pla
   const objects = [...content];
   const hasPods = objects.some(({ apiVersion, kind }) => apiVersion === "v1" && kind === "Pod");
   const remaining: KubernetesObject[] = [];
+  const refusals = new Map<string, string>();
+  let isUnderReview = false;
   for (const object of objects) {
     if (plan.isFull) return;
-    if (object.metadata.deletionTimestamp === undefined && (!hasPods || isWorkload(object))) plan.remove(object);
+    const isDue = object.metadata.deletionTimestamp === undefined && (!hasPods || isWorkload(object));
+    const obstacle = isDue ? plan.attempt(() => plan.remove(object)) : undefined;
+    if (obstacle?.refusal === undefined) isUnderReview ||= obstacle !== undefined;
+    else if (!refusals.has(object.kind)) refusals.set(object.kind, obstacle.refusal);
     if (!plan.drops(object)) remaining.push(object);
   }
-  if (!isContentComplete) return;
+  if (isUnderReview || (!isContentComplete && refusals.size === 0)) return;
   // No schema has checked this field.
   const finalizers = [namespace.spec?.finalizers ?? []]
     .flat()
     .filter((one) => one !== contentFinalizer || remaining.length > 0);
-  if (finalizers.length === 0 && (namespace.metadata.finalizers ?? []).length === 0) return plan.drop(namespace);
+  const isHeld = finalizers.length > 0 || (namespace.metadata.finalizers ?? []).length > 0 || refusals.size > 0;
+  if (!isHeld) return plan.drop(namespace);
   const now = timestamp(plan.moment.wallMs);
   let { conditions } = namespace.status ?? {};
-  for (const condition of remainingConditions(remaining)) conditions = withCondition(conditions, condition, now);
+  for (const condition of remainingConditions(remaining, [...refusals.values()]))
+    conditions = withCondition(conditions, condition, now);
   const next: Namespace = {
     ...namespace,
     spec: { ...namespace.spec, finalizers },
@@ -145,7 +156,7 @@ export function reconcileNamespace(view: NamespaceView, moment: Moment): Plan {
     kind: "ServiceAccount",
     metadata: { ...metadata, name: "default" },
   };
-  if (find(account.kind, account.metadata.name) === undefined) plan.put(account);
+  if (find(account.kind, account.metadata.name) === undefined) plan.attemptFor(namespace, () => plan.put(account));
   const stored: ConfigMap | undefined = find("ConfigMap", rootCertificates);
   if (certificateAuthority === undefined || stored?.data?.["ca.crt"] === certificateAuthority) return plan;
   const certificates: ConfigMap = {
@@ -154,6 +165,6 @@ export function reconcileNamespace(view: NamespaceView, moment: Moment): Plan {
     metadata: stored?.metadata ?? { ...metadata, uid: moment.uid(), name: rootCertificates },
     data: { "ca.crt": certificateAuthority },
   };
-  plan.put(certificates);
+  plan.attemptFor(namespace, () => plan.put(certificates));
   return plan;
 }

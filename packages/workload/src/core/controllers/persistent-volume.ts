@@ -125,11 +125,31 @@ function phaseOf(volume: PersistentVolume, { index }: ClusterView): string {
   return isUsed && volume.status?.phase === "Bound" ? "Bound" : "Released";
 }
 
+/** A new phase has its time, and the `message` if one is given. */
+function inPhase(volume: PersistentVolume, phase: string, { moment }: Plan, message?: string): PersistentVolume {
+  const { message: _, ...rest } = volume.status ?? {};
+  const status = volume.status?.phase === "Failed" ? rest : volume.status;
+  const transition = phase !== volume.status?.phase && { lastPhaseTransitionTime: timestamp(moment.wallMs) };
+  return { ...volume, status: { ...status, phase, ...transition, ...(message !== undefined && { message }) } };
+}
+
+/** A node deletes the files of a volume as soon as it is released, so the deletion of the object is reviewed before that. */
+function isKeptByAdmission(volume: PersistentVolume, plan: Plan): boolean {
+  if (volume.status?.phase === "Released" || volume.metadata.deletionTimestamp !== undefined) return false;
+  const obstacle = plan.obstacleTo({ object: volume, isGone: true });
+  if (obstacle?.refusal === undefined) return obstacle !== undefined;
+  const { refusal: message, isNew } = obstacle;
+  const failed = inPhase(volume, "Failed", plan, message);
+  if (!isSame(failed, volume)) plan.put(failed);
+  if (isNew) plan.event({ about: volume, type: "Warning", reason: "VolumeFailedDelete", message, component });
+  return true;
+}
+
 function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): void {
   const phase = phaseOf(volume, view);
   const { deletionTimestamp, finalizers = [] } = volume.metadata;
-  const transition = phase !== volume.status?.phase && { lastPhaseTransitionTime: timestamp(plan.moment.wallMs) };
-  let next: PersistentVolume | undefined = { ...volume, status: { ...volume.status, phase, ...transition } };
+  let next: PersistentVolume | undefined = inPhase(volume, phase, plan);
+  if (isReclaimable(next) && !isPlaceholder(volume) && isKeptByAdmission(volume, plan)) return;
   if (phase === "Released" && isPlaceholder(volume)) next = undefined;
   else if (isReclaimable(next)) {
     // Its node deletes the directory and then the object, unless it has left the cluster.

@@ -12,6 +12,8 @@ import { withDataSources } from "../../defaults/volume.ts";
 import { admitPod, type ObjectLister } from "../admission/admit-pod.ts";
 import { limitRangeRefusal } from "../admission/limit-range.ts";
 import { chargeQuotas } from "../admission/quota.ts";
+import { type Admission, type Obstacle, refusalEvents } from "../admission/verdict.ts";
+import type { PlannedWrite } from "../admission/write-requests.ts";
 import { afterDeletion } from "./lifecycle.ts";
 import { dispensablePod, podLimit } from "./pod-limit.ts";
 
@@ -37,6 +39,8 @@ export interface Moment {
   readonly list?: ObjectLister;
   /** Finds the pods that count towards their owner's limit. */
   readonly dependents?: Pick<ObjectIndex, "countOwnedBy" | "ownedBy">;
+  /** Absent if the cluster has no policies or webhooks. */
+  readonly admission?: Admission | undefined;
 }
 
 /** The metadata that an API server gives a new object. */
@@ -49,10 +53,18 @@ const admissionRetryMs = 10_000;
 /** A plan is committed atomically, together with others, and a transaction has at most 1,024 operations. */
 const maxWrites = 200;
 
+function firstRefusal(obstacles: readonly Obstacle[]): Obstacle | undefined {
+  return obstacles.find(({ refusal }) => refusal !== undefined) ?? obstacles[0];
+}
+
 /** The result of a reconcile: writes, events and a requeue time. */
 export class Plan {
   readonly moment: Moment;
-  readonly #writes = new Map<string, { readonly object: KubernetesObject; readonly isGone: boolean }>();
+  #writes = new Map<string, PlannedWrite>();
+  /** The writes that need no further verdict. */
+  #admitted: Set<PlannedWrite> | undefined;
+  /** A creation that is under review. The plan goes on as if it were admitted, so that the reviews of all its objects run together. */
+  #awaited: Obstacle | undefined;
   readonly events: EventRecord[] = [];
   /** Claim changes by pod uid. Undefined releases the claim. */
   readonly claims: Map<string, PodClaim | undefined> = new Map();
@@ -62,6 +74,8 @@ export class Plan {
   readonly patience: Map<string, Revision | 0> = new Map();
   /** Why admission refused an object of this plan. */
   createFailure: string | undefined;
+  /** Why admission refused a write of {@link attemptFor}. */
+  attemptFailure: string | undefined;
   #againAtMs = Number.POSITIVE_INFINITY;
   #addedPods = 0;
   /** Includes the quota charges of this plan. */
@@ -78,7 +92,7 @@ export class Plan {
   }
 
   /** At most one write for each object; the last one counts. `isGone`: the object is deleted. */
-  get writes(): readonly { readonly object: KubernetesObject; readonly isGone: boolean }[] {
+  get writes(): readonly PlannedWrite[] {
     return [...this.#writes.values()];
   }
 
@@ -101,12 +115,94 @@ export class Plan {
     this.#writes.set(refText(refOf(object)), { object, isGone: false });
   }
 
+  /**
+   * Makes the changes of `change` only if policies and webhooks admit all its writes now, and otherwise returns why not. A write outside of an attempt
+   * holds up the whole plan.
+   */
+  attempt(change: () => void): Obstacle | undefined {
+    if (this.moment.admission === undefined) return void change();
+    const writes = new Map(this.#writes);
+    const claims = [...this.claims];
+    const eventCount = this.events.length;
+    change();
+    const added = [...this.#writes].filter(([key, write]) => writes.get(key) !== write);
+    const obstacle = firstRefusal(added.flatMap(([key, write]) => this.#judge(key, write) ?? []));
+    if (obstacle === undefined) return undefined;
+    this.#writes = writes;
+    this.events.length = eventCount;
+    this.claims.clear();
+    for (const [podUid, claim] of claims) this.claims.set(podUid, claim);
+    return obstacle;
+  }
+
+  /** An {@link attempt} whose refusal becomes a warning about an object. Returns true if the changes were made. */
+  attemptFor(about: KubernetesObject, change: () => void): boolean {
+    const obstacle = this.attempt(change);
+    if (obstacle === undefined) return true;
+    this.attemptFailure ??= obstacle.refusal;
+    this.events.push(...refusalEvents(obstacle, about));
+    return false;
+  }
+
+  /** {@link remove} as an attempt of its own, for `owner`. */
+  tryRemove(object: KubernetesObject, owner: KubernetesObject): boolean {
+    return this.attemptFor(owner, () => this.remove(object));
+  }
+
+  /** What admission has against a write, which is not made. */
+  obstacleTo(write: PlannedWrite): Obstacle | undefined {
+    const verdict = this.moment.admission?.judge(write);
+    return verdict === undefined || "admitted" in verdict ? undefined : verdict;
+  }
+
+  /** Judges the remaining writes of a finished plan. With an obstacle, nothing of the plan may be written. */
+  conclude(): Obstacle | undefined {
+    if (this.moment.admission === undefined) return undefined;
+    const obstacles = this.#awaited === undefined ? [] : [this.#awaited];
+    // While a creation is awaited, the other writes may still change.
+    for (const [key, write] of this.#awaited === undefined ? [...this.#writes] : []) {
+      const obstacle = this.#judge(key, write);
+      if (obstacle?.isDispensable === true) {
+        this.#writes.delete(key);
+        this.events.push(...refusalEvents(obstacle, write.object));
+      } else if (obstacle !== undefined) obstacles.push(obstacle);
+    }
+    return firstRefusal(obstacles);
+  }
+
+  /** Replaces a write with the admitted one. */
+  #judge(key: string, write: PlannedWrite): Obstacle | undefined {
+    if (this.#admitted?.has(write) === true) return undefined;
+    const verdict = this.moment.admission?.judge(write) ?? { admitted: write };
+    if (!("admitted" in verdict)) return verdict;
+    if (verdict.admitted === undefined) this.#writes.delete(key);
+    else this.#putAdmitted(verdict.admitted);
+    return undefined;
+  }
+
+  #putAdmitted(write: PlannedWrite): void {
+    this.#writes.set(refText(refOf(write.object)), write);
+    if (this.moment.admission !== undefined) (this.#admitted ??= new Set()).add(write);
+  }
+
+  /** A new object with the mutations of policies and webhooks, which precede the built-in checks. */
+  #reviewed<Type extends KubernetesObject>(object: Type): { readonly object: Type } | { readonly refusal: string } {
+    const verdict = this.moment.admission?.judge({ object, isGone: false });
+    if (verdict === undefined) return { object };
+    if ("admitted" in verdict) return { object: (verdict.admitted?.object ?? object) as Type };
+    if (verdict.refusal !== undefined) return { refusal: verdict.refusal };
+    this.#awaited = verdict;
+    return { object };
+  }
+
   /** Creates a pod through admission. If it is refused, records an event on `owner`, schedules a retry and returns undefined. */
   createPod(pod: Pod, owner: KubernetesObject, component: string): Pod | undefined {
-    const result = this.#makeRoom(pod, owner) ?? admitPod(pod, this.#list);
+    const reviewed = this.#makeRoom(pod, owner) ?? this.#reviewed(pod);
+    const result =
+      "refusal" in reviewed ? reviewed : admitPod(reviewed.object, this.#list, this.moment.admission?.canReview);
     if ("pod" in result) {
       this.#addedPods += 1;
-      for (const object of [result.pod, ...result.quotas]) this.put(object);
+      for (const object of [result.pod, ...result.quotas]) this.#putAdmitted({ object, isGone: false });
       return result.pod;
     }
     // A random name would change the owner's status on each attempt, and so trigger the next one.
@@ -130,13 +226,19 @@ export class Plan {
 
   /** Like {@link createPod}, for a PersistentVolumeClaim. Returns false if it is refused. */
   createVolumeClaim(wanted: PersistentVolumeClaim, owner: KubernetesObject, component: string): boolean {
-    const claim = { ...wanted, spec: withDataSources(wanted.spec ?? {}) };
+    const reviewed = this.#reviewed({ ...wanted, spec: withDataSources(wanted.spec ?? {}) });
+    if ("refusal" in reviewed) {
+      this.#refuse(reviewed.refusal, owner, component);
+      return false;
+    }
+    const claim = reviewed.object;
     const { name, namespace = "" } = claim.metadata;
     const resource = "persistentvolumeclaims";
     const refusal = limitRangeRefusal(claim, [...this.#list("LimitRange", undefined, namespace)]);
     const quotas = [...this.#list("ResourceQuota", undefined, namespace)];
     const result = refusal === undefined ? chargeQuotas(quotas, resource, claim) : { refusal };
-    if ("quotas" in result) for (const object of [claim, ...result.quotas]) this.put(object);
+    if ("quotas" in result)
+      for (const object of [claim, ...result.quotas]) this.#putAdmitted({ object, isGone: false });
     else this.#refuse(`${resource} "${name}" is forbidden: ${result.refusal}`, owner, component);
     return "quotas" in result;
   }

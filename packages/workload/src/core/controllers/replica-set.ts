@@ -52,12 +52,12 @@ function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
     .map(({ pod }) => pod);
 }
 
-function deleteOldEvictedPods(pods: readonly Pod[], plan: Plan): void {
+function deleteOldEvictedPods(owner: ReplicaSet, pods: readonly Pod[], plan: Plan): void {
   const evicted = pods.filter(
     (pod) => ["Evicted", "NodePorts"].includes(pod.status?.reason ?? "") && isPodFinished(pod),
   );
   for (const pod of evicted.toSorted((one, other) => createdMs(other) - createdMs(one)).slice(keptEvictedPods))
-    if (!plan.isFull) plan.remove(pod);
+    if (!plan.isFull) plan.tryRemove(pod, owner);
 }
 
 /** Sets the `ReplicaFailure` condition, or removes it if there is no `message`. */
@@ -65,9 +65,10 @@ export function withReplicaFailure(
   conditions: readonly Condition[] | undefined,
   message: string | undefined,
   now: string,
+  reason = "FailedCreate",
 ): readonly Condition[] {
   if (message === undefined) return (conditions ?? []).filter(({ type }) => type !== "ReplicaFailure");
-  return withCondition(conditions, { type: "ReplicaFailure", status: "True", reason: "FailedCreate", message }, now);
+  return withCondition(conditions, { type: "ReplicaFailure", status: "True", reason, message }, now);
 }
 
 /** A ReplicationController differs from a ReplicaSet only in its selector, which is a plain map of labels. */
@@ -84,7 +85,13 @@ function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): Rep
   const terminating = pods.filter((pod) => pod.metadata.deletionTimestamp !== undefined && !isPodFinished(pod));
   const availableFrom = active.map((pod) => availableFromMs(pod, minReadySeconds));
   for (const atMs of availableFrom) plan.again(atMs);
-  const conditions = withReplicaFailure(replicaSet.status?.conditions, plan.createFailure, timestamp(wallMs));
+  const reason = plan.createFailure === undefined ? "FailedDelete" : "FailedCreate";
+  const conditions = withReplicaFailure(
+    replicaSet.status?.conditions,
+    plan.createFailure ?? plan.attemptFailure,
+    timestamp(wallMs),
+    reason,
+  );
   const generation = replicaSet.metadata.generation ?? replicaSet.status?.observedGeneration;
   return {
     replicas: active.length,
@@ -115,11 +122,10 @@ export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly
     const surplus = Math.min(maxBurst, active.length - replicas);
     for (const pod of surplus > 0 ? podsToDelete(active, surplus) : []) {
       if (plan.isFull) break;
-      plan.remove(pod);
-      deleted.add(pod);
+      if (plan.tryRemove(pod, replicaSet)) deleted.add(pod);
     }
   }
-  deleteOldEvictedPods(owned, plan);
+  deleteOldEvictedPods(replicaSet, owned, plan);
   const tell = (reason: string, message: string): void =>
     plan.event({ about: replicaSet, type: "Normal", reason, message, component });
   for (const pod of created) tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);

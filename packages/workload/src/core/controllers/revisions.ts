@@ -84,5 +84,5 @@ export function trimHistory(
   const idle = all.filter((one) => one !== current && !used.has(markOf(owner, one)));
   const surplus = idle.length - (owner.spec.revisionHistoryLimit ?? 10);
   const oldestFirst = idle.toSorted((one, other) => counterOf(one.revision) - counterOf(other.revision));
-  for (const revision of oldestFirst.slice(0, Math.max(0, surplus))) plan.remove(revision);
+  for (const revision of oldestFirst.slice(0, Math.max(0, surplus))) plan.tryRemove(revision, owner);
 }

@@ -1,6 +1,10 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
+import type { WriteOutcome } from "../../contract/controller-writes.ts";
 import type { PodClaim } from "../../contract/session.ts";
 import type { ObjectLister } from "../admission/admit-pod.ts";
+import { admissionGroup } from "../admission/admission-rules.ts";
+import { refusalEvents } from "../admission/verdict.ts";
+import { accountOfComponent } from "../admission/write-requests.ts";
 import type { Moment, Plan } from "../controllers/plan.ts";
 import { countedEvent, eventName, eventNamespace, type EventRecord } from "../../events/event-record.ts";
 import { refOf, refText } from "../../helpers/objects.ts";
@@ -12,6 +16,7 @@ import type { Known } from "./cluster-view.ts";
 import { ContendedTasks } from "./contended-tasks.ts";
 import { controllers } from "./controllers.ts";
 import { type Indexed, kindKey, usable } from "./object-index.ts";
+import { Reviews, type TaskAdmission, type TaskReview } from "./reviews.ts";
 import { taskKey, TaskQueue, type Task } from "./tasks.ts";
 import { scheduling, tasksAfter } from "./triggers.ts";
 
@@ -44,6 +49,10 @@ export interface Staged {
 
 /** Events that are written in one transaction. */
 const maxEvents = 100;
+/** Further events are dropped while this many wait for a verdict. */
+const maxHeldEvents = 1_000;
+/** The controller in the task of an event that waits for a verdict. */
+const eventWriter = "event-writer";
 
 /** A change of these may let admission accept a pod that it refused. */
 const admissionKinds: ReadonlySet<string> = new Set(["/ResourceQuota", "/LimitRange", "/ServiceAccount"]);
@@ -101,6 +110,9 @@ export class Engine {
   readonly #refused = new Buckets<Task>();
   /** The tasks of paused controllers, by controller and key. */
   readonly #paused = new Map<string, Map<string, Task>>();
+  readonly #reviews: Reviews;
+  /** The events that wait for a verdict, by the key of their task. */
+  readonly #heldEvents = new Map<string, EventRecord>();
   #events: EventRecord[] = [];
   #eventsUnderWay: EventRecord[] = [];
   #stagedEvents: EventRecord[] = [];
@@ -115,8 +127,10 @@ export class Engine {
     return items.map(({ object }) => object);
   };
 
-  constructor(view: ClusterState) {
+  /** `canReview`: the caller has the reviews of {@link takeReviews} run. */
+  constructor(view: ClusterState, canReview = false) {
     this.#view = view;
+    this.#reviews = new Reviews(view, canReview);
   }
 
   /** True if no task waits. Events may still have to be written. */
@@ -161,11 +175,34 @@ export class Engine {
     if (after !== undefined)
       this.#addAll(tasksAfter({ ...(before === undefined ? {} : { before }), after }, this.#view));
     else if (before !== undefined) this.#addAll(tasksAfter({ before }, this.#view));
+    this.#noteRules(ref);
     if (!admissionKinds.has(kindKey(ref))) return;
     for (const [key, task] of this.#refused.get(ref.namespace ?? "")) {
       this.#refused.delete(ref.namespace ?? "", key);
       this.add(task);
     }
+  }
+
+  /** The writes whose review is to start now. Each must be passed to {@link finishReview}. */
+  takeReviews(): readonly TaskReview[] {
+    return this.#reviews.take();
+  }
+
+  /** Records a verdict, and queues the task that waits for it. */
+  finishReview(review: TaskReview, outcome: WriteOutcome, wallMs: number): void {
+    this.#reviews.finish(review, outcome, wallMs);
+    this.#resume(review.owner);
+  }
+
+  #noteRules({ group }: ResourceRef): void {
+    if (group === admissionGroup) for (const task of this.#reviews.reset()) this.#resume(task);
+  }
+
+  #resume(task: Task): void {
+    const record = this.#heldEvents.get(taskKey(task));
+    if (record === undefined) return this.add(task);
+    this.#heldEvents.delete(taskKey(task));
+    this.#events.push(record);
   }
 
   /** Queues the tasks that are due. Returns a time before which no other is due, or `Infinity`. */
@@ -243,6 +280,7 @@ export class Engine {
     for (const { ref, item } of this.#before.values()) {
       if (item === undefined) this.#view.index.delete(ref);
       else this.#view.index.set(item);
+      this.#noteRules(ref);
     }
     for (const [podUid, claim] of this.#claimsBefore) {
       if (claim === undefined) this.#view.claims.delete(podUid);
@@ -263,8 +301,22 @@ export class Engine {
     for (const record of this.#eventsUnderWay) {
       const ref = { kind: "Event", namespace: eventNamespace(record.about), name: eventName(record) };
       const current = this.#view.index.usable<Event>(ref);
-      this.#put(countedEvent(current, record, moment.wallMs));
+      const event = this.#admitEvent(countedEvent(current, record, moment.wallMs), record, moment.wallMs);
+      if (event !== undefined) this.#put(event);
     }
+  }
+
+  /** Undefined for an event that has to wait, or is refused. As in Kubernetes, a refused one is not tried again. */
+  #admitEvent(event: Event, record: EventRecord, wallMs: number): KubernetesObject | undefined {
+    const task = { controller: eventWriter, ref: refOf(event) };
+    const admission = this.#reviews.open(task, wallMs, accountOfComponent(record.component));
+    if (admission === undefined) return event;
+    if (this.#heldEvents.size >= maxHeldEvents) return undefined;
+    const verdict = admission.judge({ object: event, isGone: false });
+    admission.close([]);
+    if ("admitted" in verdict || verdict.refusal !== undefined) this.#reviews.forget(task);
+    else this.#heldEvents.set(taskKey(task), record);
+    return "admitted" in verdict ? verdict.admitted?.object : undefined;
   }
 
   #clear(): void {
@@ -286,13 +338,17 @@ export class Engine {
     this.#alarms.delete(key);
     this.#refused.delete(task.ref.namespace ?? "", key);
     const controller = controllers.get(task.controller);
+    const admission = this.#reviews.open(task, moment.wallMs);
     try {
-      const result = controller?.reconcile(this.#view, task.ref, moment);
-      if (result === undefined) return;
+      const result = controller?.reconcile(this.#view, task.ref, admission ? { ...moment, admission } : moment);
+      if (result === undefined) return admission?.close([]);
       const { plan, isDone } = "plan" in result ? result : { plan: result, isDone: !result.isFull };
-      this.#stage(plan);
-      if (mayWait(task)) for (const { object } of plan.writes) this.#contended.recordWrite(task, refOf(object));
-      if (!isDone) this.add(task);
+      if (admission === undefined || this.#admit(task, plan, admission)) {
+        this.#stage(plan);
+        if (mayWait(task)) for (const { object } of plan.writes) this.#contended.recordWrite(task, refOf(object));
+        // A plan from which admission has taken all writes would be made again at once.
+        if (!isDone && (admission === undefined || plan.writeCount > 0)) this.add(task);
+      }
       if (plan.againAtMs < Number.POSITIVE_INFINITY) this.#alarms.set(key, { task, atMs: plan.againAtMs });
       this.#nextAlarmMs = Math.min(this.#nextAlarmMs, plan.againAtMs);
       if (plan.createFailure !== undefined) this.#refused.set(task.ref.namespace ?? "", key, task);
@@ -303,6 +359,19 @@ export class Engine {
       if (about !== undefined)
         this.report({ about, type: "Warning", reason: "InvalidObject", message, component: task.controller });
     }
+  }
+
+  /** Returns false if the plan must not be staged, because a write is refused or has no verdict yet. */
+  #admit(task: Task, plan: Plan, admission: TaskAdmission): boolean {
+    const obstacle = plan.conclude();
+    admission.close(obstacle === undefined ? plan.writes : []);
+    plan.again(admission.retryAtMs);
+    // A pod that has been refused is no longer a new one.
+    if (task.ref === scheduling.ref && task !== scheduling && Number.isFinite(admission.retryAtMs))
+      this.add(scheduling);
+    const about = this.#view.index.usable(task.ref);
+    if (obstacle !== undefined && about !== undefined) this.#events.push(...refusalEvents(obstacle, about));
+    return obstacle === undefined;
   }
 
   #put(object: KubernetesObject, isGone = false): void {

@@ -1,5 +1,5 @@
 import type { ResourceRef } from "@revoada/fabric";
-import { groupOf } from "../../helpers/objects.ts";
+import { groupOf, pluralOf } from "../../helpers/objects.ts";
 import type { KubernetesObject, OwnerReference } from "../../types/meta.ts";
 import { kindKey } from "./object-index.ts";
 
@@ -30,7 +30,7 @@ interface Definition extends KubernetesObject {
     readonly group?: string;
     readonly service?: object;
     readonly scope?: string;
-    readonly names?: { readonly kind?: string };
+    readonly names?: { readonly kind?: string; readonly plural?: string };
     readonly versions?: readonly {
       readonly storage?: boolean;
       readonly subresources?: { readonly scale?: { readonly specReplicasPath?: string } };
@@ -46,6 +46,7 @@ export function definesKinds({ group }: ResourceRef): boolean {
 /** What controllers need to know about the kinds of owners. Entries outlive their definitions, as dependents can. */
 export class KnownKinds {
   readonly #custom = new Map<string, { readonly isNamespaced: boolean; readonly replicasPath: string | undefined }>();
+  readonly #plurals = new Map<string, string>();
   /** Groups whose objects are stored by an extension server. */
   readonly #aggregated = new Set<string>();
   readonly #stored = new Set(["/Namespace", "/Node", "/PersistentVolume"]);
@@ -56,6 +57,7 @@ export class KnownKinds {
     if (service) this.#aggregated.add(group);
     if (names?.kind === undefined) return false;
     const key = kindKey({ group, kind: names.kind });
+    if (typeof names.plural === "string") this.#plurals.set(key, names.plural);
     const before = this.#custom.get(key)?.replicasPath;
     const path = versions.find(({ storage }) => storage)?.subresources?.scale?.specReplicasPath;
     const replicasPath = typeof path === "string" ? path : undefined;
@@ -78,6 +80,11 @@ export class KnownKinds {
     // These take their content with them, which a mistyped reference must not cause.
     const hasContent = kindKey(dependent) === "/Namespace" || definesKinds(dependent);
     return !(hasContent || reservedGroups.has(group) || this.#aggregated.has(group));
+  }
+
+  /** The name of a kind's resource in the Kubernetes API. */
+  pluralOf(ref: ResourceRef): string {
+    return this.#plurals.get(kindKey(ref)) ?? pluralOf(ref.kind);
   }
 
   /** The desired replicas of an owner; undefined if it does not state them. */

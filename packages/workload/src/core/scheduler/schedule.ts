@@ -110,7 +110,7 @@ class Placement {
   readonly preemption: Preemption;
   #groups: SingletonGroups | undefined;
   /** Claims that got their node in this call, by namespace and name. */
-  readonly #claimed = new Map<string, string>();
+  readonly #claimed = new Map<string, { readonly node: string; readonly by: string }>();
   /** True once a placement has taken a volume that the view still shows as free. That ends the pass. */
   hasTakenVolume = false;
 
@@ -150,6 +150,12 @@ class Placement {
       ? undefined
       : this.preemption.makeRoom(pod, (state) => this.#volumeRefusals(pod, { claims, holds }, state) === undefined);
     return { reason: "Unschedulable", message: absence ?? refusalText(best.refusals), nominatedNode };
+  }
+
+  /** Forgets the volumes of a placement that admission has held up. Its room stays taken for this pass, so that the pods after it do not all get the same node. */
+  releaseVolumes(pod: Pod): void {
+    this.hasTakenVolume = false;
+    for (const [claim, { by }] of this.#claimed) if (by === pod.metadata.uid) this.#claimed.delete(claim);
   }
 
   get #singletons(): SingletonGroups {
@@ -221,7 +227,7 @@ class Placement {
   }
 
   #nodeOf(claim: PersistentVolumeClaim): string | undefined {
-    return nodeOfClaim(claim) ?? this.#claimed.get(`${claim.metadata.namespace}/${claim.metadata.name}`);
+    return nodeOfClaim(claim) ?? this.#claimed.get(`${claim.metadata.namespace}/${claim.metadata.name}`)?.node;
   }
 
   #bind(pod: Pod, state: NodeState, claims: readonly PersistentVolumeClaim[]): Refusal | undefined {
@@ -247,7 +253,7 @@ class Placement {
       const [pinned, volume] = [boundClaim(claim, state.name), choice.existing.get(claim)];
       if (volume === undefined) plan.put(pinned);
       else bindVolume(pinned, volume, plan);
-      this.#claimed.set(`${claim.metadata.namespace}/${claim.metadata.name}`, state.name);
+      this.#claimed.set(`${claim.metadata.namespace}/${claim.metadata.name}`, { node: state.name, by: uid });
     }
     if (isSingletonPod(pod)) {
       const claim = { node: state.name, namespace, name, group: groupOfPod(this.#view, pod) };
@@ -268,8 +274,8 @@ function reportRefusal(pod: Pod, { reason, message, nominatedNode }: Refusal, pl
   if (isKnown && isObserved && pod.status?.nominatedNodeName === nominatedNode) return;
   const status = scheduledStatus(pod, { status: "False", reason, message }, plan);
   plan.put({ ...pod, status: { ...status, ...(nominatedNode && { nominatedNodeName: nominatedNode }) } } as Pod);
-  // With a node in view, a wait for a volume is the normal course.
-  if (isKnown || (reason === "WaitingForVolume" && nominatedNode !== undefined)) return;
+  // A gate, or a wait for a volume with a node in view, is the normal course.
+  if (isKnown || reason === "SchedulingGated" || (reason === "WaitingForVolume" && nominatedNode !== undefined)) return;
   plan.event({ about: pod, type: "Warning", reason: "FailedScheduling", message, component });
 }
 
@@ -280,6 +286,30 @@ function tryPlace(view: ClusterView, placement: Placement, pod: Pod): Refusal | 
   } catch (error) {
     return { reason: "SchedulerError", message: `the pod cannot be processed: ${String(error)}` };
   }
+}
+
+/** Binds a pod or nominates a node for it. Returns why it waits, if that is still to be reported. */
+function advance(view: ClusterView, placement: Placement, pod: Pod, plan: Plan): Refusal | "advanced" | undefined {
+  const refusal = tryPlace(view, placement, pod);
+  placement.preemption.nominate(pod, refusal?.nominatedNode);
+  if (refusal === undefined) return "advanced";
+  if (isBound(pod)) return undefined;
+  if (refusal.nominatedNode === pod.status?.nominatedNodeName) return refusal;
+  // A nomination must commit with the deletion of its victims, or other pods would take the room.
+  reportRefusal(pod, refusal, plan);
+  return "advanced";
+}
+
+/** Like {@link advance}, unless a policy or webhook refuses a write or has yet to answer. */
+function advanceIfAdmitted(...given: Parameters<typeof advance>): ReturnType<typeof advance> {
+  const [, placement, pod, plan] = given;
+  let result: ReturnType<typeof advance>;
+  const obstacle = plan.attempt(() => (result = advance(...given)));
+  if (obstacle === undefined) return result;
+  placement.releaseVolumes(pod);
+  if (obstacle.refusal === undefined || isBound(pod)) return undefined;
+  const what = obstacle.operation === "DELETE" ? "preemption" : "Binding rejected";
+  return { reason: "SchedulerError", message: `${what}: ${obstacle.refusal}` };
 }
 
 /** Binds up to 50 of the pending pods among these. `isDone` is false if more remain. */
@@ -297,18 +327,11 @@ export function schedule(
   for (const pod of pods) {
     if (placed >= maxPlacements || plan.isFull || placement.hasTakenVolume) return { plan, isDone: false };
     if (placement.preemption.isVictim(pod)) continue;
-    const refusal = tryPlace(view, placement, pod);
-    placement.preemption.nominate(pod, refusal?.nominatedNode);
-    if (refusal === undefined) placed += 1;
-    else if (isBound(pod)) continue;
-    else if (refusal.nominatedNode === pod.status?.nominatedNodeName) refused.push([pod, refusal]);
-    else {
-      // A nomination must commit with the deletion of its victims, or other pods would take the room.
-      reportRefusal(pod, refusal, plan);
-      placed += 1;
-    }
+    const result = advanceIfAdmitted(view, placement, pod, plan);
+    if (result === "advanced") placed += 1;
+    else if (result !== undefined) refused.push([pod, result]);
   }
-  for (const [pod, refusal] of refused) if (!plan.isFull) reportRefusal(pod, refusal, plan);
+  for (const [pod, refusal] of refused) if (!plan.isFull) plan.attemptFor(pod, () => reportRefusal(pod, refusal, plan));
   if (plan.isFull) plan.again(moment.wallMs + reportPauseMs);
   return { plan, isDone: true };
 }

@@ -1,6 +1,8 @@
 import { asSingleton } from "../../../contract/pod-marks.ts";
 import { isSame } from "../../../helpers/canonical.ts";
+import { withCondition } from "../../../helpers/conditions.ts";
 import { counterOf } from "../../../helpers/int64.ts";
+import { timestamp } from "../../../helpers/time.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
 import type { Pod } from "../../../types/pod.ts";
 import { claimOwned } from "../owned.ts";
@@ -71,7 +73,7 @@ function cleanUp(deployment: Deployment, old: readonly Release[], plan: Plan): v
   );
   const surplus = idle.length - (deployment.spec.revisionHistoryLimit ?? 10);
   const byRevision = idle.toSorted((one, other) => Number(revisionOf(one.replicaSet) - revisionOf(other.replicaSet)));
-  for (const { replicaSet } of byRevision.slice(0, Math.max(0, surplus))) plan.remove(replicaSet);
+  for (const { replicaSet } of byRevision.slice(0, Math.max(0, surplus))) plan.tryRemove(replicaSet, deployment);
 }
 
 /** Gives the current ReplicaSet the highest revision and the Deployment's annotations. */
@@ -121,7 +123,27 @@ export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan 
     if (deployment.spec.paused === true || isComplete({ deployment, current, old, isNew }))
       cleanUp(deployment, old, plan);
   }
+  const obstacle = isNew && current ? plan.obstacleTo({ object: current.replicaSet, isGone: false }) : undefined;
+  if (obstacle?.refusal !== undefined)
+    return failedCreation(
+      deployment,
+      `Failed to create new replica set "${replicaSet?.metadata.name}": ${obstacle.refusal}`,
+      obstacle.isNew,
+      moment,
+    );
   writeStatus({ deployment, current, old, isNew }, plan);
+  return plan;
+}
+
+/** Leaves the old ReplicaSets as they are, and says why. */
+function failedCreation(deployment: Deployment, message: string, isNews: boolean, moment: Moment): Plan {
+  const plan = new Plan(moment);
+  const reason = "ReplicaSetCreateError";
+  const condition = { type: "Progressing", status: "False", reason, message } as const;
+  const conditions = withCondition(deployment.status?.conditions, condition, timestamp(moment.wallMs));
+  if (!isSame(conditions, deployment.status?.conditions))
+    plan.put({ ...deployment, status: { ...deployment.status, conditions } } as Deployment);
+  if (isNews) plan.event({ about: deployment, type: "Warning", reason, message, component });
   return plan;
 }
 

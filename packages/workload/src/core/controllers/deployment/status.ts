@@ -105,7 +105,7 @@ export function statusOf(rollout: Rollout, plan: Plan): DeploymentStatus {
   let conditions = withCondition(status.conditions, availableCondition(rollout, counts, now), now);
   if (progress !== undefined) conditions = withCondition(conditions, progress, now);
   const failure = conditionOf(rollout.current?.replicaSet.status?.conditions, "ReplicaFailure");
-  conditions = withReplicaFailure(conditions, failure?.message, now);
+  conditions = withReplicaFailure(conditions, failure?.message, now, failure?.reason);
   // As in Kubernetes, counts of 0 are left out.
   const shown = Object.entries(counts).filter(([, count]) => count > 0);
   const generation = metadata.generation ?? status.observedGeneration;

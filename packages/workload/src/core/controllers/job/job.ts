@@ -87,8 +87,8 @@ function remove(job: Job, active: readonly Pod[], surplus: readonly Pod[], plan:
   const kept = new Set(active);
   for (const pod of surplus) {
     if (plan.isFull) break;
+    if (!plan.tryRemove(asCounted(pod), job)) continue;
     kept.delete(pod);
-    plan.remove(asCounted(pod));
     recordEvent(job, "SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`, plan);
   }
   return [...kept];

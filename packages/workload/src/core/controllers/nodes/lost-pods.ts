@@ -8,7 +8,7 @@ import { isPodFinished } from "../../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Condition } from "../../../types/meta.ts";
 import type { Pod } from "../../../types/pod.ts";
-import { type ClusterView, standingOf, taintOf } from "../../engine/cluster-view.ts";
+import { type ClusterView, type NodeStanding, standingOf, taintOf } from "../../engine/cluster-view.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { externalUsesOf } from "../../storage/external-uses.ts";
 import { whyVolumeStays } from "../../storage/fencing.ts";
@@ -26,8 +26,8 @@ function notReady(pod: Pod, reason: string, message: string, plan: Plan): void {
   const condition: Condition = { type: "Ready", status: "False", reason, message };
   const conditions = withCondition(pod.status?.conditions, condition, now);
   if (conditions === pod.status?.conditions) return;
-  plan.put({ ...pod, status: { ...pod.status, conditions } } as Pod);
-  plan.event({ about: pod, type: "Warning", reason, message, component });
+  if (plan.attemptFor(pod, () => plan.put({ ...pod, status: { ...pod.status, conditions } } as Pod)))
+    plan.event({ about: pod, type: "Warning", reason, message, component });
 }
 
 /** Deletes a pod of a lost node, so that its controller replaces it. A pod of a Job that may have started fails instead, so that the Job counts it. */
@@ -88,6 +88,16 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
   return tolerated === Infinity ? endless(view, node, tolerates) : `${tolerates} for ${tolerated / 1000} s`;
 }
 
+function replaceIfSafe(view: ClusterView, pod: Pod, node: string, standing: NodeStanding, plan: Plan): void {
+  const { uid = "" } = pod.metadata;
+  if (!isSingletonPod(pod)) {
+    // The node may just have announced a planned restart.
+    plan.expectSession(node, view.sessions.get(node));
+    replace(view, pod, node, plan);
+  } else if (releaseIfStopped(view, node, uid, plan)) replace(view, pod, node, plan);
+  else if (standing !== "restarting") notReady(pod, "WaitingForSessionEnd", describeWait(view, node, uid, plan), plan);
+}
+
 /** Releases the claims of pods that were force-deleted, or that finished without their agent's knowledge. */
 function releaseOrphans(view: ClusterView, node: string, plan: Plan): void {
   for (const [uid, { value }] of view.claims) {
@@ -116,26 +126,25 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
   for (const { object } of view.index.podsOnNode(node)) {
     if (plan.isFull) break;
     const pod = object as Pod;
-    const { uid = "", creationTimestamp, deletionTimestamp } = pod.metadata;
+    const { creationTimestamp, deletionTimestamp } = pod.metadata;
     if (standing === "restarting" && (!isSingletonPod(pod) || view.sessions.has(node))) continue;
     const waitUntilMs =
       isUnknown || isPinnedReplacement(pod) ? (timeOf(creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
     plan.again(waitUntilMs);
     if (waitUntilMs > moment.wallMs) continue;
     if (isPodFinished(pod)) {
-      if (standing === "removed" || deletionTimestamp !== undefined) dropOrRecreate(pod, plan);
+      if (standing === "removed" || deletionTimestamp !== undefined)
+        plan.attemptFor(pod, () => dropOrRecreate(pod, plan));
       continue;
     }
     const stays = standing === "removed" ? undefined : whyStays(view, pod, node, plan);
     if (stays !== undefined) {
       if (standing === "lost") notReady(pod, "NodeLost", stays, plan);
-    } else if (!isSingletonPod(pod)) {
-      // The node may just have announced a planned restart.
-      plan.expectSession(node, view.sessions.get(node));
-      replace(view, pod, node, plan);
-    } else if (releaseIfStopped(view, node, uid, plan)) replace(view, pod, node, plan);
-    else if (standing !== "restarting")
-      notReady(pod, "WaitingForSessionEnd", describeWait(view, node, uid, plan), plan);
+      continue;
+    }
+    const refusal = plan.attempt(() => replaceIfSafe(view, pod, node, standing, plan))?.refusal;
+    // Services must stop sending to it all the same.
+    if (refusal !== undefined) notReady(pod, "NodeLost", `node ${node} was lost, and the pod stays: ${refusal}`, plan);
   }
   return plan;
 }

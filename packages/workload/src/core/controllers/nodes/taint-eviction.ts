@@ -57,8 +57,7 @@ export function reconcileTaints(node: Node, pods: Iterable<{ readonly object: un
     plan.again(evictAtMs);
     if (evictAtMs > moment.wallMs) continue;
     // The agent may be unable to confirm the deletion.
-    if (strands) plan.drop(pod);
-    else plan.remove(disrupted(pod, moment));
+    if (!plan.attemptFor(pod, () => (strands ? plan.drop(pod) : plan.remove(disrupted(pod, moment))))) continue;
     const message = `Marking for deletion Pod ${pod.metadata.namespace}/${pod.metadata.name}`;
     plan.event({
       about: pod,

@@ -161,8 +161,7 @@ class Step {
   }
 
   #remove(ordinal: number, pod: Pod): void {
-    if (this.plan.isFull) return;
-    this.plan.remove(pod);
+    if (this.plan.isFull || !this.plan.tryRemove(pod, this.set)) return;
     if (this.plan.drops(pod)) this.pods.delete(ordinal);
     this.#notify(`delete Pod ${pod.metadata.name} in StatefulSet ${this.set.metadata.name} successful`);
   }
