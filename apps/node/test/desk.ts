@@ -26,6 +26,7 @@ export interface Desk {
 export async function desk(
   config: Partial<NodeConfig> = {},
   release: (undo: () => void | Promise<void>) => void = onTestFinished,
+  logger = silentLogger,
 ): Promise<Desk> {
   const folder = temporaryDirectory(release);
   const node = await startNode({
@@ -40,7 +41,7 @@ export async function desk(
       logLevel: "silent",
       ...config,
     },
-    logger: silentLogger,
+    logger,
     signal: new AbortController().signal,
   });
   release(() => node.stop());

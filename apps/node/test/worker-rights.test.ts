@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { remoteCatalog } from "@revoada/catalog";
 import { joinCluster } from "@revoada/formation";
-import { silentLogger, type StoreId } from "@revoada/fabric";
+import { type Logger, silentLogger, type StoreId } from "@revoada/fabric";
 import { privateKey, resourceKey } from "@revoada/fabric/objects";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
@@ -13,6 +13,12 @@ import { Stranger } from "./processes/stranger.ts";
 
 const releases: (() => void | Promise<void>)[] = [];
 let master: Desk;
+const refusedWrites: unknown[] = [];
+const logger: Logger = {
+  ...silentLogger,
+  child: () => logger,
+  warn: (message, fields) => void (message === "refused a write of a restricted node" && refusedWrites.push(fields)),
+};
 
 const files = {
   "pod.yaml": `
@@ -86,7 +92,7 @@ function shows(line: string, pattern: RegExp): Promise<unknown> {
 }
 
 beforeAll(async () => {
-  master = await desk({ name: "master" }, (undo) => releases.unshift(undo));
+  master = await desk({ name: "master" }, (undo) => releases.unshift(undo), logger);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(master.folder, name), text);
   await Promise.all([
     joined("worker", "--role worker", { processes: "own-user", faces: [{ package: "@revoada/face-bare-metal" }] }),
@@ -150,6 +156,9 @@ describe("a restricted worker", () => {
     await master.run("delete pod single");
     await until("the pod to be gone", async () => (await master.run("get pod single")).code === 4 || undefined);
   });
+
+  test("has had no write refused but that of content add, which the master has logged", () =>
+    expect(refusedWrites).toEqual([{ peer: "worker", refusal: expect.stringContaining("content:file/map.yaml") }]));
 });
 
 test("a restricted observer registers itself and reads its replica, but changes nothing", async () => {
@@ -178,6 +187,7 @@ test("a peer with a worker's key is refused by the master itself", async () => {
     () => transport.request(token.voters[0]!, { name: "/revoada/access/1", channel: "bulk" }, encrypt),
   ])
     await expect(attempt()).rejects.toMatchObject({ code: "CLUSTER_NODE_RESTRICTED" });
+  expect(refusedWrites).toContainEqual({ peer: expect.any(String), refusal: expect.stringContaining("cannot write") });
   const { entries } = await catalog.range({ start: Uint8Array.of(0), end: Uint8Array.of(255, 255) });
   const everything = entries.map(({ value }) => Buffer.from(value).toString()).join("");
   expect(["kubeletVersion", "hidden", "nowhere"].map((word) => everything.includes(word))).toEqual([

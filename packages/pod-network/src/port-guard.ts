@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import type { ObjectCatalog, ObjectValue } from "@revoada/fabric";
+import { isFabricError, type Logger, type ObjectCatalog, type ObjectValue } from "@revoada/fabric";
 import { field } from "./core/fields.ts";
 import { type Cidr, isLoopback } from "./core/ipv4.ts";
 import type { HostPort } from "./core/port-rules.ts";
@@ -16,6 +16,8 @@ const bootMs = 60_000;
 export interface PortGuardOptions {
   readonly node: { readonly name: string; readonly address: string };
   readonly objects: Pick<ObjectCatalog, "list" | "write">;
+  /** Gets a warning if the report of the ports is refused. */
+  readonly logger?: Logger | undefined;
   /** Aborts requests to the catalog. */
   readonly signal: AbortSignal;
 }
@@ -38,6 +40,8 @@ export class PortGuard {
   #inherited: { readonly entries: Set<string>; readonly untilMs: number } | undefined;
   #forwarded: ReadonlySet<string> = new Set();
   #isReporting = false;
+  /** The last report, if it was refused. */
+  #refused: string | undefined;
 
   constructor(options: PortGuardOptions) {
     this.#options = options;
@@ -98,8 +102,12 @@ export class PortGuard {
       };
       const value = { ...self.value, metadata: { ...(self.value["metadata"] as ObjectValue), annotations } };
       await objects.write({ expect: [{ ref, revision }], writes: [{ type: "put", ref, value }] }, { signal });
-    } catch {
-      // The rules protect the ports whether or not the cluster knows.
+      this.#refused = undefined;
+    } catch (error) {
+      // The rules protect the ports whether or not the cluster knows. Others report a missing quorum.
+      if (!isFabricError(error, "CLUSTER_NODE_RESTRICTED") || this.#refused === used) return;
+      this.#refused = used;
+      this.#options.logger?.warn("failed to report the ports in use", { error: error.message });
     } finally {
       this.#isReporting = false;
     }

@@ -63,7 +63,12 @@ const event = (host: string, reason = "Started") =>
 function stored(): readonly any[] {
   return [
     object("Node", "w", {}, { spec: { providerID: `revoada://${id}`, taints: [{ key: "a", effect: "NoSchedule" }] } }),
-    object("Node", "m", {}, { spec: { podCIDR: "10.244.0.0/24" } }),
+    object(
+      "Node",
+      "m",
+      {},
+      { spec: { podCIDR: "10.244.0.0/24" }, status: { addresses: [{ type: "InternalIP", address: "192.0.2.1" }] } },
+    ),
     pod("mine", "w"),
     pod("theirs", "m"),
     pod("pending", undefined),
@@ -149,6 +154,9 @@ const edited = (kind: string, name: string, edit: (value: any) => unknown) => {
 const changing = (kind: string, name: string, edit: (value: any) => unknown) => (scene: Scene) =>
   scene.write(edited(kind, name, edit));
 
+const using = (ports: string) =>
+  changing("Node", "w", (one) => (one.metadata.annotations = { "revoada.dev/used-ports": ports }));
+
 function claiming(range: string, gateway = range.replace(/0\/\d+$/, "1")) {
   const address = {
     apiVersion: "networking.k8s.io/v1",
@@ -176,6 +184,7 @@ describe("a restricted node may", () => {
   test.each<[string, (scene: Scene) => Promise<{ succeeded: boolean }>]>([
     ["register again", ({ write }) => write(registeredNode(find("Node", "w"), registration))],
     ["claim a free pod range", ({ write }) => write(...claiming("10.244.1.0/24"))],
+    ["report the ports that it uses", using("192.0.2.2:22/tcp =172.17.0.1:53/udp")],
     ["report its pod's status", changing("Pod", "mine", (one) => (one.status = { phase: "Running" }))],
     ["report ports", changing("Pod", "mine", (one) => (one.metadata.annotations = { "revoada.dev/ports": "{}" }))],
     ["report for a face", changing("Pod", "task", (one) => (one.metadata.annotations["a.revoada.dev/report"] = "{}"))],
@@ -211,6 +220,7 @@ describe("a restricted node may not", () => {
     ["label itself", changing("Node", "w", (one) => (one.metadata.labels = { vault: "true" }))],
     ["remove its taint", changing("Node", "w", (one) => delete one.spec.taints)],
     ["annotate itself", changing("Node", "w", (one) => (one.metadata.annotations = { "revoada.dev/cordoned": "" }))],
+    ["report a port of another node as used", using("192.0.2.1:443/tcp")],
     ["take another id", changing("Node", "w", (one) => (one.spec.providerID = "revoada://other"))],
     ["delete its Node", ({ remove }) => remove(find("Node", "w"))],
     ["change another Node", changing("Node", "m", (one) => (one.status = {}))],

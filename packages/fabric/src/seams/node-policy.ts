@@ -9,6 +9,8 @@ export interface LimitedPeer {
   readonly name: () => string | undefined;
   /** False while it has full rights. An operator can withdraw them at any time. */
   readonly isRestricted: () => boolean;
+  /** To be called with the message of each write or lease that the policy refuses. The replica logs it. */
+  readonly onRefusedWrite?: (refusal: string) => void;
 }
 
 /** Decides what restricted nodes may read and write. */

@@ -7,6 +7,7 @@ import { encodeRightsCommand, fullRightsIn, type FullRights } from "../machine/f
 import { openResult } from "../machine/result.ts";
 import type { LeaderTools } from "../operator/tools.ts";
 import type { NodeNames } from "./node-names.ts";
+import { RefusalLog } from "./refusal-log.ts";
 
 export interface NodeRightsOptions extends LeaderTools {
   readonly names: NodeNames;
@@ -51,7 +52,13 @@ export class NodeRights {
     const known = this.#catalogs.get(id);
     if (known !== undefined) return known;
     for (const other of this.#catalogs.keys()) if (!formationView.isKnown(other)) this.#catalogs.delete(other);
-    const peer: LimitedPeer = { id, name: () => names.of(id), isRestricted: () => this.isRestricted(id) };
+    const refusals = new RefusalLog(this.#options);
+    const peer: LimitedPeer = {
+      id,
+      name: () => names.of(id),
+      isRestricted: () => this.isRestricted(id),
+      onRefusedWrite: (refusal) => refusals.record(names.of(id) ?? shortId(id), refusal),
+    };
     const limited = policy.catalogFor(peer, catalog);
     this.#catalogs.set(id, limited);
     return limited;

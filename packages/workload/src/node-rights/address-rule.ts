@@ -6,7 +6,8 @@ import type { KubernetesObject } from "../types/meta.ts";
 import type { EndpointSlice, Service } from "../types/service.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 
-interface FloatingAddress extends KubernetesObject {
+/** The record of who holds an address. */
+export interface FloatingAddress extends KubernetesObject {
   readonly spec?: { readonly holder?: string; readonly nodeId?: string };
 }
 

@@ -2,6 +2,7 @@ import {
   type Catalog,
   type CatalogEvent,
   FabricError,
+  isFabricError,
   type LeaseId,
   type LeaseOptions,
   type Leases,
@@ -45,24 +46,29 @@ function restrictedCatalog(peer: LimitedPeer, catalog: Catalog, options: NodeAut
     if (name === undefined)
       throw new FabricError("RAFT_NO_QUORUM", "no name is committed for this node", { retryable: true });
     if (known?.reads.node === name) return known;
-    const leases = new NodeLeases(name, catalog.leases);
-    const writes = new NodeWrites({ id: peer.id, name }, catalog, leases, options);
-    return (known = { reads: new NodeReads(name, catalog, options), writes, leases });
+    const own = new NodeLeases(name, catalog.leases);
+    const writes = new NodeWrites({ id: peer.id, name }, catalog, own, options);
+    return (known = { reads: new NodeReads(name, catalog, options), writes, leases: own });
   };
   const view = policyView(catalog, options.codec);
   const forbid = (action: string): void => {
     if (peer.isRestricted()) throw new NodeRestrictedError(action);
   };
   const askSpace = catalog.askSpace?.bind(catalog);
+  const report = (error: unknown): never => {
+    if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) peer.onRefusedWrite?.(error.message);
+    throw error;
+  };
+  const leases = restrictedLeases(catalog.leases, () => rights()?.leases, forbid);
   return {
-    leases: restrictedLeases(catalog.leases, () => rights()?.leases, forbid),
+    leases: { ...leases, grant: (request, call) => leases.grant(request, call).catch(report) },
     revision: () => catalog.revision(),
     compactedRevision: () => catalog.compactedRevision(),
     counts: () => catalog.counts(),
     get: async (key, read) => (rights()?.reads ?? catalog).get(key, read),
     range: async (request, read) =>
       (isInPolicyView(request.start) ? view : (rights()?.reads ?? catalog)).range(request, read),
-    txn: async (transaction, call) => (rights()?.writes ?? catalog).txn(transaction, call),
+    txn: async (transaction, call) => (rights()?.writes ?? catalog).txn(transaction, call).catch(report),
     watch(request) {
       if (isInPolicyView(request.start)) return view.watch(request);
       const { start, end = keyAfter(start), signal } = request;

@@ -6,10 +6,13 @@ import type { Node } from "../types/core.ts";
 import type { KubernetesObject } from "../types/meta.ts";
 import type { ObjectChange, RuleContext, Verdict } from "./scope.ts";
 import { isTopologyLabel } from "./storage-rules.ts";
+import { usedPortsFault } from "./used-ports-rule.ts";
 
 /** What the agent and the pod network note on their Node. */
 const ownAnnotations = new Set(
-  ["device-resources", "first-id", "pod-network", "underlay", "wireguard-key"].map((name) => `revoada.dev/${name}`),
+  ["device-resources", "first-id", "pod-network", "underlay", "used-ports", "wireguard-key"].map(
+    (name) => `revoada.dev/${name}`,
+  ),
 ).add("csi.volume.kubernetes.io/nodeid");
 
 interface IpAddress extends KubernetesObject {
@@ -39,6 +42,8 @@ export async function nodeRule({ ref, before, after }: ObjectChange<Node>, conte
   const labels = { ...metadata.labels, ...Object.fromEntries(added) };
   if (!isSame(operatorsPart({ ...former, metadata: { ...metadata, labels } }), operatorsPart(after)))
     return "a node changes neither its labels nor its taints";
+  const portsFault = await usedPortsFault(before, after, context);
+  if (portsFault !== undefined) return portsFault;
   const grants = after.status?.volumesAttached;
   const dropsInherited = grants === undefined && before?.spec?.providerID !== after.spec?.providerID;
   if (!dropsInherited && !isSame(before?.status?.volumesAttached ?? [], grants ?? []))
