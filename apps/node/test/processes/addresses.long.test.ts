@@ -7,6 +7,7 @@ import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstab
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { program } from "../program.ts";
+import { refusedWrites } from "./refused-writes.ts";
 
 const names = ["a", "b", "c"] as const;
 type Name = (typeof names)[number] | "d";
@@ -157,7 +158,9 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
 
     afterAll(async () => {
       for (const machine of Object.values(machines)) await machine[Symbol.asyncDispose]();
+      const refused = refusedWrites(...Object.values(machines).map((one) => join(one.directory, "revoada.log")));
       rmSync(directory, { recursive: true, force: true });
+      expect(refused).toEqual([]);
     });
 
     test("a pool that overlaps a node is refused and changes nothing", async () => {

@@ -7,6 +7,7 @@ import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { program } from "../program.ts";
+import { refusedWrites } from "./refused-writes.ts";
 import { patientStrategy, until } from "./revoada.ts";
 
 /** `a` and `b` share a subnet and route directly. `c` is behind the router and needs VXLAN. */
@@ -24,7 +25,13 @@ export class ContainerCluster implements AsyncDisposable {
   readonly a = new Machine(join(this.directory, "a"));
   readonly b = new Machine(join(this.directory, "b"));
   readonly c = new Machine(join(this.directory, "c"));
+  /** The node that {@link start} joins with a worker token. It serves no face. */
+  readonly #worker: NodeName | undefined;
   #boots = 0;
+
+  constructor(options: { readonly worker?: NodeName } = {}) {
+    this.#worker = options.worker;
+  }
 
   /** Powers all machines on, without nodes. */
   async powerOn(): Promise<void> {
@@ -41,19 +48,24 @@ export class ContainerCluster implements AsyncDisposable {
 
   async start(...flags: readonly string[]): Promise<void> {
     await this.powerOn();
-    await this.up("a", "--bootstrap", "--strategy", patientStrategy(this.directory, "homelab"), ...flags);
-    await Promise.all(
-      (["b", "c"] as const).map((name) => this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags)),
-    );
+    // Two nodes that may vote are too few for three seats.
+    const strategy = patientStrategy(this.directory, this.#worker === undefined ? "homelab" : "solo");
+    await this.up("a", "--bootstrap", "--strategy", strategy, ...flags);
+    const joinNode = async (name: NodeName): Promise<void> => {
+      if (name !== this.#worker) return this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags);
+      const create = () => this.ask("a", (node) => node.createToken({ role: "worker" })).catch(() => undefined);
+      await this.up(name, "--join", await until("a worker token", create, patienceMs));
+    };
+    await Promise.all([joinNode("b"), joinNode("c")]);
     for (const name of ["a", "b", "c"] as const) await this.untilNetworkReady(name);
     const schedulable = async () =>
       (await this.list<Node>("Node")).filter(
         ({ metadata, spec, status }) =>
-          "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {}) &&
+          (this.#worker !== undefined || "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {})) &&
           spec?.taints === undefined &&
           status?.runtimeHandlers?.some(({ name }) => name === "cri") === true,
       );
-    await until("three schedulable masters", async () => (await schedulable())[2], patienceMs);
+    await until("three schedulable nodes", async () => (await schedulable())[2], patienceMs);
   }
 
   async boot(name: NodeName): Promise<void> {
@@ -176,7 +188,10 @@ export class ContainerCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const machine of [this.a, this.b, this.c, this.router]) await machine[Symbol.asyncDispose]();
+    const machines = [this.a, this.b, this.c, this.router];
+    for (const machine of machines) await machine[Symbol.asyncDispose]();
+    const refused = refusedWrites(...machines.map(({ directory }) => join(directory, "revoada.log")));
     rmSync(this.directory, { recursive: true, force: true });
+    if (refused.length > 0) throw new Error(refused.join("\n"));
   }
 }

@@ -77,7 +77,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     });
 
   beforeAll(async () => {
-    cluster = new ContainerCluster();
+    cluster = new ContainerCluster({ worker: "c" });
     await cluster.start(...api);
     await cluster.apply(web("1"), service("web"));
     pods = await cluster.readyPods("web", 3);
@@ -166,6 +166,19 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     await expect(fromOutside(`${addresses.a}:6443`)).rejects.toThrow("wget");
   });
 
+  test("a worker reports the ports of its host's programs", async () => {
+    await cluster.c.startService("listener", ["busybox", "httpd", "-f", "-p", "8099"]);
+    await cluster.apply(
+      service("second", { type: "LoadBalancer", selector: { app: "solo" }, ports: [{ port: 8099 }] }),
+    );
+    await eventually(async () => {
+      const stored = (await cluster.list<Service>("Service")).find((one) => one.metadata.name === "second");
+      expect(JSON.stringify(stored?.status)).toContain("port 8099/TCP is used by a program on node c");
+    });
+    await cluster.c.signalService("listener", "TERM");
+    await cluster.delete("Service", "second");
+  });
+
   test("the traffic policy Local keeps the client's address and uses no other node", async () => {
     const ports = [{ port: 80, targetPort: 8080, nodePort: 30_081 }];
     await cluster.apply(
@@ -196,9 +209,9 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
       ["first", "first\n"],
       ["second", "first\nsecond\n"],
     ] as const) {
-      await cluster.apply(claim, pod(name, "b", spec));
+      await cluster.apply(claim, pod(name, "c", spec));
       await cluster.readyPods(name, 1);
-      expect(await cluster.exec(name, "cat /data/log", "b")).toBe(log);
+      expect(await cluster.exec(name, "cat /data/log", "c")).toBe(log);
       await cluster.delete("Pod", name);
     }
     const path = (await cluster.list<PersistentVolume>("PersistentVolume"))[0]?.spec?.local?.path ?? "";
@@ -260,7 +273,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
   test("no request fails later than 5 s after a machine is killed, and its pods restart when it boots", async ({
     annotate,
   }) => {
-    const victim = pods.find(({ spec }) => spec.nodeName !== "a")?.spec.nodeName as NodeName;
+    const victim = "c";
     await cluster.apply(pod("pinned", victim, { containers: [container(server, { readinessProbe })] }));
     await cluster.readyPods("pinned", 1);
     const since = await uptime();
@@ -273,7 +286,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     );
     await cluster.readyPods("web", 3, ({ spec }) => spec.nodeName !== victim);
     await cluster.boot(victim);
-    await cluster.up(victim, ...api);
+    await cluster.up(victim);
     const [pinned] = await cluster.readyPods(
       "pinned",
       1,
@@ -306,7 +319,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
   });
 
   test("a node without a runtime proxies node ports to containers", async () => {
-    const token = await cluster.ask("a", (node) => node.createToken());
+    const token = await cluster.ask("a", (node) => node.createToken({ role: "worker" }));
     await cluster.up("router", "--join", token, "--processes", "on");
     expect(await eventually(() => fromOutside(`${routerAddress}:30080`))).toBe("solo");
     expect(await cluster.router.run("nft", "list", "ruleset")).toBe("");
