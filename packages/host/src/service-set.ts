@@ -19,6 +19,7 @@ import { mapAsync, messageOf, ReleaseStack, toPlain, unlessAborted, waitAtMost }
 import { ServiceFailedError } from "./errors.ts";
 
 const startTimeoutMs = 60_000;
+const slowStartMs = 10_000;
 const defaultStepTimeoutMs = 30_000;
 
 /** A service's line in the result of `status`. */
@@ -139,7 +140,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
   statuses(): readonly ServiceReport[] {
     return this.#running.flatMap(({ service: { name }, instance }) => {
       try {
-        const status = instance.status?.(this.#host as Host);
+        const status = notAsync("status", instance.status?.(this.#host as Host));
         if (status === undefined) return [];
         // What cannot be encoded would fail the whole answer.
         const details = JSON.parse(JSON.stringify(status.details ?? null)) as PlainValue;
@@ -156,7 +157,9 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
     const failed = this.#failures.map(({ message }) => serviceProblem(`${message}. Repair it, then restart the node`));
     const reported = this.#running.flatMap(({ service, instance }) => {
       try {
-        return [...(instance.problems?.(this.#host as Host) ?? [])];
+        const problems = [...(notAsync("problems", instance.problems?.(this.#host as Host)) ?? [])];
+        if (!problems.every(isProblem)) throw new Error("each of its problems needs a `subject` and a `message`");
+        return problems;
       } catch (error) {
         return serviceProblem(`the service ${service.name} cannot report its state: ${messageOf(error)}`);
       }
@@ -239,6 +242,18 @@ function serviceProblem(message: string): ServiceProblem {
   return { subject: "service", message, failsHealth: true };
 }
 
+function isProblem(problem: Partial<ServiceProblem> | undefined): boolean {
+  return typeof problem?.subject === "string" && typeof problem.message === "string";
+}
+
+/** Throws for a promise, which a service in plain JavaScript may return. */
+function notAsync<Result>(member: string, result: Result): Result {
+  if (!(result instanceof Promise)) return result;
+  // A rejection that nobody handles ends the process.
+  result.catch(() => undefined);
+  throw new Error(`its \`${member}\` must not be async`);
+}
+
 /** Rejects if the work has not ended in time. The work itself is not stopped. */
 async function within(timeoutMs: number, work: Promise<void>, { clock }: SetHost): Promise<void> {
   const ended = work.then(() => true);
@@ -260,7 +275,11 @@ async function startOne<Host extends SetHost>(
         service: service.name,
       });
   };
-  await within(startTimeoutMs, unlessAborted(start(), signal), host);
+  // The node answers no command meanwhile, so only the log can tell why.
+  const cancelWarning = host.clock.schedule(slowStartMs, () =>
+    host.logger.warn("waiting for a service to start", { service: service.name, timeoutMs: startTimeoutMs }),
+  );
+  await within(startTimeoutMs, unlessAborted(start(), signal), host).finally(cancelWarning);
 }
 
 /** Returns the function that withdraws the method. */

@@ -16,7 +16,8 @@ function service(name: string, instance: Partial<ServiceInstance<Host>>, isOptio
 async function created(...services: NodeService<Host>[]) {
   const set = new ServiceSet<Host>();
   await set.add(services);
-  const host = { control: controlRegistry(), clock: virtualClock(), logger: silentLogger };
+  const logger = { ...silentLogger, warn: vi.fn<Host["logger"]["warn"]>() };
+  const host = { control: controlRegistry(), clock: virtualClock(), logger };
   return { set, host, start: () => set.start(host, signal) };
 }
 
@@ -66,6 +67,34 @@ test("an optional service that does not start in time loses its methods and offe
   const dispose = vi.fn<() => Promise<void>>();
   late.resolve({ [Symbol.asyncDispose]: dispose });
   await expect.poll(() => dispose).toHaveBeenCalledOnce();
+});
+
+test("the log names the service that a slow start waits for", async () => {
+  const { host, start } = await created(service("lamps", { start: never }, true), service("fans", {}));
+  const starting = start();
+  await host.clock.advanceAsync(10_000);
+  expect(host.logger.warn).toHaveBeenCalledWith(expect.any(String), expect.objectContaining({ service: "lamps" }));
+  await host.clock.advanceAsync(50_000);
+  await starting;
+  await host.clock.advanceAsync(60_000);
+  expect(host.logger.warn).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["texts", () => ["broken"], "needs a `subject` and a `message`"],
+  ["null", () => [null], "needs a `subject` and a `message`"],
+  ["a promise that rejects", () => Promise.reject(new Error("no sensor")), "`problems` must not be async"],
+])("a service whose problems are %s is a problem itself", async (_name, problems, reason) => {
+  const { set, start } = await created(service("lamps", { problems: problems as never }));
+  await start();
+  expect(set.problems()).toEqual([{ subject: "service", message: expect.stringContaining(reason), failsHealth: true }]);
+});
+
+test("a status that is a promise is refused, and its rejection is handled", async () => {
+  const status = () => Promise.reject(new Error("no sensor"));
+  const { set, start } = await created(service("lamps", { status: status as never }));
+  await start();
+  expect(set.statuses()).toEqual([{ name: "lamps", summary: expect.stringContaining("`status` must not be async") }]);
 });
 
 test("a key that two services offer is refused", async () => {
