@@ -18,7 +18,7 @@ export async function packageServices(
 ): Promise<readonly NodeService[]> {
   const names = new Set(builtIn.map(({ name }) => name));
   const services: NodeService[] = [];
-  for (const [index, setting] of settings.entries()) {
+  for (const setting of settings) {
     try {
       const service = await packageService(setting);
       if (names.has(service.name))
@@ -30,7 +30,7 @@ export async function packageServices(
         create: () => loadInTime(async () => service.create(), createTimeoutMs),
       });
     } catch (error) {
-      services.push({ name: `services[${index}]`, isOptional: true, create: () => Promise.reject(error) });
+      services.push({ name: setting.package, isOptional: true, create: () => Promise.reject(error) });
     }
   }
   return services;

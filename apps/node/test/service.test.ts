@@ -49,3 +49,9 @@ test("a purge deletes the data that systemd keeps for a dynamic user", async () 
   expect(await runCli(["service", "remove", "--purge", "--root", root], commands, captureIo())).toBe(0);
   expect(readdirSync(join(root, "var/lib"), { recursive: true })).toEqual(["private"]);
 });
+
+test("a removal without a unit says so, and not that the settings are missing", async () => {
+  const io = captureIo();
+  expect(await runCli(["service", "remove", "--purge", "--root", temporaryDirectory()], commands, io)).toBe(1);
+  expect(io.err()).toMatch(/there is no \S+revoada\.service\. .*revoada reset/);
+});

@@ -34,7 +34,7 @@ export const familySummaries: ReadonlyMap<string, string> = new Map([
   ["network-policy", "enforce or pause NetworkPolicies"],
   ["node", "remove or restrict nodes"],
   ["operator", "manage the keys that approve role changes"],
-  ["service", "install or remove the systemd service"],
+  ["service", "install, upgrade or remove the systemd service"],
   ["snapshot", "save and restore all resources"],
   ["strategy", "show or change the timings and the number of voters"],
   ["token", "create, list and revoke join tokens"],

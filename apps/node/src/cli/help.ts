@@ -86,7 +86,7 @@ export function renderOverview(
   })).filter(({ rows }) => rows.length > 0);
   const allRows = sections.flatMap(({ rows }) => rows);
   const lines = [
-    ...wrap("revoada: machines that are equal at boot become one cluster whose shape is a declaration", width),
+    ...wrap("revoada: turns equal machines into one cluster, and runs your programs on it", width),
     "",
     ...sections.flatMap(({ title, rows }) => [`${title}:`, ...columns(rows, width, allRows), ""]),
     ...(isFull ? ["Exit codes:", ...columns(exitCodeTable, width), ""] : []),

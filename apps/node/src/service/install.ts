@@ -114,7 +114,6 @@ export async function removeService(
   options: { readonly purge: boolean },
 ): Promise<{ readonly unit: string }> {
   const path = unitPath(host.root);
-  if (!existsSync(path)) throw new ServiceError(`there is no ${path}`);
   const isStarted = isLive(host.root);
   if (isStarted) systemctl(host.root, "stop", unitName);
   systemctl(host.root, "disable", unitName);

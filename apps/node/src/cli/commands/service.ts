@@ -42,6 +42,12 @@ function hostOf(invocation: Invocation): { readonly root: string; readonly comma
   return { root: resolve(invocation.value("root") ?? "/"), command: ownCommand() };
 }
 
+/** Before the first step, so that none is left half done. An image may belong to any user. */
+function requireRoot(invocation: Invocation, verb: string): void {
+  if (hostOf(invocation).root === "/" && process.getuid?.() !== 0)
+    throw new ServiceError(`only root can ${verb} the service`);
+}
+
 function configOf(invocation: Invocation, fallback: string = serviceConfigFile): string {
   return resolve(invocation.io.workingDirectory, invocation.value("config") ?? fallback);
 }
@@ -59,6 +65,7 @@ export const serviceInstallCommand: CommandSpec = {
     { command: "revoada service install --config /etc/revoada.yaml", meaning: "systemctl status revoada shows it" },
   ],
   run: async (invocation) => {
+    requireRoot(invocation, "install");
     const { installService } = await import("../../service/install.ts");
     const config = configOf(invocation);
     const done = installService(await settingsOf(invocation, config), config, hostOf(invocation));
@@ -121,7 +128,11 @@ export const serviceRemoveCommand: CommandSpec = {
   examples: [{ command: "revoada service remove --purge", meaning: "keeps only the configuration file" }],
   run: async (invocation) => {
     const { removeService, unitPath } = await import("../../service/install.ts");
-    const installed = readIfPresent(unitPath(hostOf(invocation).root)) ?? "";
+    requireRoot(invocation, "remove");
+    const path = unitPath(hostOf(invocation).root);
+    const installed = readIfPresent(path);
+    if (installed === undefined)
+      throw new ServiceError(`there is no ${path}. To delete the data of a stopped node, see revoada reset --help`);
     const config = await settingsOf(invocation, configOf(invocation, configFileOf(installed)));
     const purge = invocation.has("purge");
     const { unit } = await removeService(config, hostOf(invocation), { purge });
