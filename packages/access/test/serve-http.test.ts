@@ -23,8 +23,8 @@ async function setUp() {
     serverCertificate: (names: readonly string[]) =>
       state.hasQuorum ? keys.serverCertificate(names) : Promise.reject(new Error("no quorum")),
   };
+  const tls = { access, names: ["localhost"], directory };
   const serve = (more = {}) => {
-    const tls = { access, names: ["localhost"], directory };
     const options = { host: "127.0.0.1", port: 0, maxConnections: 8, tls, clock: nodes.settable, logger: silentLogger };
     return serveHttp({ ...options, ...more }, () => undefined);
   };
@@ -41,7 +41,7 @@ async function setUp() {
     await using listener = await serve();
     return await fingerprintAt(listener.port);
   };
-  return { nodes, directory, file: join(directory, "certificate.json"), state, serve, serveOnce, fingerprintAt };
+  return { nodes, directory, file: join(directory, "certificate.json"), state, tls, serve, serveOnce, fingerprintAt };
 }
 
 test("without a quorum it starts with its last certificate, and gets a new one when the quorum returns", async () => {
@@ -59,9 +59,19 @@ test("without a quorum it starts with its last certificate, and gets a new one w
   await expect.poll(afterRetry).not.toBe(last);
 });
 
-test("with a quorum it starts with a new certificate", async () => {
-  const { serveOnce } = await setUp();
-  expect(await serveOnce()).not.toBe(await serveOnce());
+test("with other names it starts with a new certificate", async () => {
+  const { tls, serve, serveOnce, fingerprintAt } = await setUp();
+  const last = await serveOnce();
+  await using listener = await serve({ tls: { ...tls, names: ["localhost", "api.example.org"] } });
+  expect(await fingerprintAt(listener.port)).not.toBe(last);
+});
+
+test("with the same names and authority it does not wait for a new certificate", async () => {
+  const { tls, serve, serveOnce, fingerprintAt } = await setUp();
+  const last = await serveOnce();
+  const access = { ...tls.access, serverCertificate: () => new Promise(() => undefined) };
+  await using listener = await serve({ tls: { ...tls, access } });
+  expect(await fingerprintAt(listener.port)).toBe(last);
 });
 
 test.for(["", "null", '{"cert":"x","key":"y","ca":"z"}'])("a last certificate of %j is not used", async (content) => {
