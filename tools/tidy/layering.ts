@@ -111,6 +111,7 @@ export function layeringViolations(candidate: WorkspacePackage, sources: readonl
   const mayImport = narrowed[folder] ?? allowed[tag];
   const itself = manifest.name.slice(scope.length);
   const judge = (specifier: string, place: string): void => {
+    if (specifier.endsWith("/workload/internal")) violations.push(`${place}: ${specifier} is deprecated`);
     const name = ownPackage(specifier);
     if (name === undefined || name === itself || mayImport === undefined || mayImport.includes(name)) return;
     violations.push(`${place}: a ${tag} may not use ${specifier}`);

@@ -4,7 +4,7 @@ import type { Node } from "@revoada/cluster";
 import { silentLogger } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { workloadKeys } from "@revoada/workload";
-import { grantedAnnotation, patienceKey, selectedNodeAnnotation } from "@revoada/workload/internal";
+import { grantedAnnotation, patienceKey, selectedNodeAnnotation } from "@revoada/workload/conventions";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningNode, startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type ContentHash, isFabricError } from "@revoada/fabric";
 import { ByteReader } from "@revoada/fabric/node";
 import { messageOf, toHex, unlessAborted, waitAtMost } from "@revoada/fabric/util";
-import { isMemberNode } from "@revoada/workload/internal";
+import { isMemberNode } from "@revoada/workload/conventions";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { sizeCheck } from "./archive-size.ts";
 import type { Call } from "./calls.ts";

@@ -1,4 +1,4 @@
-import { nodeOfClaim } from "@revoada/workload/internal";
+import { nodeOfClaim } from "@revoada/workload/conventions";
 import { objectOf } from "@revoada/workload/objects";
 import { requireReplace } from "./consent.ts";
 import { reportOf, volumePart } from "./core/manifest.ts";

@@ -4,7 +4,7 @@ import { privateKey } from "@revoada/fabric/objects";
 import { toHex } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import { uuidOf } from "@revoada/workload/controller";
-import { claimRange, patienceRange } from "@revoada/workload/internal";
+import { claimRange, patienceRange } from "@revoada/workload/conventions";
 import { ifGone, isPodFinished, mirrorAnnotation, type Pod } from "@revoada/workload/objects";
 import { requireReplace } from "./consent.ts";
 import { adapt, type Adaptation, adaptedKinds } from "./core/adaptation.ts";

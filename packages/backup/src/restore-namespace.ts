@@ -3,7 +3,7 @@ import { FabricError, isFabricError } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
 import { messageOf, sleep } from "@revoada/fabric/util";
 import { usableObject, uuidOf } from "@revoada/workload/controller";
-import { readAddressPool, volumeHoldKind, whyHeld } from "@revoada/workload/internal";
+import { readAddressPool, volumeHoldKind, whyHeld } from "@revoada/workload/conventions";
 import {
   isPodFinished,
   type KubernetesObject,

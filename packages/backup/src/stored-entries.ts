@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { Catalog, CatalogEntry, CatalogObject, RestoredEntry } from "@revoada/fabric";
 import { findResourceRef, type ObjectCodec, resourceKey } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { faultOf } from "@revoada/workload/admission";
 import { usableObject } from "@revoada/workload/controller";
-import { faultOf } from "@revoada/workload/internal";
 import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
 
 export const codec: ObjectCodec = storedObjectCodec(defaultFormats());

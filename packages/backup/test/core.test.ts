@@ -1,5 +1,5 @@
 import { dayMs } from "@revoada/fabric/util";
-import { localVolume } from "@revoada/workload/internal";
+import { localVolume } from "@revoada/workload/conventions";
 import type { Node, Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { backupsOf, copyTags, manifestTags, partTags, type Snapshot } from "../src/core/listing.ts";

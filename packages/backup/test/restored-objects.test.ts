@@ -1,6 +1,6 @@
 import { memoryCatalog } from "@revoada/fabric/memory";
 import { objectCatalog, resourceKey } from "@revoada/fabric/objects";
-import { localVolume } from "@revoada/workload/internal";
+import { localVolume } from "@revoada/workload/conventions";
 import { type KubernetesObject, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { kindOf, selectorOf } from "../src/core/kinds.ts";

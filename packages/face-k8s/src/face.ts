@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { resolve } from "node:path";
 import type { ServedFace, ServedFaceContext, ServedFaceSettings, StartedFace } from "@revoada/fabric";
 import { formatAddress, formatIpv4 } from "@revoada/fabric/util";
-import { kubernetesVersion } from "@revoada/workload/internal";
+import { kubernetesVersion } from "@revoada/workload/conventions";
 import { Authenticator, type OutsideIssuer } from "@revoada/workload/rbac";
 import { faceObjectGuard } from "./access/face-objects.ts";
 import type { OidcSettings } from "./access/oidc/settings.ts";

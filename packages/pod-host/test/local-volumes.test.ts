@@ -4,7 +4,7 @@ import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { localVolume, type PersistentVolume, selectedNodeAnnotation } from "@revoada/workload/internal";
+import { localVolume, type PersistentVolume, selectedNodeAnnotation } from "@revoada/workload/conventions";
 import { type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { claimDirectory, keepVolumes, reclaimVolumes, stagedMarks } from "../src/pods/local-volumes.ts";

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { EventWriter } from "./agent/event-writer.ts";
 export { type Burst, type BurstContext, BurstLimit } from "./faces/burst-limit.ts";
 export {
   admissionSelectors,

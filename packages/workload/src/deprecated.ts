@@ -82,7 +82,7 @@ export {
   /** @deprecated */ withoutNulls, /** @deprecated */ WorkQueue,
 } from "./controller.ts";
 
-// Import these from `@revoada/workload/internal`.
+// Import these from `/admission`, `/conventions`, `/metrics`, `/pods` or `/rights`.
 export {
   /** @deprecated */ admitPod, /** @deprecated */ autoscale, /** @deprecated */ type AutoscalerDecision,
   /** @deprecated */ type AutoscalerMemory, /** @deprecated */ type AutoscalerView, /** @deprecated */ awakened,

@@ -1,5 +1,5 @@
 /**
- * What a node needs to move local volumes. Apart from `/internal`, so that only a move loads the scheduler's filters.
+ * What a node needs to move local volumes. Apart from `/conventions`, so that only a move loads the scheduler's filters.
  *
  * @packageDocumentation
  */

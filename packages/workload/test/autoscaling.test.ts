@@ -1,4 +1,4 @@
-import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/internal";
+import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/metrics";
 import type { HorizontalPodAutoscalerSpec, MetricSpec, Pod } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 

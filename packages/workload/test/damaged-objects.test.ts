@@ -1,6 +1,6 @@
 import type { CatalogObject, ObjectValue } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
-import { faultOf } from "@revoada/workload/internal";
+import { faultOf } from "@revoada/workload/admission";
 import { type Endpoints, type Event, type Job, type Pod, refOf } from "@revoada/workload/objects";
 import { mutantsOf } from "@revoada/workload/testing";
 import fc from "fast-check";

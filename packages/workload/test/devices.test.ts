@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DeviceContext, DeviceCount, DeviceSource, NodeId } from "@revoada/fabric";
 import { systemClock } from "@revoada/fabric/node";
-import { registeredNode } from "@revoada/workload/internal";
+import { registeredNode } from "@revoada/workload/conventions";
 import { isPodReady, type Node, objectOf, type Pod, refOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { deviceRequestOf } from "../src/core/agent/device-request.ts";

@@ -1,4 +1,4 @@
-import { judgeEviction } from "@revoada/workload/internal";
+import { judgeEviction } from "@revoada/workload/admission";
 import { controllerReference, type Pod, type PodDisruptionBudget, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, startedCluster } from "./support.ts";

@@ -8,7 +8,7 @@ import { virtualClock } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import type { NodeAgentOptions } from "@revoada/workload/agent";
-import { MetricsText } from "@revoada/workload/internal";
+import { MetricsText } from "@revoada/workload/metrics";
 import { isPodReady } from "@revoada/workload/objects";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SlowReadings } from "../src/agent/metrics/slow-readings.ts";

@@ -17,11 +17,11 @@ import {
   encodeClaim,
   encodeSession,
   localVolume,
-  PodUses,
   policyViewRanges,
   servedPolicyView,
   registeredNode,
-} from "@revoada/workload/internal";
+} from "@revoada/workload/conventions";
+import { PodUses } from "@revoada/workload/rights";
 import { countedEvent, refOf } from "@revoada/workload/objects";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { csiDriver, csiNode, driverName, storage } from "./support/storage.ts";

@@ -1,6 +1,6 @@
 import { privateKey } from "@revoada/fabric/objects";
 import { workloadKeys } from "@revoada/workload";
-import { sessionKey } from "@revoada/workload/internal";
+import { sessionKey } from "@revoada/workload/conventions";
 import { afterDeletion, conditionOf, type Job, type Node, type Pod, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { deployment, statefulSet } from "./support.ts";

@@ -1,4 +1,4 @@
-import { claimRange, withRuntimeProblem } from "@revoada/workload/internal";
+import { claimRange, withRuntimeProblem } from "@revoada/workload/conventions";
 import {
   controllerReference,
   type Deployment,

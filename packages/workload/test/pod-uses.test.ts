@@ -2,7 +2,7 @@ import { silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, memoryCatalog } from "@revoada/fabric/memory";
 import { systemClock } from "@revoada/fabric/node";
 import { objectCatalog } from "@revoada/fabric/objects";
-import { PodUses } from "@revoada/workload/internal";
+import { PodUses } from "@revoada/workload/rights";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 function setUp() {

@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { addressPoolRef } from "@revoada/workload/internal";
+import { addressPoolRef } from "@revoada/workload/conventions";
 import type { KubernetesObject, Service } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { ingressOf } from "../src/core/controllers/load-balancer.ts";

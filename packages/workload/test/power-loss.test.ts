@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { runtimeProblemOf, withRuntimeProblem } from "@revoada/workload/internal";
+import { runtimeProblemOf, withRuntimeProblem } from "@revoada/workload/conventions";
 import { isPodReady, type Node, objectOf } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
 import { AgentFixture } from "./support/agent-fixture.ts";

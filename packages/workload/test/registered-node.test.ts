@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { firstIdOf, registeredNode } from "@revoada/workload/internal";
+import { firstIdOf, registeredNode } from "@revoada/workload/conventions";
 import type { Node } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 

@@ -1,4 +1,4 @@
-import { localVolume, type PersistentVolume } from "@revoada/workload/internal";
+import { localVolume, type PersistentVolume } from "@revoada/workload/conventions";
 import {
   type KubernetesObject,
   type Node,

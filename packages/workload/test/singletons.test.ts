@@ -1,5 +1,5 @@
 import type { Lease } from "@revoada/fabric";
-import { claimKey, epochKey, sessionKey, sessionRestartTtlMs, sessionTtlMs } from "@revoada/workload/internal";
+import { claimKey, epochKey, sessionKey, sessionRestartTtlMs, sessionTtlMs } from "@revoada/workload/conventions";
 import { type Event, isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import { deployment, statefulSet, TestCluster } from "./support.ts";

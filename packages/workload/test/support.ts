@@ -30,7 +30,7 @@ import { jsonObjectCodec, memoryCatalog, seededRandom, virtualClock, type Virtua
 import { objectCatalog, privateCatalog, updateObject } from "@revoada/fabric/objects";
 import { workloadDuty, workloadKeys } from "@revoada/workload";
 import type { WriteReviewer } from "@revoada/workload/controller";
-import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/internal";
+import { claimKey, encodeSession, registeredNode, sessionKey } from "@revoada/workload/conventions";
 import {
   type Condition,
   type Deployment,

@@ -1,4 +1,4 @@
-import { selectedNodeAnnotation } from "@revoada/workload/internal";
+import { selectedNodeAnnotation } from "@revoada/workload/conventions";
 import { afterDeletion, type Pod, refOf } from "@revoada/workload/objects";
 import { describe, expect, test } from "vitest";
 import { claim, pod, storage, storageClass, StorageCluster, volume } from "./support/storage.ts";

@@ -5,7 +5,7 @@ import { isFabricError, type MachineStore, type NodeId } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { auditOffline } from "@revoada/host";
-import { providerPrefix } from "@revoada/workload/internal";
+import { providerPrefix } from "@revoada/workload/conventions";
 import { type Node, objectOf } from "@revoada/workload/objects";
 import { openStoppedNode } from "./stopped-node.ts";
 

@@ -1,6 +1,6 @@
 import { FabricError, isFabricError } from "@revoada/fabric";
 import { type AddressReport, checkAddressPool } from "@revoada/host/client";
-import { addressPoolRef } from "@revoada/workload/internal";
+import { addressPoolRef } from "@revoada/workload/conventions";
 import type { NodeClient } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { runsAsRoot } from "../service/install.ts";

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import type { PersistentVolume } from "@revoada/workload/internal";
+import type { PersistentVolume } from "@revoada/workload/conventions";
 import type { Event, Node, Pod, Service } from "@revoada/workload/objects";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";

@@ -1,5 +1,5 @@
 /** How the objects of a whole backup or snapshot are combined with those of the cluster. */
-import { readAddressPool } from "@revoada/workload/internal";
+import { readAddressPool } from "@revoada/workload/conventions";
 import type { KubernetesObject, Service } from "@revoada/workload/objects";
 import { kindOf, nameOf, ofKind } from "./kinds.ts";
 import { describesMachines, holderOf, keptMachines, machineKinds } from "./machines.ts";

@@ -1,5 +1,5 @@
 /** What nodes and their drivers report about themselves. A restore keeps that of the present machines. */
-import { isMemberNode } from "@revoada/workload/internal";
+import { isMemberNode } from "@revoada/workload/conventions";
 import type { CsiNode, KubernetesObject, Node } from "@revoada/workload/objects";
 import { kindOf, nameOf, ofKind, someOf } from "./kinds.ts";
 

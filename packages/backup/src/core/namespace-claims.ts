@@ -1,5 +1,5 @@
 /** The claims of a namespace that is restored alone. No present PersistentVolume is deleted or taken from another claim. */
-import { localVolumeName, pathOfVolume } from "@revoada/workload/internal";
+import { localVolumeName, pathOfVolume } from "@revoada/workload/conventions";
 import {
   type KubernetesObject,
   type PersistentVolume,

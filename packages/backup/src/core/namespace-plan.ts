@@ -1,7 +1,7 @@
 /** What the restore of one namespace writes. Objects that were created after the backup stay. */
 import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
-import { localClass, storageClassRef } from "@revoada/workload/internal";
+import { localClass, storageClassRef } from "@revoada/workload/conventions";
 import {
   controllerOf,
   counterOf,

@@ -1,6 +1,6 @@
 /** Fits the address pool and the Services of a backup to the network that it is restored in. */
 import { ipv4Number } from "@revoada/fabric/util";
-import { type AddressPool, readAddressPool } from "@revoada/workload/internal";
+import { type AddressPool, readAddressPool } from "@revoada/workload/conventions";
 import type { KubernetesObject, Node, Service } from "@revoada/workload/objects";
 import { nameOf, ofKind } from "./kinds.ts";
 

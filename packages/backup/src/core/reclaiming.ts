@@ -1,5 +1,5 @@
 /** Keeps a restore from repeating a deletion that an operator may have prevented since. */
-import { isReclaimable } from "@revoada/workload/internal";
+import { isReclaimable } from "@revoada/workload/conventions";
 import type { KubernetesObject, PersistentVolume } from "@revoada/workload/objects";
 import { nameOf, ofKind } from "./kinds.ts";
 

@@ -1,6 +1,7 @@
 /** Fits the objects of a backup to the machines that it is restored on. */
 import { isRecord } from "@revoada/fabric/util";
-import { claimRefsOf, selectedNodeAnnotation } from "@revoada/workload/internal";
+import { selectedNodeAnnotation } from "@revoada/workload/conventions";
+import { claimRefsOf } from "@revoada/workload/pods";
 import {
   controllerOf,
   isPodFinished,

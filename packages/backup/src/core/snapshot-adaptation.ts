@@ -1,5 +1,6 @@
 /** A snapshot brings no data and renames no nodes: its volumes stay where they are, and its pods keep running. */
-import { claimRefsOf, isMemberNode } from "@revoada/workload/internal";
+import { isMemberNode } from "@revoada/workload/conventions";
+import { claimRefsOf } from "@revoada/workload/pods";
 import type { KubernetesObject, Node, Pod, VolumeAttachment } from "@revoada/workload/objects";
 import { grantedAnnotation, machineIdsOf } from "@revoada/workload/unstable/volumes";
 import { adapt, type Adaptation } from "./adaptation.ts";

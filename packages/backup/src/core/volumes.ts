@@ -1,14 +1,14 @@
 /** Which volumes a backup copies, and how. */
 import { InvalidValueError } from "@revoada/fabric";
 import {
-  claimRefsOf,
   isReclaimable,
   localProvisioner,
   nodeOfClaim,
   nodeOfVolume,
   pathOfVolume,
   type PersistentVolume,
-} from "@revoada/workload/internal";
+} from "@revoada/workload/conventions";
+import { claimRefsOf } from "@revoada/workload/pods";
 import { controllerOf, isPodFinished, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import type { VolumeEntry } from "./manifest.ts";
 import type { BackupState } from "./types.ts";

@@ -1,4 +1,4 @@
-import { faceMarksOf, userPodRefusals } from "@revoada/workload/internal";
+import { faceMarksOf, userPodRefusals } from "@revoada/workload/admission";
 import { type Pod, processAnnotation } from "@revoada/workload/objects";
 import type { Authorizer } from "@revoada/workload/rbac";
 import { faceOf, requireClusterWide } from "../access/face-objects.ts";

@@ -1,5 +1,5 @@
 import { isFabricError, type ClusterAccess, type ClusterNodes, type NodeId } from "@revoada/fabric";
-import { providerPrefix } from "@revoada/workload/internal";
+import { providerPrefix } from "@revoada/workload/conventions";
 import { ifGone } from "@revoada/workload/objects";
 import { at, type KubeObject, textAt } from "../api/object.ts";
 import { conflict } from "../api/status.ts";

@@ -1,6 +1,6 @@
 import type { Random, Revision } from "@revoada/fabric";
 import { KeyedMutex } from "@revoada/fabric/util";
-import { nodePortBlock, nodePortRange } from "@revoada/workload/internal";
+import { nodePortBlock, nodePortRange } from "@revoada/workload/conventions";
 import { refOf } from "@revoada/workload/objects";
 import { type FieldError, invalid } from "../api/field-error.ts";
 import { at, isMap, type Json, type KubeObject, listAt, textAt, untyped } from "../api/object.ts";

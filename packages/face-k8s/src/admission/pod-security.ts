@@ -1,5 +1,5 @@
+import { podSecurityViolation } from "@revoada/workload/admission";
 import { admissionGate } from "@revoada/workload/controller";
-import { podSecurityViolation } from "@revoada/workload/internal";
 import type { Pod, PodSpec } from "@revoada/workload/objects";
 import { at, equal, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Cluster } from "../cluster.ts";

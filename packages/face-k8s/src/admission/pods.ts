@@ -1,15 +1,12 @@
-import { admissionGate } from "@revoada/workload/controller";
 import {
-  choosesVolume,
   completePod,
   defaultAccount,
-  isDefaultClass,
   limitRangeRefusal,
-  localClass,
   type RuntimeChoice,
   serviceAccountNameOf,
-  statedClassOf,
-} from "@revoada/workload/internal";
+} from "@revoada/workload/admission";
+import { admissionGate } from "@revoada/workload/controller";
+import { choosesVolume, isDefaultClass, localClass, statedClassOf } from "@revoada/workload/conventions";
 import { isBuiltInRuntime, type Pod } from "@revoada/workload/objects";
 import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";

@@ -7,7 +7,7 @@ import {
   storedFault,
   WorkQueue,
 } from "@revoada/workload/controller";
-import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/internal";
+import { autoscale, type AutoscalerMemory, type MetricReading, type PodLoad } from "@revoada/workload/metrics";
 import {
   type Condition,
   counterOf,

@@ -1,5 +1,5 @@
 import { formatIpv4 } from "@revoada/fabric/util";
-import { isDefaultClass, localStorageClass } from "@revoada/workload/internal";
+import { isDefaultClass, localStorageClass } from "@revoada/workload/conventions";
 import { timestamp } from "@revoada/workload/objects";
 import type { ServedFaceContext } from "@revoada/fabric";
 import { defaultBindings, defaultRoles } from "../access/default-roles.ts";

@@ -1,6 +1,6 @@
 import type { Revision } from "@revoada/fabric";
+import { faceMarksOf } from "@revoada/workload/admission";
 import { refusalAnnotation } from "@revoada/workload/controller";
-import { faceMarksOf } from "@revoada/workload/internal";
 import { type Pod, processAnnotation } from "@revoada/workload/objects";
 import type { Admission } from "../admission/admission.ts";
 import { copy, type KubeObject, typed } from "../api/object.ts";

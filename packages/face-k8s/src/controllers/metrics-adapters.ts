@@ -1,6 +1,6 @@
 import { messageOf } from "@revoada/fabric/util";
 import type { FaceControllerContext } from "@revoada/workload/controller";
-import type { MetricReading } from "@revoada/workload/internal";
+import type { MetricReading } from "@revoada/workload/metrics";
 import { type CustomMetricSource, formatSelector, type MetricSpec, parseQuantity } from "@revoada/workload/objects";
 import { mastersGroup, type User } from "@revoada/workload/rbac";
 import { at, isMap, type Json, listAt, mapAt, scalarText, textAt } from "../api/object.ts";

@@ -1,6 +1,6 @@
 import type { FaceControllerContext } from "@revoada/fabric";
+import { faceOfPod } from "@revoada/workload/admission";
 import { admissionGate } from "@revoada/workload/controller";
-import { faceOfPod } from "@revoada/workload/internal";
 import { controllerOf } from "@revoada/workload/objects";
 import { serviceAccountUser } from "@revoada/workload/rbac";
 import { awaitsAdmission } from "../admission/pods.ts";

@@ -1,5 +1,12 @@
 import type { CatalogObject, ResourceRef, ResourceSelector, Revision } from "@revoada/fabric";
 import {
+  isCountedOnly,
+  quotaResource,
+  quotaStatus,
+  type ResourceQuota,
+  withLaterCharges,
+} from "@revoada/workload/admission";
+import {
   changedRef,
   type FaceControllerContext,
   keepWatching,
@@ -8,13 +15,6 @@ import {
   usableObject,
   WorkQueue,
 } from "@revoada/workload/controller";
-import {
-  isCountedOnly,
-  quotaResource,
-  quotaStatus,
-  type ResourceQuota,
-  withLaterCharges,
-} from "@revoada/workload/internal";
 import { type KubernetesObject, objectOf, valueOf } from "@revoada/workload/objects";
 import { equal, textAt } from "../api/object.ts";
 import { checkSubdomainName } from "../api/names.ts";

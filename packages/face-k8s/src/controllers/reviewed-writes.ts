@@ -1,4 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
+import { admissionGroup, AdmissionRules } from "@revoada/workload/admission";
 import {
   type ControllerWrite,
   type FaceControllerContext,
@@ -7,7 +8,6 @@ import {
   usableObject,
   type WriteReviewer,
 } from "@revoada/workload/controller";
-import { admissionGroup, AdmissionRules } from "@revoada/workload/internal";
 import { type KubernetesObject, objectOf } from "@revoada/workload/objects";
 
 /** An update of a subresource by one of the face's controllers. */

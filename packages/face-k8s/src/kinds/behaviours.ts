@@ -1,4 +1,4 @@
-import { withJobSelector, withDataSources } from "@revoada/workload/internal";
+import { withJobSelector, withDataSources } from "@revoada/workload/admission";
 import { qosClassOf } from "@revoada/workload/objects";
 import { at, copy, equal, isMap, type KubeObject, listAt, mapAt, textAt, scalarText, typed } from "../api/object.ts";
 import type { FieldReader } from "../api/field-selector.ts";

@@ -1,4 +1,4 @@
-import { judgeEviction } from "@revoada/workload/internal";
+import { judgeEviction } from "@revoada/workload/admission";
 import { type LabelSelector, matchesLabels, timestamp } from "@revoada/workload/objects";
 import { negotiate } from "../api/accept.ts";
 import { at, copy, isMap, type Json, type KubeObject, listAt, mapAt, textAt, typed } from "../api/object.ts";

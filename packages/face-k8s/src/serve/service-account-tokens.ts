@@ -1,4 +1,4 @@
-import { tokenLifetime } from "@revoada/workload/internal";
+import { tokenLifetime } from "@revoada/workload/rights";
 import { timestamp } from "@revoada/workload/objects";
 import { apiAudience, serviceAccountUser, tokenIssuer } from "@revoada/workload/rbac";
 import { negotiate } from "../api/accept.ts";

@@ -1,4 +1,4 @@
-import { gitVersionOf, kubernetesVersion } from "@revoada/workload/internal";
+import { gitVersionOf, kubernetesVersion } from "@revoada/workload/conventions";
 
 /** The response of `/version`. */
 export function versionDocument(nodeVersion: string): Readonly<Record<string, string>> {

@@ -1,5 +1,5 @@
 import type { ClusterNode, ServedFaceContext } from "@revoada/fabric";
-import { AgentSampler, type SamplePair } from "@revoada/workload/internal";
+import { AgentSampler, type SamplePair } from "@revoada/workload/metrics";
 import type { PodUsage } from "@revoada/workload/objects";
 
 export interface Usage {

@@ -1,5 +1,5 @@
 /** The kinds of `storage.k8s.io`, and the sources of PersistentVolumes that can be mounted. */
-import { fencingAnnotation, fencingModes } from "@revoada/workload/internal";
+import { fencingAnnotation, fencingModes } from "@revoada/workload/conventions";
 import { type FieldError, forbidden, invalid, required } from "../api/field-error.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, equal, isMap, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";

@@ -1,5 +1,5 @@
 /** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
-import { isLocalClass } from "@revoada/workload/internal";
+import { isLocalClass } from "@revoada/workload/conventions";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 

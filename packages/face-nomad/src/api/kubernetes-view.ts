@@ -1,5 +1,5 @@
 // Shows each Kubernetes Deployment as a read-only service job, and its pods as allocations.
-import { demandOf } from "@revoada/workload/internal";
+import { demandOf } from "@revoada/workload/pods";
 import {
   type Container,
   type ContainerStatus,

@@ -1,6 +1,6 @@
 // What Nomad can run and Revoada cannot is refused. Settings that have no effect cause a warning.
 import { messageOf } from "@revoada/fabric/util";
-import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload/internal";
+import { capabilityName, capabilityNames, harmlessCapability } from "@revoada/workload/pods";
 import { own } from "../decode.ts";
 import { errorList, fail, quote } from "../errors.ts";
 import { region } from "../names.ts";

@@ -1,6 +1,6 @@
 // The pods of allocations obey the Pod Security level, LimitRanges, quotas, policies and webhooks of their namespace.
+import type { ObjectLister } from "@revoada/workload/admission";
 import { admissionRefusalOf, admitFacePod, type FacePodVerdict } from "@revoada/workload/controller";
-import type { ObjectLister } from "@revoada/workload/internal";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
 import { quote } from "../errors.ts";
 import { portsOf } from "../job/spec.ts";

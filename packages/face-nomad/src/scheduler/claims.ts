@@ -1,5 +1,5 @@
 // Which nodes can have the claims of a group.
-import { isSingleWriter, volumeFilter } from "@revoada/workload/internal";
+import { isSingleWriter, volumeFilter } from "@revoada/workload/pods";
 import { isPodFinished, type Pod } from "@revoada/workload/objects";
 import { quote } from "../errors.ts";
 import type { TaskGroup, VolumeRequest } from "../job/types.ts";

@@ -1,4 +1,4 @@
-import { firstIdOf, providerPrefix } from "@revoada/workload/internal";
+import { firstIdOf, providerPrefix } from "@revoada/workload/conventions";
 import { conditionOf, diskPressureTaint, type Node, parseQuantity, unreachableTaint } from "@revoada/workload/objects";
 import { type Fields, mapValues } from "../decode.ts";
 import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";

@@ -1,5 +1,5 @@
 // Chooses the node for one allocation: filter by constraints, check capacity, then score.
-import { demandOf } from "@revoada/workload/internal";
+import { demandOf } from "@revoada/workload/pods";
 import { isPodFinished, reachedPort } from "@revoada/workload/objects";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";

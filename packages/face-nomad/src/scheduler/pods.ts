@@ -1,7 +1,7 @@
 // The pod of an allocation, and the annotations through which the controller and the pod's worker talk.
 import { posix } from "node:path";
 import { shapeFault } from "@revoada/workload/controller";
-import { capabilityName } from "@revoada/workload/internal";
+import { capabilityName } from "@revoada/workload/pods";
 import {
   type Container,
   pendingPod,

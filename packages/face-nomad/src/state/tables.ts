@@ -1,7 +1,8 @@
 // How each kind of row is keyed, indexed and stored as an object of the catalog.
 import type { CatalogObject, ObjectValue, ResourceRef } from "@revoada/fabric";
+import { faultOf, type ResourceQuota } from "@revoada/workload/admission";
 import { isDecodable, usableObject } from "@revoada/workload/controller";
-import { faultOf, type ResourceQuota, volumeHoldKind } from "@revoada/workload/internal";
+import { volumeHoldKind } from "@revoada/workload/conventions";
 import {
   controllerOf,
   type Deployment as KubeDeployment,

@@ -1,5 +1,5 @@
 import type { NodeId } from "@revoada/fabric";
-import { registeredNode } from "@revoada/workload/internal";
+import { registeredNode } from "@revoada/workload/conventions";
 import type { Node } from "@revoada/workload/objects";
 
 export const second = 1e9;

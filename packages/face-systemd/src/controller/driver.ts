@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { FabricError, isFabricError, type ObjectWrite, type Revision } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
+import type { ResourceQuota } from "@revoada/workload/admission";
 import {
   admissionRefusalOf,
   admissionSelectors,
@@ -14,7 +15,6 @@ import {
   usableObject,
   WorkQueue,
 } from "@revoada/workload/controller";
-import type { ResourceQuota } from "@revoada/workload/internal";
 import {
   afterDeletion,
   conditionOf,

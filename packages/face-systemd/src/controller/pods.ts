@@ -1,6 +1,6 @@
 import type { AgentAccess, ClusterNodes, RunLimits, RunProcess } from "@revoada/fabric";
 import { isRefusedPod, uuidOf } from "@revoada/workload/controller";
-import { isolationAnnotation } from "@revoada/workload/internal";
+import { isolationAnnotation } from "@revoada/workload/pods";
 import {
   conditionOf,
   type ConfigMap,

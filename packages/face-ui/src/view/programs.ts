@@ -1,6 +1,6 @@
 import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
+import { faceOfPod } from "@revoada/workload/admission";
 import { usableObject } from "@revoada/workload/controller";
-import { faceOfPod } from "@revoada/workload/internal";
 import { splitRemedy } from "@revoada/workload/objects";
 import type { Condition, Instance } from "../protocol.ts";
 import { type Cache, programName, type StoredProgram } from "./faces/face-reader.ts";

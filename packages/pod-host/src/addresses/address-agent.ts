@@ -3,7 +3,7 @@ import { replicasOf } from "@revoada/fabric/formation";
 import { waitAtMost } from "@revoada/fabric/util";
 import type { Service } from "@revoada/pod-network";
 import { type Informer, retry, sleep } from "@revoada/workload/controller";
-import { type AddressPool, apiPortsOf } from "@revoada/workload/internal";
+import { type AddressPool, apiPortsOf } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import { AddressHost } from "./address-host.ts";

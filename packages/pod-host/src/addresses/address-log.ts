@@ -1,4 +1,4 @@
-import { EventWriter } from "@revoada/workload/internal";
+import { EventWriter } from "@revoada/workload/controller";
 import { objectOf } from "@revoada/workload/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { AddressState } from "./core/offers.ts";

@@ -1,7 +1,7 @@
 import { type ServiceProblem, silentLogger } from "@revoada/fabric";
 import { retry, sleep } from "@revoada/fabric/util";
 import { Informer, isDecodable } from "@revoada/workload/controller";
-import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/internal";
+import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";
 import type { AddressAgent, Forwarding } from "./address-agent.ts";

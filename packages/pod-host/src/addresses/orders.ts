@@ -3,8 +3,9 @@ import { type CatalogObject, InvalidValueError, type ServiceHost } from "@revoad
 import { ownInterfaces } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { FieldReader, hostOf } from "@revoada/fabric/util";
+import { faultOf } from "@revoada/workload/admission";
 import { isDecodable } from "@revoada/workload/controller";
-import { type AddressPool, addressPoolRef, faultOf, readAddressPool } from "@revoada/workload/internal";
+import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import { type Node, objectOf, type Service } from "@revoada/workload/objects";
 import { programsKey } from "../keys.ts";
 import { claimKind, readClaim } from "./core/claim.ts";

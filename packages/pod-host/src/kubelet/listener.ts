@@ -14,7 +14,7 @@ import {
   sleep,
   splitAddress,
 } from "@revoada/fabric/util";
-import { kubeletPort, metricsFact } from "@revoada/workload/internal";
+import { kubeletPort, metricsFact } from "@revoada/workload/metrics";
 import { type Node, objectOf } from "@revoada/workload/objects";
 import type { PodHostNeeds } from "../needs.ts";
 import type { RuntimeReport } from "../programs.ts";

@@ -20,7 +20,7 @@ import {
   storageClassRef,
   whyHeld,
   whyNoDirectory,
-} from "@revoada/workload/internal";
+} from "@revoada/workload/conventions";
 import {
   objectOf,
   type PersistentVolumeClaim,

@@ -23,7 +23,8 @@ import {
 } from "@revoada/pod-network";
 import type { PodDns } from "@revoada/runtime-cri";
 import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue } from "@revoada/workload/controller";
-import { apiPortsOf, metricsFact } from "@revoada/workload/internal";
+import { apiPortsOf } from "@revoada/workload/conventions";
+import { metricsFact } from "@revoada/workload/metrics";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { PodHostNeeds } from "../needs.ts";

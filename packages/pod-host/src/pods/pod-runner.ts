@@ -19,7 +19,8 @@ import {
   type ServedAgentCalls,
 } from "@revoada/workload/agent";
 import { retry, type TaskContext } from "@revoada/workload/controller";
-import { claimRefsOf, withRuntimeProblem } from "@revoada/workload/internal";
+import { withRuntimeProblem } from "@revoada/workload/conventions";
+import { claimRefsOf } from "@revoada/workload/pods";
 import { type Node, nodeProblemKeys, objectOf, timestamp, valueOf } from "@revoada/workload/objects";
 import { NodeAddresses } from "../addresses/node-addresses.ts";
 import { registryKey } from "../keys.ts";

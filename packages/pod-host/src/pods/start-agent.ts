@@ -6,7 +6,7 @@ import { privateCatalog } from "@revoada/fabric/objects";
 import { workloadKeys } from "@revoada/workload";
 import { nodeAgent, type NodeAgent } from "@revoada/workload/agent";
 import type { FaceWorkerModule, TaskContext } from "@revoada/workload/controller";
-import { gitVersionOf } from "@revoada/workload/internal";
+import { gitVersionOf } from "@revoada/workload/conventions";
 import type { nodeProblemKeys } from "@revoada/workload/objects";
 import type { KubeletListener } from "../kubelet/listener.ts";
 import type { PodHostNeeds } from "../needs.ts";

@@ -3,7 +3,7 @@ import { mkdir, opendir, readFile, realpath, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { writeDurably } from "@revoada/fabric/node";
 import { parseMountTable } from "@revoada/fabric/runtime";
-import type { PersistentVolume } from "@revoada/workload/internal";
+import type { PersistentVolume } from "@revoada/workload/conventions";
 
 async function mountPointOf(path: string): Promise<string> {
   let point = await realpath(path);

@@ -7,8 +7,8 @@ import {
   selectsPod,
   type StoredPolicy,
 } from "@revoada/pod-network/policies";
-import type { TaskContext } from "@revoada/workload/controller";
-import { EventWriter, identityOfPod, type PodIdentity, policyViewRanges } from "@revoada/workload/internal";
+import { type TaskContext, EventWriter } from "@revoada/workload/controller";
+import { identityOfPod, type PodIdentity, policyViewRanges } from "@revoada/workload/conventions";
 import type { Pod } from "@revoada/workload/objects";
 import { Mirror } from "./mirror.ts";
 

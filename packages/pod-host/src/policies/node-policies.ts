@@ -4,7 +4,7 @@ import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { hasPolicyRules } from "@revoada/pod-network";
 import type { StoredPolicy } from "@revoada/pod-network/policies";
 import { sleep, WorkQueue } from "@revoada/workload/controller";
-import { isStaticUid, policyView, policyViewRanges, servedPolicyView } from "@revoada/workload/internal";
+import { isStaticUid, policyView, policyViewRanges, servedPolicyView } from "@revoada/workload/conventions";
 import type { NetworkPolicyReport } from "../programs.ts";
 import type { Enforcer, EnforcerOptions } from "./enforcer.ts";
 import { Mirror } from "./mirror.ts";

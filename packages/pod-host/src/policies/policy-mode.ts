@@ -3,7 +3,7 @@ import { privateKey } from "@revoada/fabric/objects";
 import { FieldReader, keyAfter } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
 import { WorkQueue } from "@revoada/workload/controller";
-import { policyModeKey } from "@revoada/workload/internal";
+import { policyModeKey } from "@revoada/workload/conventions";
 import type { PodHostNeeds } from "../needs.ts";
 import type { NetworkPolicyReport } from "../programs.ts";
 import { Mirror } from "./mirror.ts";

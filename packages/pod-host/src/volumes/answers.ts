@@ -3,7 +3,7 @@ import { access } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import type { Duplex, NodeId } from "@revoada/fabric";
 import { sleepOrThrow } from "@revoada/fabric/util";
-import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
+import { nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/conventions";
 import { objectOf } from "@revoada/workload/objects";
 import { measureDirectories } from "@revoada/workload/unstable/volumes";
 import { programsKey } from "../keys.ts";

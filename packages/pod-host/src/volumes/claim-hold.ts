@@ -20,7 +20,7 @@ import {
   type VolumeHold,
   volumeHoldKind,
   whyHeld,
-} from "@revoada/workload/internal";
+} from "@revoada/workload/conventions";
 import { displacedPod, externalClaimAnnotation, movedVolume } from "@revoada/workload/unstable/volumes";
 import {
   durationMs,

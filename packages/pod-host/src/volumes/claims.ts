@@ -2,7 +2,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
 import { storedFault, usableObject } from "@revoada/workload/controller";
-import { claimRefsOf, localVolumeName, type PersistentVolume } from "@revoada/workload/internal";
+import { localVolumeName, type PersistentVolume } from "@revoada/workload/conventions";
+import { claimRefsOf } from "@revoada/workload/pods";
 import { isPodFinished, objectOf, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";

@@ -6,7 +6,7 @@ import { readJsonFile, writeDurably } from "@revoada/fabric/node";
 import { removeTree, runTool } from "@revoada/fabric/runtime";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import { retry, usableObject, uuidOf } from "@revoada/workload/controller";
-import { holdRef, pathOfVolume, type PersistentVolume, type VolumeHold } from "@revoada/workload/internal";
+import { holdRef, pathOfVolume, type PersistentVolume, type VolumeHold } from "@revoada/workload/conventions";
 import { objectOf } from "@revoada/workload/objects";
 import { directoryName, keptMark } from "../pods/local-volumes.ts";
 import { allStored } from "./claims.ts";

@@ -7,7 +7,7 @@ import {
   type PersistentVolume,
   type VolumeHold,
   volumeHoldKind,
-} from "@revoada/workload/internal";
+} from "@revoada/workload/conventions";
 import { isPodFinished, parseQuantity, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import { inspectNode } from "./answers.ts";
 import { liveNode } from "./calls.ts";

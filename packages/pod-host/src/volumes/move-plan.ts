@@ -1,6 +1,6 @@
 /** What is checked before a move changes anything. */
 import { usableObject } from "@revoada/workload/controller";
-import { nodeOfClaim, pathOfVolume } from "@revoada/workload/internal";
+import { nodeOfClaim, pathOfVolume } from "@revoada/workload/conventions";
 import { readObject, whyNotOn } from "@revoada/workload/unstable/volumes";
 import { controllerOf, type Node, type Pod, type PodTemplateSpec, refText, refTo } from "@revoada/workload/objects";
 import { inspectNode } from "./answers.ts";

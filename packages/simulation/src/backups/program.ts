@@ -1,7 +1,7 @@
 /** A pod and its volume. Its files `head` and `tail` agree at every instant, as a database and its log do. */
 import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { localVolume } from "@revoada/workload/internal";
+import { localVolume } from "@revoada/workload/conventions";
 import type { KubernetesObject, PersistentVolumeClaim, Pod } from "@revoada/workload/objects";
 
 export const nodeName = "a";

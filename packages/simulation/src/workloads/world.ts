@@ -2,7 +2,7 @@ import { isFabricError, type Logger, parseNodeId } from "@revoada/fabric";
 import { type SeededRandom, virtualClock, type VirtualClock } from "@revoada/fabric/memory";
 import { privateCatalog } from "@revoada/fabric/objects";
 import { foundWorkloads, workloadKeys } from "@revoada/workload";
-import { sessionTtlMs } from "@revoada/workload/internal";
+import { sessionTtlMs } from "@revoada/workload/conventions";
 import { Trace } from "../trace.ts";
 import { InvariantViolation } from "../violation.ts";
 import { Machine } from "./machine.ts";

@@ -1,4 +1,4 @@
-import { claimRange, isVolumeGranted, parseClaim, subjectOfKey, uniqueVolumeName } from "@revoada/workload/internal";
+import { claimRange, isVolumeGranted, parseClaim, subjectOfKey, uniqueVolumeName } from "@revoada/workload/conventions";
 import {
   isPodActive,
   type KubernetesObject,

@@ -4,7 +4,7 @@ import { privateKey, updateObject } from "@revoada/fabric/objects";
 import { askWitness } from "@revoada/fabric/runtime";
 import { FieldReader, sleepOrThrow } from "@revoada/fabric/util";
 import { workloadKeys } from "@revoada/workload";
-import { patienceKey } from "@revoada/workload/internal";
+import { patienceKey } from "@revoada/workload/conventions";
 import { afterDeletion, objectOf, valueOf } from "@revoada/workload/objects";
 import { removalTimeoutOf, requireUnlimited } from "../../control/operator-control.ts";
 import type { CoreContext } from "../../service.ts";

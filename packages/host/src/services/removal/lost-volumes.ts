@@ -2,7 +2,7 @@ import { backupStateKey } from "@revoada/backup/service";
 import type { NodeId } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { isTrusted } from "@revoada/pod-host/volumes";
-import { nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/internal";
+import { nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/conventions";
 import type { PersistentVolumeClaim } from "@revoada/workload/objects";
 import type { CoreContext } from "../../service.ts";
 import { ownVolumesProtocol } from "./protocol.ts";

@@ -4,7 +4,7 @@ import { objectCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { allStored } from "@revoada/pod-host/volumes";
 import { usableObject } from "@revoada/workload/controller";
-import { grantedAnnotation, machineIdsOf } from "@revoada/workload/internal";
+import { grantedAnnotation, machineIdsOf } from "@revoada/workload/conventions";
 import type { KubernetesObject, Node, VolumeAttachment } from "@revoada/workload/objects";
 import type { CoreContext } from "../../service.ts";
 import { reading } from "../overview/overview.ts";

@@ -1,0 +1,76 @@
+/**
+ * The keys, annotations and objects by which controllers, agents and faces talk to each other: sessions, Nodes, local volumes, addresses.
+ *
+ * @packageDocumentation
+ */
+export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
+export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
+export {
+  fencingAnnotation,
+  fencingModes,
+  grantedAnnotation,
+  isVolumeGranted,
+  isVolumeInUse,
+  uniqueVolumeName,
+} from "./contract/external-volume.ts";
+export { gitVersionOf, kubernetesVersion } from "./contract/kubernetes-version.ts";
+export {
+  choosesVolume,
+  isDefaultClass,
+  isLocalClass,
+  isPlaceholder,
+  isReclaimable,
+  localClass,
+  localProvisioner,
+  localStorageClass,
+  localVolume,
+  localVolumeName,
+  nodeOfClaim,
+  nodeOfVolume,
+  pathOfVolume,
+  type PersistentVolume,
+  selectedNodeAnnotation,
+  statedClassOf,
+  type StorageClass,
+  storageClassRef,
+  whyNoDirectory,
+} from "./contract/local-volume.ts";
+export { identityOfPod, type PodIdentity, policyModeKey } from "./contract/network-policies.ts";
+export { nodePortBlock, nodePortRange } from "./contract/node-ports.ts";
+export { patienceKey, patienceRange } from "./contract/patience.ts";
+export { isStaticUid } from "./contract/pod-marks.ts";
+export {
+  firstIdOf,
+  isMemberNode,
+  machineIdsOf,
+  type NodeRegistration,
+  providerPrefix,
+  registeredNode,
+  runtimeProblemOf,
+  withExtendedResources,
+  withRuntimeProblem,
+} from "./contract/registered-node.ts";
+export {
+  claimKey,
+  claimRange,
+  encodeClaim,
+  encodeSession,
+  epochKey,
+  epochNumber,
+  fencingToken,
+  type NodeSession,
+  parseClaim,
+  parseSession,
+  type PodClaim,
+  sessionKey,
+  sessionKillMs,
+  sessionRange,
+  sessionRenewMs,
+  sessionRestartTtlMs,
+  sessionStopMs,
+  sessionTtlMs,
+  sessionVersion,
+  subjectOfKey,
+} from "./contract/session.ts";
+export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
+export { policyView, policyViewRanges, servedPolicyView } from "./node-rights/policy-view.ts";
