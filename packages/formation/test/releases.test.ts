@@ -16,7 +16,7 @@ function upgradeOf(members: Readonly<Record<string, Member | "failed" | "active"
   const heard = entries.filter(([, one]) => typeof one !== "string");
   return pendingUpgrade(
     { nodes: new Map(nodes) } as unknown as Formation,
-    { members: new Map(heard) } as MembershipView,
+    { members: new Map(heard) } as unknown as MembershipView,
   );
 }
 

@@ -24,7 +24,7 @@ function configOf(spec: Partial<RunSpec>, image = {}, setting = {}) {
   return containerConfig(
     pod,
     { ...base, ...spec },
-    { id: "i", size: 1, uid: null, username: "", pinned: false, ...image },
+    { id: "i", repoTags: [], repoDigests: [], size: 1, uid: null, username: "", pinned: false, ...image },
     files,
     setting,
   );

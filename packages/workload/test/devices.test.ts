@@ -101,7 +101,10 @@ test("controllers keep the count of healthy devices, and only the agent's own re
 test("a container may have the devices of those that never run beside it", () => {
   const named = (name: string, more = {}) => ({ name, resources, ...more });
   const initContainers = [named("early"), named("sidecar", { restartPolicy: "Always" }), named("late")];
-  const pod = { metadata: { name: "p" }, spec: { initContainers, containers: [named("one"), named("two")] } } as Pod;
+  const pod = {
+    metadata: { name: "p" },
+    spec: { initContainers, containers: [named("one"), named("two")] },
+  } as unknown as Pod;
   const idle = (name: string) => deviceRequestOf(pod, named(name))?.idleContainers;
   expect(idle("early")).toEqual(["sidecar", "late", "one", "two"]);
   expect(idle("sidecar")).toEqual(["early"]);

@@ -118,8 +118,11 @@ test("a refused scale-down keeps the pod, and the status says why", async () => 
 
 test("a binding that is refused or never answered holds up no other pod", async () => {
   await using cluster = await reviewedCluster(webhook(onPods("CREATE", "pods/binding")));
-  cluster.answer = ({ object: { metadata } }) =>
-    ({ refused: { refusal: "not here" }, web: {} })[metadata.labels?.["app"] ?? ""];
+  const answers = new Map<string | undefined, WriteOutcome>([
+    ["refused", { refusal: "not here" }],
+    ["web", {}],
+  ]);
+  cluster.answer = ({ object: { metadata } }) => answers.get(metadata.labels?.["app"]);
   for (const name of ["hanging", "refused", "web"]) await cluster.apply(deployment(name, 1));
   await cluster.ready(1);
   await cluster.clock.advanceAsync(500);
@@ -133,7 +136,7 @@ test("the pods of a lost node are replaced, except one whose deletion is refused
   cluster.answer = (write) =>
     describeWrite(write) === "node-controller DELETE Pod/" && write.object.metadata.labels?.["app"] === "kept"
       ? { refusal: "kept" }
-      : {};
+      : ({} as WriteOutcome);
   cluster.nodes.set("two", { isCordoned: true });
   await cluster.clock.advanceAsync(500);
   for (const name of ["kept", "web"]) await cluster.apply(deployment(name, 1));
