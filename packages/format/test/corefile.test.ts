@@ -17,6 +17,16 @@ test("hosts are read inline and from another key, as Windows saves them", () => 
   ]);
 });
 
+test("an address in a hosts file may name its interface", () => {
+  const { rules } = readCustomDns({ "a.override": "hosts list", list: "fe80::1%lo0 localhost" });
+  expect(rules.hosts).toMatchObject([{ name: "localhost", address: "fe80::1" }]);
+});
+
+test("a mistake in a hosts file is reported with that file's key", () => {
+  const { errors } = readCustomDns({ "a.override": "hosts list", list: "192.0.2.1 nas\n192.0.2 tv" });
+  expect(errors).toEqual([{ key: "a.override", text: 'line 2 of list: "192.0.2" is not an IP address' }]);
+});
+
 test("a forward applies to its block's zones, and in an override to its domain", () => {
   const { rules } = readCustomDns({
     "a.server":

@@ -31,6 +31,8 @@ export function customDnsWarnings(configMap: KubeObject): readonly string[] {
   if (custom === undefined) return [];
   return [
     ...custom.warnings.map(({ key, text }) => `data[${key}]: ${text}`),
-    ...Object.keys(mapAt(configMap, "binaryData")).map((key) => `binaryData[${key}]: cluster DNS reads only data`),
+    ...Object.keys(mapAt(configMap, "binaryData")).map(
+      (key) => `binaryData[${key}]: cluster DNS reads only data: save the file as UTF-8`,
+    ),
   ];
 }

@@ -2,7 +2,7 @@ import type { DnsRules } from "@revoada/fabric";
 import { forwardsOf } from "./forward.ts";
 import { hostsOf } from "./hosts.ts";
 import { rewritesOf } from "./rewrite.ts";
-import { CorefileError, type Directive, parseCorefile } from "./syntax.ts";
+import { CorefileError, type Directive, parseCorefile, placeOf } from "./syntax.ts";
 import { type Ignore, zoneOf } from "./values.ts";
 
 /** They are tried one by one for each query. */
@@ -88,11 +88,11 @@ export function readCustomDns(data: Readonly<Record<string, unknown>>): CustomDn
   };
   const file: Reading["file"] = (path) => {
     const key = path.slice(path.lastIndexOf("/") + 1);
-    return keys.includes(key) ? parseCorefile(textOf(key)) : undefined;
+    return keys.includes(key) ? parseCorefile(textOf(key)).map((entry) => ({ ...entry, file: key })) : undefined;
   };
   for (const key of keys.filter((one) => /\.(server|override)$/.test(one))) {
-    const ignore: Ignore = ({ line }, what) =>
-      void warnings.push({ key, text: `line ${line}: ${what} has no effect on this cluster` });
+    const ignore: Ignore = (at, what) =>
+      void warnings.push({ key, text: `${placeOf(at)}: ${what} has no effect on this cluster` });
     try {
       const rules = merged(readKey(key, textOf(key), { ignore, file }));
       const rewrites = [...accepted, rules].reduce((sum, one) => sum + one.rewrites.length, 0);

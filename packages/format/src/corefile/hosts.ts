@@ -24,7 +24,8 @@ export function hostsOf(
   return [...fileLines, ...block].flatMap((entry) => {
     const [first = "", ...names] = entry.words;
     if (first === "ttl" || first === "no_reverse" || impliedOptions.has(first)) return [];
-    const address = addressOf(first);
+    // The hosts file of macOS has `fe80::1%lo0`. CoreDNS drops the interface too.
+    const address = addressOf(first.replace(/%.+$/, ""));
     if (address === undefined) throw new CorefileError(entry, `"${first}" is not an IP address`);
     if (names.length === 0) throw new CorefileError(entry, `${first} has no name`);
     return names.flatMap((name) => {

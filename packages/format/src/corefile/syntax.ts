@@ -1,14 +1,22 @@
 /** A line of a Corefile, with the block that it opens. */
 export interface Directive {
   readonly line: number;
+  /** The key that has the line, if another key has included it. */
+  readonly file?: string;
   readonly words: readonly string[];
   readonly block: Directive[] | undefined;
 }
 
+type Place = Pick<Directive, "line" | "file">;
+
+export function placeOf({ line, file }: Place): string {
+  return file === undefined ? `line ${line}` : `line ${line} of ${file}`;
+}
+
 /** Something that CoreDNS would refuse too. */
 export class CorefileError extends Error {
-  constructor({ line }: Pick<Directive, "line">, reason: string) {
-    super(`line ${line}: ${reason}`);
+  constructor(at: Place, reason: string) {
+    super(`${placeOf(at)}: ${reason}`);
   }
 }
 
