@@ -186,6 +186,14 @@ describe.skipIf(!hasGnuTar)("a database on a worker", () => {
     await startsOn("third");
   });
 
+  test("is told when a snapshot ends its backups", async () => {
+    await run("snapshot save unconfigured.rvds");
+    await run(`backup configure ${repository} --schedule @yearly`);
+    await run("snapshot save configured.rvds");
+    expect(await run("snapshot restore configured.rvds")).not.toContain("backups were");
+    expect(await run("snapshot restore unconfigured.rvds")).toMatch(/were "@yearly" to .*, and are now not configured/);
+  });
+
   test.for(["-n shop", "--replace"])("is restored in another cluster with %s", async (flags) => {
     await backUp("fourth");
     const other = await desk({ name: "other" });

@@ -4,14 +4,28 @@ import { compareBytes } from "@revoada/fabric/util";
 import { uuidOf } from "@revoada/workload/controller";
 import { adaptedKinds } from "./core/adaptation.ts";
 import { adaptSnapshot } from "./core/snapshot-adaptation.ts";
+import type { BackupState } from "./core/types.ts";
 import type { BackupHost } from "./host.ts";
 import { presentObjects, restoreTransform, survey } from "./restored-entries.ts";
 import { scratchFile } from "./scratch.ts";
-import { encodeJson } from "./store.ts";
+import { encodeJson, readBackupState } from "./store.ts";
 
 /** A restore answers with its revision only, and may run on another node than its command. */
 const notesKey = privateKey("restore", Buffer.from("notes"));
 const maxNotes = 200;
+
+function scheduleOf({ settings }: BackupState): string {
+  if (settings === undefined) return "not configured";
+  return `${settings.schedule === undefined ? "unscheduled" : `"${settings.schedule}"`} to ${settings.location}`;
+}
+
+/** Without settings no health check fails, so nothing else would tell the operator that backups have stopped. */
+function settingsNotes(present: BackupState, saved: BackupState): readonly string[] {
+  const before = scheduleOf(present);
+  const after = scheduleOf(saved);
+  if (before === after) return [];
+  return [`backups were ${before}, and are now ${after}, as in the snapshot: see revoada backup configure`];
+}
 
 /** Like `Catalog.restore`, but keeps what describes this cluster's machines, its network and the places of its volumes. Needs a replica. */
 export async function restoreSnapshot(
@@ -23,7 +37,9 @@ export async function restoreSnapshot(
   await using file = await scratchFile(host);
   const surveyed = await survey(catalog, chunks, { file, kinds: adaptedKinds, signal: options.signal });
   const newUid = (): string => uuidOf(random.bytes(16));
-  const { kept, change, notes } = adaptSnapshot(surveyed.saved, await presentObjects(catalog), { isOnLink, newUid });
+  const adaptation = adaptSnapshot(surveyed.saved, await presentObjects(catalog), { isOnLink, newUid });
+  const { kept, change } = adaptation;
+  const notes = [...settingsNotes(await readBackupState(catalog), surveyed.backupState), ...adaptation.notes];
   const shown = notes.length > maxNotes ? [...notes.slice(0, maxNotes), `and ${notes.length - maxNotes} more`] : notes;
   const transform = await restoreTransform(catalog, surveyed, {
     kept,

@@ -7,11 +7,14 @@ import type { KubernetesObject } from "@revoada/workload/objects";
 import { type Adaptation, adaptedKinds } from "./core/adaptation.ts";
 import { kindOfRef, selectorOf } from "./core/kinds.ts";
 import { relocatedKinds } from "./core/relocation.ts";
+import type { BackupState } from "./core/types.ts";
 import { chunksOf } from "./scratch.ts";
 import { scanSnapshot } from "./snapshot-scan.ts";
+import { backupOwner, decodeState, stateKey } from "./store.ts";
 import { entryOf, objectIn, readEntries } from "./stored-entries.ts";
 
 const changedKinds = new Set([...adaptedKinds, ...relocatedKinds]);
+const backupStateKey = privateKey(backupOwner, stateKey);
 const contentRange = { start: privateKey("content", Uint8Array.of()), end: privateKey("content", Uint8Array.of(255)) };
 
 /** What must be known of all of a snapshot before its first entry is rewritten. */
@@ -19,6 +22,7 @@ export interface Survey {
   readonly saved: readonly KubernetesObject[];
   /** The keys that record its images and files. */
   readonly contentKeys: ReadonlySet<string>;
+  readonly backupState: BackupState;
   /** The snapshot once more. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
@@ -47,14 +51,17 @@ export async function survey(
   const wanted = new Set(kinds);
   const saved: KubernetesObject[] = [];
   const contentKeys = new Set<string>();
+  let stateEntry: { readonly value: Uint8Array } | undefined;
   const visit = (entry: RestoredEntry): void => {
     const object = objectAmong(wanted, entry);
     if (object !== undefined) saved.push(object);
     if (isWithin(contentRange, entry.key)) contentKeys.add(contentKeyOf(entry.key));
+    if (compareBytes(entry.key, backupStateKey) === 0) stateEntry = { value: Buffer.from(entry.value) };
   };
   const copied = mapAsync(chunks, (chunk) => file.appendFile(chunk).then(() => chunk));
   await scanSnapshot(catalog, copied, visit, signal);
-  return { saved, contentKeys, chunks: mapAsync(chunksOf(file), (chunk) => Buffer.from(chunk)) };
+  const backupState = decodeState(stateEntry);
+  return { saved, contentKeys, backupState, chunks: mapAsync(chunksOf(file), (chunk) => Buffer.from(chunk)) };
 }
 
 /** The cluster's objects that an adaptation needs. One with a lease would lose it in the restore, and never end. */
