@@ -1,9 +1,11 @@
 /** Turns the setting `services` into services. Only a node's own settings decide which packages it imports, never the catalog. */
+import { dirname } from "node:path";
 import type { NodeService, ServiceModule } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import type { ServiceSetting } from "./config/service-setting.ts";
 import { ServicePackageError } from "./errors.ts";
 import { importPackage, isPackageName, loadInTime, locatePackage } from "./packages.ts";
+import { StrayErrors } from "./stray-errors.ts";
 
 /** `create` loads most of a service's code, while the node loads its own. */
 const createTimeoutMs = 60_000;
@@ -16,18 +18,21 @@ export async function packageServices(
   settings: readonly ServiceSetting[],
   builtIn: readonly Pick<NodeService, "name">[],
 ): Promise<readonly NodeService[]> {
-  const names = new Set(builtIn.map(({ name }) => name));
-  const services: NodeService[] = [];
+  if (settings.length === 0) return [];
+  const strayErrors = new StrayErrors();
+  const services = [strayErrors.service()];
+  const names = new Set([...builtIn, ...services].map(({ name }) => name));
   for (const setting of settings) {
     try {
       const service = await packageService(setting);
       if (names.has(service.name))
         throw new ServicePackageError(setting.package, `the node has a service named ${service.name} already`);
       names.add(service.name);
+      const directory = dirname(locatePackage(`${setting.package}/service`) ?? setting.package);
       services.push({
         name: service.name,
         isOptional: true,
-        create: () => loadInTime(async () => service.create(), createTimeoutMs),
+        create: () => loadInTime(() => strayErrors.create(service, directory), createTimeoutMs),
       });
     } catch (error) {
       services.push({ name: setting.package, isOptional: true, create: () => Promise.reject(error) });

@@ -19,6 +19,8 @@ import { mapAsync, messageOf, ReleaseStack, toPlain, unlessAborted, waitAtMost }
 import { ServiceFailedError } from "./errors.ts";
 
 const startTimeoutMs = 60_000;
+/** Faces and commands wait no longer for an optional service, whose start then goes on beside them. */
+const optionalWaitMs = 3_000;
 const slowStartMs = 10_000;
 const defaultStepTimeoutMs = 30_000;
 
@@ -107,23 +109,30 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
   /** Starts the services in order. `signal` abandons the start. Rejects as {@link ServiceSet.add} does. */
   async start(host: Host, signal: AbortSignal): Promise<void> {
     this.#host = host;
-    for (const entry of this.#entries) {
-      const taken = new ReleaseStack();
-      this.#release.defer(() => taken.release());
-      try {
-        for (const method of entry.instance.methods ?? []) taken.defer(register(method, host));
-        await startOne(entry, host, taken, signal);
-        this.#running.push(entry);
-      } catch (error) {
-        await taken.release();
-        signal.throwIfAborted();
-        this.#entries.delete(entry);
-        this.#fail(entry.service, error);
-      } finally {
-        entry.started.resolve();
-      }
-    }
     for (const { message } of this.#failures) host.logger.error("running without a service", { error: message });
+    for (const entry of this.#entries) {
+      const starting = this.#startEntry(entry, host, signal);
+      if (entry.service.isOptional === true) await waitAtMost(optionalWaitMs, starting, { clock: host.clock });
+      else await starting;
+    }
+  }
+
+  async #startEntry(entry: Entry<Host>, host: Host, signal: AbortSignal): Promise<void> {
+    const taken = new ReleaseStack();
+    this.#release.defer(() => taken.release());
+    try {
+      for (const method of entry.instance.methods ?? []) taken.defer(register(method, host));
+      await startOne(entry, host, taken, signal);
+      this.#running.push(entry);
+    } catch (error) {
+      await taken.release();
+      signal.throwIfAborted();
+      this.#entries.delete(entry);
+      this.#fail(entry.service, error);
+      host.logger.error("running without a service", { error: this.#failures.at(-1)?.message });
+    } finally {
+      entry.started.resolve();
+    }
   }
 
   /** The methods that users may call. */
@@ -275,7 +284,6 @@ async function startOne<Host extends SetHost>(
         service: service.name,
       });
   };
-  // The node answers no command meanwhile, so only the log can tell why.
   const cancelWarning = host.clock.schedule(slowStartMs, () =>
     host.logger.warn("waiting for a service to start", { service: service.name, timeoutMs: startTimeoutMs }),
   );

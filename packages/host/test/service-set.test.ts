@@ -58,8 +58,10 @@ test("an optional service that does not start in time loses its methods and offe
     service("fans", { status: () => ({ summary: "turning" }) }),
   );
   const starting = start();
-  await host.clock.advanceAsync(60_000);
+  await host.clock.advanceAsync(3_000);
   await starting;
+  expect(set.statuses()).toHaveLength(1);
+  await host.clock.advanceAsync(57_000);
   expect(set.problems()).toMatchObject([{ message: expect.stringContaining("lamps failed: no answer") }]);
   expect(set.statuses()).toEqual([{ name: "fans", summary: "turning" }]);
   expect(host.control.methods()).toEqual([]);
