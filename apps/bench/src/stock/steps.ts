@@ -1,0 +1,170 @@
+/** What a user does with a new machine, from the getting-started page to the removal of the package. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { buildImage } from "@revoada/runtime-cri/unstable/testing";
+import { eventually, type Guest } from "./guest.ts";
+
+/** A block of the getting-started page, by the comment in its first line. */
+function page(place: string): string {
+  const text = readFileSync(join(import.meta.dirname, "../../../../docs/getting-started.md"), "utf8");
+  const block = new RegExp(`^\`\`\`sh\\n# ${place}\\n(.*?)^\`\`\`$`, "ms").exec(text)?.[1];
+  assert.ok(block !== undefined, `the page has no block "# ${place}"`);
+  return block;
+}
+
+function ask(guest: Guest, script: string): Promise<string> {
+  return guest.workstation(script, true);
+}
+
+function inDatabase(guest: Guest, script: string): Promise<string> {
+  return ask(guest, `kubectl exec deployment/db -- sh -c '${script}'`);
+}
+
+async function expectAnswers(guest: Guest): Promise<void> {
+  assert.match(await ask(guest, "curl -sS --max-time 10 http://192.0.2.100"), /hello from web-/);
+  assert.match(await ask(guest, "curl -sS --max-time 10 http://192.0.2.101"), /hello from a process/);
+}
+
+async function boot(guest: Guest): Promise<void> {
+  await guest.run("systemctl is-system-running --wait; uname -r");
+  assert.match(await guest.ask("cat /etc/debian_version"), /^13\./);
+  assert.equal(await guest.ask("cat /sys/module/apparmor/parameters/enabled"), "Y");
+  assert.equal(await guest.ask("stat -f -c %T /sys/fs/cgroup"), "cgroup2fs");
+  assert.equal(await ask(guest, "ip route show default"), "");
+}
+
+async function install(guest: Guest): Promise<void> {
+  await guest.workstation("scp release/*.deb root@192.0.2.11:");
+  await guest.ask(page("on each machine"));
+  await guest.run("revoada version; containerd --version");
+  assert.equal(await guest.ask("ls /etc/revoada* /var/lib/revoada* 2>/dev/null || pgrep -f '/revoada/[rc]' || true"), "");
+  // These stand in for the images that the page downloads.
+  const sandbox = /sandbox_image = "(.+)"/.exec(await guest.ask("containerd config default"))?.[1] ?? "";
+  for (const name of ["docker.io/library/busybox:1.37", sandbox]) {
+    const config = { Cmd: ["sh", "-c", "trap exit TERM INT; sleep 1000000 & wait"] };
+    buildImage(join(guest.directory, "image.tar"), { name, config });
+    await ask(guest, "ssh root@192.0.2.11 ctr --namespace k8s.io images import - <image.tar");
+  }
+}
+
+async function init(guest: Guest): Promise<void> {
+  // As the page says for a single machine.
+  const output = await guest.run(`${page("on the first machine").trim()} --strategy solo`);
+  assert.match(output, /the pool is 192.0.2.100-192.0.2.109/);
+  assert.doesNotMatch(await guest.run(page("on any machine, at any time")), /^warning +(containers|firewall|node)/m);
+}
+
+async function app(guest: Guest): Promise<void> {
+  assert.match(await guest.workstation(page("on the workstation")), /hello from web-/);
+  await guest.workstation(`kubectl apply -f '${join(import.meta.dirname, "programs.yaml")}'
+    kubectl rollout status deployment/db; kubectl rollout status deployment/process`);
+  await eventually(() => expectAnswers(guest));
+  await eventually(() => inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local"), 60_000);
+}
+
+/** Runs a pod with 32 MiB to its end. Without an image, it is a process. */
+async function endOf(guest: Guest, name: string, image: string | undefined, script: string): Promise<string> {
+  const container = { name, image, command: ["sh", "-c", script], resources: { limits: { memory: "32Mi" } } };
+  const spec = { restartPolicy: "Never", containers: [container] };
+  const pod = JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name }, spec });
+  const ending = "{..state.terminated.reason} {..state.terminated.exitCode}";
+  return ask(
+    guest,
+    `kubectl apply -f - <<<'${pod}' >/dev/null
+    kubectl wait pod/${name} --for jsonpath={.status.phase}=Failed --timeout 5m >/dev/null
+    kubectl get pod/${name} --output jsonpath="${ending}"; kubectl delete pod/${name} --wait=false >/dev/null`,
+  );
+}
+
+async function limits(guest: Guest): Promise<void> {
+  assert.equal(await inDatabase(guest, "ulimit -Sn; ulimit -Hn"), "1048576\n1048576");
+  assert.equal(await inDatabase(guest, "cd /sys/fs/cgroup; cat memory.max cpu.max"), "67108864\n50000 100000");
+  const glutton = "exec dd if=/dev/zero of=/dev/null bs=200M count=1";
+  const endings = await Promise.all([
+    // containerd notices only some of these.
+    ...["one", "two", "three"].map((name) => endOf(guest, `glutton-${name}`, "busybox:1.37", glutton)),
+    endOf(guest, "glutton-process", undefined, glutton),
+    endOf(guest, "impostor", "busybox:1.37", "exit 137"),
+  ]);
+  assert.deepEqual(endings, [...Array.from({ length: 4 }, () => "OOMKilled 137"), "Error 137"]);
+}
+
+/** ufw stays on for the later steps. */
+async function firewall(guest: Guest): Promise<void> {
+  await guest.ask(
+    "apt install -y --no-install-recommends ufw; ufw allow proto tcp to any port 22,80; ufw --force enable",
+  );
+  await assert.rejects(expectAnswers(guest));
+  const report = await guest.ask("revoada doctor --json || true");
+  const { checks } = JSON.parse(report) as { readonly checks: readonly Readonly<Record<string, string>>[] };
+  for (const { detail, remedy = "" } of checks.filter(({ check }) => check === "firewall")) {
+    console.log(`      ${detail}\n      $ ${remedy}`);
+    await guest.ask(remedy);
+  }
+  assert.match(await guest.ask("revoada doctor"), /^ok +firewall/m);
+  await expectAnswers(guest);
+  await inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local");
+}
+
+async function backup(guest: Guest): Promise<void> {
+  await inDatabase(guest, "echo saved >/data/table");
+  await guest.run(`(umask 077; head -c 24 /dev/urandom | base64 >backup-password)
+    revoada backup configure --repository /mnt/backups --password-file backup-password
+    revoada backup create`);
+  await inDatabase(guest, "echo damaged >/data/table");
+  await guest.run("revoada backup restore latest --claim data --namespace default --replace");
+  await eventually(async () => assert.equal(await inDatabase(guest, "cat /data/table"), "saved"));
+}
+
+async function reboot(guest: Guest): Promise<void> {
+  const bootId = (): Promise<string> => guest.ask("cat /proc/sys/kernel/random/boot_id");
+  const before = await bootId();
+  await inDatabase(guest, ": >/data/log");
+  await guest.ask("systemd-run --quiet --on-active=1 systemctl reboot");
+  await ask(guest, "ssh -O exit root@192.0.2.11");
+  await eventually(async () => assert.notEqual(await bootId(), before));
+  await eventually(() => expectAnswers(guest), 600_000);
+  assert.equal(await eventually(() => inDatabase(guest, "cat /data/table /data/log")), "saved\nflushed");
+  const shutdown = await guest.ask("journalctl --boot -1 --output cat _PID=1");
+  assert.deepEqual(shutdown.match(/^.*(timed out|Killing process|Failed unmounting).*$/gm), null);
+  await guest.run("systemctl is-system-running --wait");
+}
+
+const programs = "pgrep -f 'http[d] -f|IO::Socke[t]|slee[p] 1000000' || true";
+
+async function upgrade(guest: Guest): Promise<void> {
+  const daemon = (): Promise<string> =>
+    guest.ask("readlink /proc/$(systemctl show --value --property MainPID revoada)/exe");
+  const daemonBefore = await daemon();
+  const programsBefore = await guest.ask(programs);
+  await guest.workstation("scp newer.deb root@192.0.2.11:");
+  assert.match(await guest.run("apt install -y ./newer.deb"), /this node runs/);
+  assert.notEqual(await daemon(), daemonBefore);
+  await eventually(() => guest.ask("revoada health"));
+  await eventually(() => inDatabase(guest, "true"));
+  await eventually(() => expectAnswers(guest));
+  assert.equal(await guest.ask(programs), programsBefore);
+}
+
+async function remove(guest: Guest): Promise<void> {
+  await guest.run("apt purge -y revoada");
+  assert.equal(await guest.ask(`${programs}; pgrep -f '/revoada/[rc]' || true`), "");
+  assert.doesNotMatch(await guest.ask("ip -brief link; ip -brief address; nft list tables"), /revoada|192\.0\.2\.10\d/);
+  assert.equal(await guest.ask("ls -d /usr/{bin,lib}/revoada /etc/systemd/system/revoada* 2>/dev/null || true"), "");
+  assert.match(await guest.ask("find /var/lib/revoada -name table -exec cat {} +"), /saved/);
+}
+
+/** In their order. Each begins where the one before it ended. */
+export const steps: Readonly<Record<string, (guest: Guest) => Promise<void>>> = {
+  boot,
+  install,
+  init,
+  app,
+  limits,
+  firewall,
+  backup,
+  reboot,
+  upgrade,
+  remove,
+};
