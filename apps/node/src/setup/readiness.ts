@@ -38,7 +38,9 @@ export function awaitService(directory: string, options: WaitOptions): Promise<N
       // On a machine that is slow enough, systemd does not answer either.
       const state = unitProperty(unitName, "SubState") ?? "running";
       if (state !== "running") throw new SetupUnfinishedError(`${unitName} has stopped: ${lastWords()}`);
-      throw isFabricError(error, "NODE_UNREACHABLE") ? new Error("the service is starting", { cause: error }) : error;
+      throw isFabricError(error, "NODE_UNREACHABLE")
+        ? new Error("the service does not answer yet", { cause: error })
+        : error;
     });
     const status = await node.status();
     const reason = whyNotReady(status);
