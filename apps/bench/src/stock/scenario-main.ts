@@ -7,6 +7,9 @@ const names = Object.keys(steps);
 /** The later steps tell something also if one of these has failed. */
 const sideSteps = ["limits", "backup", "reboot", "upgrade"];
 
+// The first process of a namespace ignores the signals that it does not handle.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
 await using guest = new Guest(cache, names[names.indexOf(chosen[0] ?? "") - 1]);
 await guest.connect();
 for (const name of chosen) {

@@ -38,7 +38,10 @@ async function install(guest: Guest): Promise<void> {
   await guest.workstation("scp release/*.deb root@192.0.2.11:");
   await guest.ask(page("on each machine"));
   await guest.run("revoada version; containerd --version");
-  assert.equal(await guest.ask("ls /etc/revoada* /var/lib/revoada* 2>/dev/null || pgrep -f '/revoada/[rc]' || true"), "");
+  assert.equal(
+    await guest.ask("ls /etc/revoada* /var/lib/revoada* 2>/dev/null || pgrep -f '/revoada/[rc]' || true"),
+    "",
+  );
   // These stand in for the images that the page downloads.
   const sandbox = /sandbox_image = "(.+)"/.exec(await guest.ask("containerd config default"))?.[1] ?? "";
   for (const name of ["docker.io/library/busybox:1.37", sandbox]) {
