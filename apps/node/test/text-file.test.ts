@@ -57,6 +57,8 @@ test.for(["# ours\n", "# ours\n---\n", "---\n# ours\n"])(
 test.for<[string | Buffer, string]>([
   ["zone: a\n---\nrack: b\n", ":2:1: a second document"],
   [Buffer.from("# ok\ndataDir: /srv/Küche\n", "latin1"), ":2: it is not UTF-8"],
+  ["zone:\u00a0a\nrack: b\n", "the line has a no-break space"],
+  ['// ours\n{ "zone": "a" }\n', "a comment begins with #"],
   [Buffer.alloc(64), ":1: expected text, got a NUL byte"],
   [Buffer.concat([Buffer.from("# ours"), utf16("zone: a")]), ":1: expected text, got a NUL byte"],
 ])("an ambiguous or damaged file is refused with its line: %#", async ([content, message]) => {

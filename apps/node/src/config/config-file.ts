@@ -8,6 +8,12 @@ import { readTextFile } from "./text-file.ts";
 /** The settings whose text may look like a number. */
 const names: ReadonlySet<string> = new Set(["name", "zone", "rack"]);
 const maxFileBytes = 1024 * 1024;
+/** What the parser's message about a line does not reveal. */
+const pastedMistakes: readonly (readonly [RegExp, string])[] = [
+  [/\u00a0/, "the line has a no-break space"],
+  [/^\s*```/, "remove the fence of the code block"],
+  [/^\s*\/\//, "a comment begins with #"],
+];
 
 /**
  * Reads a configuration: YAML or JSON, an object with the names of settings. `shownPath` is what messages call it.
@@ -89,7 +95,12 @@ function parseYaml(
     prettyErrors: false,
   });
   const [fault] = "empty" in documents ? documents.errors : documents.flatMap(({ errors }) => errors);
-  if (fault !== undefined) throw new ConfigInvalidError(placeAt(fault.pos[0]), fault.message);
+  if (fault !== undefined) {
+    const [offset] = fault.pos;
+    const line = text.split("\n")[lines.linePos(offset).line - 1] ?? "";
+    const cause = pastedMistakes.find(([pattern]) => pattern.test(line))?.[1];
+    throw new ConfigInvalidError(placeAt(offset), cause === undefined ? fault.message : `${fault.message}; ${cause}`);
+  }
   const [document = parseDocument(""), second] = documents.filter((one) => !isBlank(one));
   if (second !== undefined)
     throw new ConfigInvalidError(placeAt(second.range[0]), 'a second document begins here; remove the line "---"');
