@@ -59,6 +59,9 @@ async function init(guest: Guest): Promise<void> {
 }
 
 async function app(guest: Guest): Promise<void> {
+  // Under emulation, the first request for the API's schemas outlasts kubectl's timeout.
+  await ask(guest, "ssh root@192.0.2.11 revoada kubeconfig >kubeconfig");
+  await eventually(() => ask(guest, "kubectl explain deployment; kubectl explain service"));
   assert.match(await guest.workstation(page("on the workstation")), /hello from web-/);
   await guest.workstation(`kubectl apply -f '${join(import.meta.dirname, "programs.yaml")}'
     kubectl rollout status deployment/db; kubectl rollout status deployment/process`);
