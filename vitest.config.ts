@@ -19,7 +19,9 @@ const testFiles = isLong ? "**/*.long.test.ts" : "**/*.test.ts";
 const excluded = ["**/node_modules/**", ...(isLong ? [] : ["**/*.long.test.ts"])];
 
 /** These assert that something happens in time, or that nothing times out, so each has the machine to itself. */
-const timedTests = ["addresses", "faulty-face", "outage"].map((name) => `test/processes/${name}.long.test.ts`);
+const timedTests = ["addresses", "containers", "faulty-face", "outage", "page"].map(
+  (name) => `test/processes/${name}.long.test.ts`,
+);
 
 const withDaemons = {
   globalSetup: [join(root, "tools/bundle-for-tests.ts")],

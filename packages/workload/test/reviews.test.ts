@@ -133,10 +133,10 @@ test("a binding that is refused or never answered holds up no other pod", async 
 
 test("the pods of a lost node are replaced, except one whose deletion is refused, which is no longer ready", async () => {
   await using cluster = await reviewedCluster(webhook(everything));
-  cluster.answer = (write) =>
+  cluster.answer = (write): WriteOutcome =>
     describeWrite(write) === "node-controller DELETE Pod/" && write.object.metadata.labels?.["app"] === "kept"
       ? { refusal: "kept" }
-      : ({} as WriteOutcome);
+      : {};
   cluster.nodes.set("two", { isCordoned: true });
   await cluster.clock.advanceAsync(500);
   for (const name of ["kept", "web"]) await cluster.apply(deployment(name, 1));

@@ -1,7 +1,12 @@
 /** Runs policies and webhooks on the writes of controllers, on the master that runs them. It needs no API server. */
 import type { FaceControllerContext, ResourceRef, Revision } from "@revoada/fabric";
-import type { ControllerWrite, WriteOutcome, WriteReviewer, WriteStep } from "@revoada/workload/controller";
-import { withoutNulls } from "@revoada/workload/controller";
+import {
+  type ControllerWrite,
+  withoutNulls,
+  type WriteOutcome,
+  type WriteReviewer,
+  type WriteStep,
+} from "@revoada/workload/controller";
 import { hasLabels, type KubernetesObject, refOf, valueOf } from "@revoada/workload/objects";
 import { at, copy, equal, type KubeObject, mapAt, textAt, typed } from "../api/object.ts";
 import { invalidObject, StatusError } from "../api/status.ts";
@@ -132,10 +137,14 @@ class Reviewer {
     object: KubeObject,
     previous: KubeObject | undefined,
   ): Promise<KubeObject | undefined> {
-    if (subresource === "binding") return void (await this.#admission.reviewCreation(target, bindingOf(object), false));
+    if (subresource === "binding") {
+      await this.#admission.reviewCreation(target, bindingOf(object), false);
+      return undefined;
+    }
     if (operation === "DELETE") {
       const background = { ...target, options: { propagationPolicy: "Background" } };
-      return void (await this.#admission.review({ target: background, operation, previous: object, ...options }));
+      await this.#admission.review({ target: background, operation, previous: object, ...options });
+      return undefined;
     }
     // A controller may change metadata along with the status, and the request is to show all of that.
     const submitted =

@@ -13,7 +13,6 @@ import {
   counterOf,
   groupOf,
   type HorizontalPodAutoscaler,
-  type KubernetesObject,
   objectOf,
   type Pod,
   timestamp,
@@ -225,7 +224,7 @@ class Autoscalers {
       account: component,
       resource: [kind.plural, "scale"],
       stored: current,
-      next: typed<KubernetesObject>(next),
+      next: typed(next),
     });
     if (typeof admitted === "string") return admitted;
     const write: ObjectWrite = { type: "put", ref: current.ref, value: valueOf(admitted) };

@@ -120,7 +120,10 @@ export class Plan {
    * holds up the whole plan.
    */
   attempt(change: () => void): Obstacle | undefined {
-    if (this.moment.admission === undefined) return void change();
+    if (this.moment.admission === undefined) {
+      change();
+      return undefined;
+    }
     const writes = new Map(this.#writes);
     const claims = [...this.claims];
     const eventCount = this.events.length;
