@@ -62,6 +62,14 @@ test.for(["RAFT_NO_QUORUM", "RAFT_OUTCOME_UNKNOWN", "ACCESS_NOT_HELD"])(
   },
 );
 
+test("awaitStart does not report that the cluster is forming once it has formed", async () => {
+  let serve: FacePlugin["serve"] = () => Promise.reject(new FabricError("CATALOG_READ_ONLY", "still forming"));
+  const { faces } = await host([{ name: "web", serve: () => serve!() }]);
+  expect(await faces.awaitStart("web")).toMatchObject({ state: "starting", error: "still forming" });
+  serve = listening().serve;
+  expect(await faces.awaitStart("web")).toMatchObject({ state: "serving" });
+});
+
 test("awaitStart reports the outcome of a face's first start, and nothing for other names", async () => {
   const { faces } = await host([missing, listening()]);
   const names = ["missing", "web", "other"];

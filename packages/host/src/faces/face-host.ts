@@ -64,7 +64,7 @@ export class FaceHost implements AsyncDisposable {
     return this.#faces.map((face) => face.report());
   }
 
-  /** The report of the face of a name, once its first start has succeeded or failed, or after ten seconds. Undefined if it is not configured. */
+  /** The report of the face of a name, once its start has succeeded or failed, or after ten seconds. One that waits for the cluster tries at once. Undefined if it is not configured. */
   async awaitStart(name: string): Promise<FaceReport | undefined> {
     return this.#faces.find((face) => face.plugin.name === name)?.awaitStart();
   }
@@ -78,7 +78,10 @@ class HostedFace {
   readonly plugin: FacePlugin;
   readonly #options: FaceHostOptions;
   readonly #abort = new AbortController();
-  readonly #firstOutcome = Promise.withResolvers<void>();
+  /** The end of the present start, or of the next one. */
+  #outcome = Promise.withResolvers<void>();
+  /** Ends the pause before the next start. */
+  #pause = new AbortController();
   readonly #life: Promise<void>;
   #manifest: ServedFaceManifest | undefined;
   /** Present while it is served. */
@@ -115,10 +118,16 @@ class HostedFace {
         if (!signal.aborted) this.#onFailure(error);
       }
       if (clock.monotonicMs() - startedMs > stableMs) retryMs = firstRetryMs;
-      await sleep(retryMs, { clock, signal });
+      await sleep(retryMs, { clock, signal: AbortSignal.any([signal, this.#pause.signal]) });
+      this.#pause = new AbortController();
       retryMs = Math.min(2 * retryMs, this.#awaitsCluster ? maxFormingRetryMs : maxRetryMs);
     }
-    this.#firstOutcome.resolve();
+    this.#outcome.resolve();
+  }
+
+  #onOutcome(): void {
+    this.#outcome.resolve();
+    this.#outcome = Promise.withResolvers();
   }
 
   #onFace(manifest: ServedFaceManifest, served: readonly FaceEndpoint[] | undefined): void {
@@ -130,7 +139,7 @@ class HostedFace {
     this.#error = undefined;
     if (endpoints[0] !== undefined) this.#options.onServing(manifest.name, endpoints[0]);
     this.#options.logger.info("serving a face", { face: manifest.name, api: manifest.api, endpoints });
-    this.#firstOutcome.resolve();
+    this.#onOutcome();
   }
 
   #onFailure(error: unknown): void {
@@ -148,7 +157,7 @@ class HostedFace {
     this.#endpoints = undefined;
     this.#error = message;
     this.#awaitsCluster = isFabricError(error, ...waitingCodes);
-    this.#firstOutcome.resolve();
+    this.#onOutcome();
   }
 
   /** A face retries its first list for good. On a restricted node it would seem to be starting, with no reason. */
@@ -182,7 +191,10 @@ class HostedFace {
   }
 
   async awaitStart(): Promise<FaceReport> {
-    if (this.#state() === "starting") await waitAtMost(startWaitMs, this.#firstOutcome.promise, this.#options);
+    if (this.#state() !== "starting") return this.report();
+    // The cluster may have formed since the last attempt.
+    if (this.#awaitsCluster) this.#pause.abort();
+    await waitAtMost(startWaitMs, this.#outcome.promise, this.#options);
     return this.report();
   }
 
