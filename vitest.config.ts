@@ -19,7 +19,7 @@ const testFiles = isLong ? "**/*.long.test.ts" : "**/*.test.ts";
 const excluded = ["**/node_modules/**", ...(isLong ? [] : ["**/*.long.test.ts"])];
 
 /** These assert that something happens in time, or that nothing times out, so each has the machine to itself. */
-const timedTests = ["addresses", "containers", "faulty-face", "outage", "page"].map(
+const timedTests = ["addresses", "containers", "faulty-face", "outage", "page", "prometheus"].map(
   (name) => `test/processes/${name}.long.test.ts`,
 );
 

@@ -146,7 +146,9 @@ test("a rewritten name is answered under the name that was asked, from the clust
 });
 
 test("a name goes to the servers of its longest stub domain, and nowhere else while those are down", async () => {
-  const [outside, home, dead] = [await upstream(), await upstream(), await upstream()];
+  const outside = await upstream();
+  const home = await upstream();
+  const dead = await upstream();
   const at = ({ port }: SocketAddress) => [{ host, port }];
   const forwards = [
     { domain: "home.test", servers: at(home) },

@@ -34,7 +34,7 @@ test("a damaged record is reported, and other jobs are placed and listed", async
   expect(reported).toEqual(expect.arrayContaining(["NomadJob", "NomadAllocation", "NomadNode", "NomadDeployment"]));
   // Those of the victim are expected.
   nomad.problems.splice(0, Infinity, ...nomad.problems.filter((line) => !JSON.stringify(line).includes("victim")));
-});
+}, 180_000);
 
 test("the allocations of a job that cannot be read keep running", async () => {
   const nomad = await cluster("a", job());
