@@ -116,7 +116,7 @@ const settings: Record<string, Setting> = {
     edit: (example) => `import { connectNode } from "@revoada/node";
       await using client = await connectNode("revoada-data");
       const cluster = client.face;
-      const body = { format: "yaml", body: Buffer.from("{ apiVersion: v1, kind: ConfigMap, metadata: { name: written } }") };
+      const body = Buffer.from("{ apiVersion: v1, kind: ConfigMap, metadata: { name: written } }");
       ${example}`,
     after: "node example.ts; revoada get configmap written",
     output: /written/,
