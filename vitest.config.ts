@@ -86,6 +86,8 @@ export default defineConfig({
         ...withDaemons,
         include: [`test/processes/${testFiles}`],
         exclude: [...excluded, ...timedTests],
+        // The long ones wait for timeouts so often that two leave the cores idle.
+        maxWorkers: isLong ? 3 : 2,
         sequence: { groupOrder: 1 },
       }),
       project("node-timing", "apps/node", {
