@@ -147,3 +147,24 @@ test("indexed fields of the wrong type do not stop other workloads", async () =>
   await cluster.clock.advanceAsync(100);
   expect(await cluster.list("Pod")).toMatchObject([{ spec: { nodeName: "a" } }]);
 });
+
+test("no event about a waiting claim outlives its namespace", async () => {
+  await using cluster = await start();
+  await cluster.takeDuty();
+  const shop = {
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name: "shop" },
+    spec: { finalizers: ["kubernetes"] },
+  };
+  const events = async () => (await cluster.list("Event")).filter(({ metadata }) => metadata.namespace === "shop");
+  await cluster.apply(shop);
+  const spec = { ...storage, storageClassName: "missing" };
+  await cluster.apply(object("PersistentVolumeClaim", "data", spec, { namespace: "shop" }));
+  await cluster.clock.advanceAsync(500);
+  expect(await events()).toMatchObject([{ reason: "ProvisioningFailed", count: 1 }]);
+  await cluster.apply({ ...shop, metadata: { ...shop.metadata, deletionTimestamp: "2026-01-01T00:00:00Z" } });
+  await cluster.clock.advanceAsync(5_000);
+  expect(await cluster.list("PersistentVolumeClaim")).toEqual([]);
+  expect(await events()).toEqual([]);
+});

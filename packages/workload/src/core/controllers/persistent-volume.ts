@@ -12,6 +12,7 @@ import {
   statedClassOf,
   storageClassRef,
 } from "../../contract/local-volume.ts";
+import { eventName, eventNamespace, type EventRecord } from "../../events/event-record.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { createdMs, refOf } from "../../helpers/objects.ts";
 import { timestamp } from "../../helpers/time.ts";
@@ -62,12 +63,18 @@ function serveOtherScheduler(claim: PersistentVolumeClaim, view: ClusterView, pl
 function explainWait(claim: PersistentVolumeClaim, view: ClusterView, plan: Plan): void {
   const { namespace, name } = claim.metadata;
   const ref = storageClassRef(claim);
+  // Once only: the claim is looked at whenever a volume or a class changes.
+  const report = (type: EventRecord["type"], reason: string, message: string): void => {
+    const record = { about: claim, type, reason, message, component };
+    const stored = view.index.get({ kind: "Event", namespace: eventNamespace(claim), name: eventName(record) });
+    if (stored === undefined) plan.event(record);
+  };
   if (ref.name !== "" && ref.name !== localClass && view.index.get(ref) === undefined) {
     const message = `storageclass.storage.k8s.io "${ref.name}" not found`;
-    plan.event({ about: claim, type: "Warning", reason: "ProvisioningFailed", message, component });
+    report("Warning", "ProvisioningFailed", message);
   } else if (waitsForPod(view, claim) && view.index.find(podsByClaim, nameKey(namespace, name)).length === 0) {
     const message = "the claim is bound when a pod that uses it is scheduled";
-    plan.event({ about: claim, type: "Normal", reason: "WaitForFirstConsumer", message, component });
+    report("Normal", "WaitForFirstConsumer", message);
   }
 }
 

@@ -176,11 +176,19 @@ export class Engine {
       this.#addAll(tasksAfter({ ...(before === undefined ? {} : { before }), after }, this.#view));
     else if (before !== undefined) this.#addAll(tasksAfter({ before }, this.#view));
     this.#noteRules(ref);
+    if (after === undefined && ref.kind === "Namespace" && ref.group === undefined) this.#dropEventsIn(ref.name);
     if (!admissionKinds.has(kindKey(ref))) return;
     for (const [key, task] of this.#refused.get(ref.namespace ?? "")) {
       this.#refused.delete(ref.namespace ?? "", key);
       this.add(task);
     }
+  }
+
+  /** Events are written last, so these would outlive their namespace. */
+  #dropEventsIn(namespace: string): void {
+    const isElsewhere = ({ about }: EventRecord): boolean => eventNamespace(about) !== namespace;
+    this.#events = this.#events.filter(isElsewhere);
+    this.#stagedEvents = this.#stagedEvents.filter(isElsewhere);
   }
 
   /** The writes whose review is to start now. Each must be passed to {@link finishReview}. */
