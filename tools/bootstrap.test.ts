@@ -27,7 +27,9 @@ test("an unknown job is refused in one line, before anything is fetched", () => 
   const done = spawnSync(process.execPath, [join(root, "tools", "bootstrap.mjs"), "stop"], { encoding: "utf8" });
   expect(done.status).toBe(2);
   expect(done.stdout).toBe("");
-  expect(done.stderr).toBe('revoada: unknown job "stop", expected one of: start, test, verify, add, pack, package, compile\n');
+  expect(done.stderr).toBe(
+    'revoada: unknown job "stop", expected one of: start, test, verify, add, pack, package, compile\n',
+  );
 });
 
 test("npm keeps the lock file when it packs the repository, as it does to install from a git URL", () => {
