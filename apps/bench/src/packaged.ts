@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 
 const builder = join(import.meta.dirname, "../../../tools/package/main.ts");
+const bundler = join(import.meta.dirname, "../../../tools/package/bundle-main.ts");
 
 /** The paths of a package's command and of its Node. */
 export interface Installation {
@@ -17,4 +18,12 @@ export async function installPackage(directory: string): Promise<Installation> {
   const { stdout } = await run(process.execPath, [builder, "--quick", "--format", "tar.gz", "--output", directory]);
   await run("tar", ["-xzf", stdout.trim(), "--strip-components", "1", "--no-same-owner", "-C", directory]);
   return { command: join(directory, "revoada"), node: join(directory, "node") };
+}
+
+/** Bundles the working tree into `directory`, unless the tests have a bundle already. Resolves with its main file. */
+export async function bundle(directory: string): Promise<string> {
+  const existing = process.env["BUNDLED_PROGRAM"];
+  if (existing !== undefined) return existing;
+  const { stdout } = await promisify(execFile)(process.execPath, [bundler, directory]);
+  return stdout.trim();
 }

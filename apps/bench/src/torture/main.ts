@@ -2,19 +2,21 @@
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { say } from "../host.ts";
+import { killPrimaries } from "../volumes/patroni.ts";
 import { burst } from "./burst.ts";
 import { diskFaults, type DiskVerdict, torturedByDisk } from "./disk.ts";
 import { spread, torturedByKills } from "./kills.ts";
 import { bounded, inScratch, wholeNumber } from "./scratch.ts";
 
-const kinds = ["kills", "disk", "burst"] as const;
+const kinds = ["kills", "disk", "burst", "patroni"] as const;
 
 const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture burst [--callers N] [--rounds N]
+       pnpm torture patroni [--kills N]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
 const options = {
-  kills: { type: "string", default: "200" },
+  kills: { type: "string" },
   all: { type: "string", default: "50" },
   clients: { type: "string", default: "8" },
   callers: { type: "string", default: "1000" },
@@ -37,6 +39,10 @@ function verdictOf(findings: readonly string[]): void {
   say(findings.length === 0 ? "verdict: nothing lost, nothing doubled" : `verdict: ${findings.length} findings`);
 }
 
+function killCount(flags: Flags, byDefault: number): number {
+  return wholeNumber("kills", flags.kills ?? String(byDefault), { from: 0, to: 100_000 });
+}
+
 async function kills(flags: Flags, signal: AbortSignal): Promise<boolean> {
   const count = (name: keyof Flags, to: number, from = 0): number =>
     wholeNumber(name, String(flags[name]), { from, to });
@@ -49,7 +55,7 @@ async function kills(flags: Flags, signal: AbortSignal): Promise<boolean> {
     (directory) =>
       torturedByKills({
         ...{ directory, signal, seed, report: say, settings: { electionTimeoutMs, snapshotIntervalEntries } },
-        ...{ kills: count("kills", 100_000), all: count("all", 100_000), clients: count("clients", 1000, 1) },
+        ...{ kills: killCount(flags, 200), all: count("all", 100_000), clients: count("clients", 1000, 1) },
       }),
     (result) => flags.keep && (result === undefined || result.findings.length > 0),
   );
@@ -117,6 +123,17 @@ async function bursts(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return wrong === 0;
 }
 
+async function patroni(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const { outagesMs, rows } = await inScratch(
+    "patroni",
+    (directory) => killPrimaries({ directory, signal, say, kills: killCount(flags, 10) }),
+    (result) => flags.keep && result === undefined,
+  );
+  if (outagesMs.length > 0) say(`without commits: ${spread(outagesMs)}`);
+  say(`verdict: all ${rows} acknowledged rows are on all three members`);
+  return true;
+}
+
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) return say(usage);
@@ -126,6 +143,7 @@ async function main(): Promise<void> {
   if (strange !== undefined) throw new RangeError(`unknown run "${positionals.join(" ")}"`);
   const maxMinutes = wholeNumber("max-minutes", values["max-minutes"], { from: 1, to: 24 * 60 });
   await bounded(maxMinutes, (signal) => {
+    if (kind === "patroni") return patroni(values, signal);
     if (kind === "burst") return bursts(values, signal);
     return kind === "kills" ? kills(values, signal) : disk(rest, values, signal);
   });

@@ -6,8 +6,9 @@ import { TemporaryDirectory } from "../leftovers.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, milliseconds, ratioOfRounds, words } from "../table.ts";
-import { type Server, StorageCluster } from "./cluster.ts";
 import { database, Writers } from "./postgres.ts";
+import type { Server } from "./server.ts";
+import { StorageCluster } from "./storage-cluster.ts";
 
 const faults = ["kill", "cut"] as const;
 

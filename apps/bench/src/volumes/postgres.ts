@@ -5,8 +5,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { postgresDirectory as postgres } from "../chaos/host.ts";
 
-const psql = [`${postgres}/psql`, ..."-qAtX -h 127.0.0.1 -U postgres -v ON_ERROR_STOP=1".split(" ")];
 const nobody = 65_534;
+
+/** The command of a client that prints bare values, and ends at the first error. */
+export function psql(connection = "host=127.0.0.1"): readonly string[] {
+  return [`${postgres}/psql`, ..."-qAtX -U postgres -v ON_ERROR_STOP=1 -d".split(" "), connection];
+}
 
 /** PostgreSQL with page checksums on a volume of the class `loop`. */
 export function database(replicas: number): object {
@@ -56,17 +60,20 @@ export class Writers implements AsyncDisposable {
   readonly acknowledged: Acknowledgement[] = [];
   readonly #stop = new AbortController();
   readonly #running: Promise<unknown>;
+  readonly #connection: string | undefined;
   #lastId = 0;
 
-  constructor(machines: readonly Machine[]) {
+  /** With a connection string, all clients write to that database instead. */
+  constructor(machines: readonly Machine[], connection?: string) {
+    this.#connection = connection;
     this.#running = Promise.all(machines.map((machine) => this.#keepWriting(machine)));
   }
 
-  /** The acknowledged rows that the database on this machine lacks. */
-  async lostRows(machine: Machine): Promise<readonly number[]> {
+  /** The acknowledged rows that a client on this machine does not find. */
+  async lostRows(machine: Machine, connection: string | undefined = this.#connection): Promise<readonly number[]> {
     const ids = this.acknowledged.map(({ id }) => id);
     const query = `select generate_series(1, ${this.#lastId}) except select id from rows`;
-    const absent = new Set((await machine.run(...psql, "-c", query)).split("\n").map(Number));
+    const absent = new Set((await machine.run(...psql(connection), "-c", query)).split("\n").map(Number));
     return ids.filter((id) => absent.has(id));
   }
 
@@ -81,8 +88,8 @@ export class Writers implements AsyncDisposable {
   }
 
   async #write(machine: Machine): Promise<void> {
-    if (!isListening(machine)) return;
-    const { stdin, stdout } = machine.spawn(psql, ["pipe", "pipe", "ignore"]);
+    if (this.#connection === undefined && !isListening(machine)) return;
+    const { stdin, stdout } = machine.spawn(psql(this.#connection), ["pipe", "pipe", "ignore"]);
     stdin?.on("error", () => undefined);
     const insert = (): void => {
       const id = (this.#lastId += 1);

@@ -1,0 +1,102 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { connectNode } from "@revoada/node";
+import { Machine, ownerOf } from "@revoada/runtime-cri/unstable/testing";
+
+const sources = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@revoada/node/package.json")));
+
+/** The address of the bridge between the servers. It is their gateway, and has no route onwards. */
+export const hubAddress = "192.0.2.254";
+
+/** What the servers of a cluster have in common. */
+export interface ServerOptions {
+  /** The main file of `revoada`. Default: that of the sources. */
+  readonly main?: string;
+  readonly servesKubernetes?: boolean;
+  /** Runs containerd, without which a node has no cluster IPs. */
+  readonly hasContainers?: boolean;
+  /** A shell script that runs at each boot, before the daemon. */
+  readonly bootScript?: string;
+}
+
+/** A machine with a node that runs processes. */
+export class Server extends Machine {
+  readonly name: string;
+  readonly kubeletDirectory: string = join(this.directory, "kubelet");
+  /** The words that stand for `revoada`. */
+  readonly program: readonly string[];
+  readonly address: string;
+  readonly #options: ServerOptions;
+  readonly #number: number;
+  readonly #hub: Machine;
+
+  constructor(directory: string, number: number, hub: Machine, options: ServerOptions) {
+    super(join(directory, `n${number}`));
+    this.name = `n${number}`;
+    this.program = [process.execPath, "--conditions=@revoada/source", options.main ?? sources];
+    this.address = `192.0.2.${number}`;
+    this.#options = options;
+    this.#number = number;
+    this.#hub = hub;
+  }
+
+  async boot(...flags: readonly string[]): Promise<void> {
+    await this.powerOn();
+    const { address } = this;
+    const { servesKubernetes = false, hasContainers = false, bootScript = "" } = this.#options;
+    const cable = `ip link add port${this.pid} master hub up type veth peer eth0 netns ${this.pid}`;
+    execFileSync("nsenter", [`--target=${this.#hub.pid}`, "--net", ...cable.split(" ")]);
+    await this.run(
+      "sh",
+      "-ec",
+      `ip link set eth0 address 02:00:00:00:00:0${this.#number} up; ip address add ${address}/24 dev eth0
+      ip route add default via ${hubAddress}
+      ${bootScript}`,
+    );
+    if (hasContainers) await this.startContainerd();
+    const up = `up --name ${this.name} --listen ${address}:7400 --processes on`.split(" ");
+    up.push("--containers", hasContainers ? this.socket : "off");
+    if (servesKubernetes) up.push("--face", `kubernetes?listen=${address}:6443`);
+    const paths = ["--data-dir", this.dataDirectory, "--kubelet-dir", this.kubeletDirectory];
+    // Through System V memory, PostgreSQL would notice a copy of itself on another machine.
+    // Linux divides a busy CPU among sessions, so each daemon gets one.
+    const program = ["setsid", "unshare", "--ipc", ...this.program];
+    await this.startService("revoada", [...program, ...up, ...paths, ...flags]);
+  }
+
+  async setConnected(isConnected: boolean): Promise<void> {
+    await this.#hub.run("ip", "link", "set", `port${this.pid}`, ...(isConnected ? ["master", "hub"] : ["nomaster"]));
+  }
+
+  /** Ends all its processes. The cable goes first, because a machine that dies closes no connection. */
+  async kill(): Promise<void> {
+    await this.setConnected(false);
+    await this.powerOff();
+  }
+
+  /** Runs a command of `revoada` against its node. */
+  revoada(...words: readonly string[]): Promise<string> {
+    return this.run(...this.program, ...words, "--data-dir", this.dataDirectory);
+  }
+
+  /** Also removes the empty cgroups of its processes, which are named after their directory. */
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await super[Symbol.asyncDispose]();
+    const directory = join(this.dataDirectory, "pods", "processes");
+    if (existsSync(directory))
+      spawnSync("find", ["/sys/fs/cgroup", "-type", "d", "-path", `*/revoada*${ownerOf(directory)}*`, "-delete"]);
+  }
+
+  async apply(...objects: readonly object[]): Promise<void> {
+    await using node = await connectNode(this.dataDirectory);
+    for (const object of objects) await node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) });
+  }
+
+  async list<Type>(kind: string, group = ""): Promise<readonly Type[]> {
+    await using node = await connectNode(this.dataDirectory);
+    const { items } = await node.face.list({ group, kind }, { format: "json" });
+    return items.map(({ body }) => JSON.parse(Buffer.from(body).toString()) as Type);
+  }
+}
