@@ -43,6 +43,11 @@ describe.runIf(process.platform === "linux")(".ci/run", () => {
     expect(run.stdout).toMatch(/FAILED npm test.*\nfailed: a\nfailed: b\nok/);
   });
 
+  test("names a failed test although the name of another has a NUL", () => {
+    const tests = String.raw`printf 'passed: \000\nfailed: a\n' >"$TEST_TALLY"; exit 1`;
+    expect(runCi({ tests }).stdout).toMatch(/FAILED npm test.*\nfailed: a\nok/);
+  });
+
   test.for([
     ["the installation fails", { install: "exit 1" }, "7 passed, 1 failed"],
     ["the demonstration fails", { start: "exit 1" }, "7 passed, 1 failed"],

@@ -10,10 +10,10 @@ test("runs", () => {});
 describe.skipIf(true)("with helm", () => test("installs", () => {}));
 test("pushes", ({ skip }) => skip("needs skopeo"));`;
 
-function report(failSkipped: string) {
+function report(failSkipped: string, files: Readonly<Record<string, string>> = { "some.test.mjs": tests }) {
   const cwd = mkdtempSync(join(tmpdir(), "revoada-reporter-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  writeFileSync(join(cwd, "some.test.mjs"), tests);
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
   const tally = join(cwd, "tally");
   const { status, stdout } = spawnSync(
     process.execPath,
@@ -41,4 +41,18 @@ test("with FAIL_SKIPPED_TESTS, a skipped test fails the run", () => {
     ],
     tally: ["passed", "failed", "failed"],
   });
+});
+
+test("control characters in the name of a test become spaces", () => {
+  const { lines } = report("", { "some.test.mjs": String.raw`test.skip("a\0b\rc", () => {});` });
+  expect(lines[0]).toBe("skipped: : a b c");
+});
+
+test("a failure after the last test is counted", () => {
+  const files = {
+    "some.test.mjs": 'test("runs", () => {});',
+    "vitest.config.mjs": 'export default { test: { globalSetup: "./setup.mjs" } };',
+    "setup.mjs": 'export function teardown() { throw new Error("broken"); }',
+  };
+  expect(report("", files)).toMatchObject({ status: 1, tally: ["passed", "failed"] });
 });

@@ -1,4 +1,5 @@
 import { writeFileSync, writeSync } from "node:fs";
+import { stripVTControlCharacters } from "node:util";
 import type { Reporter, SerializedError, TestCase, TestModule } from "vitest/node";
 
 interface Outcome {
@@ -9,7 +10,7 @@ interface Outcome {
 /**
  * Ends a run with `N passed, N failed`, and before it the name of every test that failed or was skipped.
  *
- * Modules that did not load and errors outside of any test count as failed. With `FAIL_SKIPPED_TESTS=1`, so does a skipped test: where all
+ * Modules that did not load or finish, and errors outside of any test count as failed. With `FAIL_SKIPPED_TESTS=1`, so does a skipped test: where all
  * programs should be installed, a missing one must not go unnoticed. `TEST_TALLY` names a file that gets a line for each outcome.
  */
 export default class CountReporter implements Reporter {
@@ -17,7 +18,13 @@ export default class CountReporter implements Reporter {
 
   onInit(): void {
     // At the exit of the process, so that nothing can be printed after it.
-    process.once("exit", () => this.#print());
+    process.once("exit", (status) => {
+      if (status !== 0 && !this.#outcomes.some(({ state }) => state === "failed")) {
+        const name = `outside of tests: exit status ${status}, from an interruption or a global setup or teardown`;
+        this.#outcomes = [...this.#outcomes, { state: "failed", name }];
+      }
+      this.#print();
+    });
   }
 
   onTestRunEnd(modules: readonly TestModule[], errors: readonly SerializedError[]): void {
@@ -28,7 +35,7 @@ export default class CountReporter implements Reporter {
     const linesOf = (wanted: Outcome["state"]): readonly string[] =>
       this.#outcomes
         .filter(({ state }) => state === wanted)
-        .map(({ state, name }) => `${state}: ${name.replaceAll("\n", " ")}\n`);
+        .map(({ state, name }) => `${state}: ${stripVTControlCharacters(name).replaceAll(/\p{Cc}/gu, " ")}\n`);
     const [passed, failed, skipped] = [linesOf("passed"), linesOf("failed"), linesOf("skipped")];
     const tally = process.env["TEST_TALLY"];
     if (tally !== undefined) writeFileSync(tally, [...passed, ...failed, ...skipped].join(""));
@@ -41,7 +48,9 @@ export default class CountReporter implements Reporter {
 function outcomesOf(testModule: TestModule): readonly Outcome[] {
   const place = `${testModule.project.name}: ${testModule.relativeModuleId}`;
   const suites = [testModule, ...testModule.children.allSuites()];
+  const isUnfinished = ["queued", "pending"].includes(testModule.state());
   return [
+    ...(isUnfinished ? [{ state: "failed", name: `${place}: did not finish` } as const] : []),
     ...suites.flatMap((suite) => suite.errors().map((error) => failure(place, error))),
     ...testModule.children.allTests().map(outcomeOf),
   ];
