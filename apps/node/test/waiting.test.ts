@@ -1,11 +1,16 @@
-import type { Clock } from "@revoada/fabric";
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http2";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Clock, FabricError } from "@revoada/fabric";
+import { expect, onTestFinished, test } from "vitest";
+import { awaitContainerd } from "../src/setup/containerd.ts";
 import { isWorking, waitFor } from "../src/setup/waiting.ts";
 
-/** Waits under a clock that skips each pause. `reasonAt` gives undefined once the node is ready. */
-async function wait(reasonAt: (seconds: number) => string | undefined, isBusy = false) {
+function skippingClock(): Clock {
   let nowMs = 0;
-  const clock: Clock = {
+  return {
     monotonicMs: () => nowMs,
     wallMs: () => nowMs,
     nextTurn: queueMicrotask,
@@ -15,10 +20,15 @@ async function wait(reasonAt: (seconds: number) => string | undefined, isBusy = 
       return () => undefined;
     },
   };
+}
+
+/** Waits under a clock that skips each pause. `reasonAt` gives undefined once the node is ready. */
+async function wait(reasonAt: (seconds: number) => string | Error | undefined, isBusy = false) {
+  const clock = skippingClock();
   const lines: string[] = [];
   const attempt = async (): Promise<string> => {
-    const reason = reasonAt(nowMs / 1000);
-    if (reason !== undefined) throw new Error(reason);
+    const reason = reasonAt(clock.monotonicMs() / 1000);
+    if (reason !== undefined) throw reason instanceof Error ? reason : new Error(reason);
     return "ready";
   };
   const options = {
@@ -54,6 +64,32 @@ test("the wait ends for a node that rests, goes in circles or spins", async () =
   expect((await wait(() => "no quorum")).outcome).toContain("no progress after 91 s: no quorum");
   expect((await wait((seconds) => `stage ${Math.floor(seconds / 5) % 2}`)).outcome).toContain("after 96 s");
   expect((await wait(() => "starting", true)).outcome).toContain("after 1801 s");
+});
+
+test.each([
+  ["CONTROL_TIMEOUT", "ready"],
+  ["RAFT_OUTCOME_UNKNOWN", "ready"],
+  ["ADDRESS_INVALID", "failed"],
+] as const)("after %s, the wait ends as %s", async (code, outcome) => {
+  expect(await wait((seconds) => (seconds < 1 ? new FabricError(code, "failed") : undefined))).toMatchObject({
+    outcome,
+  });
+});
+
+test("containerd is awaited while its CRI plugin starts, and another refusal ends the wait", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "revoada-cri-"));
+  const socket = join(folder, "socket");
+  const refusals = ["server is not initialized yet", "broken"];
+  const server = createServer().on("stream", (stream) =>
+    stream.resume().respond({ "grpc-status": 2, "grpc-message": refusals.shift() }, { endStream: true }),
+  );
+  onTestFinished(() => {
+    server.close();
+    rmSync(folder, { recursive: true });
+  });
+  await once(server.listen(socket), "listening");
+  const options = { clock: skippingClock(), signal: new AbortController().signal, say: () => undefined };
+  await expect(awaitContainerd(socket, options)).rejects.toThrow("broken");
 });
 
 test.runIf(process.platform === "linux")("a process that runs is at work, and one that is gone is not", () => {

@@ -12,7 +12,7 @@ import { systemctl } from "../service/install.ts";
 import { hasProgram, readIfPresent, runsWith, unitProperty } from "../service/system.ts";
 import { openFilesDropIn, openFilesSteps } from "./open-files.ts";
 import type { Step } from "./step.ts";
-import { isWorking, waitFor } from "./waiting.ts";
+import { isWorking, waitFor, type WaitOptions } from "./waiting.ts";
 
 export const containerdSocket = "/run/containerd/containerd.sock";
 export const containerdConfig = "/etc/containerd/config.toml";
@@ -53,12 +53,26 @@ export function runtimeSocket({ containers = "auto" }: NodeConfig): string {
 }
 
 /** containerd reports to systemd that it is ready before its CRI plugin is. */
+function isInitializing(error: unknown): boolean {
+  return messageOf(error).includes("not initialized yet");
+}
+
+/** Waits for a containerd that has just been restarted. */
+export function awaitContainerd(socket: string, options: WaitOptions): Promise<RuntimeInfo> {
+  const attempt = (): Promise<RuntimeInfo> =>
+    inspectRuntime(socket).catch((cause: unknown) => {
+      throw isInitializing(cause) ? new Error("its CRI plugin is still starting", { cause }) : cause;
+    });
+  return waitFor("containerd", attempt, options);
+}
+
+/** Waits briefly for a runtime that is starting, and not for one that is absent. */
 export async function inspectStarted(socket: string): Promise<RuntimeInfo> {
   for (const untilMs = performance.now() + startupMs; ; await sleep(100)) {
     try {
       return await inspectRuntime(socket);
     } catch (error) {
-      if (!messageOf(error).includes("not initialized yet") || performance.now() > untilMs) throw error;
+      if (!isInitializing(error) || performance.now() > untilMs) throw error;
     }
   }
 }
@@ -94,7 +108,7 @@ const restart: Step = {
     systemctl("/", "enable", unit);
     systemctl("/", "restart", unit);
     const pid = Number(unitProperty(unit, "MainPID"));
-    await waitFor("containerd", () => inspectRuntime(containerdSocket), { ...options, isBusy: () => isWorking(pid) });
+    await awaitContainerd(containerdSocket, { ...options, isBusy: () => isWorking(pid) });
   },
 };
 

@@ -62,13 +62,17 @@ export async function setUpMachine(options: SetupOptions): Promise<void> {
 }
 
 /** A node whose face or runtime fails can still give the cluster its pool. */
-async function rescuePool({ dataDir }: NodeConfig, { signal, pool }: SetupOptions): Promise<string> {
-  try {
-    await using node = await connectNode(dataDir, { signal });
-    return await offerPool(node, pool);
-  } catch {
-    return missingPoolNote(pool);
-  }
+function rescuePool(config: NodeConfig, { signal, pool }: SetupOptions): Promise<string> {
+  return withNode(config, signal, (node) => offerPool(node, pool)).catch(() => missingPoolNote(pool));
+}
+
+async function withNode<T>(
+  { dataDir }: NodeConfig,
+  signal: AbortSignal,
+  call: (node: NodeClient) => Promise<T>,
+): Promise<T> {
+  await using node = await connectNode(dataDir, { signal });
+  return await call(node);
 }
 
 async function runStep(step: Step, { say, signal }: SetupOptions): Promise<void> {
@@ -86,18 +90,17 @@ async function finish(config: NodeConfig, { say, signal, pool, token }: SetupOpt
   const name = members.find((member) => member.id === id)?.name ?? shortId(id);
   say(`\n${name} runs in cluster ${shortId(cluster)}: ${awaits ?? condition}`);
   if (config.dataDir !== serviceDataDirectory) say(`other commands find it with --data-dir ${config.dataDir}`);
-  await using node = await connectNode(config.dataDir, { signal });
+  const ask = <T>(what: string, call: (node: NodeClient) => Promise<T>): Promise<T> =>
+    waitFor(what, () => withNode(config, signal, call), waiting);
   // A forming cluster takes no writes. The join line carries the pool to the machine that completes it.
   if (condition === "forming") {
     if (pool.length > 0) say("the pool is not set yet: the join that completes the cluster sets it, if it has --pool");
   } else {
-    const note = await (pool.length === 0
-      ? noPoolNote(node)
-      : waitFor("the pool", () => offerPool(node, pool), waiting));
+    const note = await ask("the pool", (node) => (pool.length === 0 ? noPoolNote(node) : offerPool(node, pool)));
     if (note !== undefined) say(note);
   }
   if (token !== undefined) return;
-  const secret = await waitFor("a join token", () => joinToken(node, config.dataDir), waiting);
+  const secret = await ask("a join token", (node) => joinToken(node, config.dataDir));
   say("\nRun this as root on each other machine. Keep it secret: for up to a day, it lets any machine join.\n");
   say(joinLine(secret, config, pool));
 }

@@ -13,6 +13,8 @@ const pollMs = 250;
 /** A fast machine is ready before anything is said. */
 const quietMs = 2_000;
 const reminderMs = 15_000;
+/** A slow node or an election loses an answer. These are not retryable only because the call may have taken effect. */
+const lostAnswers = ["CONTROL_CLOSED", "CONTROL_TIMEOUT", "RAFT_OUTCOME_UNKNOWN"];
 
 /** How a wait is cancelled, shown and timed. */
 export interface WaitOptions {
@@ -35,7 +37,7 @@ export function isWorking(pid: number): boolean {
   }
 }
 
-/** Repeats `attempt` until it resolves, or fails with a `FabricError` that is not retryable. Each new reason of a failure counts as progress. */
+/** Repeats `attempt`, which must be harmless to repeat, until it resolves or is refused for good. Each new reason of a failure counts as progress. */
 export async function waitFor<T>(what: string, attempt: () => Promise<T>, options: WaitOptions): Promise<T> {
   const { signal, say, isBusy = () => false, clock = systemClock() } = options;
   const startedMs = clock.monotonicMs();
@@ -48,7 +50,7 @@ export async function waitFor<T>(what: string, attempt: () => Promise<T>, option
       return await attempt();
     } catch (error) {
       signal.throwIfAborted();
-      if (isFabricError(error) && !error.retryable) throw error;
+      if (isFabricError(error) && !error.retryable && !lostAnswers.includes(error.code)) throw error;
       reason = messageOf(error);
     }
     if (!reasons.has(reason)) idleMs = 0;

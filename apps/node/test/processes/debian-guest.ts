@@ -126,9 +126,14 @@ export class DebianGuest {
       `exec 2>&1; cd\n${script}`,
     ];
     return new Promise((resolve, reject) => {
-      execFile("nsenter", words, { timeout: timeoutMs }, (error, stdout, stderr) =>
-        error === null ? resolve(stdout) : reject(new Error(`${this.name}: ${script}\n${stdout}${stderr}`)),
-      );
+      execFile("nsenter", words, { timeout: timeoutMs }, (error, stdout, stderr) => {
+        if (error === null) return resolve(stdout);
+        const output = stdout + stderr;
+        const ending = error.killed ? `no end in ${timeoutMs / 1000} s` : `exit status ${error.code ?? error.signal}`;
+        // The summary of a run shows only the start of a message.
+        const cause = /^(failed|error) .*/m.exec(output)?.[0] ?? output.trimEnd().split("\n").at(-1);
+        reject(new Error(`${this.name}: ${ending}: ${cause}\n${script}\n${output}`));
+      });
     });
   }
 }

@@ -132,6 +132,8 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("get
   test("after the third machine has joined, the app runs on all three and answers at one address", async () => {
     const [a, , c] = guests;
     expect(await a.run("ls /var/lib/revoada")).toContain("just-founded");
+    // containerd removes these after it has told systemd that it is ready, and refuses CRI calls meanwhile.
+    await c.run("mkdir -p /run/containerd/io.containerd.grpc.v1.cri/sandboxes/{1..2000}");
     await c.run(joinLine);
     await a.run("revoada kubeconfig >/mnt/kubeconfig");
     const ssh = `ssh() { [ "$*" = "root@192.0.2.11 revoada kubeconfig" ] && cat ../shared/kubeconfig; }`;
