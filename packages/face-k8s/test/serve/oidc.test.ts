@@ -208,10 +208,13 @@ test("a provider that does not answer delays neither the start nor other users",
   expect(await whoami(face, await tokenOf())).toEqual(anna);
 });
 
-test("known keys stay in use while the provider is down", async () => {
+test.each([
+  ["is down", { mood: "down" }],
+  ["publishes none", { keys: [] }],
+])("known keys stay in use while the provider %s", async (_, outage) => {
   await using face = await faceWith();
   await whoami(face, await tokenOf());
-  provider.mood = "down";
+  Object.assign(provider, outage);
   skip(301_000);
   await expect.poll(() => logs.join(), { timeout: 15_000 }).toContain("failed to fetch the keys");
   expect(await whoami(face, await tokenOf())).toEqual(anna);

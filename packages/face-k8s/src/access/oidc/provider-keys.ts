@@ -1,7 +1,7 @@
 import { messageOf, sleep, type TaskContext } from "@revoada/fabric/util";
 import type { JSONWebKeySet } from "jose";
 import { createLocalJWKSet } from "jose/jwks/local";
-import { type Json, textAt } from "../../api/object.ts";
+import { type Json, listAt, textAt } from "../../api/object.ts";
 import { connectUrl, requestJson } from "../../http/backend.ts";
 
 /** Finds the key for a token's header. */
@@ -90,6 +90,9 @@ export class ProviderKeys {
       throw new Error(`the provider calls itself ${JSON.stringify(issuer)}; oidcIssuerUrl must be exactly that`);
     const keysUrl = URL.parse(textAt(discovery, "jwks_uri"));
     if (keysUrl?.protocol !== "https:") throw new Error("the provider's jwks_uri is not an https URL");
-    return createLocalJWKSet((await get(keysUrl)) as unknown as JSONWebKeySet);
+    const published = await get(keysUrl);
+    // A provider that works has a key to sign with, so this is an outage and no withdrawal.
+    if (listAt(published, "keys").length === 0) throw new Error("the provider's key set is empty");
+    return createLocalJWKSet(published as unknown as JSONWebKeySet);
   }
 }
