@@ -27,6 +27,8 @@ export interface WebhookDependencies extends ClusterFacts {
 }
 
 const defaultSeconds = 10;
+/** How the refusal by a webhook that is down begins, as in Kubernetes. */
+export const failedCallText = "failed calling webhook";
 const conditionCompiler = new ExpressionCompiler(["object", "oldObject", "request", "authorizer"]);
 
 /** Webhook configurations are exempt, so that a broken webhook can always be repaired. */
@@ -161,8 +163,8 @@ export class Webhooks implements AdmissionPlugin {
       if (response["uid"] !== description["uid"]) throw new Error("expected response.uid to be that of the request");
     } catch (error) {
       if (error instanceof StatusError || isFabricError(error, "FORMAT_BUDGET_EXCEEDED")) throw error;
-      const text = `failed calling webhook ${JSON.stringify(name)}: ${messageOf(error)}`;
-      const isIgnored = textAt(webhook, "failurePolicy") === "Ignore" || target.restores?.(webhook) === true;
+      const text = `${failedCallText} ${JSON.stringify(name)}: ${messageOf(error)}`;
+      const isIgnored = textAt(webhook, "failurePolicy") === "Ignore" || target.ignoresOutage?.(webhook) === true;
       if (!isIgnored) throw internalError(text, error);
       this.#dependencies.logger.warn("ignoring a failed webhook", { webhook: name, error: text });
       return undefined;

@@ -21,6 +21,7 @@ import { restrictToSubresource } from "../write/subresources.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { Admission } from "./admission.ts";
 import { controllerAdmission } from "./rules.ts";
+import { failedCallText } from "./webhooks.ts";
 
 /** How long a review waits for its caches to show what the controller has seen. */
 const syncMs = 10_000;
@@ -46,6 +47,12 @@ export function writeReviewer(context: FaceControllerContext): WriteReviewer {
 function bindingOf(pod: KubeObject): Parameters<Admission["reviewCreation"]>[1] {
   const target = { kind: "Node", name: textAt(pod, "spec", "nodeName") };
   return { apiVersion: "v1", kind: "Binding", metadata: { uid: pod.metadata.uid }, target };
+}
+
+/** True for the event which says that a webhook is down. One that matches every write would otherwise hide what it holds up. */
+function reportsOutage({ object, steps }: ControllerWrite): boolean {
+  const isWritten = steps.every(({ operation }) => operation !== "DELETE");
+  return object.kind === "Event" && isWritten && textAt(object, "message").includes(failedCallText);
 }
 
 /** Takes back what no mutation may change. */
@@ -115,7 +122,7 @@ class Reviewer {
       signal: this.#signal,
       warn: () => undefined,
       isNameGenerated: write.isNameGenerated === true,
-      restores: (webhook) => this.#restores(webhook, write),
+      ignoresOutage: (webhook) => reportsOutage(write) || this.#restores(webhook, write),
     });
   }
 

@@ -19,6 +19,6 @@ export interface WriteTarget extends Payer {
   readonly options?: Json;
   /** True if the name was made of `generateName`. */
   readonly isNameGenerated?: boolean;
-  /** True if a controller needs this write to bring a webhook back, which therefore cannot refuse it by being down. */
-  readonly restores?: (webhook: unknown) => boolean;
+  /** True if a controller needs this write to bring a webhook back or to report its outage. The webhook then cannot refuse it by being down. */
+  readonly ignoresOutage?: (webhook: unknown) => boolean;
 }

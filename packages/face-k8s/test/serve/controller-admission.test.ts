@@ -169,6 +169,32 @@ test("a webhook that is down refuses pods by its failurePolicy, but never its ow
   });
 });
 
+test("a webhook that is down and matches every write does not refuse the event that names it", async () => {
+  const path = await namespace("silenced");
+  const webhook = {
+    name: "all.example.com",
+    sideEffects: "None",
+    admissionReviewVersions: ["v1"],
+    rules: [rule("*", "*/*")],
+    clientConfig: { service: { namespace: "silenced", name: "absent" } },
+    namespaceSelector: only("silenced"),
+    matchConditions: [{ name: "controllers", expression: "request.userInfo.username.startsWith('system:')" }],
+  };
+  await created(ask, `${admission}/validatingwebhookconfigurations`, {
+    metadata: { name: "all" },
+    webhooks: [webhook],
+  });
+  // It also matches all that has no namespace.
+  onTestFinished(
+    async () => void (await ask(`${admission}/validatingwebhookconfigurations/all`, { method: "DELETE" })),
+  );
+  await created(ask, path("replicasets", "apps/v1"), workload("web"));
+  await eventually(ask, path("events?fieldSelector=involvedObject.name=web")).toMatchObject({
+    items: containing({ type: "Warning", message: saying('failed calling webhook "all.example.com"') }),
+  });
+  expect((await ask(path("pods"))).json).toHaveProperty("items", []);
+});
+
 test("an autoscaler that may not scale reports FailedUpdateScale", async () => {
   const path = await namespace("fixed");
   await deny("fixed", rule("UPDATE", "deployments/scale"));
