@@ -133,7 +133,8 @@ async function reboot(guest: Guest): Promise<void> {
   await eventually(() => expectAnswers(guest), 600_000);
   assert.equal(await eventually(() => inDatabase(guest, "cat /data/table /data/log")), "saved\nflushed");
   const shutdown = await guest.ask("journalctl --boot -1 --output cat _PID=1");
-  assert.deepEqual(shutdown.match(/^.*(timed out|Killing process|Failed unmounting).*$/gm), null);
+  // The journal also has the boot, at which a slow guest gives up on its serial console.
+  assert.deepEqual(shutdown.match(/^(?!dev-ttyS0).*(timed out|Killing process|Failed unmounting).*$/gm), null);
   await guest.run("systemctl is-system-running --wait");
 }
 
