@@ -38,9 +38,12 @@ async function runTests(
 ): Promise<void> {
   const batches = batchesOf(tests);
   await inScratch("conformance", async (directory) => {
+    let starting = Promise.resolve();
     const work = async (_: unknown, index: number): Promise<void> => {
       await using cluster = new TestCluster(join(directory, `cluster-${index + 1}`), logs, suite, signal);
-      await cluster.start();
+      // One at a time: when all nodes import the images at once, a slow machine finishes none in time.
+      const start = (): Promise<void> => cluster.start();
+      await (starting = starting.then(start, start));
       for (let batch; !signal.aborted && (batch = batches.shift()) !== undefined;)
         for await (const result of cluster.run(batch, command.parallel)) report(result);
     };
