@@ -210,6 +210,7 @@ describe.skipIf(!hasEtcdctl)("three daemons that require client certificates", {
     expect(await deleteLargePrefix(face)).toMatchObject({ deleted: deletedKeys, elections: 0 });
     expect(await countOf("large/")).toBeUndefined();
     await etcdctl("put quiet after");
-    await expect.poll(() => watch.stdout).toContain("after");
+    // etcdctl says on standard error why a watch has ended.
+    await expect.poll(() => watch.stderr + watch.stdout).toContain("quiet\nafter");
   });
 });
