@@ -84,7 +84,7 @@ describe("a pod that is bound to the node", () => {
       await fixture.create("tail", { restartPolicy, containers: [failing] });
       const messageOf = ({ status }: Pod) =>
         status?.containerStatuses?.[0]?.[restartPolicy === "Never" ? "state" : "lastState"]?.terminated?.message;
-      const pod = await fixture.pod("tail", (one) => messageOf(one) !== undefined);
+      const pod = await fixture.pod("tail", (one) => isFinished(one) || messageOf(one) !== undefined);
       expect(messageOf(pod)).toBe(Array.from({ length: 80 }, (_, index) => `${index + 21}\n`).join(""));
     },
   );

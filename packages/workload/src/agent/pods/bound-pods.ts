@@ -71,7 +71,8 @@ export class BoundPods implements StatusSource {
 
   next(uid: string, current: CatalogObject): ObjectValue {
     const worker = this.#options.workers.get(uid);
-    return worker === undefined ? current.value : valueOf(worker.withStatus(objectOf<Pod>(current)));
+    if (worker === undefined || worker.unfinishedStatuses > 0) return current.value;
+    return valueOf(worker.withStatus(objectOf<Pod>(current)));
   }
 
   onWritten(uid: string, object: CatalogObject): void {

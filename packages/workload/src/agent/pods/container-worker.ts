@@ -1,5 +1,5 @@
 import { isFabricError, type RunSpec, type RunStatus } from "@revoada/fabric";
-import { messageOf } from "@revoada/fabric/util";
+import { messageOf, waitAtMost } from "@revoada/fabric/util";
 import { isUnresolved, type Unresolved } from "../../core/agent/fields.ts";
 import type { ProbeKind } from "../../core/agent/probe.ts";
 import { durationMs } from "../../helpers/int64.ts";
@@ -10,6 +10,9 @@ import { type ContainerHealth, ContainerProbes } from "../probes/container-probe
 import { ContainerState } from "./container-state.ts";
 import { logTail } from "./log-tail.ts";
 import { type PodWorker, retryMs } from "./pod-worker.ts";
+
+/** How long the status of a pod waits for the end of a log. */
+const logTailMs = 10_000;
 
 const postStartTimeoutMs = 120_000;
 /** The time between the stop signal and the kill when a hook or other containers have used up the grace period. */
@@ -150,9 +153,12 @@ export class ContainerWorker {
   async #addLogTail(run: RunStatus): Promise<void> {
     const { runtime, closed } = this.#pod;
     if (runtime === undefined || run.exitCode === 0 || run.message !== undefined) return;
-    const message = await logTail(runtime, run, closed).catch(() => "");
-    if (message === "" || closed.aborted) return;
-    this.state.setMessage(message);
+    const tail = logTail(runtime, run, closed).catch(() => "");
+    this.#pod.unfinishedStatuses += 1;
+    const message = await waitAtMost(logTailMs, tail, { clock: this.#pod.dependencies.clock });
+    this.#pod.unfinishedStatuses -= 1;
+    if (closed.aborted) return;
+    if (message) this.state.setMessage(message);
     this.#pod.changed();
   }
 

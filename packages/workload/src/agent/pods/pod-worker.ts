@@ -61,6 +61,8 @@ export abstract class PodWorker {
   readonly dependencies: PodDependencies;
   /** Undefined if this node lacks the pod's runtime. */
   readonly runtime: PodRuntime | undefined;
+  /** The number of containers whose exit still lacks its message. Clients read that once, so no status is written meanwhile. */
+  unfinishedStatuses = 0;
   /** Holds the pod's volumes, and is deleted with the pod. */
   protected readonly directory: string;
   protected readonly volumes: PodVolumes;
