@@ -6,6 +6,7 @@
 export { type AddressPool, addressPoolRef, apiPortsOf, readAddressPool } from "./contract/address-pool.ts";
 export { awakened, dormant, dormantAnnotation, isDormant } from "./contract/dormant.ts";
 export {
+  attachedVolumeAnnotation,
   fencingAnnotation,
   fencingModes,
   grantedAnnotation,
@@ -29,6 +30,7 @@ export {
   nodeOfVolume,
   pathOfVolume,
   type PersistentVolume,
+  placeOfVolume,
   selectedNodeAnnotation,
   statedClassOf,
   type StorageClass,
@@ -72,5 +74,22 @@ export {
   sessionVersion,
   subjectOfKey,
 } from "./contract/session.ts";
+export {
+  asStandbyVolume,
+  isStandbyReclaimable,
+  lostWritesAnnotation,
+  nextStandbyId,
+  nodesOfStandby,
+  parseStandbySettings,
+  primaryOf,
+  seedOf,
+  standbyIdAt,
+  standbyIdOf,
+  standbyKind,
+  standbyParametersOf,
+  type StandbyPlacement,
+  standbyProvisioner,
+  type StandbySettings,
+} from "./contract/standby-volume.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
 export { policyView, policyViewRanges, servedPolicyView } from "./node-rights/policy-view.ts";

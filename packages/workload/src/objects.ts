@@ -12,7 +12,7 @@ export {
   workerAnnotation,
 } from "./contract/pod-marks.ts";
 export type { MachineUsage, PodUsage } from "./contract/pod-usage.ts";
-export { ifGone, splitRemedy, toRestore } from "./contract/remedies.ts";
+export { ifGone, splitRemedy, toAcceptLoss, toRestore } from "./contract/remedies.ts";
 export { unsoundMark } from "./contract/unsound-mark.ts";
 export { compareQuantities, type ExactQuantity, readQuantity, writeQuantity } from "./core/admission/exact-quantity.ts";
 export { afterDeletion } from "./core/controllers/lifecycle.ts";

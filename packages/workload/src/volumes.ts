@@ -11,3 +11,4 @@ export { machineIdsOf } from "./contract/registered-node.ts";
 export { displacedPod } from "./core/controllers/displaced-pods.ts";
 export { readObject } from "./core/engine/indexed.ts";
 export { whyNotOn } from "./core/scheduler/fit.ts";
+export { isInTopology } from "./core/scheduler/volume-filters.ts";

@@ -1,5 +1,11 @@
 /** The kinds of `storage.k8s.io`, and the sources of PersistentVolumes that can be mounted. */
-import { fencingAnnotation, fencingModes } from "@revoada/workload/conventions";
+import { messageOf } from "@revoada/fabric/util";
+import {
+  fencingAnnotation,
+  fencingModes,
+  parseStandbySettings,
+  standbyProvisioner,
+} from "@revoada/workload/conventions";
 import { type FieldError, forbidden, invalid, required } from "../api/field-error.ts";
 import { checkLabelName, checkQualifiedName, checkSubdomainName } from "../api/names.ts";
 import { at, equal, isMap, type KubeObject, listAt, mapAt, textAt } from "../api/object.ts";
@@ -40,10 +46,22 @@ export function storageClassUpdateErrors(next: KubeObject, previous: KubeObject)
   return [...errors, ...unchanged("volumeBindingMode", next["volumeBindingMode"], previous["volumeBindingMode"])];
 }
 
+/** Parameters are immutable, so a mistake is cheaper to correct before the class exists. */
+function standbyErrors(storageClass: KubeObject): FieldErrors {
+  if (listAt(storageClass, "mountOptions").length > 0) return [forbidden("mountOptions", "standby volumes have none")];
+  try {
+    parseStandbySettings(storageClass["parameters"]);
+    return [];
+  } catch (error) {
+    return [invalid("parameters", storageClass["parameters"], messageOf(error))];
+  }
+}
+
 export function storageClassErrors(storageClass: KubeObject): FieldErrors {
   const provisioner = textAt(storageClass, "provisioner").toLowerCase();
   return [
     ...requiredName("provisioner", provisioner, checkQualifiedName),
+    ...(provisioner === standbyProvisioner ? standbyErrors(storageClass) : []),
     ...oneOf("reclaimPolicy", storageClass["reclaimPolicy"], ["Delete", "Retain"]),
     ...oneOf("volumeBindingMode", storageClass["volumeBindingMode"], ["Immediate", "WaitForFirstConsumer"]),
     ...(fencingAnnotation in mapAt(storageClass, "parameters")

@@ -1,5 +1,5 @@
 /** The kinds and fields that are accepted, as Kubernetes accepts them, but have no effect here. Those of pod specs are in `@revoada/workload`. */
-import { isLocalClass } from "@revoada/workload/conventions";
+import { isLocalClass, standbyIdOf } from "@revoada/workload/conventions";
 import { at, isMap, type KubeObject, typed } from "../api/object.ts";
 import type { Kind } from "../kinds/kind.ts";
 
@@ -24,6 +24,7 @@ function annotation(key: string, advice = ""): Field {
 }
 
 const isNotCsi: NonNullable<Field["when"]> = (_, volume) => !isMap(at(volume, "spec", "csi"));
+const isNotStandby: NonNullable<Field["when"]> = (_, volume) => standbyIdOf(typed(volume)) === undefined;
 
 const foreignVolumes = [
   ...["awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "fc", "flexVolume", "flocker"],
@@ -63,6 +64,7 @@ const fields: Readonly<Record<string, readonly Field[]>> = {
     },
     ...foreignVolumes.map((type) => ({
       path: `spec.${type}`,
+      when: isNotStandby,
       why: "only csi, nfs, local and hostPath volumes are mounted",
     })),
     { path: "spec.local.fsType" },

@@ -23,3 +23,4 @@ export type { LogLimits } from "../supervisor/log-file.ts";
 export { staticPodProblem } from "./pods/static-pods.ts";
 export type { MemoryOptions } from "./eviction/memory-manager.ts";
 export { removePluginMounts } from "./volumes/volume-plugins.ts";
+export type { UseLedger } from "./volumes/use-ledger.ts";

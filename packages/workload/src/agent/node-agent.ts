@@ -47,6 +47,7 @@ import { callPod, podStatistics, textStream } from "./calls/pod-calls.ts";
 import type { PodDependencies, SingletonGuard } from "./pods/pod-dependencies.ts";
 import { SourceReader } from "./pods/pod-sources.ts";
 import type { VolumeDependencies } from "./volumes/pod-volumes.ts";
+import type { UseLedger } from "./volumes/use-ledger.ts";
 import { VolumePlugins } from "./volumes/volume-plugins.ts";
 import { PodFreezer } from "./pods/pod-freezer.ts";
 import { PodWorkers } from "./pods/pod-workers.ts";
@@ -83,6 +84,8 @@ export interface NodeAgentOptions {
   readonly claimDirectory?: VolumeDependencies["claimDirectory"];
   /** Mount the volumes that are not directories of the node. The agent opens them, and disposes of them. */
   readonly volumePlugins?: readonly VolumePlugin[] | undefined;
+  /** Default: files in `directory`. */
+  readonly volumeLedger?: UseLedger | undefined;
   /** Provides devices as extended resources. The agent opens it, and disposes of it. */
   readonly devices?: DeviceSource | undefined;
   /** Variables that describe Services. A container's own variables override them. */
@@ -193,6 +196,7 @@ class RunningAgent implements NodeAgent {
     this.#plugins = new VolumePlugins({
       ...context,
       plugins,
+      ledger: options.volumeLedger,
       directory,
       objects,
       nodeName: node.name,

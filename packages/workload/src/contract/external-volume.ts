@@ -1,11 +1,12 @@
 /**
- * External volumes are the PersistentVolumes of CSI drivers and NFS servers. A node gets one through two lists in the status of its Node.
+ * External volumes are the PersistentVolumes of CSI drivers and NFS servers, and standby volumes. A node gets one through two lists in the status of its Node.
  *
  * Controllers grant it in `volumesAttached`. The agent adds it to `volumesInUse` before it mounts it, in a write that expects the revision with the
  * grant, and removes it after the unmount. Both write the same object, so a grant is never withdrawn unseen while a mount begins.
  */
 import type { Node } from "../types/core.ts";
 import type { PersistentVolume } from "../types/storage.ts";
+import { standbyIdOf, standbyProvisioner } from "./standby-volume.ts";
 
 /** On a StorageClass or CSIDriver. `detach`: a detach revokes the node's access, so it may be forced. `none`, the default: it may not. */
 export const fencingAnnotation: string = "revoada.dev/fencing";
@@ -17,7 +18,10 @@ export const attachedVolumeAnnotation = "revoada.dev/volume";
 export const grantedAnnotation = "revoada.dev/granted";
 
 /** The name of an external volume in the status of a Node. Undefined for other volumes. */
-export function uniqueVolumeName({ metadata, spec }: PersistentVolume): string | undefined {
+export function uniqueVolumeName(volume: PersistentVolume): string | undefined {
+  const { metadata, spec } = volume;
+  const id = standbyIdOf(volume);
+  if (id !== undefined) return `${standbyProvisioner}/${id}`;
   if (spec?.csi !== undefined) return `kubernetes.io/csi/${spec.csi.driver}^${spec.csi.volumeHandle}`;
   return spec?.nfs === undefined ? undefined : `kubernetes.io/nfs/${metadata.name}`;
 }

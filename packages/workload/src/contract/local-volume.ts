@@ -3,6 +3,7 @@ import { referenceTo } from "../helpers/objects.ts";
 import type { PersistentVolume, StorageClass } from "../types/storage.ts";
 import type { PersistentVolumeClaim } from "../types/volume.ts";
 import { uniqueVolumeName } from "./external-volume.ts";
+import { asStandbyVolume, nextStandbyId, standbyIdAt, standbyIdOf, standbyPlaceOf } from "./standby-volume.ts";
 
 export type { PersistentVolume, StorageClass };
 
@@ -42,13 +43,18 @@ export function pathOfVolume({ spec }: PersistentVolume): string | undefined {
   return (spec?.local ?? spec?.hostPath)?.path;
 }
 
+/** Where a node keeps the data of a volume: in a directory, or as `standby:ID`. Undefined for CSI and NFS volumes. */
+export function placeOfVolume(volume: PersistentVolume): string | undefined {
+  return pathOfVolume(volume) ?? standbyPlaceOf(volume);
+}
+
 /** The class that a claim or a volume names. The empty name stands for no class. */
 export function statedClassOf({ metadata, spec }: PersistentVolumeClaim | PersistentVolume): string | undefined {
   return metadata.annotations?.["volume.beta.kubernetes.io/storage-class"] ?? spec?.storageClassName;
 }
 
-/** The class that a claim requests. */
-export function storageClassRef(claim: PersistentVolumeClaim): ResourceRef {
+/** The class that a claim requests, or that a volume has. */
+export function storageClassRef(claim: PersistentVolumeClaim | PersistentVolume): ResourceRef {
   return { group: "storage.k8s.io", kind: "StorageClass", name: statedClassOf(claim) ?? localClass };
 }
 
@@ -118,11 +124,15 @@ function placedAt({ node, path }: { readonly node: string; readonly path: string
   return { local: { path }, nodeAffinity: { required: { nodeSelectorTerms: [onNode] } } };
 }
 
-/** A `local` or `hostPath` volume whose data has been copied to another directory. */
+/** A volume whose data has been copied to another directory. A standby volume is filled from there, and keeps its former data under the former id. */
 export function movedVolume(
   volume: PersistentVolume,
   place: { readonly node: string; readonly path: string },
 ): PersistentVolume {
+  const id = standbyIdAt(place.path);
+  if (id !== undefined) return asStandbyVolume(volume, { id, primary: place.node });
+  if (standbyIdOf(volume) !== undefined)
+    return asStandbyVolume(volume, { id: nextStandbyId(volume, place.path), primary: place.node, seed: place.path });
   const { hostPath: _, ...spec } = volume.spec ?? {};
   return { ...volume, spec: { ...spec, ...placedAt(place) } };
 }

@@ -11,8 +11,14 @@ export function toRestore(claim: { readonly namespace?: string | undefined; read
   return `If the data is lost and has no backup, delete the claim; to restore it, run: revoada backup restore latest --claim ${name} --namespace ${namespace} --replace`;
 }
 
+/** The way out of a wait for the primary of a standby volume. */
+export function toAcceptLoss({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
+  return `To go on with the newest copy, run: revoada volume failover ${namespace}/${name} --accept-loss`;
+}
+
 const word = "[a-z0-9][a-z0-9.-]*";
-const remedies = new RegExp(`\\. (${ifGone(word)}|${toRestore({ namespace: word, name: word })})$`);
+const anyClaim = { namespace: word, name: word };
+const remedies = new RegExp(`\\. (${ifGone(word)}|${toRestore(anyClaim)}|${toAcceptLoss(anyClaim)})$`);
 
 /** Separates a message from the remedy that ends it, if it has one. */
 export function splitRemedy(message: string): { readonly cause: string; readonly remedy: string | undefined } {

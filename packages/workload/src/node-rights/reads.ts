@@ -15,6 +15,7 @@ import { keyAfter } from "@revoada/fabric/util";
 import { policyModeKey } from "../contract/network-policies.ts";
 import { patienceKey } from "../contract/patience.ts";
 import { claimRange, epochKey, sessionKey, workloadKeys } from "../contract/session.ts";
+import { standbyKind } from "../contract/standby-volume.ts";
 import { volumeHoldKind } from "../contract/volume-hold.ts";
 import type { Event } from "../types/core.ts";
 import type { Pod } from "../types/pod.ts";
@@ -24,6 +25,7 @@ import { contains, decodeEntry, describeKey, type KeyRange, type NodeAuthorizerO
 export const kindsOpenToNodes: readonly ResourceSelector[] = [
   ...["Node", "Service", "Endpoints", "PersistentVolume"].map((kind) => ({ group: "", kind })),
   volumeHoldKind,
+  standbyKind,
   ...["AddressPool", "FloatingAddress"].map((kind) => ({ group: "addresses.revoada.dev", kind })),
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
   { group: "networking.k8s.io", kind: "IPAddress" },

@@ -42,6 +42,8 @@ export interface PersistentVolume extends KubernetesObject {
     readonly capacity?: Readonly<Record<string, Quantity>>;
     readonly claimRef?: ObjectReference;
     readonly csi?: CsiPersistentVolume;
+    /** Only that of a standby volume is mounted. */
+    readonly flexVolume?: { readonly driver: string; readonly options?: Readonly<Record<string, string>> };
     readonly hostPath?: { readonly path: string; readonly type?: string };
     readonly local?: { readonly path: string };
     readonly nfs?: NfsVolume;

@@ -177,7 +177,7 @@ export class PluginVolumes {
   #sourceIn(fields: object): Resolved | undefined {
     const plugin = this.#dependencies.plugins.find(fields);
     if (plugin !== undefined) return { plugin, source: Reflect.get(fields, plugin.kind) as ObjectValue };
-    const missing = ["csi", "nfs"].find((kind) => Reflect.get(fields, kind));
+    const missing = ["csi", "nfs", "flexVolume"].find((kind) => Reflect.get(fields, kind));
     if (missing === undefined) return undefined;
     throw new Error(`volumes of the kind ${missing} are not supported: this node has no plugin for them`);
   }

@@ -1,18 +1,20 @@
-import { existsSync } from "node:fs";
-import { mkdir, realpath } from "node:fs/promises";
+import { existsSync, mkdirSync, realpathSync } from "node:fs";
+import { realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { VolumeMounter, VolumePlugin } from "@revoada/fabric";
 import { isWithin, removeTree } from "@revoada/fabric/runtime";
 import { retry, sleep } from "../../helpers/retry.ts";
 import type { Pod } from "../../types/pod.ts";
 import { unbindSubPaths } from "./external-paths.ts";
+import { fileLedger, type UseLedger } from "./use-ledger.ts";
 import { VolumeUses, type VolumeUsesOptions } from "./volume-uses.ts";
 
 /** How long stale mounts hold up pods that have nothing to do with them. A hung server or a missing driver must not stop the node. */
 const cleanUpWaitMs = 20_000;
 const interruptMs = 2_000;
 
-interface VolumePluginsOptions extends VolumeUsesOptions {
+interface VolumePluginsOptions extends Omit<VolumeUsesOptions, "ledger"> {
+  readonly ledger?: UseLedger | undefined;
   readonly plugins: readonly VolumePlugin[];
   /** The agent's directory. */
   readonly directory: string;
@@ -47,7 +49,7 @@ export class VolumePlugins implements AsyncDisposable {
   constructor(options: VolumePluginsOptions) {
     const { plugins, directory } = options;
     this.#options = options;
-    this.uses = new VolumeUses({ ...options, directory: usesOf(directory) });
+    this.uses = new VolumeUses({ ...options, ledger: options.ledger ?? fileLedger(usesOf(directory)) });
     this.#used = new Set(plugins.filter((one) => one.isEager === true || existsSync(directoryOf(directory, one))));
     for (const plugin of this.#used)
       void retry(`failed to open the ${plugin.kind} volume plugin`, options, () => this.open(plugin));
@@ -139,8 +141,8 @@ export class VolumePlugins implements AsyncDisposable {
     const { nodeName, objects, clock, logger, signal } = this.#options;
     signal.throwIfAborted();
     const own = directoryOf(this.#options.directory, plugin);
-    await mkdir(own, { recursive: true, mode: 0o700 });
-    return plugin.open({ nodeName, objects, clock, logger, directory: await realpath(own) });
+    mkdirSync(own, { recursive: true, mode: 0o700 });
+    return plugin.open({ nodeName, objects, clock, logger, directory: realpathSync(own) });
   }
 
   async #unmount(uid: string): Promise<void> {

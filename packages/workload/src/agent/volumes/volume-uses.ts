@@ -1,8 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { mkdir, rm } from "node:fs/promises";
-import { join } from "node:path";
 import type { CatalogObject, ObjectCatalog, ObjectValue } from "@revoada/fabric";
-import { writeDurably } from "@revoada/fabric/node";
 import { updateObject } from "@revoada/fabric/objects";
 import { unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { isVolumeGranted } from "../../contract/external-volume.ts";
@@ -10,13 +6,13 @@ import { isOwnNode, type NodeRegistration } from "../../contract/registered-node
 import { objectOf, valueOf } from "../../helpers/objects.ts";
 import { retry, type TaskContext } from "../../helpers/retry.ts";
 import type { Node } from "../../types/core.ts";
+import type { UseLedger } from "./use-ledger.ts";
 
 /** After this, the pod's status says what it waits for. */
 const grantWaitMs = 5_000;
-const suffix = ".uses";
 
 export interface VolumeUsesOptions extends TaskContext {
-  readonly directory: string;
+  readonly ledger: UseLedger;
   readonly nodeName: string;
   readonly machine: Pick<NodeRegistration, "id" | "formerIds">;
   readonly objects: ObjectCatalog;
@@ -28,18 +24,15 @@ export interface VolumeUsesOptions extends TaskContext {
 export class VolumeUses {
   readonly #options: VolumeUsesOptions;
   /** By pod, the unique names of the volumes that it may have mounted. */
-  readonly #held = new Map<string, readonly string[]>();
+  readonly #held: Map<string, readonly string[]>;
   readonly #wanted = new Map<string, string>();
   #changed = Promise.withResolvers<void>();
   #isSyncing = false;
   #isDirty = false;
 
   constructor(options: VolumeUsesOptions) {
-    const { directory } = options;
     this.#options = options;
-    for (const file of existsSync(directory) ? readdirSync(directory) : [])
-      if (file.endsWith(suffix))
-        this.#held.set(file.slice(0, -suffix.length), readFileSync(join(directory, file), "utf8").split("\0"));
+    this.#held = new Map(options.ledger.read());
   }
 
   pods(): readonly string[] {
@@ -73,7 +66,7 @@ export class VolumeUses {
   async release(uid: string): Promise<void> {
     this.#wanted.delete(uid);
     if (!this.#held.has(uid)) return;
-    await rm(join(this.#options.directory, uid + suffix), { force: true });
+    await this.#options.ledger.remove(uid);
     this.#held.delete(uid);
     void this.#sync();
   }
@@ -100,11 +93,9 @@ export class VolumeUses {
   }
 
   async #hold(uid: string, name: string): Promise<boolean> {
-    const { directory } = this.#options;
     const held = this.#held.get(uid) ?? [];
     if (held.includes(name)) return false;
-    await mkdir(directory, { recursive: true });
-    await writeDurably(join(directory, uid + suffix), [Buffer.from([...held, name].join("\0"))], { mode: 0o600 });
+    await this.#options.ledger.write(uid, [...held, name]);
     this.#held.set(uid, [...held, name]);
     return true;
   }

@@ -12,6 +12,7 @@ import {
   statedClassOf,
   storageClassRef,
 } from "../../contract/local-volume.ts";
+import { isStandbyReclaimable } from "../../contract/standby-volume.ts";
 import { eventName, eventNamespace, type EventRecord } from "../../events/event-record.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { createdMs, refOf } from "../../helpers/objects.ts";
@@ -156,7 +157,8 @@ function updateVolume(volume: PersistentVolume, view: ClusterView, plan: Plan): 
   const phase = phaseOf(volume, view);
   const { deletionTimestamp, finalizers = [] } = volume.metadata;
   let next: PersistentVolume | undefined = inPhase(volume, phase, plan);
-  if (isReclaimable(next) && !isPlaceholder(volume) && isKeptByAdmission(volume, plan)) return;
+  const deletesData = (isReclaimable(next) && !isPlaceholder(volume)) || isStandbyReclaimable(next);
+  if (deletesData && isKeptByAdmission(volume, plan)) return;
   if (phase === "Released" && isPlaceholder(volume)) next = undefined;
   else if (isReclaimable(next)) {
     // Its node deletes the directory and then the object, unless it has left the cluster.

@@ -100,6 +100,7 @@ const volumeSpec = record(
       { ...csiFields, nodeStageSecretRef: secretRef, nodeExpandSecretRef: secretRef },
     ),
     nfs,
+    flexVolume: record({ driver: text }, { options: mapOf(text) }),
     mountOptions: texts,
     hostPath: record({ path: text }),
     local: record({ path: text }),

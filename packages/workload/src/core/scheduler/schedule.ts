@@ -15,7 +15,7 @@ import { nodeStates, type NodeState } from "./node-state.ts";
 import { Preemption, schedulerName as component } from "./preemption.ts";
 import { compareCosts, costsFor } from "./scores.ts";
 import { groupOfPod, SingletonGroups, withImpliedSingleton } from "./singletons.ts";
-import { chooseVolumes, missedVolumes, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
+import { chooseVolumes, missedVolumes, standbyRank, volumeRefusal, wrongAffinity } from "./volume-filters.ts";
 import { type Hold, holdsOn, reopenSelection, requestVolumes, withAwaitedPods } from "./volume-waits.ts";
 import { bindVolume, boundClaim, claimsOfPod, isExclusive, nodeOfClaim } from "./volumes.ts";
 
@@ -190,8 +190,9 @@ class Placement {
     const census = new Census(states);
     const ownCosts = costsFor(pod, census, this.#view.placement);
     const missed = missedVolumes(this.#view, storage.claims);
+    const rank = standbyRank(this.#view, pod);
     const costsOf: typeof ownCosts =
-      storage.claims.length === 0 ? ownCosts : (state) => [missed(state.node), ...ownCosts(state)];
+      storage.claims.length === 0 ? ownCosts : (state) => [missed(state.node), rank(state.name), ...ownCosts(state)];
     for (const [at, state] of states.entries()) {
       const actual = this.#states[at] as NodeState;
       const isNominated = state.name === pod.status?.nominatedNodeName;

@@ -1,6 +1,7 @@
 /** Whether a node can have the volumes of a pod. */
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { nodeOfClaim, nodeOfVolume, storageClassRef } from "../../contract/local-volume.ts";
+import { nodesOfStandby } from "../../contract/standby-volume.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
@@ -46,7 +47,8 @@ function hasCapacity(view: StorageView, claim: PersistentVolumeClaim, storageCla
     );
 }
 
-function isAllowed(storageClass: StorageClass | undefined, { metadata: { labels = {} } }: Node): boolean {
+/** True if a node meets the `allowedTopologies` of a class. */
+export function isInTopology(storageClass: StorageClass | undefined, { metadata: { labels = {} } }: Node): boolean {
   const terms = storageClass?.allowedTopologies ?? [];
   if (terms.length === 0) return true;
   return terms.some(
@@ -60,7 +62,7 @@ function whyNotLocal(view: StorageView, claim: PersistentVolumeClaim, node: Node
   // It has its node, whose agent has not published the volume yet.
   if (claim.status?.phase === "Bound" && nodeOfClaim(claim) !== undefined) return undefined;
   if (whyNotProvisioned(view, claim) !== undefined) return noVolumes;
-  return isAllowed(view.index.usable(storageClassRef(claim)), node) ? undefined : wrongTopology;
+  return isInTopology(view.index.usable(storageClassRef(claim)), node) ? undefined : wrongTopology;
 }
 
 function whyNotProvisionable(
@@ -73,7 +75,7 @@ function whyNotProvisionable(
   const selected = selectedNodeOf(claim);
   if (selected !== undefined) return selected === name ? undefined : "node(s) were not selected for the new volume";
   if (attemptsOf(claim).nodes.includes(name)) return "node(s) were refused by the provisioner";
-  if (!isAllowed(storageClass, node)) return wrongTopology;
+  if (!isInTopology(storageClass, node)) return wrongTopology;
   return hasCapacity(view, claim, storageClass, node) ? undefined : "node(s) did not have enough free storage";
 }
 
@@ -109,6 +111,12 @@ export function chooseVolumes(
 export function missedVolumes(view: StorageView, claims: readonly PersistentVolumeClaim[]): (node: Node) => number {
   const offers = claims.map((claim) => candidatesFor(view, claim)).filter((volumes) => volumes.length > 0);
   return (node) => offers.filter((volumes) => !volumes.some((volume) => isReachableFrom(volume, node))).length;
+}
+
+/** Is 0 for the node that the standby volumes of a pod prefer, so that a restart does not move them. */
+export function standbyRank(view: StorageView, pod: Pod): (node: string) => number {
+  const orders = externalUsesOf(view, pod).map(({ volume }) => nodesOfStandby(volume));
+  return (node) => orders.reduce((sum, nodes) => sum + Math.max(0, nodes.indexOf(node)), 0);
 }
 
 /** A node and the pods that were placed on it. */

@@ -1,6 +1,7 @@
 /** What a pod with external volumes waits for before it is bound: provisioners, and the nodes that hold its volumes. */
 import { uniqueVolumeName } from "../../contract/external-volume.ts";
 import { selectedNodeAnnotation } from "../../contract/local-volume.ts";
+import { primaryOf, volumeWaitAnnotation } from "../../contract/standby-volume.ts";
 import { conditionOf } from "../../helpers/conditions.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolumeClaim } from "../../types/volume.ts";
@@ -34,6 +35,9 @@ export interface Hold {
 export function holdsOn(view: ClusterView, pod: Pod, wallMs: number): readonly Hold[] {
   return externalUsesOf(view, pod).flatMap((use) => {
     if (!isSingleWriter(use.claim)) return [];
+    const primary = primaryOf(use.volume);
+    const wait = use.volume.metadata.annotations?.[volumeWaitAnnotation];
+    if (primary !== undefined && wait !== undefined) return [{ node: primary, message: wait, isBlocking: true }];
     const holders = holdersOf(view, use);
     const placed = podsUsing(view, use.name).map(({ spec }) => spec.nodeName ?? "");
     return (holders.length > 0 ? holders : placed.slice(0, 1)).map((node) => ({

@@ -105,7 +105,7 @@ export function whyNotIntended(view: StorageView, claim: PersistentVolumeClaim):
 function whyUnmountable(volume: PersistentVolume): string | undefined {
   if (volume.spec?.csi !== undefined) return undefined;
   if (volume.spec?.volumeMode === "Block") return blockNeedsCsi;
-  if (volume.spec?.nfs !== undefined || isPlaceholder(volume)) return undefined;
+  if (uniqueVolumeName(volume) !== undefined || isPlaceholder(volume)) return undefined;
   if (pathOfVolume(volume) === undefined) return "has a volume that is none of csi, nfs, local and hostPath";
   return undefined;
 }

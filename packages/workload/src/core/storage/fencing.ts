@@ -8,6 +8,7 @@ import {
 } from "../../contract/external-volume.ts";
 import { machineIdsOf } from "../../contract/registered-node.ts";
 import { ifGone } from "../../contract/remedies.ts";
+import { standbyIdOf } from "../../contract/standby-volume.ts";
 import type { Node } from "../../types/core.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PersistentVolume, StorageClass, VolumeAttachment } from "../../types/storage.ts";
@@ -51,6 +52,7 @@ export function mayBeMounted(view: StorageView, name: string, nodeName: string):
 
 /** Why the settings do not promise that a detach revokes access; undefined if they do. */
 function whyDetachIsNoFence(view: StorageView, volume: PersistentVolume): string | undefined {
+  if (standbyIdOf(volume) !== undefined) return undefined;
   const { csi, storageClassName = "" } = volume.spec ?? {};
   if (csi === undefined) return "an NFS mount cannot be revoked";
   if (!needsAttach(view, volume)) return `the driver ${csi.driver} has no detach that could revoke its access`;
@@ -73,6 +75,7 @@ export function whyUnfenced(view: ClusterView, { metadata, spec }: VolumeAttachm
   if (isOutOfService(view, node) || metadata.deletionTimestamp !== undefined) return undefined;
   const name = source.persistentVolumeName ?? "";
   const volume = view.index.usable<PersistentVolume>({ kind: "PersistentVolume", name });
+  if (volume !== undefined && standbyIdOf(volume) !== undefined) return undefined;
   // external-attacher sets no finalizer if the driver has no ControllerUnpublishVolume.
   const unconfirmed = metadata.finalizers?.length ? undefined : "no attacher would confirm a detach";
   const cause = volume === undefined ? "its object is missing" : (whyDetachIsNoFence(view, volume) ?? unconfirmed);

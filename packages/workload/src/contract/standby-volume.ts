@@ -1,0 +1,152 @@
+/**
+ * A standby volume has its data on one node, the primary, and copies on others. `@revoada/standby` keeps them.
+ *
+ * To the controllers it is an external volume. Its node affinity lists the nodes that can have it, the best first. It may be taken from a silent
+ * node when the session ends, because that node writes only to its own disk.
+ */
+import { InvalidValueError } from "@revoada/fabric";
+import { FieldReader, readDuration } from "@revoada/fabric/util";
+import type { PersistentVolume } from "../types/storage.ts";
+
+/** The provisioner of a StorageClass with standby copies, and the `flexVolume` driver of its volumes. */
+export const standbyProvisioner: string = "revoada.dev/standby";
+
+/** The kind that records the copies of one volume, under its id. */
+export const standbyKind: { readonly group: string; readonly kind: string } = {
+  group: "volumes.revoada.dev",
+  kind: "StandbyVolume",
+};
+
+/** On a standby volume: the name of its primary. */
+const primaryAnnotation = "revoada.dev/primary";
+/** On a standby volume: why no pod can be placed for it now. */
+export const volumeWaitAnnotation: string = "revoada.dev/waits";
+/** On a pod that got its volume by a failover: the most milliseconds of writes that were lost. */
+export const lostWritesAnnotation: string = "revoada.dev/lost-writes-ms";
+
+const maxCopies = 8;
+const placePrefix = "standby:";
+
+/** The parameters of a StorageClass with standby copies. */
+export interface StandbySettings {
+  /** The number of standbys. */
+  readonly copies: number;
+  readonly intervalMs: number;
+  /** The most that a failover may lose without an operator's consent. */
+  readonly maxLossMs: number;
+}
+
+function parseCopies(value: unknown, path: string): number {
+  const copies = typeof value === "string" || typeof value === "number" ? Number(value) : Number.NaN;
+  if (Number.isInteger(copies) && copies >= 1 && copies <= maxCopies) return copies;
+  throw new InvalidValueError(path, value, `a number from 1 to ${maxCopies}`);
+}
+
+function parseDurationMs(value: unknown, path: string): number {
+  const nanoseconds = typeof value === "string" ? readDuration(value) : undefined;
+  if (nanoseconds !== undefined && nanoseconds >= 0n) return Number(nanoseconds / 1_000_000n);
+  throw new InvalidValueError(path, value, "a duration such as 30s or 5m");
+}
+
+/** Reads the parameters of a class. Throws `FABRIC_INVALID_VALUE`, also for an unknown one. */
+export function parseStandbySettings(parameters: unknown): StandbySettings {
+  const fields = new FieldReader(parameters ?? {}, "parameters");
+  const copies = fields.optional("copies", parseCopies) ?? 1;
+  const intervalMs = fields.optional("interval", parseDurationMs) ?? 10_000;
+  const maxLossMs = fields.optional("maxLoss", parseDurationMs) ?? 0;
+  fields.finish();
+  if (intervalMs < 1_000 || intervalMs > 86_400_000)
+    throw new InvalidValueError(fields.at("interval"), fields.take("interval"), "a duration from 1s to 24h");
+  if (maxLossMs > 0 && maxLossMs <= intervalMs)
+    throw new InvalidValueError(
+      fields.at("maxLoss"),
+      fields.take("maxLoss"),
+      `more than the interval of ${intervalMs / 1000}s`,
+    );
+  return { copies, intervalMs, maxLossMs };
+}
+
+/** The name of a standby volume's data. It is safe as a file name. Undefined for other volumes. */
+export function standbyIdOf({ spec }: PersistentVolume): string | undefined {
+  const id = spec?.flexVolume?.driver === standbyProvisioner ? spec.flexVolume.options?.["id"] : undefined;
+  return typeof id === "string" && /^[a-z\d][a-z\d-]{0,99}$/.test(id) ? id : undefined;
+}
+
+/** The directory on the primary from which a restored or converted volume has yet to be filled. */
+export function seedOf(volume: PersistentVolume): string | undefined {
+  return standbyIdOf(volume) && volume.spec?.flexVolume?.options?.["seed"];
+}
+
+/** The name of the node that has the data of a standby volume. */
+export function primaryOf(volume: PersistentVolume): string | undefined {
+  return standbyIdOf(volume) && volume.metadata.annotations?.[primaryAnnotation];
+}
+
+/** The nodes on which the pods of a standby volume may run, the best first. */
+export function nodesOfStandby(volume: PersistentVolume): readonly string[] {
+  if (standbyIdOf(volume) === undefined) return [];
+  return volume.spec?.nodeAffinity?.required?.nodeSelectorTerms?.[0]?.matchExpressions?.[0]?.values ?? [];
+}
+
+/** What stands for a standby volume where a local one has its directory: its seed, or else `standby:ID`. */
+export function standbyPlaceOf(volume: PersistentVolume): string | undefined {
+  const id = standbyIdOf(volume);
+  return id && (seedOf(volume) ?? placePrefix + id);
+}
+
+/** The id in a result of `placeOfVolume`. Undefined for a directory. */
+export function standbyIdAt(place: string | undefined): string | undefined {
+  return place?.startsWith(placePrefix) === true ? place.slice(placePrefix.length) : undefined;
+}
+
+/** The parameters that a standby volume has from its class. */
+export function standbyParametersOf({ spec }: PersistentVolume): Readonly<Record<string, string>> {
+  const { id: _id, seed: _seed, ...parameters } = spec?.flexVolume?.options ?? {};
+  return parameters;
+}
+
+/** What the PersistentVolume of a standby volume shows. */
+export interface StandbyPlacement {
+  readonly id: string;
+  readonly primary: string;
+  /** Default: only the primary. */
+  readonly nodes?: readonly string[] | undefined;
+  readonly seed?: string | undefined;
+  readonly wait?: string | undefined;
+  /** Default: those that it has. */
+  readonly parameters?: Readonly<Record<string, string>> | undefined;
+}
+
+/** Makes a volume a standby volume in this place. */
+export function asStandbyVolume(volume: PersistentVolume, placement: StandbyPlacement): PersistentVolume {
+  const { id, primary, nodes = [primary], seed, wait, parameters = standbyParametersOf(volume) } = placement;
+  const { local: _local, hostPath: _hostPath, ...spec } = volume.spec ?? {};
+  const { [volumeWaitAnnotation]: _wait, ...others } = volume.metadata.annotations ?? {};
+  const annotations = {
+    ...others,
+    "pv.kubernetes.io/provisioned-by": standbyProvisioner,
+    [primaryAnnotation]: primary,
+    ...(wait !== undefined && { [volumeWaitAnnotation]: wait }),
+  };
+  const onNodes = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: nodes }] } as const;
+  return {
+    ...volume,
+    metadata: { ...volume.metadata, annotations },
+    spec: {
+      ...spec,
+      flexVolume: { driver: standbyProvisioner, options: { ...parameters, id, ...(seed !== undefined && { seed }) } },
+      nodeAffinity: { required: { nodeSelectorTerms: [onNodes] } },
+    },
+  };
+}
+
+/** The id for new data of a volume. `unique` must end in at least 12 random letters or digits. */
+export function nextStandbyId({ metadata }: PersistentVolume, unique: string): string {
+  return `${metadata.name.slice(0, 40)}-${unique.slice(-12)}`.toLowerCase().replaceAll(/[^a-z\d]/g, "-");
+}
+
+/** True for a standby volume whose claim is gone and whose data is to be deleted. */
+export function isStandbyReclaimable(volume: PersistentVolume): boolean {
+  const isReleased = volume.status?.phase === "Released" && volume.spec?.persistentVolumeReclaimPolicy === "Delete";
+  return isReleased && standbyIdOf(volume) !== undefined;
+}
