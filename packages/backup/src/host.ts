@@ -53,6 +53,8 @@ export interface BackupVolumes extends Pick<NodeAgent, "whileFrozen"> {
   readonly agents: AgentAccess;
   /** Rejects as `whileFrozen` would if the selected pods cannot be frozen. */
   readonly checkFreezer?: ((selects: Parameters<NodeAgent["whileFrozen"]>[0]) => Promise<void>) | undefined;
+  /** A read-only directory with the present files of the standby volume with this id. */
+  readonly snapshot?: ((id: string) => Promise<AsyncDisposable & { readonly path: string }>) | undefined;
   /** A directory as a tar archive, which goes to the descriptor `into` if there is one. Throws if a file changes meanwhile, unless `mayChange`. */
   pack(
     directory: string,

@@ -37,11 +37,11 @@ export async function restoreClaim(
       "BACKUP_NOT_FOUND",
       `this cluster has no claim ${volume.name}; create it, or restore all of --namespace ${namespace}`,
     );
-  const home = nodeOfClaim(objectOf(stored));
+  const former = (await listVolumes(host)).filter((one) => one.name === volume.name && one.path !== undefined);
+  const home = nodeOfClaim(objectOf(stored)) ?? former[0]?.node;
   const node = nodeFor(host, volume, home, await chooseNodes(host, manifest, order), order) ?? "";
   const volumes = [{ ...volume, node }];
   const places = new Map<string, Place>();
-  const former = (await listVolumes(host)).filter((one) => one.name === volume.name && one.path !== undefined);
   const { bytes } = volume.copy;
   const report = (notes: readonly string[] = []): BackupReport =>
     reportOf({ ...summary, bytes }, { ...manifest, volumes, blobs: [], lostBlobs: [], omitted: [] }, [

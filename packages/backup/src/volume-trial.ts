@@ -2,6 +2,7 @@
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
+import { standbyIdAt } from "@revoada/workload/conventions";
 import type { Call } from "./calls.ts";
 import type { VolumeEntry } from "./core/manifest.ts";
 import { mayFreeze, usesAny } from "./core/volumes.ts";
@@ -44,12 +45,13 @@ export async function removeTrial({ volumes }: BackupHost): Promise<void> {
 /** Rejects with the reason why this node cannot copy these volumes. Freezes nothing, and runs no hook. */
 export async function checkVolumes(host: BackupHost, entries: readonly VolumeEntry[], { signal }: Call): Promise<void> {
   const volumes = volumesOf(host);
-  for (const { name, path = "" } of entries)
+  const directories = entries.filter(({ path }) => standbyIdAt(path) === undefined);
+  for (const { name, path = "" } of directories)
     await shared(`access ${path}`, () => access(path)).catch(() => {
       throw new BackupError("BACKUP_FAILED", `the directory of ${name} is missing: ${path}`);
     });
   const empty = await makeFolder(host, "empty");
   await measure(host, empty, signal);
   for await (const _ of volumes.pack(empty, signal, { mayChange: false, into: undefined }));
-  await volumes.checkFreezer?.((pod) => usesAny(pod, entries) && mayFreeze(pod)).catch(explainFreezer);
+  await volumes.checkFreezer?.((pod) => usesAny(pod, directories) && mayFreeze(pod)).catch(explainFreezer);
 }

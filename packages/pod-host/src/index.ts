@@ -19,3 +19,4 @@ export type {
 } from "./pods/runtime-plugin.ts";
 export { programMembers } from "./program-members.ts";
 export type { NetworkPolicyReport, NodePrograms, RuntimeReport } from "./programs.ts";
+export { type StandbyAccess, standbyKey } from "./volumes/standby-access.ts";

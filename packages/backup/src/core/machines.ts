@@ -28,6 +28,7 @@ const matchers = new Map<string, (object: KubernetesObject) => boolean>([
   ["storage.k8s.io/CSINode", all],
   ["storage.k8s.io/CSIStorageCapacity", all],
   ["storage.k8s.io/VolumeAttachment", all],
+  ["volumes.revoada.dev/StandbyVolume", all],
 ]);
 
 export const machineKinds: readonly string[] = [...matchers.keys()];

@@ -1,5 +1,5 @@
 /** The claims of a namespace that is restored alone. No present PersistentVolume is deleted or taken from another claim. */
-import { localVolumeName, pathOfVolume } from "@revoada/workload/conventions";
+import { localVolumeName, placeOfVolume } from "@revoada/workload/conventions";
 import {
   type KubernetesObject,
   type PersistentVolume,
@@ -65,7 +65,7 @@ export function restoredClaim(saved: PersistentVolumeClaim, view: NamespaceView)
   const own = now && volumeOf(now, view.present);
   if (now !== undefined && own !== undefined) {
     if (!view.places.has(name)) return { objects: [], notes: [] };
-    if (pathOfVolume(own) !== undefined) return { objects: bound(now, own, view), notes: [] };
+    if (placeOfVolume(own) !== undefined) return { objects: bound(now, own, view), notes: [] };
     throw new BackupError("BACKUP_REFUSED", `claim ${name} now has no local volume; --skip ${name} restores the rest`);
   }
   // With its old uid, the claim would get back a volume that is being deleted.
@@ -77,7 +77,7 @@ export function restoredClaim(saved: PersistentVolumeClaim, view: NamespaceView)
   if (
     namesake !== undefined &&
     isLeftBy(name, namesake) &&
-    (place === undefined || place.path === pathOfVolume(namesake))
+    (place === undefined || place.path === placeOfVolume(namesake))
   )
     return { objects: bound(claim, namesake, view), notes: [] };
   if (place !== undefined) {

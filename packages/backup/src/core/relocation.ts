@@ -1,6 +1,6 @@
 /** Fits the objects of a backup to the machines that it is restored on. */
 import { isRecord } from "@revoada/fabric/util";
-import { selectedNodeAnnotation } from "@revoada/workload/conventions";
+import { selectedNodeAnnotation, standbyIdAt } from "@revoada/workload/conventions";
 import { claimRefsOf } from "@revoada/workload/pods";
 import {
   controllerOf,
@@ -85,6 +85,8 @@ export function isSameVolume(one: VolumeEntry, other: VolumeEntry): boolean {
 
 /** For a volume that no claim has after the restore. */
 export function formerDataNote({ name, volume, node, path }: VolumeEntry): string {
+  const id = standbyIdAt(path);
+  if (id !== undefined) return `the former data of ${name} stays until you run: revoada volume discard --pool ${id}`;
   const place = path === undefined ? `its storage system, as ${volume}` : `${path} on ${node ?? "its node"}`;
   return `the former data of ${name} stays in ${place}`;
 }

@@ -2,11 +2,14 @@
 import { InvalidValueError } from "@revoada/fabric";
 import {
   isReclaimable,
+  isStandbyReclaimable,
   localProvisioner,
   nodeOfClaim,
   nodeOfVolume,
-  pathOfVolume,
   type PersistentVolume,
+  placeOfVolume,
+  primaryOf,
+  standbyProvisioner,
 } from "@revoada/workload/conventions";
 import { claimRefsOf } from "@revoada/workload/pods";
 import { controllerOf, isPodFinished, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
@@ -33,13 +36,13 @@ function whyExcluded(volume: PersistentVolume, claim: PersistentVolumeClaim | un
   const { spec = {} } = volume;
   if ("csi" in spec) return "a CSI volume; back it up in its storage system";
   if ("nfs" in spec) return "an NFS volume; back it up on its server";
-  if (pathOfVolume(volume) === undefined) return "not a local volume";
+  if (placeOfVolume(volume) === undefined) return "not a local volume";
   if ([volume, claim].some((one) => one?.metadata.annotations?.[backupAnnotation] === "false"))
     return `annotated with ${backupAnnotation}: "false"`;
   if (claim !== undefined) return controllerOf(claim)?.kind === "Pod" ? "it ends with its pod" : undefined;
   if (spec.claimRef?.uid === undefined) return "no claim is bound to it";
   // A volume stays bound while its claim cannot be read.
-  return isReclaimable(volume) ? "it is being deleted" : undefined;
+  return isReclaimable(volume) || isStandbyReclaimable(volume) ? "it is being deleted" : undefined;
 }
 
 export function volumeEntries(
@@ -51,12 +54,13 @@ export function volumeEntries(
     const { name: volume, uid } = one.metadata;
     const reserver = byUid.get(one.spec?.claimRef?.uid ?? "");
     const claim = (reserver?.spec?.volumeName || volume) === volume ? reserver : undefined;
-    const path = pathOfVolume(one);
+    const path = placeOfVolume(one);
     // Users of the namespace can change the node that the claim names.
-    const node = path && (nodeOfVolume(one) ?? (claim && nodeOfClaim(claim)));
+    const node = path && (primaryOf(one) ?? nodeOfVolume(one) ?? (claim && nodeOfClaim(claim)));
     const name = claim === undefined ? volume : `${claim.metadata.namespace}/${claim.metadata.name}`;
     const excluded = whyExcluded(one, claim) ?? (node ? undefined : "no pod has used it");
-    const isProvisioned = one.metadata.annotations?.["pv.kubernetes.io/provisioned-by"] === localProvisioner;
+    const provisioner = one.metadata.annotations?.["pv.kubernetes.io/provisioned-by"];
+    const isProvisioned = provisioner === localProvisioner || provisioner === standbyProvisioner;
     return { volume, uid, name, node, path, excluded, isProvisioned };
   });
 }

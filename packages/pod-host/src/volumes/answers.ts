@@ -19,6 +19,7 @@ const pollMs = 100;
 /** How long the programs of a pod that was deleted by force may take to end. */
 const releaseMs = 60_000;
 
+/** What a node tells about its disk. */
 export interface Inspection {
   readonly hasTar: boolean;
   readonly spareBytes: number;

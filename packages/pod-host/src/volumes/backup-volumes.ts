@@ -1,10 +1,13 @@
 import type { BackupVolumes } from "@revoada/backup";
+import { standbyIdOf } from "@revoada/workload/conventions";
 import { programsKey } from "../keys.ts";
 import { stagedMarks } from "../pods/local-volumes.ts";
 import { pack, unpack } from "./archive.ts";
 import { holdClaims } from "./claim-hold.ts";
+import { readClaim } from "./claims.ts";
 import { volumeDirectory, type VolumeNode } from "./context.ts";
 import { newCopy } from "./copies.ts";
+import { standbyKey } from "./standby-access.ts";
 
 /** More than the default at which pods are evicted. */
 const minReserveBytes = 512 * 2 ** 20;
@@ -14,11 +17,13 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
   const { agents, whileFrozen, checkFreezer, diskReserveBytes = 0 } = context.service(programsKey) ?? {};
   if (agents === undefined || whileFrozen === undefined) return undefined;
   const reserveBytes = Math.max(minReserveBytes, 1.25 * diskReserveBytes);
+  const standby = context.service(standbyKey);
   return {
     agents,
     whileFrozen,
     checkFreezer,
     pack,
+    snapshot: standby && ((id) => standby.snapshot(id)),
     unpack: (chunks, directory, signal) => unpack(chunks, directory, signal, reserveBytes),
     directory: volumeDirectory(context, "claims"),
     stagedMarks: stagedMarks(volumeDirectory(context, "claims")),
@@ -26,6 +31,9 @@ export function backupVolumes(context: VolumeNode): BackupVolumes | undefined {
     async replace(claim, target, copy, signal) {
       await using hold = await holdClaims(context, [claim], { reason: "being restored", target, signal });
       const path = await copy(hold.id);
+      const { volume } = await readClaim(context, claim);
+      const standbyId = volume && standbyIdOf(volume.object);
+      if (standbyId !== undefined) await standby?.requireRoom(standbyId, target, signal);
       await hold.stopPods({ keepsData: true });
       await hold.switchTo([path]);
     },

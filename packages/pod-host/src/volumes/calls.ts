@@ -26,6 +26,7 @@ export function fieldsOf(message: Uint8Array): FieldReader {
   return new FieldReader(JSON.parse(Buffer.from(message).toString()), "message");
 }
 
+/** Throws `FABRIC_INVALID_VALUE`. */
 export function parseClaimName(value: unknown, path: string): ClaimName {
   const fields = new FieldReader(value, path);
   return { namespace: fields.string("namespace", limits), name: fields.string("name", limits) };

@@ -12,9 +12,13 @@ import {
   holdAnnotation,
   holdRef,
   localVolume,
+  nextStandbyId,
   nodeOfClaim,
   pathOfVolume,
+  type PersistentVolume,
+  placeOfVolume,
   selectedNodeAnnotation,
+  standbyIdOf,
   type StorageClass,
   storageClassRef,
   type VolumeHold,
@@ -62,6 +66,11 @@ interface Change {
 function annotated(object: KubernetesObject, added: Readonly<Record<string, string>>): KubernetesObject {
   const { [holdAnnotation]: _, ...annotations } = object.metadata.annotations ?? {};
   return { ...object, metadata: { ...object.metadata, annotations: { ...annotations, ...added } } };
+}
+
+/** A standby volume drops the path once it has been filled from it, but its id tells. */
+function isAt(volume: PersistentVolume, path: string): boolean {
+  return pathOfVolume(volume) === path || standbyIdOf(volume) === nextStandbyId(volume, path);
 }
 
 /** Keeps new pods off local claims until it is disposed of, switches them to new directories, or this node dies. */
@@ -134,7 +143,7 @@ export class ClaimHold implements AsyncDisposable {
     const { reason, target } = this.#options;
     const { claim, volume } = await readClaim(this.#context, name);
     const isExternal = claim.object.metadata.annotations?.[externalClaimAnnotation] !== undefined;
-    if (isExternal || (volume !== undefined && pathOfVolume(volume.object) === undefined))
+    if (volume === undefined ? isExternal : placeOfVolume(volume.object) === undefined)
       throw new VolumeError("VOLUME_REFUSED", `claim ${claimText(name)} has no local volume`);
     const other = await this.#context.objects.get(holdRef(name));
     if (other?.lease === this.#lease) return [];
@@ -158,7 +167,7 @@ export class ClaimHold implements AsyncDisposable {
     // The hold first: if it is gone, the volume shows whether an earlier attempt has succeeded.
     const hold = await objects.get(holdRef(name));
     const { claim, volume } = await readClaim(this.#context, name);
-    if (volume !== undefined && pathOfVolume(volume.object) === path) return [];
+    if (volume !== undefined && isAt(volume.object, path)) return [];
     if (hold?.lease !== this.#lease || claim.object.metadata.annotations?.[holdAnnotation] !== this.id)
       throw new VolumeError("VOLUME_INTERRUPTED", `claim ${claimText(name)} was replaced, or its hold has expired`);
     const ref = { kind: "PersistentVolume", name: volumeNameOf(claim.object) };

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
 import { storedFault, usableObject } from "@revoada/workload/controller";
-import { localVolumeName, type PersistentVolume } from "@revoada/workload/conventions";
+import { localVolumeName, nodeOfClaim, type PersistentVolume, primaryOf } from "@revoada/workload/conventions";
 import { claimRefsOf } from "@revoada/workload/pods";
 import { isPodFinished, objectOf, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import { type ClaimName, claimText, type VolumeNode } from "./context.ts";
@@ -10,6 +10,7 @@ import { VolumeError } from "./errors.ts";
 
 const pageSize = 100;
 
+/** An object with the revision that a write must expect. */
 export type Stored<Type> = Pick<CatalogObject, "ref" | "revision"> & { readonly object: Type };
 
 /** Yields the valid objects page by page, so that a long list does not hold up the event loop. */
@@ -31,6 +32,7 @@ export async function allStored(...call: Parameters<typeof eachStored>): Promise
   return all;
 }
 
+/** The claims that a pod mounts. */
 export function claimsOf(pod: Pod): readonly ClaimName[] {
   return claimRefsOf(pod).map(({ namespace = "default", name }) => ({ namespace, name }));
 }
@@ -47,6 +49,11 @@ export async function usersOf(context: VolumeNode, claims: readonly ClaimName[])
     }
   }
   return users;
+}
+
+/** The node that has the data of a claim. */
+export function homeOf(claim: PersistentVolumeClaim, volume: PersistentVolume | undefined): string | undefined {
+  return (volume && primaryOf(volume)) ?? nodeOfClaim(claim);
 }
 
 export function volumeNameOf(claim: PersistentVolumeClaim): string {

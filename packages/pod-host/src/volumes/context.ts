@@ -28,6 +28,7 @@ export function volumeDirectory(
   return join(resolve(directory), "pods", "volumes", part);
 }
 
+/** As `namespace/name`. */
 export function claimText({ namespace, name }: ClaimName): string {
   return `${namespace}/${name}`;
 }

@@ -6,7 +6,7 @@ import { readJsonFile, writeDurably } from "@revoada/fabric/node";
 import { removeTree, runTool } from "@revoada/fabric/runtime";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import { retry, usableObject, uuidOf } from "@revoada/workload/controller";
-import { holdRef, pathOfVolume, type PersistentVolume, type VolumeHold } from "@revoada/workload/conventions";
+import { holdRef, type PersistentVolume, placeOfVolume, type VolumeHold } from "@revoada/workload/conventions";
 import { objectOf } from "@revoada/workload/objects";
 import { directoryName, keptMark } from "../pods/local-volumes.ts";
 import { allStored } from "./claims.ts";
@@ -69,11 +69,11 @@ async function deleteIfObsolete(context: VolumeNode, entry: Unsettled): Promise<
   while ((await findHold(context, entry.claim, entry.hold)) !== undefined) await sleepOrThrow(pollMs, context);
   // A switch expects its hold, so none can follow this read.
   const stored = await objects.get({ kind: "PersistentVolume", name: entry.volume });
-  const inUse = stored && pathOfVolume(objectOf<PersistentVolume>(stored));
+  const inUse = stored && placeOfVolume(objectOf<PersistentVolume>(stored));
   if (basename(inUse ?? "") === entry.directory) return;
   // An operator's volume may share the directory, or a part of it.
   const all = await allStored(context, { group: "", kind: "PersistentVolume" });
-  if (all.some((one) => pathOfVolume(usableObject(one))?.split("/").includes(entry.directory))) return;
+  if (all.some((one) => placeOfVolume(usableObject(one))?.split("/").includes(entry.directory))) return;
   const path = join(volumeDirectory(context, "claims"), entry.directory);
   const isCertain = (entry.isNew || inUse !== undefined) && entry.epoch === (await epochOf(context));
   if (isCertain && !existsSync(keptMark(path))) await removeTree(path);

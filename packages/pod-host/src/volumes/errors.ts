@@ -1,10 +1,16 @@
 import { FabricError } from "@revoada/fabric";
 
-type Code = "VOLUME_NOT_FOUND" | "VOLUME_BUSY" | "VOLUME_REFUSED" | "VOLUME_COPY_FAILED" | "VOLUME_INTERRUPTED";
+/** The codes of a {@link VolumeError}. */
+export type VolumeErrorCode =
+  | "VOLUME_NOT_FOUND"
+  | "VOLUME_BUSY"
+  | "VOLUME_REFUSED"
+  | "VOLUME_COPY_FAILED"
+  | "VOLUME_INTERRUPTED";
 
 /** A volume cannot be mounted, moved or replaced. */
 export class VolumeError extends FabricError {
-  constructor(code: Code, message: string) {
+  constructor(code: VolumeErrorCode, message: string) {
     super(code, message, { retryable: code === "VOLUME_BUSY" || code === "VOLUME_INTERRUPTED" });
   }
 }

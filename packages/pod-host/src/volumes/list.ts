@@ -1,30 +1,35 @@
 import { NodeRestrictedError } from "@revoada/fabric";
 import { usableObject } from "@revoada/workload/controller";
 import {
-  nodeOfClaim,
   nodeOfVolume,
   pathOfVolume,
   type PersistentVolume,
+  standbyIdOf,
   type VolumeHold,
   volumeHoldKind,
 } from "@revoada/workload/conventions";
 import { isPodFinished, parseQuantity, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
 import { inspectNode } from "./answers.ts";
 import { liveNode } from "./calls.ts";
-import { allStored, claimsOf, eachStored, volumeNameOf } from "./claims.ts";
+import { allStored, claimsOf, eachStored, homeOf, volumeNameOf } from "./claims.ts";
 import { claimText, isTrusted, type VolumeNode } from "./context.ts";
 import type { VolumeLine } from "./reports.ts";
+import { standbyKey } from "./standby-access.ts";
 
 const measureMs = 3_000;
 
-function stateOf(context: VolumeNode, claim: PersistentVolumeClaim, hasVolume: boolean): VolumeLine["state"] {
-  const node = nodeOfClaim(claim);
+function stateOf(
+  context: VolumeNode,
+  claim: PersistentVolumeClaim,
+  volume: PersistentVolume | undefined,
+): VolumeLine["state"] {
+  const node = homeOf(claim, volume);
   if (claim.metadata.deletionTimestamp !== undefined) return "deleting";
-  if (node === undefined || liveNode(context, node) !== undefined) return hasVolume ? "bound" : "pending";
+  if (node === undefined || liveNode(context, node) !== undefined) return volume === undefined ? "pending" : "bound";
   return context.nodes.list().some(({ name }) => name === node) ? "node down" : "node gone";
 }
 
-/** All claims, from the catalog alone. */
+/** All claims, without the sizes of local volumes. Only the nodes of standby volumes are asked. */
 export async function storedLines(context: VolumeNode): Promise<readonly VolumeLine[]> {
   const volumes = new Map<string, PersistentVolume>();
   for await (const stored of eachStored(context, { group: "", kind: "PersistentVolume" }))
@@ -38,25 +43,29 @@ export async function storedLines(context: VolumeNode): Promise<readonly VolumeL
     for (const key of isPodFinished(pod) ? [] : claimsOf(pod).map(claimText))
       users.set(key, (users.get(key) ?? new Set<string>()).add(pod.metadata.name));
   }
-  return (await allStored(context, { group: "", kind: "PersistentVolumeClaim" })).map((stored): VolumeLine => {
+  const claims = await allStored(context, { group: "", kind: "PersistentVolumeClaim" });
+  const lines = claims.map(async (stored): Promise<VolumeLine> => {
     const claim = usableObject<PersistentVolumeClaim>(stored);
     const { namespace = "default", name } = stored.ref;
     const key = claimText({ namespace, name });
     const named = volumes.get(volumeNameOf(claim));
     const volume = named?.spec?.claimRef?.uid === claim.metadata.uid ? named : undefined;
+    const standbyId = volume && standbyIdOf(volume);
     return {
       namespace,
       name,
       volume: volume?.metadata.name,
       kind: (["local", "hostPath", "nfs", "csi"] as const).find((kind) => volume?.spec?.[kind] !== undefined),
-      node: nodeOfClaim(claim),
+      node: homeOf(claim, volume),
       path: volume && pathOfVolume(volume),
       capacityBytes: parseQuantity((volume?.spec?.capacity ?? claim.spec?.resources?.requests)?.["storage"]),
       users: [...(users.get(key) ?? [])].toSorted(),
-      state: holds.has(key) ? "held" : stateOf(context, claim, volume !== undefined),
+      state: holds.has(key) ? "held" : stateOf(context, claim, volume),
       reason: holds.get(key)?.spec?.reason,
+      ...(standbyId !== undefined && { kind: "standby", ...(await context.service(standbyKey)?.describe(standbyId)) }),
     };
   });
+  return Promise.all(lines);
 }
 
 /** All claims, by namespace and name. Asks the nodes of local volumes for their sizes. */

@@ -55,7 +55,8 @@ async function withCompanions(
   return copies;
 }
 
-async function checkPods(context: VolumeNode, claims: readonly ClaimName[], target: string): Promise<void> {
+/** Rejects with `VOLUME_REFUSED` if the pods of these claims could not run on `target`. */
+export async function checkPods(context: VolumeNode, claims: readonly ClaimName[], target: string): Promise<void> {
   const users = (await usersOf(context, claims)).map(({ object }) => object);
   const pods = users.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   for (const pod of pods) {

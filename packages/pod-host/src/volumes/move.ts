@@ -1,12 +1,15 @@
 import { FabricError, isFabricError, NodeRestrictedError, type PlainValue, UnknownIdError } from "@revoada/fabric";
 import { FieldReader, messageOf } from "@revoada/fabric/util";
+import { standbyIdOf } from "@revoada/workload/conventions";
 import { callNode } from "./answers.ts";
 import { fieldsOf, parseClaimName } from "./calls.ts";
 import { holdClaims } from "./claim-hold.ts";
+import { readClaim } from "./claims.ts";
 import { type ClaimName, claimText, isTrusted, type VolumeNode } from "./context.ts";
 import { VolumeError } from "./errors.ts";
 import { planMove, type PlannedCopy } from "./move-plan.ts";
 import type { MoveProgress } from "./reports.ts";
+import { standbyKey } from "./standby-access.ts";
 
 const limits = { maxLength: 4_096 };
 
@@ -64,6 +67,9 @@ export async function* moveVolume(
   const { logger, metrics } = context;
   if (!isTrusted(context, context.node.id)) throw new NodeRestrictedError("move volumes");
   const to = nodeName(context, node);
+  const { volume } = await readClaim(context, claim);
+  const standby = volume && standbyIdOf(volume.object) !== undefined ? context.service(standbyKey) : undefined;
+  if (standby !== undefined) return yield* standby.move(claim, to, signal);
   const copies = await planMove(context, claim, to, signal);
   const from = copies[0]?.source;
   if (from === undefined) return yield { step: "unchanged", ...claim, from: to, to, bytes: 0, totalBytes: 0 };

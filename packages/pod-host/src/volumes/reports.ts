@@ -2,7 +2,7 @@
 export interface VolumeLine {
   readonly namespace: string;
   readonly name: string;
-  /** `local`, `hostPath`, `nfs` or `csi`. Absent until it has a volume. */
+  /** `local`, `hostPath`, `standby`, `nfs` or `csi`. Absent until it has a volume. */
   readonly kind?: string | undefined;
   /** The name of its PersistentVolume. */
   readonly volume?: string | undefined;
@@ -12,6 +12,10 @@ export interface VolumeLine {
   readonly capacityBytes?: number | undefined;
   /** What a local volume takes on its disk, if its node measured that in time. */
   readonly usedBytes?: number | undefined;
+  /** The standbys of a standby volume. One that has no copy yet has no age. */
+  readonly copies?: readonly { readonly node: string; readonly ageMs?: number | undefined }[] | undefined;
+  /** The directories with writes that a failover left behind. */
+  readonly setAside?: readonly { readonly node: string; readonly path: string }[] | undefined;
   /** The unfinished pods that have it. */
   readonly users: readonly string[];
   readonly state: "pending" | "bound" | "held" | "deleting" | "missing" | "node down" | "node gone";
@@ -27,6 +31,8 @@ export interface MoveProgress {
   readonly from: string;
   readonly to: string;
   readonly bytes: number;
+  /** True for a standby volume, of which only changes are sent. */
+  readonly isIncremental?: boolean;
   /** An estimate; 0 if there is none. */
   readonly totalBytes: number;
 }
