@@ -1,9 +1,16 @@
-import type { OverviewBackup } from "@revoada/fabric";
+import type { OverviewBackup, OverviewVolume } from "@revoada/fabric";
 import type { Tone } from "../src/protocol.ts";
 import { compareText, sentence, size, when } from "./format.ts";
 import { type ClusterProps, Empty, Facts, Heading, MachineLink, Notice, State, Table, Why } from "./parts.tsx";
 
 const volumeTones: Readonly<Record<string, Tone>> = { bound: "good", "node down": "bad", "node gone": "bad" };
+
+function copiesText({ copies }: OverviewVolume): string | undefined {
+  const texts = copies?.map(
+    ({ node, ageMs }) => `${node}: ${ageMs === undefined ? "none yet" : `${Math.ceil(ageMs / 1000)} s old`}`,
+  );
+  return texts?.length === 0 ? "none" : texts?.join(", ");
+}
 
 function Backup({ backup }: { readonly backup: OverviewBackup | undefined }) {
   if (backup === undefined)
@@ -47,6 +54,7 @@ export function Volumes({ cluster: { volumes }, summary }: ClusterProps) {
           Kind: ({ kind }) => kind,
           Capacity: ({ capacityBytes }) => capacityBytes !== undefined && size(capacityBytes),
           Machine: ({ node }) => <MachineLink name={node} summary={summary} />,
+          ...(volumes.some(({ copies }) => copies !== undefined) && { "Standby copies": copiesText }),
           "Used by": ({ users }) => users.join(", "),
         }}
       />

@@ -35,8 +35,9 @@ function blockText({ verb, name, role, replica }: IncidentBlock): string {
   return verb === "seat" ? `${name} no longer votes` : `${name}: ${verb}`;
 }
 
-function programState({ state, node }: IncidentProgram): string {
-  return (state === "answering" || state === "kept") && node !== undefined ? `${state} on ${node}` : state;
+function programState({ state, node, lostWritesMs }: IncidentProgram): string {
+  const text = (state === "answering" || state === "kept") && node !== undefined ? `${state} on ${node}` : state;
+  return lostWritesMs === undefined ? text : `${text} (up to ${Math.ceil(lostWritesMs / 1000)} s of writes lost)`;
 }
 
 /** One pod for each program: one that still waits, else the last to answer. Those that wait come first. */

@@ -36,6 +36,8 @@ export interface IncidentProgram {
   readonly node?: string | undefined;
   /** When it was reported ready. */
   readonly answeringMs?: number | undefined;
+  /** If it went on with a standby copy of its volume: the most time for which writes were lost. */
+  readonly lostWritesMs?: number | undefined;
 }
 
 /** The loss of a node or of the quorum, and its repair. Times are milliseconds since the epoch; one that no node observed is absent. */

@@ -35,10 +35,12 @@ export interface OverviewAddress {
 export interface OverviewVolume {
   readonly namespace: string;
   readonly name: string;
-  /** `local`, `hostPath`, `nfs` or `csi`. Absent until it has a volume. */
+  /** `local`, `hostPath`, `standby`, `nfs` or `csi`. Absent until it has a volume. */
   readonly kind?: string | undefined;
-  /** The node of a local volume. */
+  /** The node of a local volume, or the primary of a standby volume. */
   readonly node?: string | undefined;
+  /** Its standbys. One that has no copy yet has no age. */
+  readonly copies?: readonly { readonly node: string; readonly ageMs?: number | undefined }[] | undefined;
   readonly capacityBytes?: number | undefined;
   /** The unfinished pods that have it. */
   readonly users: readonly string[];

@@ -114,7 +114,9 @@ export function openOverview(context: CoreContext, observer: Observer): ClusterO
     },
     async volumes() {
       const { storedLines } = await import("@revoada/pod-host/volumes");
-      return (await read("volumes", (options) => storedLines(over(options)))).map(({ path: _path, ...line }) => line);
+      return (await read("volumes", (options) => storedLines(over(options)))).map(
+        ({ path: _path, setAside: _setAside, ...line }) => line,
+      );
     },
   };
 }

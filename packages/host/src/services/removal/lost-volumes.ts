@@ -2,7 +2,7 @@ import { backupStateKey } from "@revoada/backup/service";
 import type { NodeId } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { isTrusted } from "@revoada/pod-host/volumes";
-import { nodeOfClaim, nodeOfVolume, pathOfVolume, type PersistentVolume } from "@revoada/workload/conventions";
+import { nodeOfClaim, nodeOfVolume, type PersistentVolume, placeOfVolume } from "@revoada/workload/conventions";
 import type { PersistentVolumeClaim } from "@revoada/workload/objects";
 import type { CoreContext } from "../../service.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
@@ -30,9 +30,10 @@ async function volumesOn(
   const homes = new Map(claims.map((claim) => [claim.metadata.uid, nodeOfClaim(claim)]));
   // A volume that allows several nodes has its data where its claim's first pod ran.
   const homeOf = (one: PersistentVolume): string | undefined => nodeOfVolume(one) ?? homes.get(one.spec?.claimRef?.uid);
+  // A standby volume counts while no other node can take it over.
   const all = await listAll<PersistentVolume>(stored, { group: "", kind: "PersistentVolume" });
   const lost = all
-    .filter((one) => one.spec?.claimRef !== undefined && pathOfVolume(one) !== undefined && homeOf(one) === node)
+    .filter((one) => one.spec?.claimRef !== undefined && placeOfVolume(one) !== undefined && homeOf(one) === node)
     .map(({ metadata, spec, status }): LostVolume => {
       const { namespace = "default", name = "" } = spec?.claimRef ?? {};
       const claim = status?.phase === "Released" ? undefined : { namespace, name };

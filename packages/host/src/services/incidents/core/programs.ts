@@ -1,5 +1,6 @@
 /** What became of the pods of a lost node. */
 import type { ClusterNode, IncidentProgram } from "@revoada/fabric";
+import { lostWritesAnnotation } from "@revoada/workload/conventions";
 import {
   conditionOf,
   controllerOf,
@@ -86,6 +87,12 @@ function outcomeOf({ pod, ready }: SeenPod): Outcome {
   return { state: "answering", node, answeringMs: ready.atMs };
 }
 
+/** An earlier replacement may have got the volume, and been lost itself. */
+function lostWritesOf({ metadata }: Pod, { lostWritesMs = 0 }: IncidentProgram): number | undefined {
+  const statedMs = Number(metadata.annotations?.[lostWritesAnnotation]);
+  return Math.max(lostWritesMs, Number.isSafeInteger(statedMs) ? statedMs : 0) || undefined;
+}
+
 /** For a pod that is still on the lost node. Its status is old until that is back. */
 function outcomeInPlace(seen: SeenPod, lostRevision: number, nodes: readonly ClusterNode[]): Outcome {
   const node = seen.pod.spec.nodeName;
@@ -115,7 +122,7 @@ export function withPods(
     const next = (outcome: Outcome): TrackedPod => ({
       uid,
       family,
-      program: { namespace, name, pod: podName, ...outcome },
+      program: { namespace, name, pod: podName, lostWritesMs: program.lostWritesMs, ...outcome },
     });
     const members = families.get(family) ?? [];
     const own = members.find(({ pod }) => pod.metadata.uid === uid);
@@ -127,7 +134,8 @@ export function withPods(
       return next(outcomeInPlace(own, revision, now.nodes));
     if (replacement !== undefined) {
       const { metadata } = replacement.pod;
-      const replaced = next({ ...outcomeOf(replacement), replacement: metadata.name });
+      const lostWritesMs = lostWritesOf(replacement.pod, program);
+      const replaced = next({ ...outcomeOf(replacement), replacement: metadata.name, lostWritesMs });
       taken.add(metadata.uid ?? "");
       return isWaiting(replaced) ? replaced : { ...replaced, replacementUid: metadata.uid };
     }
