@@ -381,6 +381,9 @@ importers:
       '@revoada/runtime-cri':
         specifier: workspace:^
         version: link:../../packages/runtime-cri
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../../packages/standby
       '@revoada/topology':
         specifier: workspace:^
         version: link:../../packages/topology
@@ -1345,6 +1348,9 @@ importers:
       '@revoada/membership-gossip':
         specifier: workspace:^
         version: link:../membership-gossip
+      '@revoada/standby':
+        specifier: workspace:^
+        version: link:../standby
       '@revoada/topology':
         specifier: workspace:^
         version: link:../topology
@@ -1358,6 +1364,25 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/standby:
+    dependencies:
+      '@revoada/pod-host':
+        specifier: workspace:^
+        version: link:../pod-host
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
       vitest:
         specifier: 'catalog:'
         version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))

@@ -11,8 +11,9 @@ const debianArchitectures: Readonly<Record<Architecture, string>> = { x64: "amd6
 
 /** What Node is linked against. */
 const depends = ["libc6 (>= 2.28)", "libgcc-s1", "libstdc++6"];
-/** What `revoada init` checks for, and backups. */
+/** What `revoada init` checks for, backups and standby volumes. */
 const recommends = [
+  "btrfs-progs",
   "ca-certificates",
   "conntrack",
   "containerd | containerd.io",

@@ -4,7 +4,19 @@
 import type { WorkspacePackage } from "../workspace.ts";
 import type { ParsedSource } from "./source.ts";
 
-type Tag = "spec" | "pure" | "layer" | "face" | "composer" | "service" | "feature" | "host" | "top" | "private" | "app";
+type Tag =
+  | "spec"
+  | "pure"
+  | "layer"
+  | "face"
+  | "composer"
+  | "service"
+  | "feature"
+  | "extension"
+  | "host"
+  | "top"
+  | "private"
+  | "app";
 
 const scope = "@revoada/";
 
@@ -31,6 +43,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/access": "service",
   "packages/backup": "service",
   "packages/pod-host": "feature",
+  "packages/standby": "extension",
   "packages/host": "host",
   "packages/cluster": "top",
   "packages/federation": "service",
@@ -50,6 +63,8 @@ const allowed: Readonly<Record<Tag, readonly string[] | undefined>> = {
   service: ["fabric", "format", "workload", "catalog", "attest-blake3"],
   // The last of them are optional peers.
   feature: ["fabric", "format", "workload", "access", "backup", "csi", "devices", "pod-network", "runtime-cri"],
+  // `host` does not know it: the daemon, or a user of the library, adds it.
+  extension: ["fabric", "workload", "pod-host"],
   host: [
     "fabric",
     "topology",

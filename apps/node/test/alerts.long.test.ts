@@ -45,6 +45,7 @@ const faults: Record<string, Series> = {
   RevoadaBackupFailed: { revoada_backup_failed: "1x30" },
   RevoadaBackupBlocked: { revoada_backup_blocked: "1x30" },
   RevoadaBackupUnverified: { revoada_backup_verification_failed: "1x30" },
+  RevoadaStandbyFailing: { 'revoada_health_problems{subject="standby"}': "1x30" },
   RevoadaBackupStale: { revoada_backup_stale: "1x30" },
   RevoadaAuditFailing: { revoada_audit_sink_failing: "1x30" },
   RevoadaChainUnsealed: { revoada_chain_height: "10x30" },

@@ -66,6 +66,8 @@ export interface NodeConfig {
   readonly containerLogs?: string;
   readonly cniConfigDir?: string;
   readonly kubeletDir?: string;
+  readonly standbyDir?: string;
+  readonly standbyRate?: number;
   readonly resolvConf?: string;
   readonly loadBalancer?: "on" | "off";
   readonly addressInterface?: string;

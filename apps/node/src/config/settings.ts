@@ -281,6 +281,16 @@ export const settings: Settings = {
     directory,
     "directory in which CSI drivers and device plugins register (default: /var/lib/kubelet)",
   ),
+  standbyDir: setting(
+    "standby-dir",
+    directory,
+    "directory on a Btrfs file system for the pools of new standby volumes (default: files in the data directory)",
+  ),
+  standbyRate: setting(
+    "standby-rate",
+    size,
+    "bytes per second that this node sends, and receives, for standby copies (default: 50Mi)",
+  ),
   resolvConf: setting(
     "resolv-conf",
     file,

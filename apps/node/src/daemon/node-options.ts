@@ -17,6 +17,7 @@ import {
   type DiscoverySource,
   type NodeService,
 } from "@revoada/host/plugins";
+import { standbyVolumes } from "@revoada/standby";
 import { looksLikePath } from "../config/config.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { readTextFile } from "../config/text-file.ts";
@@ -75,6 +76,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
   const { processes: mode = "off", processIds = [], cniConfigDir, resolvConf } = config;
   const ids = processIds.map((range) => range.split("-").map(Number)).map(([from = 1, to = 0]) => ({ from, to }));
   const onHost = processes({ ownUser: mode === "own-user", ids });
+  const standby = standbyVolumes({ poolDirectory: config.standbyDir, bytesPerSecond: config.standbyRate });
   return [
     content({
       registry: config.registry,
@@ -82,13 +84,14 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
       quotaBytes: config.contentQuota,
       uploadBytesPerSecond: config.contentUploadLimit,
     }),
+    standby.service,
     workloads({
       // With processes off, a node that leaves still stops those of an earlier start.
       runtimes: [
         mode === "off" ? { ...onHost, open: async () => undefined } : onHost,
         containers({ socket: config.containers, logs: config.containerLogs }),
       ],
-      volumes: [csi({ kubeletDirectory: config.kubeletDir }), nfs()],
+      volumes: [csi({ kubeletDirectory: config.kubeletDir }), nfs(), standby.plugin],
       devices: devicePlugins({ kubeletDirectory: config.kubeletDir }),
       network: { mode: config.podNetwork, range: config.podRange, cniConfigDir, resolvConf },
       addresses: {

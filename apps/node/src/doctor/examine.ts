@@ -13,6 +13,7 @@ import { checkNetwork } from "./network.ts";
 import { checkNode } from "./node.ts";
 import { checkPorts } from "./ports.ts";
 import { checkPrograms } from "./programs.ts";
+import { checkStandby } from "./standby.ts";
 import type { Subject } from "./subject.ts";
 
 const answerMs = 5_000;
@@ -27,6 +28,7 @@ const checks: Record<CheckName, (subject: Subject) => readonly Finding[] | Promi
   ports: checkPorts,
   firewall: checkFirewall,
   programs: checkPrograms,
+  standby: checkStandby,
   containers: checkContainers,
   node: checkNode,
 };

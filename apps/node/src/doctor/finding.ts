@@ -9,6 +9,7 @@ export const checkNames = [
   "ports",
   "firewall",
   "programs",
+  "standby",
   "containers",
   "node",
 ] as const;

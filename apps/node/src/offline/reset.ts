@@ -16,6 +16,7 @@ import {
 } from "@revoada/host";
 import { DataUnavailableError, foundedMark, resetMark } from "@revoada/host/client";
 import { csi, devicePlugins, nfs } from "@revoada/host/plugins";
+import { unmountPools } from "@revoada/standby";
 import { removeDevices, removePluginMounts } from "@revoada/workload/agent";
 import { ResetRefusedError } from "../errors.ts";
 
@@ -49,6 +50,7 @@ export interface ResetReport {
 }
 
 const claims = "pods/volumes/claims";
+const standbyPools = "standby/pools";
 const keyFile = "encryption.key";
 /** A directory without any of these never was a node's. */
 const evidence = ["node.rvd", "identity.key", "expect.rvd", resetMark];
@@ -102,6 +104,7 @@ export async function resetNode(directory: string, options: ResetOptions): Promi
   await removePluginMounts(join(directory, "pods/volumes"), [csi(), nfs()]).catch((error: Error) => {
     throw new ResetRefusedError(directory, `its volumes cannot be unmounted (${error.message})`);
   });
+  await unmountPools(directory);
   await removeDevices(join(directory, "pods/volumes"), devicePlugins());
   await refuseMounts(directory, plan.removed);
   await auditOffline(data.paths, "reset", options.deleteVolumes ? "with volumes" : undefined);
@@ -147,6 +150,10 @@ async function planReset(
       holds: claim === undefined ? "a volume" : `the volume of claim ${namespace}/${claim}`,
     };
   });
+  const pools = (await namesIn(join(directory, standbyPools))).filter((one) => one.endsWith(".img"));
+  volumes.push(
+    ...pools.map((one) => ({ path: `${standbyPools}/${one}`, holds: "a standby volume, or a copy of one" })),
+  );
   const keepsName = !deleteVolumes && name !== undefined;
   const keys = (await namesIn(directory)).filter((one) => one.startsWith(keyFile) && !one.endsWith(".tmp"));
   const kept = [

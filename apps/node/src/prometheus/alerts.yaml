@@ -80,6 +80,13 @@ groups:
         annotations:
           summary: "The last verification of a backup failed."
           description: "`revoada backup status` gives the reason."
+      - alert: RevoadaStandbyFailing
+        expr: max by (job) (revoada_health_problems{subject="standby"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A standby copy of a volume is missing or too old."
+          description: "`revoada health` on a master names the volume and the cause."
       - alert: RevoadaBackupStale
         expr: revoada_backup_stale == 1
         for: 5m

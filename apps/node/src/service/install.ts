@@ -3,6 +3,7 @@ import { chmodSync, existsSync, mkdirSync, realpathSync, rmSync, statSync, write
 import { dirname, join, resolve } from "node:path";
 import { removeTree } from "@revoada/fabric/runtime";
 import { removeContainers, removePodNetwork, stopProcesses } from "@revoada/host";
+import { unmountPools } from "@revoada/standby";
 import type { NodeConfig } from "../config/node-config.ts";
 import { ServiceError } from "../errors.ts";
 import { hasSystemd, readIfPresent } from "./system.ts";
@@ -121,6 +122,7 @@ export async function removeService(
   await stopProcesses(data, graceMs);
   // The containers and links of this machine do not belong to an image.
   if (host.root === "/") await removeContainers(data, graceMs).then(() => removePodNetwork(data));
+  await unmountPools(data);
   rmSync(path);
   if (isStarted) systemctl(host.root, "daemon-reload");
   if (options.purge) await purge(data, host.root);

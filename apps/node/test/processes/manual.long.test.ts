@@ -214,7 +214,16 @@ const settings: Record<string, Setting> = {
 };
 
 /** These have tests of their own, or are made from the code. */
-const otherPages = ["commands", "database", "devices", "getting-started", "installing", "services", "upgrading"];
+const otherPages = [
+  "commands",
+  "database",
+  "devices",
+  "getting-started",
+  "installing",
+  "services",
+  "standby-volumes",
+  "upgrading",
+];
 
 const examples = readdirSync(docs)
   .filter((page) => page.endsWith(".md") && !otherPages.includes(page.replace(".md", "")))

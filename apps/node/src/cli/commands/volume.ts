@@ -3,7 +3,9 @@ import { CliValueError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { type Cell, renderTable } from "../output.ts";
 import { formatBytes, ProgressBar } from "../progress.ts";
-import { clientFlags, defaultNamespace, namespaceFlag, onNode, outputOf, show, withNode } from "./common.ts";
+import { parseClaim } from "./claim-argument.ts";
+import { clientFlags, namespaceFlag, onNode, outputOf, show, withNode } from "./common.ts";
+import { standbyCommands } from "./volume-standby.ts";
 
 /** Between two lines of progress where there is no terminal. */
 const lineMs = 5_000;
@@ -16,6 +18,24 @@ function rowOf(line: VolumeLine): readonly Cell[] {
   return [`${namespace}/${name}`, kind, node, ...sizes, users.join(",") || "-", { text: reason, style }];
 }
 
+function copiesText({ copies }: VolumeLine): string {
+  if (copies === undefined) return "-";
+  const texts = copies.map(
+    ({ node, ageMs }) => `${node} (${ageMs === undefined ? "none yet" : `${Math.ceil(ageMs / 1000)} s`})`,
+  );
+  return texts.join(", ") || "none";
+}
+
+function tableOf(volumes: readonly VolumeLine[], paint: Parameters<typeof renderTable>[2]): string {
+  const hasCopies = volumes.some(({ copies }) => copies !== undefined);
+  const headings = ["CLAIM", "KIND", "NODE", "SIZE", "USED", "USERS", "STATE", ...(hasCopies ? ["COPIES"] : [])];
+  const rows = volumes.map((line) => [...rowOf(line), ...(hasCopies ? [copiesText(line)] : [])]);
+  const notes = volumes.flatMap(({ namespace, name, setAside = [] }) =>
+    setAside.map(({ node, path }) => `${namespace}/${name}: lost writes are set aside on ${node} in ${path}\n`),
+  );
+  return renderTable(headings, rows, paint) + (notes.length === 0 ? "" : `\n${notes.join("")}`);
+}
+
 const listCommand: CommandSpec = {
   path: ["volume", "ls"],
   summary: "list all claims, with the place, size and users of their volumes",
@@ -26,21 +46,9 @@ const listCommand: CommandSpec = {
     const volumes = (answer as { readonly volumes: readonly VolumeLine[] }).volumes.filter(
       ({ namespace }) => namespace === (invocation.value("namespace") ?? namespace),
     );
-    const headings = ["CLAIM", "KIND", "NODE", "SIZE", "USED", "USERS", "STATE"];
-    show(invocation, { volumes }, (paint) =>
-      volumes.length === 0 ? "no claims\n" : renderTable(headings, volumes.map(rowOf), paint),
-    );
+    show(invocation, { volumes }, (paint) => (volumes.length === 0 ? "no claims\n" : tableOf(volumes, paint)));
   }),
 };
-
-function parseClaim(invocation: Invocation, text: string): { readonly namespace: string; readonly name: string } {
-  const flag = invocation.value("namespace");
-  const [, namespace = flag ?? defaultNamespace, name] = /^(?:([^/]+)\/)?([^/]+)$/.exec(text) ?? [];
-  if (name === undefined)
-    throw new CliValueError(`CLAIM: expected NAME or NAMESPACE/NAME, got ${JSON.stringify(text)}`);
-  if (namespace !== (flag ?? namespace)) throw new CliValueError(`${text} is not in the namespace ${flag}`);
-  return { namespace, name };
-}
 
 /** Shows the steps of a move on standard error, and returns the last of each claim. */
 async function follow(invocation: Invocation, steps: AsyncIterable<MoveProgress>): Promise<readonly MoveProgress[]> {
@@ -68,19 +76,21 @@ async function follow(invocation: Invocation, steps: AsyncIterable<MoveProgress>
   return results;
 }
 
-function resultLine({ step, namespace, name, from, to, bytes }: MoveProgress): string {
+function resultLine({ step, namespace, name, from, to, bytes, isIncremental }: MoveProgress): string {
+  const outcome = isIncremental === true ? "no write was lost" : `${formatBytes(bytes)}, verified`;
   return step === "moved"
-    ? `${namespace}/${name} moved from ${from} to ${to}: ${formatBytes(bytes)}, verified\n`
+    ? `${namespace}/${name} moved from ${from} to ${to}: ${outcome}\n`
     : `${namespace}/${name} is already on ${to}\n`;
 }
 
 const moveCommand: CommandSpec = {
   path: ["volume", "move"],
-  summary: "move the local volumes of claims to another node",
+  summary: "move the local or standby volumes of claims to another node",
   details: [
     "Stops the claim's pods, copies and verifies the data, and lets them start on the target. Their other local volumes",
     "move too. The source then deletes a directory that it provisioned. If the move is interrupted, the pods start on",
     "the source again. Both nodes need GNU tar. Run this on a master.",
+    "A standby volume is copied while its pods run. They stop only for the last changes.",
   ],
   arguments: [{ name: "CLAIM", required: true, repeatable: true }],
   flags: [{ name: "to", value: "NODE", summary: "the target, by name or id" }, namespaceFlag, jsonFlag, ...clientFlags],
@@ -108,4 +118,4 @@ const moveCommand: CommandSpec = {
 };
 
 /** The commands of `revoada volume`. */
-export const volumeCommands: readonly CommandSpec[] = [listCommand, moveCommand];
+export const volumeCommands: readonly CommandSpec[] = [listCommand, moveCommand, ...standbyCommands];

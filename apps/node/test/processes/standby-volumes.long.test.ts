@@ -1,0 +1,193 @@
+import { spawnSync } from "node:child_process";
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { VolumeLine } from "@revoada/host/client";
+import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { parse } from "yaml";
+import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
+import { revoada } from "./revoada.ts";
+
+const patiently = { timeout: 90_000, interval: 500 };
+const hasRestic = spawnSync("restic", ["version"]).status === 0;
+const canRun = canRunDatabase && hasRestic && (await whyNoStandbyVolumes()) === undefined;
+
+/** No copy is due during a test, so what arrives on a standby was sent as a last change. */
+const storageClass = {
+  apiVersion: "storage.k8s.io/v1",
+  kind: "StorageClass",
+  metadata: { name: "standby" },
+  provisioner: "revoada.dev/standby",
+  volumeBindingMode: "WaitForFirstConsumer",
+  allowVolumeExpansion: true,
+  parameters: { interval: "1h" },
+};
+
+/** A program that notes its starts and stops in its volume, and prefers node c. */
+function writer(storageClassName: string) {
+  const labels = { app: "db" };
+  const container = {
+    name: "db",
+    command: [
+      "sh",
+      "-c",
+      "trap 'echo stop $NODE >>/data/notes; exit' TERM; echo start $NODE >>/data/notes; sleep 900 & wait",
+    ],
+    env: [{ name: "NODE", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
+    volumeMounts: [{ name: "data", mountPath: "/data" }],
+  };
+  const preference = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: ["c"] }] };
+  const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } };
+  const claim = { storageClassName, accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "32Mi" } } };
+  const spec = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { affinity, containers: [container] } },
+    volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
+  };
+  return { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec };
+}
+
+const poolsOn = ({ directory }: Machine) => globSync(join(directory, "standby/pools/*.img"));
+
+/** The only master, a, and the workers b and c. */
+async function start() {
+  const cluster = new DatabaseCluster();
+  const { folder } = cluster;
+  onTestFinished(async () => {
+    vi.unstubAllEnvs();
+    for (const name of ["a", "b", "c"]) await unmountPools(join(folder, name, "data"));
+  });
+  mkdirSync(join(folder, "bin"));
+  writeFileSync(join(folder, "bin/systemctl"), `#!/bin/sh\ncat ${folder}/system-state\n`, { mode: 0o755 });
+  vi.stubEnv("PATH", `${folder}/bin:${process.env["PATH"]}`);
+  const a = await cluster.machine("a");
+  const b = await cluster.machine("b");
+  const c = await cluster.machine("c");
+  await a.up(...cluster.founding("solo"), "--name", "a");
+  await a.until(({ consensus }) => consensus.quorum);
+  const { token } = JSON.parse((await a.run("token create --role worker -o json")).out);
+  for (const worker of [b, c]) worker.configure({ faces: [] });
+  await Promise.all([b.up("--join", token, "--name", "b"), c.up("--join", token, "--name", "c")]);
+  await cluster.login(a);
+  await expect.poll(async () => (await cluster.run("get nodes")).out.match(/ Ready /g), patiently).toHaveLength(3);
+  const apply = (object: object, code = 0) => {
+    writeFileSync(join(folder, "object.json"), JSON.stringify(object));
+    return cluster.run(`apply -f ${folder}/object.json`, code);
+  };
+  const inPod = (script: string) => cluster.kubectl("exec", "db-0", "--", "sh", "-c", script);
+  const line = async () => (JSON.parse((await a.run("volume ls --json")).out).volumes as VolumeLine[])[0];
+  return {
+    cluster,
+    a,
+    b,
+    c,
+    apply,
+    inPod,
+    line,
+    health: async () => (await revoada("health", "--data-dir", a.directory)).out,
+    expectNotes: (notes: string) =>
+      expect.poll(async () => (await inPod("xargs </data/notes")).out, patiently).toBe(notes),
+    expectCopy: (node: string, standby: unknown) =>
+      expect.poll(line, patiently).toMatchObject({ node, copies: [{ node: standby, ageMs: expect.any(Number) }] }),
+  };
+}
+
+describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
+  test("keeps its size, loses nothing in planned moves, and waits for consent to a loss", async () => {
+    const { cluster, a, b, c, apply, inPod, line, health, expectNotes, expectCopy } = await start();
+    const misspelt = { ...storageClass, metadata: { name: "bad" }, parameters: { maxloss: "1m" } };
+    expect((await apply(misspelt, 1)).err).toContain("known: copies, interval, maxLoss");
+    await apply(storageClass);
+    await apply(writer("standby"));
+    await expectNotes("start c");
+    await expectCopy("c", "a");
+    expect(poolsOn(b)).toEqual([]);
+
+    const fill = "head -c 40M /dev/zero >/data/big; code=$?; rm /data/big; exit $code";
+    expect((await inPod(fill)).err).toContain("Disk quota exceeded");
+    await cluster.run('patch pvc data-db-0 --patch {"spec":{"resources":{"requests":{"storage":"128Mi"}}}}');
+    await expect.poll(async () => (await cluster.run("get pvc")).out, patiently).toContain("128Mi");
+    expect(await inPod(fill)).toMatchObject({ code: 0 });
+
+    expect((await c.run("leave --yes", 1)).err).toContain("only this node has the newest writes");
+    expect((await a.run("volume failover data-db-0 --accept-loss", 1)).err).toContain("node c has default/data-db-0");
+    expect((await a.run("volume move data-db-0 --to b")).out).toContain("moved from c to b");
+    await expectNotes("start c stop c start b");
+    await expectCopy("b", "a");
+    await expect.poll(() => poolsOn(c), patiently).toEqual([]);
+
+    writeFileSync(join(cluster.folder, "system-state"), "stopping");
+    await b.stop();
+    rmSync(join(cluster.folder, "system-state"));
+    await expectNotes("start c stop c start b stop b start a");
+    await b.up();
+    await expectCopy("a", "b");
+    await cluster.run("drain a");
+    const planned = "start c stop c start b stop b start a stop a";
+    await expectNotes(`${planned} start b`);
+    await cluster.run("uncordon a");
+    expect(await line()).toMatchObject({ setAside: [] });
+
+    await expect
+      .poll(async () => (await cluster.run("get pod db-0 -o yaml")).out, patiently)
+      .not.toContain("unlimited");
+    await inPod("echo only b has this >/data/late");
+    await b.daemon.kill();
+    await b.daemon.endPrograms();
+    const command = "volume failover default/data-db-0 --accept-loss";
+    await expect.poll(async () => (await cluster.kubectl("describe", "pod", "db-0")).out, patiently).toContain(command);
+    await expect.poll(async () => (await a.run("incidents --json")).out, patiently).toContain(command);
+    expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes/);
+    expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost/);
+    await expect
+      .poll(async () => (await inPod("ls /data; tail -n 1 /data/notes")).out, patiently)
+      .toBe("notes\nstart a");
+    await expect.poll(async () => (await a.run("incidents")).out, patiently).toMatch(/up to \d+ s of writes lost/);
+
+    await b.up();
+    await expect.poll(health, patiently).toContain("node b has set aside writes");
+    expect(readFileSync(`${(await line())?.setAside?.[0]?.path}/late`, "utf8")).toBe("only b has this\n");
+    expect((await a.run("volume discard data-db-0")).out).toMatch(/deleted .*set-aside-\d+ on node b/);
+    await cluster.run("delete statefulset/db pvc/data-db-0");
+    await expect.poll(() => [a, b, c].flatMap(poolsOn), patiently).toEqual([]);
+  });
+
+  test("is made from a local one, is backed up without a freeze, and comes back from every kind of restore", async () => {
+    const { cluster, a, c, apply, inPod, health, expectNotes, expectCopy } = await start();
+    const { folder } = cluster;
+    const page = readFileSync(join(import.meta.dirname, "../../../../docs/standby-volumes.md"), "utf8");
+    await apply(parse(/^```yaml\n(.*?)^```$/ms.exec(page)?.[1] ?? ""));
+    await apply(writer("local-path"));
+    await expectNotes("start c");
+    await inPod("head -c 40M /dev/zero >/data/big");
+    expect((await a.run("volume convert data-db-0 --class standby", 1)).err).toContain("raise the claim's request");
+    await inPod("rm /data/big");
+    await a.run("volume convert data-db-0 --class standby");
+    const saved = "start c stop c start c";
+    await expectNotes(saved);
+    await expectCopy("c", "a");
+    await expect.poll(() => globSync(join(c.directory, "pods/volumes/claims/*")), patiently).toEqual([]);
+
+    writeFileSync(join(folder, "password"), "a password for this test", { mode: 0o600 });
+    mkdirSync(join(folder, "repository"));
+    await a.run(`backup configure --repository ${folder}/repository --password-file ${folder}/password`);
+    expect((await a.run("backup create")).out).toContain("from a snapshot");
+    await a.run("backup restore latest --claim data-db-0 --namespace default", 1);
+    for (const scope of ["--claim data-db-0 --namespace default ", "--namespace default ", ""]) {
+      expect(await inPod("echo after the backup >>/data/notes")).toMatchObject({ code: 0 });
+      const { out } = await a.run(`backup restore latest ${scope}--replace`);
+      await expectNotes(`${saved} start c`);
+      await expectCopy("c", "a");
+      const discard = /volume discard --pool [\w-]+/.exec(out)?.[0] ?? out;
+      await expect.poll(health, patiently).toContain(discard);
+      await a.run(discard);
+      await expect.poll(() => [a, c].flatMap(poolsOn), patiently).toHaveLength(2);
+    }
+
+    await a.run(`snapshot save ${folder}/before-move.rvds`);
+    await a.run("volume move data-db-0 --to a");
+    await expectNotes(`${saved} start c stop c start a`);
+    await a.run(`snapshot restore ${folder}/before-move.rvds`);
+    await expect.poll(async () => (await inPod("xargs </data/notes")).out, patiently).toContain("start a stop a start");
+  });
+});

@@ -1,0 +1,116 @@
+import { access, constants, mkdir, readdir, realpath, rm, rmdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { syncDirectory } from "@revoada/fabric/node";
+import { mountsBelow, unmountBelow } from "@revoada/fabric/runtime";
+import { VolumeError } from "@revoada/pod-host/volumes";
+import type { Pool, Pools, PoolUser } from "../node/pool.ts";
+import { type Backing, headroomOf, poolBytesFor } from "./backing.ts";
+import { BtrfsPool } from "./btrfs-pool.ts";
+import { ImageFiles } from "./image-files.ts";
+import { whyNoPools } from "./machine-check.ts";
+import { Subvolumes } from "./subvolumes.ts";
+
+export interface BtrfsOptions {
+  /** Gets `pools`, with their files and mount points, and `users`. */
+  readonly directory: string;
+  /** An operator's Btrfs directory, for new pools. */
+  readonly poolDirectory?: string | undefined;
+  /** The free space below which the node evicts pods, if it was set. */
+  readonly reserveBytes: () => number | undefined;
+}
+
+class BtrfsPools implements Pools {
+  readonly #pools: string;
+  readonly #users: string;
+  readonly #poolDirectory: string | undefined;
+  readonly #files: Backing;
+  readonly #forNew: Backing;
+
+  constructor({ directory, poolDirectory, reserveBytes }: BtrfsOptions) {
+    this.#pools = join(directory, "pools");
+    this.#users = join(directory, "users");
+    this.#poolDirectory = poolDirectory;
+    this.#files = new ImageFiles(this.#pools, reserveBytes);
+    this.#forNew = poolDirectory === undefined ? this.#files : new Subvolumes(poolDirectory);
+  }
+
+  async ids(): Promise<readonly string[]> {
+    return [...new Set([...(await this.#files.ids()), ...(await this.#forNew.ids())])];
+  }
+
+  async refusal(sizeBytes: number): Promise<string | undefined> {
+    if (process.getuid?.() !== 0) return "its daemon does not run as root";
+    return (await whyNoPools(this.#poolDirectory)) ?? this.#forNew.refusal(poolBytesFor(sizeBytes));
+  }
+
+  async create(id: string, sizeBytes: number): Promise<void> {
+    const refusal = await this.refusal(sizeBytes);
+    if (refusal !== undefined) throw new VolumeError("VOLUME_REFUSED", refusal);
+    // The mount of a file that somebody has deleted would pass for the new pool.
+    await this.close(id);
+    await this.#forNew.create(id, poolBytesFor(sizeBytes));
+  }
+
+  async open(id: string): Promise<Pool | undefined> {
+    const backing = await this.#backingOf(id);
+    if (backing === undefined) return undefined;
+    const target = join(this.#pools, id);
+    // A bind mount gets its flags in a second step, which a crash may have prevented.
+    if (!(await mountsBelow(target)).some(({ path, flags }) => path === target && flags.includes("nodev"))) {
+      await mkdir(target, { recursive: true });
+      await backing.mount(id, target);
+    }
+    // On a shared file system, copies must leave room for the live files of other volumes.
+    const reserveBytes = backing === this.#files ? headroomOf(0) / 2 : 2 * headroomOf(0);
+    return new BtrfsPool(target, (poolBytes) => backing.grow(id, target, poolBytes), reserveBytes);
+  }
+
+  async isSound(id: string): Promise<boolean> {
+    const isWritable = await access(join(this.#pools, id, "copies"), constants.W_OK).then(
+      () => true,
+      () => false,
+    );
+    return isWritable && (await this.#backingOf(id)) !== undefined;
+  }
+
+  async close(id: string): Promise<void> {
+    const target = join(this.#pools, id);
+    await unmountBelow(target);
+    // This also detaches its copies in the mount namespaces of pods.
+    await rmdir(target).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== "ENOENT") throw error;
+    });
+  }
+
+  async remove(id: string): Promise<void> {
+    await this.close(id);
+    await (await this.#backingOf(id))?.remove(id);
+  }
+
+  async users(): Promise<readonly PoolUser[]> {
+    return (await readdir(this.#users)).map((name) => {
+      const at = name.indexOf(".");
+      return { id: name.slice(0, at), podUid: name.slice(at + 1) };
+    });
+  }
+
+  /** An empty file needs no block of a full disk. It need not be synced, since no program outlasts a power cut. */
+  addUser({ id, podUid }: PoolUser): Promise<void> {
+    return writeFile(join(this.#users, `${id}.${podUid}`), "");
+  }
+
+  removeUser({ id, podUid }: PoolUser): Promise<void> {
+    return rm(join(this.#users, `${id}.${podUid}`), { force: true });
+  }
+
+  async #backingOf(id: string): Promise<Backing | undefined> {
+    for (const backing of [this.#files, this.#forNew]) if ((await backing.ids()).includes(id)) return backing;
+    return undefined;
+  }
+}
+
+export async function btrfsPools(options: BtrfsOptions): Promise<Pools> {
+  for (const name of ["pools", "users"]) await mkdir(join(options.directory, name), { recursive: true, mode: 0o700 });
+  for (const parent of [".", ".."]) await syncDirectory(join(options.directory, parent));
+  return new BtrfsPools({ ...options, directory: await realpath(options.directory) });
+}

@@ -1,0 +1,57 @@
+/** `btrfs send` and `btrfs receive`. */
+import { btrfs, startFilter } from "./tools.ts";
+
+/** A sync of gigabytes at the end would hold up the syncs of the Raft log on the same disk. */
+const syncBytes = 64 * 2 ** 20;
+
+/**
+ * With `--chroot` alone, a stream could still name clone sources relative to the mount's root, which is opened before. So the directory becomes a
+ * mount of its own. It inherits `nodev`, without which a stream could create a device and write to it.
+ */
+const confinedReceive = 'mount --bind "$0" "$0" && exec btrfs -q receive -e --chroot -m "$0" "$0"';
+
+export async function* sendStream(
+  snapshot: string,
+  parent: string | undefined,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void> {
+  const { child, ended } = startFilter(["btrfs", "-q", "send", ...(parent ? ["-p", parent] : []), snapshot], signal);
+  try {
+    yield* child.stdout as AsyncIterable<Buffer>;
+    const failure = await ended;
+    signal.throwIfAborted();
+    if (failure !== undefined) throw failure;
+  } finally {
+    child.kill("SIGKILL");
+    await ended;
+  }
+}
+
+/** Applies a stream inside a subvolume, and syncs it. Nothing writes there once this has settled. `check` runs at times, and may reject. */
+export async function receiveStream(
+  directory: string,
+  chunks: AsyncIterable<Uint8Array>,
+  { signal, check }: { readonly signal: AbortSignal; readonly check: () => Promise<void> },
+): Promise<void> {
+  const { child, ended } = startFilter(["unshare", "--mount", "sh", "-c", confinedReceive, directory], signal);
+  child.stdout.resume();
+  let unsyncedBytes = 0;
+  try {
+    for await (const chunk of chunks) {
+      const refusal = await new Promise((resolve) => child.stdin.write(chunk, resolve));
+      if (refusal instanceof Error) throw (await ended) ?? refusal;
+      unsyncedBytes += chunk.length;
+      if (unsyncedBytes < syncBytes) continue;
+      unsyncedBytes = 0;
+      await btrfs("filesystem", "sync", directory);
+      await check();
+    }
+    child.stdin.end();
+    const failure = await ended;
+    if (failure !== undefined) throw failure;
+  } finally {
+    child.kill("SIGKILL");
+    await ended;
+  }
+  await btrfs("filesystem", "sync", directory);
+}

@@ -1,0 +1,78 @@
+/** Runs the programs of btrfs-progs. */
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { lstat } from "node:fs/promises";
+import { runTool } from "@revoada/fabric/runtime";
+import { messageOf } from "@revoada/fabric/util";
+import { VolumeError } from "@revoada/pod-host/volumes";
+
+/** A commit waits for all dirty data of a volume. */
+const timeoutMs = 600_000;
+/** The root directory of every subvolume has this inode number: btrfs-subvolume(8). */
+const subvolumeInode = 256;
+const maxErrorLength = 2_000;
+
+export function run(...command: readonly string[]): Promise<string> {
+  return runTool(command, { timeoutMs }).catch((error: unknown) => {
+    throw new VolumeError("VOLUME_COPY_FAILED", messageOf(error).replace(/^ERROR:/, `${command[0]}:`));
+  });
+}
+
+export function btrfs(...words: readonly string[]): Promise<string> {
+  return run("btrfs", ...words);
+}
+
+/** Follows no symbolic link. */
+export async function isSubvolume(path: string): Promise<boolean> {
+  const found = await lstat(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ENOENT") throw error;
+  });
+  return found?.isDirectory() === true && found.ino === subvolumeInode;
+}
+
+/** The transactions that last changed a subvolume and that created it. */
+export async function generationsOf(path: string): Promise<{ readonly changed: number; readonly created: number }> {
+  const text = await btrfs("subvolume", "show", path);
+  const changed = Number(/^\s*Generation:\s*(\d+)$/m.exec(text)?.[1]);
+  const created = Number(/^\s*Gen at creation:\s*(\d+)$/m.exec(text)?.[1]);
+  if (Number.isNaN(changed + created))
+    throw new VolumeError("VOLUME_COPY_FAILED", `btrfs shows no generation of ${path}`);
+  return { changed, created };
+}
+
+/** Deletes whatever is at a path, with the subvolumes below it. Follows no symbolic link. */
+export async function deleteTree(path: string): Promise<void> {
+  const nested = ["-depth", "-type", "d", "-inum", String(subvolumeInode)];
+  const deleteAll = async (): Promise<void> => {
+    // A read-only subvolume does not let go of those in it.
+    await run("find", path, ...nested, "-exec", "btrfs", "property", "set", "-f", "-ts", "{}", "ro", "false", ";");
+    await run("find", path, ...nested, "-exec", "btrfs", "subvolume", "delete", "{}", ";");
+    await run("rm", "-rf", "--one-file-system", path);
+  };
+  if (!(await isSubvolume(path))) return deleteAll();
+  await btrfs("subvolume", "delete", path).catch(deleteAll);
+}
+
+export interface Filter {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Resolves once it has exited, with its error if it failed. */
+  readonly ended: Promise<VolumeError | undefined>;
+}
+
+/** Starts a program that reads or writes a stream. */
+export function startFilter([file = "", ...words]: readonly string[], signal: AbortSignal): Filter {
+  signal.throwIfAborted();
+  const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
+  const child = spawn(file, words, { env, cwd: "/", signal, killSignal: "SIGKILL" });
+  let output = "";
+  child.stderr.on("data", (chunk: Buffer) => (output = (output + String(chunk)).slice(-maxErrorLength)));
+  child.on("error", (error) => (output += `\n${error.message}`));
+  // Its exit status tells why it stopped reading.
+  child.stdin.on("error", () => undefined);
+  const ended = new Promise<VolumeError | undefined>((resolve) => {
+    child.on("close", (code) => {
+      const cause = /^ERROR: (.*)/m.exec(output)?.[1] ?? output.trim().split("\n").at(-1);
+      resolve(code === 0 ? undefined : new VolumeError("VOLUME_COPY_FAILED", `btrfs: ${cause || "it was killed"}`));
+    });
+  });
+  return { child, ended };
+}

@@ -1,0 +1,21 @@
+import type { VolumeLine } from "@revoada/pod-host/volumes";
+import { holdersOf, type Standby, type VolumeRecord } from "../core/record.ts";
+import type { CommandContext } from "./context.ts";
+
+/** The age of a copy whose node cannot tell it counts from its snapshot, which overstates it for a volume that has not changed. */
+export async function describe({ peers, clock }: CommandContext, record: VolumeRecord): Promise<Partial<VolumeLine>> {
+  const reports = await peers.reports(holdersOf(record), record);
+  const ageOf = ({ node, snapshot, atMs = 0 }: Standby): number | undefined => {
+    if (snapshot === undefined) return undefined;
+    if (snapshot === record.final) return 0;
+    return Math.ceil(reports.get(node)?.ageMs ?? Math.max(0, clock.wallMs() - atMs));
+  };
+  const isAbsent = record.isSearching || (record.outage !== undefined && reports.has(record.primary));
+  return {
+    usedBytes: reports.get(record.primary)?.usedBytes,
+    copies: record.standbys.map((standby) => ({ node: standby.node, ageMs: ageOf(standby) })),
+    setAside: [...reports].flatMap(([node, { setAside }]) => setAside.map((path) => ({ node, path }))),
+    ...(isAbsent && { state: "missing" }),
+    ...(record.move && record.move.to !== record.primary && { reason: `moving to node ${record.move.to}` }),
+  };
+}

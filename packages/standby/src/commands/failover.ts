@@ -1,0 +1,54 @@
+/** `revoada volume failover`. */
+import { sleepOrThrow } from "@revoada/fabric/util";
+import { type ClaimName, claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { ifGone, toAcceptLoss } from "@revoada/workload/objects";
+import { standbyOn, type VolumeRecord } from "../core/record.ts";
+import { refuse } from "../requests.ts";
+import { changeRecord, type CommandContext, pollMs, recordOfClaim, requireRecord } from "./context.ts";
+
+const decisionMs = 15_000;
+
+function isWaiting({ outage, isSearching }: VolumeRecord): boolean {
+  return outage !== undefined || isSearching;
+}
+
+function whyNotWaiting({ nodes }: CommandContext, { primary, claim, final, standbys }: VolumeRecord): string {
+  const name = claimText(claim);
+  if (nodes.list().some((node) => node.name === primary && node.isAlive))
+    return `node ${primary} has ${name}, and answers. To move it without a loss, run: revoada volume move ${name} --to NODE`;
+  if (final !== undefined && standbys.some(({ snapshot }) => snapshot === final))
+    return `a standby has every write to ${name}, and takes over when a pod needs it`;
+  return `a pod may still write to ${name} on node ${primary}. Wait for its session to end. ${ifGone(primary)}`;
+}
+
+function describeWait({ problems, claim, outage }: VolumeRecord): string {
+  const message = problems[0]?.message ?? `${claimText(claim)} waits for its node`;
+  return message.includes(", run: ") || outage?.snapshot === undefined ? message : `${message}. ${toAcceptLoss(claim)}`;
+}
+
+/** Resolves with a sentence for the operator. */
+export async function failOver(context: CommandContext, claim: ClaimName, acceptsLoss: boolean): Promise<string> {
+  const { clock } = context;
+  const before = await recordOfClaim(context, claim);
+  if (!isWaiting(before)) refuse(whyNotWaiting(context, before));
+  if (!acceptsLoss || !describeWait(before).endsWith(toAcceptLoss(claim))) refuse(describeWait(before));
+  const isSameWait = (record: VolumeRecord): boolean => record.term === before.term && isWaiting(record);
+  const consent = (isLossAccepted: boolean): Promise<void> =>
+    changeRecord(context, before.id, (record) => (isSameWait(record) ? { ...record, isLossAccepted } : record));
+  const deadlineMs = clock.monotonicMs() + decisionMs;
+  try {
+    await consent(true);
+    while (isSameWait(await requireRecord(context, before.id)) && clock.monotonicMs() < deadlineMs)
+      await sleepOrThrow(pollMs, context);
+  } finally {
+    // A consent that was not used must not lose writes at some later time.
+    await consent(false);
+  }
+  const after = await requireRecord(context, before.id);
+  if (isSameWait(after)) throw new VolumeError("VOLUME_INTERRUPTED", `no standby took over: ${describeWait(after)}`);
+  const place = `${claimText(claim)} is on node ${after.primary}`;
+  if (before.isSearching) return `${place}, with the newest data that was found`;
+  if (after.primary === before.primary) return `${place}, which is back; nothing was lost`;
+  const lostMs = before.outage?.lossMs ?? clock.wallMs() - (standbyOn(before, after.primary)?.atMs ?? 0);
+  return `${place}; up to ${Math.ceil(lostMs / 1000)} s of writes were lost`;
+}

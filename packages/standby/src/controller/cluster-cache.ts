@@ -1,0 +1,129 @@
+import type { CatalogObject, ResourceRef } from "@revoada/fabric";
+import { type ClaimName, claimsOf, claimText, type Stored } from "@revoada/pod-host/volumes";
+import { Informer, storedFault, usableObject } from "@revoada/workload/controller";
+import { attachedVolumeAnnotation, standbyIdOf, standbyKind, uniqueVolumeName } from "@revoada/workload/conventions";
+import {
+  isPodFinished,
+  type KubernetesObject,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  type VolumeAttachment,
+} from "@revoada/workload/objects";
+import { holdersOf } from "../core/record.ts";
+import type { StandbyHost } from "../host.ts";
+import { recordOf } from "../records.ts";
+
+const selectors = [
+  standbyKind,
+  ...["Node", "PersistentVolume", "PersistentVolumeClaim", "Pod"].map((kind) => ({ group: "", kind })),
+  ...["StorageClass", "VolumeAttachment"].map((kind) => ({ group: "storage.k8s.io", kind })),
+  { group: "node.k8s.io", kind: "RuntimeClass" },
+];
+
+/** This runs beside Raft, so pods without claims are not even decoded. */
+function matters(stored: CatalogObject): boolean {
+  const lacksClaims = (): boolean =>
+    ["persistentVolumeClaim", "ephemeral"].every((field) => stored.mayHaveField?.(field) === false);
+  return !(stored.ref.kind === "Pod" && lacksClaims()) && storedFault(stored) === undefined;
+}
+
+const decoded = new WeakMap<CatalogObject, KubernetesObject>();
+
+export function typed<Type extends KubernetesObject>(stored: CatalogObject): Stored<Type> {
+  const object = decoded.get(stored) ?? usableObject(stored);
+  decoded.set(stored, object);
+  return { ref: stored.ref, revision: stored.revision, object: object as Type };
+}
+
+/** The objects that the controller reads, all at one revision. */
+export class ClusterCache {
+  readonly informer: Informer;
+  readonly #volumesById: (id: string) => readonly CatalogObject[];
+  readonly #podsByClaim: (claim: string) => readonly CatalogObject[];
+  readonly #attachmentsByVolume: (uniqueName: string) => readonly CatalogObject[];
+  readonly #recordsByNode: (node: string) => readonly CatalogObject[];
+
+  constructor(host: StandbyHost) {
+    const informer = new Informer(host, selectors, undefined, matters);
+    const index = (kind: string, keysOf: (stored: CatalogObject) => readonly string[] | string | undefined) =>
+      informer.groupBy((stored) => (stored.ref.kind === kind ? [keysOf(stored) ?? []].flat() : []));
+    this.informer = informer;
+    this.#volumesById = index("PersistentVolume", (stored) => standbyIdOf(typed(stored).object));
+    this.#podsByClaim = index("Pod", (stored) => claimsOf(typed<Pod>(stored).object).map(claimText));
+    this.#attachmentsByVolume = index(
+      "VolumeAttachment",
+      (stored) => typed(stored).object.metadata.annotations?.[attachedVolumeAnnotation],
+    );
+    this.#recordsByNode = index(standbyKind.kind, (stored) => {
+      const record = recordOf(stored);
+      return record && holdersOf(record);
+    });
+  }
+
+  get<Type extends KubernetesObject>(ref: ResourceRef): Stored<Type> | undefined {
+    const stored = this.informer.get(ref);
+    return stored && typed<Type>(stored);
+  }
+
+  claim(name: ClaimName): Stored<PersistentVolumeClaim> | undefined {
+    return this.get({ kind: "PersistentVolumeClaim", ...name });
+  }
+
+  /** An operator may have made a second PersistentVolume for the data, to give it to a new claim. The newest counts. */
+  volumeWith(id: string): Stored<PersistentVolume> | undefined {
+    const [stored] = this.#volumesById(id).toSorted((one, other) => other.createRevision - one.createRevision);
+    return stored && typed(stored);
+  }
+
+  claimOf({ spec }: PersistentVolume): Stored<PersistentVolumeClaim> | undefined {
+    const { namespace = "default", name = "", uid } = spec?.claimRef ?? {};
+    const claim = this.claim({ namespace, name });
+    return claim?.object.metadata.uid === uid ? claim : undefined;
+  }
+
+  idOfVolume(name: string | undefined): string | undefined {
+    const volume = this.get({ kind: "PersistentVolume", name: name ?? "" });
+    return volume && standbyIdOf(volume.object);
+  }
+
+  idOfClaim(name: ClaimName): string | undefined {
+    return this.idOfVolume(this.claim(name)?.object.spec?.volumeName);
+  }
+
+  /** The unfinished ones. */
+  podsOf(volume: PersistentVolume): readonly Stored<Pod>[] {
+    const { namespace = "default", name = "" } = this.claimOf(volume)?.ref ?? {};
+    return this.#podsByClaim(claimText({ namespace, name }))
+      .map((stored) => typed<Pod>(stored))
+      .filter(({ object }) => !isPodFinished(object));
+  }
+
+  /** The nodes that have been granted the volume. Only a restore makes them more than one. */
+  attachedTo(volume: PersistentVolume): readonly string[] {
+    const attachments = this.#attachmentsByVolume(uniqueVolumeName(volume) ?? "");
+    return attachments.map((stored) => typed<VolumeAttachment>(stored).object.spec.nodeName);
+  }
+
+  idsOn(node: string): readonly string[] {
+    return this.#recordsByNode(node).map(({ ref }) => ref.name);
+  }
+
+  /** The volumes that a change of this object concerns. Changes of nodes and classes are found at the next look. */
+  idsAffectedBy(stored: CatalogObject): readonly (string | undefined)[] {
+    switch (stored.ref.kind) {
+      case standbyKind.kind:
+        return [stored.ref.name];
+      case "PersistentVolume":
+        return [standbyIdOf(typed(stored).object)];
+      case "PersistentVolumeClaim":
+        return [this.idOfVolume(typed<PersistentVolumeClaim>(stored).object.spec?.volumeName)];
+      case "VolumeAttachment":
+        return [this.idOfVolume(typed<VolumeAttachment>(stored).object.spec.source.persistentVolumeName)];
+      case "Pod":
+        return claimsOf(typed<Pod>(stored).object).map((claim) => this.idOfClaim(claim));
+      default:
+        return [];
+    }
+  }
+}

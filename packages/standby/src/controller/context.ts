@@ -1,0 +1,36 @@
+import type { ObjectValue, ObjectWrite, ResourceRef, Revision } from "@revoada/fabric";
+import type { EventRecord } from "@revoada/workload/objects";
+import type { StandbyHost } from "../host.ts";
+import type { Peers } from "../peers.ts";
+import type { ClusterCache } from "./cluster-cache.ts";
+
+/** What the controller has for as long as its node leads. */
+export interface ControllerContext extends StandbyHost {
+  readonly cache: ClusterCache;
+  readonly peers: Peers;
+  readonly sessionTtlMs: () => number;
+  /** For how long this leader has seen a member as not alive. */
+  readonly awayMs: (node: string) => number;
+  readonly event: (record: Omit<EventRecord, "component">) => void;
+}
+
+/** An object at the revision that a decision rests on, with its next value if it changes. */
+export interface Change {
+  readonly ref: ResourceRef;
+  readonly revision: Revision | 0;
+  readonly next?: ObjectValue | "delete" | undefined;
+}
+
+/** False if one of the objects has changed meanwhile. */
+export async function commit(
+  { objects, signal }: Pick<StandbyHost, "objects" | "signal">,
+  changes: readonly Change[],
+): Promise<boolean> {
+  const writes = changes.flatMap(({ ref, next }): readonly ObjectWrite[] => {
+    if (next === undefined) return [];
+    return [next === "delete" ? { type: "delete", ref } : { type: "put", ref, value: next }];
+  });
+  if (writes.length === 0) return true;
+  const expect = changes.map(({ ref, revision }) => ({ ref, revision }));
+  return (await objects.write({ expect, writes }, { signal })).succeeded;
+}

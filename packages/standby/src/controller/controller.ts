@@ -1,0 +1,76 @@
+import type { CatalogObject } from "@revoada/fabric";
+import { whenAborted } from "@revoada/fabric/util";
+import { EventWriter, WorkQueue } from "@revoada/workload/controller";
+import { standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
+import type { StandbyHost } from "../host.ts";
+import type { Peers } from "../peers.ts";
+import { recordRef } from "../records.ts";
+import { ClusterCache, typed } from "./cluster-cache.ts";
+import type { ControllerContext } from "./context.ts";
+import { Observer } from "./observer.ts";
+import { awaitsVolume, provision } from "./provision.ts";
+import { reconcile } from "./reconcile.ts";
+
+/**
+ * Decides on all standby volumes, until its host's signal aborts.
+ *
+ * It runs on the leader, which every node knows and which needs no lease. Each write expects the record that it has read, so a former leader does
+ * no harm.
+ */
+export class Controller {
+  readonly #context: ControllerContext;
+  readonly #volumes: WorkQueue;
+  readonly #claims: WorkQueue;
+  #awaySinceMs = new Map<string, number>();
+
+  constructor(host: StandbyHost, peers: Peers, sessionTtlMs: () => number) {
+    const { objects, clock, logger, nodes, signal } = host;
+    const events = new EventWriter(objects, clock, logger);
+    const context: ControllerContext = {
+      ...host,
+      cache: new ClusterCache(host),
+      peers,
+      sessionTtlMs,
+      awayMs: (node) => clock.monotonicMs() - (this.#awaySinceMs.get(node) ?? clock.monotonicMs()),
+      event: (record) => events.record({ ...record, component: standbyProvisioner }),
+    };
+    const observer = new Observer(context);
+    this.#context = context;
+    this.#volumes = new WorkQueue(host, (id) => reconcile(context, observer, id));
+    this.#claims = new WorkQueue(host, (key) => {
+      const [namespace = "", name = ""] = key.split("/");
+      return provision(context, { namespace, name });
+    });
+    context.cache.informer.onChange((changes) => {
+      for (const change of changes) {
+        if (change.previous !== undefined) this.#onObject(change.previous);
+        if (change.type === "put") this.#onObject(change.object);
+      }
+    });
+    this.#onNodes();
+    const unsubscribe = nodes.onChange(() => this.#onNodes());
+    whenAborted(signal, () => {
+      unsubscribe();
+      events.close();
+    });
+  }
+
+  /** A node has news about a volume. */
+  look(id: string): void {
+    if (this.#context.cache.informer.get(recordRef(id)) !== undefined) this.#volumes.add(id);
+  }
+
+  #onObject(stored: CatalogObject): void {
+    const { kind, namespace, name } = stored.ref;
+    if (kind === "PersistentVolumeClaim" && awaitsVolume(typed(stored).object))
+      this.#claims.add(`${namespace}/${name}`);
+    for (const id of this.#context.cache.idsAffectedBy(stored)) if (id !== undefined) this.#volumes.add(id);
+  }
+
+  #onNodes(): void {
+    const { nodes, clock, cache } = this.#context;
+    const away = nodes.list().filter(({ isAlive }) => !isAlive);
+    this.#awaySinceMs = new Map(away.map(({ name }) => [name, this.#awaySinceMs.get(name) ?? clock.monotonicMs()]));
+    for (const { ref } of cache.informer.ofKind(standbyKind.kind)) this.#volumes.add(ref.name);
+  }
+}

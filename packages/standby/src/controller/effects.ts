@@ -1,0 +1,83 @@
+/** What a decision changes beside the record: the PersistentVolume, the claim and the pods. */
+import { isDeepStrictEqual } from "node:util";
+import { toPlain } from "@revoada/fabric/util";
+import type { Stored } from "@revoada/pod-host/volumes";
+import { asStandbyVolume, lostWritesAnnotation } from "@revoada/workload/conventions";
+import {
+  controllerOf,
+  type KubernetesObject,
+  parseQuantity,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+  type PodTemplateSpec,
+  refTo,
+  valueOf,
+} from "@revoada/workload/objects";
+import { displacedPod } from "@revoada/workload/unstable/volumes";
+import type { Decision } from "../core/decide.ts";
+import type { Situation } from "../core/situation.ts";
+import { sizeOf } from "../requests.ts";
+import type { Change, ControllerContext } from "./context.ts";
+
+/** The objects of one volume, as they were before it was observed. */
+export interface Subject {
+  readonly volume: Stored<PersistentVolume>;
+  readonly claim: Stored<PersistentVolumeClaim> | undefined;
+  readonly pods: readonly Stored<Pod>[];
+}
+
+function changeOf<Type extends KubernetesObject>(stored: Stored<Type>, next: Type): readonly Change[] {
+  return isDeepStrictEqual(toPlain(stored.object), toPlain(next)) ? [] : [{ ...stored, next: valueOf(next) }];
+}
+
+/** A larger request becomes the capacity once the primary has raised the limit. */
+export function storageChanges(
+  { volume, claim }: Subject,
+  decision: Decision,
+  { reports }: Situation,
+): readonly Change[] {
+  const { record, nodes, wait } = decision;
+  const { id, primary, origin } = record;
+  const placed = asStandbyVolume(volume.object, { id, primary, nodes, wait, seed: origin?.directory });
+  const capacity = claim?.object.spec?.resources?.requests ?? {};
+  const isLarger = (parseQuantity(capacity["storage"]) ?? 0) > (parseQuantity(placed.spec?.capacity?.["storage"]) ?? 0);
+  if (claim === undefined || !isLarger || (reports.get(primary)?.limitBytes ?? 0) < sizeOf(claim.object))
+    return changeOf(volume, placed);
+  return [
+    ...changeOf(volume, { ...placed, spec: { ...placed.spec, capacity } }),
+    ...changeOf(claim, { ...claim.object, status: { ...claim.object.status, capacity } }),
+  ];
+}
+
+/** The replacement of such a pod would be on the same node. */
+async function isPinned({ objects }: ControllerContext, pod: Pod): Promise<boolean> {
+  const owner = controllerOf(pod);
+  const stored = owner && (await objects.get(refTo(owner, owner.name, pod.metadata.namespace)));
+  const spec = stored?.value["spec"] as { readonly template?: Partial<PodTemplateSpec> } | undefined;
+  return Boolean(spec?.template?.spec?.nodeName);
+}
+
+function withLostWrites(pod: Pod, lostMs: number): Pod {
+  const { metadata } = pod;
+  const mostMs = Math.max(lostMs, Number(metadata.annotations?.[lostWritesAnnotation]) || 0);
+  const annotations = { ...metadata.annotations, [lostWritesAnnotation]: String(mostMs) };
+  return { ...pod, metadata: { ...metadata, annotations } };
+}
+
+/** Replaces the pods on nodes that will not get the volume, and tells the others what a failover has lost. */
+export async function podChanges(
+  context: ControllerContext,
+  { pods }: Subject,
+  { nodes, record: { untoldLossMs } }: Decision,
+): Promise<readonly Change[]> {
+  const changes: Change[] = [];
+  for (const pod of pods.filter(({ object }) => object.metadata.deletionTimestamp === undefined)) {
+    const { nodeName } = pod.object.spec;
+    if (nodeName && !nodes.includes(nodeName) && !(await isPinned(context, pod.object))) {
+      const next = displacedPod(pod.object, `its volume is to be on node ${nodes[0]}`, context.clock.wallMs());
+      changes.push({ ...pod, next: next === undefined ? "delete" : valueOf(next) });
+    } else if (untoldLossMs !== undefined) changes.push(...changeOf(pod, withLostWrites(pod.object, untoldLossMs)));
+  }
+  return changes;
+}

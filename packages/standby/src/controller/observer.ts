@@ -1,0 +1,103 @@
+import { privateKey } from "@revoada/fabric/objects";
+import { workloadKeys } from "@revoada/workload";
+import { claimRange, parseClaim, sessionKey, subjectOfKey } from "@revoada/workload/conventions";
+import { objectOf, type PersistentVolume, type Pod, singletonAnnotation } from "@revoada/workload/objects";
+import { chooseStandbys } from "../core/choice.ts";
+import { holdersOf, type VolumeRecord } from "../core/record.ts";
+import type { Report } from "../core/report.ts";
+import type { Situation } from "../core/situation.ts";
+import type { ControllerContext } from "./context.ts";
+import { companionsOf, membersFor } from "./members.ts";
+
+/** `"true"` on a pod says that its standby volumes may come back from different moments. */
+const independentAnnotation = "revoada.dev/independent-volumes";
+/** For this long, a node that has refused a volume is not asked again. */
+const refusalMs = 20_000;
+
+/** Finds the situation of a volume. */
+export class Observer {
+  readonly #context: ControllerContext;
+  /** By volume and node. */
+  readonly #refusals = new Map<string, { readonly report: Report; readonly untilMs: number }>();
+
+  constructor(context: ControllerContext) {
+    this.#context = context;
+  }
+
+  /** Reads the cache at once, then the session, then the reports. So a copy's age is measured after the last moment at which the primary could write. */
+  async observe(record: VolumeRecord, volume: PersistentVolume): Promise<Situation> {
+    const { cache, clock, peers, sessionTtlMs } = this.#context;
+    const { id, primary } = record;
+    const pods = cache.podsOf(volume).flatMap(({ object }) => (object.metadata.deletionTimestamp ? [] : [object]));
+    const granted = cache.attachedTo(volume);
+    const attachedTo = granted.includes(primary) ? primary : granted[0];
+    const members = membersFor(this.#context, id, volume, pods);
+    const needsConsent = this.#needsConsent(pods, id);
+    const hasSessionEnded = attachedTo !== primary && (await this.#hasSessionEnded(record));
+    const asked = record.isSearching ? [...members.keys()] : holdersOf(record);
+    const others = await peers.reports(
+      asked.filter((node) => node !== primary),
+      record,
+    );
+    const wallMs = clock.wallMs();
+    const reports = new Map([...others, ...(await peers.reports([primary], record))]);
+    const situation = {
+      members,
+      reports,
+      attachedTo,
+      hasPods: pods.length > 0,
+      hasSessionEnded,
+      sessionTtlMs: sessionTtlMs(),
+      needsConsent,
+      wallMs,
+    };
+    await this.#askCandidates(record, situation, new Set(asked));
+    return situation;
+  }
+
+  /** Adds reports until the choice names only nodes that were asked. */
+  async #askCandidates(
+    record: VolumeRecord,
+    situation: Situation & { readonly reports: Map<string, Report> },
+    asked: Set<string>,
+  ): Promise<void> {
+    const { peers, clock } = this.#context;
+    const nowMs = clock.monotonicMs();
+    const keyOf = (node: string): string => `${record.id} ${node}`;
+    const nextCandidate = (): string | undefined => chooseStandbys(record, situation).find((node) => !asked.has(node));
+    for (const [key, { untilMs }] of this.#refusals) if (untilMs < nowMs) this.#refusals.delete(key);
+    for (let node = nextCandidate(); node !== undefined; node = nextCandidate()) {
+      asked.add(node);
+      const known = node === record.move?.to ? undefined : this.#refusals.get(keyOf(node))?.report;
+      const report = known ?? (await peers.reports([node], record)).get(node);
+      if (report !== undefined) situation.reports.set(node, report);
+    }
+    for (const [node, report] of situation.reports)
+      if (report.refusal !== undefined && !this.#refusals.has(keyOf(node)))
+        this.#refusals.set(keyOf(node), { report, untilMs: nowMs + refusalMs });
+  }
+
+  #needsConsent(pods: readonly Pod[], id: string): string | undefined {
+    if (pods.some(({ metadata }) => metadata.annotations?.[singletonAnnotation] === "false"))
+      return `its pod has ${singletonAnnotation}: "false", and so runs on when its node is cut off`;
+    const coupled = pods.filter(({ metadata }) => metadata.annotations?.[independentAnnotation] !== "true");
+    if (companionsOf(this.#context.cache, coupled, id).length === 0) return undefined;
+    return `its pod has several standby volumes, which are copied at different moments, and lacks ${independentAnnotation}: "true"`;
+  }
+
+  /** A pod that was deleted by force loses its grant with the session. It keeps its claim for as long as it may outlast that. */
+  async #hasSessionEnded({ primary, claim }: VolumeRecord): Promise<boolean> {
+    const { catalog, objects, signal } = this.#context;
+    if ((await catalog.get(privateKey(workloadKeys, sessionKey(primary)), { signal })) !== undefined) return false;
+    const start = privateKey(workloadKeys, claimRange.start);
+    const { entries } = await catalog.range({ start, end: privateKey(workloadKeys, claimRange.end) }, { signal });
+    for (const { key, value } of entries) {
+      const { node, namespace, name } = parseClaim(value);
+      if (node !== primary || namespace !== claim.namespace) continue;
+      const pod = await objects.get({ kind: "Pod", namespace, name }, { signal });
+      const uid = subjectOfKey(key.subarray(start.length - claimRange.start.length));
+      if (pod === undefined || objectOf(pod).metadata.uid !== uid) return false;
+    }
+    return true;
+  }
+}

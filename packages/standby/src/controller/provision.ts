@@ -1,0 +1,105 @@
+/** Creates the volumes of new claims, as an external provisioner does. */
+import { isFabricError } from "@revoada/fabric";
+import { type ClaimName, isTrusted, type Stored } from "@revoada/pod-host/volumes";
+import { uuidOf } from "@revoada/workload/controller";
+import {
+  asStandbyVolume,
+  localVolume,
+  localVolumeName,
+  selectedNodeAnnotation,
+  standbyProvisioner,
+  type StorageClass,
+  storageClassRef,
+} from "@revoada/workload/conventions";
+import { type Node, type PersistentVolumeClaim, timestamp, valueOf } from "@revoada/workload/objects";
+import { volumeId } from "../core/parsers.ts";
+import { newRecord } from "../core/record.ts";
+import { recordRef, recordValue } from "../records.ts";
+import { parametersOf, refuse, requireSupport, settingsFor, sizeOf } from "../requests.ts";
+import { commit, type ControllerContext } from "./context.ts";
+import { isEligible } from "./members.ts";
+
+const retryMs = 15_000;
+
+export function awaitsVolume({ metadata, spec }: PersistentVolumeClaim): boolean {
+  const isOurs = metadata.annotations?.["volume.kubernetes.io/storage-provisioner"] === standbyProvisioner;
+  return isOurs && !spec?.volumeName && metadata.uid !== undefined && metadata.deletionTimestamp === undefined;
+}
+
+/** For a class that does not wait for a pod. If the pod cannot run there, the volume follows it. */
+function emptiestNodes(context: ControllerContext, storageClass: StorageClass): readonly string[] {
+  const { cache } = context;
+  const eligible = context.nodes
+    .list()
+    .filter(
+      ({ name, isAlive }) => isAlive && isEligible(cache.get<Node>({ kind: "Node", name })?.object, storageClass),
+    );
+  const trusted = eligible.filter(({ id }) => isTrusted(context, id));
+  return (trusted.length > 0 ? trusted : eligible)
+    .map(({ name }) => name)
+    .toSorted((one, other) => cache.idsOn(one).length - cache.idsOn(other).length);
+}
+
+/** Rejects with the last refusal. Without its selected node, the scheduler tries another for the claim. */
+async function choosePrimary(
+  context: ControllerContext,
+  claim: Stored<PersistentVolumeClaim>,
+  storageClass: StorageClass,
+): Promise<string> {
+  const { metadata } = claim.object;
+  const { [selectedNodeAnnotation]: selected, ...annotations } = metadata.annotations ?? {};
+  const wanted = { id: localVolumeName(claim.object), sizeBytes: sizeOf(claim.object) };
+  let refusal = "no node runs pods";
+  for (const node of selected === undefined ? emptiestNodes(context, storageClass) : [selected]) {
+    const report = (await context.peers.reports([node], wanted)).get(node);
+    if (report !== undefined && report.refusal === undefined) return node;
+    refusal = `node ${node}: ${report?.refusal ?? "it does not answer"}`;
+  }
+  const next = valueOf({ ...claim.object, metadata: { ...metadata, annotations } });
+  if (selected !== undefined) await commit(context, [{ ...claim, next }]);
+  return refuse(refusal);
+}
+
+async function create(
+  context: ControllerContext,
+  name: ClaimName,
+  claim: Stored<PersistentVolumeClaim>,
+  storageClass: StorageClass,
+): Promise<void> {
+  const { cache, clock, random, peers } = context;
+  const id = volumeId(localVolumeName(claim.object), "metadata.uid");
+  const settings = settingsFor(claim.object, storageClass);
+  if (claim.object.spec?.selector) refuse("a claim with a selector gets no new volume");
+  await requireSupport(context, peers, id);
+  const primary = await choosePrimary(context, claim, storageClass);
+  const plain = localVolume(claim.object, storageClass, { node: primary, path: "" });
+  const metadata = { name: id, uid: uuidOf(random.bytes(16)), creationTimestamp: timestamp(clock.wallMs()) };
+  const volume = asStandbyVolume({ ...plain, metadata }, { id, primary, parameters: parametersOf(storageClass) });
+  const record = newRecord({ id, claim: name, sizeBytes: sizeOf(claim.object), settings, primary, origin: {} });
+  // A restore keeps the record, and may bring the claim back unbound.
+  const revision = cache.informer.revisionOf(recordRef(id));
+  await commit(context, [
+    claim,
+    { ref: { kind: "PersistentVolume", name: id }, revision: 0, next: valueOf(volume) },
+    { ref: recordRef(id), revision, next: revision === 0 ? recordValue(record) : undefined },
+  ]);
+}
+
+/** Resolves with the time after which to look again. */
+export async function provision(context: ControllerContext, name: ClaimName): Promise<number | undefined> {
+  const { cache, event } = context;
+  const claim = cache.claim(name);
+  if (claim === undefined || !awaitsVolume(claim.object)) return undefined;
+  const storageClass = cache.get<StorageClass>(storageClassRef(claim.object))?.object;
+  if (storageClass?.provisioner !== standbyProvisioner) return retryMs;
+  const hasNode = claim.object.metadata.annotations?.[selectedNodeAnnotation] !== undefined;
+  if (!hasNode && storageClass.volumeBindingMode === "WaitForFirstConsumer") return retryMs;
+  if (cache.idOfVolume(localVolumeName(claim.object)) !== undefined) return retryMs;
+  try {
+    await create(context, name, claim, storageClass);
+  } catch (error) {
+    if (!isFabricError(error, "VOLUME_REFUSED", "FABRIC_INVALID_VALUE")) throw error;
+    event({ about: claim.object, type: "Warning", reason: "ProvisioningFailed", message: error.message });
+  }
+  return retryMs;
+}

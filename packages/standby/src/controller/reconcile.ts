@@ -1,0 +1,132 @@
+/** One look at one volume. */
+import { isDeepStrictEqual } from "node:util";
+import { messageOf } from "@revoada/fabric/util";
+import { claimText } from "@revoada/pod-host/volumes";
+import {
+  isStandbyReclaimable,
+  parseStandbySettings,
+  type PersistentVolume,
+  primaryOf,
+  seedOf,
+  standbyParametersOf,
+  type StandbySettings,
+} from "@revoada/workload/conventions";
+import { decide, type Decision } from "../core/decide.ts";
+import { unusedPoolProblem } from "../core/problems.ts";
+import { asDeleted, newRecord, type VolumeRecord } from "../core/record.ts";
+import { recordOf, recordRef, recordValue } from "../records.ts";
+import { sizeOf } from "../requests.ts";
+import { type Change, commit, type ControllerContext } from "./context.ts";
+import { podChanges, storageChanges, type Subject } from "./effects.ts";
+import type { Observer } from "./observer.ts";
+
+/** Nodes say when something has happened, so these looks find only lost messages and what time alone changes. */
+const calmMs = 10_000;
+const urgentMs = 1_000;
+const conflictMs = 50;
+
+type RecordChange = (next: VolumeRecord | undefined) => Change;
+
+/** An operator may have written the volume. */
+function settingsOf({ event }: ControllerContext, volume: PersistentVolume): StandbySettings | undefined {
+  try {
+    return parseStandbySettings(standbyParametersOf(volume));
+  } catch (error) {
+    event({ about: volume, type: "Warning", reason: "InvalidObject", message: messageOf(error) });
+    return undefined;
+  }
+}
+
+/** The record with what the volume and its claim ask for. A volume that a restore has brought gets its record here. */
+function wanted(
+  id: string,
+  before: VolumeRecord | undefined,
+  { volume: { object }, claim }: Subject,
+  settings: StandbySettings,
+): VolumeRecord {
+  const { namespace = "default", name = object.metadata.name } = object.spec?.claimRef ?? before?.claim ?? {};
+  const askedBytes = sizeOf(claim?.object, object);
+  const sizeBytes = Math.max(before?.sizeBytes ?? 0, sizeOf(undefined, object));
+  const given = { claim: { namespace, name }, sizeBytes, settings };
+  if (before !== undefined)
+    return { ...before, ...given, wantedBytes: askedBytes > sizeBytes ? askedBytes : undefined };
+  const directory = seedOf(object);
+  const origin = directory === undefined ? undefined : { directory };
+  return newRecord({ ...given, id, primary: primaryOf(object) ?? "", origin });
+}
+
+/** The record stays until every member has deleted its pool, however long one is away. */
+async function afterDeletion(
+  { nodes, peers }: ControllerContext,
+  record: VolumeRecord,
+): Promise<VolumeRecord | undefined> {
+  const reports = await peers.reports(record.retired, record);
+  const members = new Set(nodes.list().map(({ name }) => name));
+  const retired = record.retired.filter((node) => members.has(node) && reports.get(node)?.hasPool !== false);
+  return retired.length === 0 ? undefined : { ...record, retired };
+}
+
+function announce(context: ControllerContext, subject: Subject, from: string, { record, lostMs }: Decision): void {
+  const { event, logger, metrics } = context;
+  const about = (subject.claim ?? subject.volume).object;
+  const moved = `moved from node ${from} to node ${record.primary}`;
+  if (lostMs === undefined) return event({ about, type: "Normal", reason: "VolumeMoved", message: moved });
+  const message = `${moved}, and lost up to ${Math.ceil(lostMs / 1000)} s of writes`;
+  event({ about, type: "Warning", reason: "VolumeFailedOver", message });
+  logger.warn("a volume has failed over", { claim: claimText(record.claim), from, to: record.primary, lostMs });
+  metrics.count("revoada_standby_failovers_total");
+}
+
+async function steer(
+  context: ControllerContext,
+  observer: Observer,
+  { record, subject, changeTo }: { record: VolumeRecord; subject: Subject; changeTo: RecordChange },
+): Promise<number> {
+  // A grant is written to the Node, so a failover cannot commit once the primary has got the volume again.
+  const ref = { kind: "Node", name: record.primary };
+  const grant = { ref, revision: context.cache.informer.revisionOf(ref) };
+  const situation = await observer.observe(record, subject.volume.object);
+  const decision = decide(record, situation);
+  const isFenced = decision.lostMs !== undefined || decision.record.outage !== undefined;
+  const changes = [
+    changeTo(decision.record),
+    ...(isFenced ? [grant] : []),
+    ...storageChanges(subject, decision, situation),
+    ...(await podChanges(context, subject, decision)),
+  ];
+  if (!(await commit(context, changes))) return conflictMs;
+  if (decision.record.primary !== record.primary) announce(context, subject, record.primary, decision);
+  const isUndecided = !situation.reports.has(record.primary) && decision.record.outage === undefined;
+  return isUndecided || record.move !== undefined ? urgentMs : calmMs;
+}
+
+/** Resolves with the time after which to look again. */
+export async function reconcile(
+  context: ControllerContext,
+  observer: Observer,
+  id: string,
+): Promise<number | undefined> {
+  const { cache } = context;
+  const ref = recordRef(id);
+  const revision = cache.informer.revisionOf(ref);
+  const before = recordOf(cache.informer.get(ref));
+  const changeTo: RecordChange = (record) => {
+    const next = record === undefined ? "delete" : recordValue(record);
+    return { ref, revision, next: isDeepStrictEqual(next, before && recordValue(before)) ? undefined : next };
+  };
+  const finish = async (...changes: readonly Change[]): Promise<number> =>
+    (await commit(context, changes)) ? calmMs : conflictMs;
+  if (before?.isDeleted === true) return finish(changeTo(await afterDeletion(context, before)));
+  const volume = cache.volumeWith(id);
+  if (volume === undefined) {
+    if (before === undefined) return undefined;
+    const problems = [unusedPoolProblem(id, `the former data of ${claimText(before.claim)}`)];
+    return finish(changeTo({ ...before, problems }));
+  }
+  const subject = { volume, claim: cache.claimOf(volume.object), pods: cache.podsOf(volume.object) };
+  const settings = settingsOf(context, volume.object) ?? before?.settings;
+  if (settings === undefined) return undefined;
+  const record = wanted(id, before, subject, settings);
+  if (isStandbyReclaimable(volume.object)) return finish(changeTo(asDeleted(record)), { ...volume, next: "delete" });
+  return steer(context, observer, { record, subject, changeTo });
+}

@@ -1,0 +1,89 @@
+/** Which nodes keep the copies of a volume. */
+import { standbyOn, type VolumeRecord } from "./record.ts";
+import { isWilling, type Member, primaryState, type Situation } from "./situation.ts";
+
+function canServe(record: VolumeRecord, member: Member, situation: Situation): boolean {
+  if (member.name === record.primary || situation.reports.get(member.name)?.refusal !== undefined) return false;
+  if (standbyOn(record, member.name) !== undefined) return member.standing !== "lost";
+  // A worker gets no data that it could not get by running the pods, unless an operator moves it there.
+  const isNamed = member.name === record.move?.to || member.name === situation.attachedTo;
+  if (member.isRestricted && !isNamed && !(situation.hasPods && member.fitsPods)) return false;
+  return member.standing === "alive" && member.isEligible;
+}
+
+/** The first difference decides, and lower is better. */
+function costsOf(record: VolumeRecord, member: Member, zones: ReadonlySet<string>, situation: Situation): number[] {
+  const present = standbyOn(record, member.name);
+  const flaws = [
+    member.name !== record.move?.to,
+    member.name !== situation.attachedTo,
+    // Between two pods nothing is known of their needs, which is no reason to copy a volume.
+    !situation.hasPods && present === undefined,
+    !member.fitsPods || !member.isEligible,
+    !member.hasCompanion,
+    zones.has(member.zone),
+    present === undefined,
+    present !== undefined && member.standing !== "alive",
+    present?.snapshot === undefined,
+    member.isRestricted,
+  ];
+  return [...flaws.map(Number), member.load];
+}
+
+function compareCosts(one: readonly number[], other: readonly number[]): number {
+  return one.map((cost, index) => cost - (other[index] ?? 0)).find((difference) => difference !== 0) ?? 0;
+}
+
+/** The nodes that should be the standbys. It may name some that have not been asked for their room yet. */
+export function chooseStandbys(record: VolumeRecord, situation: Situation): readonly string[] {
+  const { members } = situation;
+  const candidates = [...members.values()].filter((member) => canServe(record, member, situation));
+  const zones = new Set([members.get(record.primary)?.zone ?? ""]);
+  const costs = (member: Member): number[] => costsOf(record, member, zones, situation);
+  const chosen: string[] = [];
+  while (chosen.length < record.settings.copies) {
+    candidates.sort((one, other) => compareCosts(costs(one), costs(other)) || (one.name < other.name ? -1 : 1));
+    const best = candidates.shift();
+    if (best === undefined) break;
+    chosen.push(best.name);
+    zones.add(best.zone);
+  }
+  return chosen;
+}
+
+/** Adds the chosen standbys. One that has a copy is retired only when enough others have one from the present primary. */
+export function withStandbys(record: VolumeRecord, situation: Situation): VolumeRecord {
+  const { members, reports, attachedTo } = situation;
+  const chosen = chooseStandbys(record, situation);
+  const filled = chosen.filter((node) => {
+    const report = reports.get(node);
+    const hasCopy = standbyOn(record, node)?.snapshot !== undefined && report?.copy?.since === record.since;
+    return hasCopy && report.failure === undefined;
+  });
+  const isSettled = record.move === undefined && primaryState(record, situation) === "sound";
+  const isComplete = isSettled && filled.length === record.settings.copies;
+  const kept = record.standbys.filter(({ node, snapshot }) => {
+    if (!members.has(node)) return false;
+    return chosen.includes(node) || node === attachedTo || (snapshot !== undefined && !isComplete);
+  });
+  const added = chosen.filter((node) => standbyOn(record, node) === undefined && isWilling(situation, node));
+  const dropped = record.standbys.filter((one) => !kept.includes(one)).map(({ node }) => node);
+  return {
+    ...record,
+    standbys: [...kept, ...added.map((node) => ({ node }))],
+    retired: [...record.retired.filter((node) => !added.includes(node)), ...dropped],
+  };
+}
+
+/** Forgets the nodes that have cleaned up or left the cluster. */
+export function withoutFinished(record: VolumeRecord, { members, reports }: Situation): VolumeRecord {
+  const hasLiveFiles = (node: string): boolean => {
+    const report = reports.get(node);
+    return report === undefined || report.refusal !== undefined || report.live !== undefined;
+  };
+  return {
+    ...record,
+    retired: record.retired.filter((node) => members.has(node) && reports.get(node)?.hasPool !== false),
+    forks: record.forks.filter(({ node }) => members.has(node) && hasLiveFiles(node)),
+  };
+}

@@ -1,0 +1,98 @@
+/** The next record of a volume, and where its pods may run. */
+import { withoutFinished, withStandbys } from "./choice.ts";
+import { type Succession, withSuccession } from "./failover.ts";
+import { problemsOf, whyWaiting } from "./problems.ts";
+import type { Standby, VolumeRecord } from "./record.ts";
+import { isOutdated, withSearchResult } from "./search.ts";
+import { primaryState, type Situation } from "./situation.ts";
+
+const firstContactMs = 3_000;
+
+export interface Decision extends Succession {
+  /** The best first. Pods on other nodes are replaced. */
+  readonly nodes: readonly string[];
+  /** Why no new pod is placed. */
+  readonly wait: string | undefined;
+}
+
+function withReportedCopy(record: VolumeRecord, standby: Standby, { reports, wallMs }: Situation): Standby {
+  const { node, snapshot } = standby;
+  const report = reports.get(node);
+  if (report === undefined || report.refusal !== undefined) return standby;
+  const { copy, snapshots, ageMs = 0 } = report;
+  if (copy?.since === record.since && copy.snapshot !== snapshot)
+    return { node, snapshot: copy.snapshot, atMs: Math.max(0, Math.floor(wallMs - ageMs)) };
+  return snapshot === undefined || snapshots.includes(snapshot) ? standby : { node };
+}
+
+/** True for a moment while a standby has not heard from a new primary. If that were lost now, the copy's age would be unknown. */
+function awaitsStandby({ standbys }: VolumeRecord, { reports }: Situation): boolean {
+  return standbys.some(({ node, snapshot }) => {
+    const { ageMs, lagMs = firstContactMs } = reports.get(node) ?? {};
+    return snapshot !== undefined && ageMs === undefined && lagMs < firstContactMs;
+  });
+}
+
+/** Records that the primary has closed its term, or opens the next one for a pod. */
+function withTerm(before: VolumeRecord, situation: Situation): VolumeRecord {
+  const report = situation.reports.get(before.primary);
+  if (report?.live !== before.since || primaryState(before, situation) !== "sound") return before;
+  const record = { ...before, origin: undefined };
+  const final = report.closed?.term === record.term ? report.closed.snapshot : record.final;
+  if (final === undefined) return report.isInUse ? { ...record, untoldLossMs: undefined } : record;
+  const isLeaving = record.move?.isReady === true && record.move.to !== record.primary;
+  if (report.isWanted && situation.attachedTo === record.primary && !isLeaving && !awaitsStandby(record, situation))
+    return { ...record, term: record.term + 1, final: undefined, isStopping: false };
+  return { ...record, final, isStopping: report.isStopping };
+}
+
+function isFailing({ reports }: Situation, node: string): boolean {
+  const report = reports.get(node);
+  return (report?.refusal ?? report?.failure) !== undefined;
+}
+
+/** A move lasts until a pod has arrived, because not every face's scheduler prefers the primary. */
+function withoutEndedMove(record: VolumeRecord, situation: Situation): VolumeRecord {
+  const { move, primary } = record;
+  if (move === undefined) return record;
+  const hasArrived = primary === move.to && situation.attachedTo === move.to;
+  const isAway = [primary, move.to].some((node) => situation.members.get(node)?.standing !== "alive");
+  const hasFailed = isAway || isFailing(situation, move.to) || situation.wallMs > move.untilMs;
+  return hasArrived || hasFailed ? { ...record, move: undefined } : record;
+}
+
+/** `former` was the primary before this decision. */
+function nodesFor(record: VolumeRecord, former: string, situation: Situation): readonly string[] {
+  const { primary, move, standbys, final } = record;
+  if (move?.isReady === true) return [move.to];
+  // A pod must not wait on a standby for a last change that does not come. One that runs keeps all standbys, or it would count as immovable.
+  const isHandingOver = situation.attachedTo !== primary && primaryState(record, situation) === "sound";
+  const isStuck = ({ node, snapshot }: Standby): boolean =>
+    isHandingOver && (isFailing(situation, node) || (snapshot !== final && isFailing(situation, primary)));
+  // A pod with a `nodeName` waits there for a first copy. One on a primary that has just failed does not.
+  const isUsable = ({ node, snapshot }: Standby): boolean =>
+    node === situation.attachedTo ? node !== former : snapshot !== undefined;
+  return [primary, ...standbys.filter((one) => isUsable(one) && !isStuck(one)).map(({ node }) => node)];
+}
+
+function advance(before: VolumeRecord, situation: Situation): Succession {
+  if (before.isSearching) return { record: withSearchResult(before, situation) };
+  if (isOutdated(before, situation)) return { record: { ...before, isSearching: true, isLossAccepted: false } };
+  const standbys = before.standbys.map((one) => withReportedCopy(before, one, situation));
+  const reported = withTerm(withoutFinished({ ...before, standbys }, situation), situation);
+  const { record, lostMs } = withSuccession(reported, situation);
+  return { record: withStandbys(withoutEndedMove(record, situation), situation), lostMs };
+}
+
+export function decide(before: VolumeRecord, situation: Situation): Decision {
+  const { record, lostMs } = advance(before, situation);
+  const wait = whyWaiting(record, situation);
+  // A search stops no pod that runs.
+  const waitingOn = record.isSearching ? (situation.attachedTo ?? record.primary) : record.primary;
+  return {
+    record: { ...record, problems: problemsOf(record, situation) },
+    lostMs,
+    nodes: wait === undefined ? nodesFor(record, before.primary, situation) : [waitingOn],
+    wait,
+  };
+}

@@ -1,0 +1,111 @@
+/** When a standby becomes the primary. */
+import { type Outage, type Standby, standbyOn, type VolumeRecord } from "./record.ts";
+import { isLost, isWilling, primaryState, type Situation } from "./situation.ts";
+import { compareSnapshots } from "./snapshot-name.ts";
+
+export interface Succession {
+  readonly record: VolumeRecord;
+  /** Present if the volume has changed hands with a loss. */
+  readonly lostMs?: number | undefined;
+}
+
+/** The standbys that have answered and have the newest copy among those. The best comes first. */
+function heirsOf(record: VolumeRecord, situation: Situation): readonly Standby[] {
+  const { attachedTo, members } = situation;
+  const rank = ({ node }: Standby): number => {
+    if (node === attachedTo) return 0;
+    return members.get(node)?.fitsPods === true ? 1 : 2;
+  };
+  const sorted = record.standbys
+    .filter(({ node, snapshot }) => snapshot !== undefined && isWilling(situation, node))
+    .toSorted((one, other) => compareSnapshots(other.snapshot, one.snapshot) || rank(one) - rank(other));
+  return sorted.filter(({ snapshot }) => snapshot === sorted[0]?.snapshot);
+}
+
+/** The new primary starts with a closed term, so the volume can move on without a loss until a pod has used it. */
+function promoted(record: VolumeRecord, { node, snapshot, atMs }: Standby): VolumeRecord {
+  const former = { node: record.primary, snapshot, atMs };
+  const others = record.standbys
+    .filter((one) => one.node !== node)
+    // A newer copy has writes that the volume has given up.
+    .map((one) => (compareSnapshots(one.snapshot, snapshot) > 0 ? { node: one.node } : one));
+  return {
+    ...record,
+    primary: node,
+    term: record.term + 1,
+    since: record.term + 1,
+    origin: { snapshot },
+    final: snapshot,
+    isStopping: false,
+    standbys: [...others, former],
+    forks: [...record.forks.filter((one) => one.node !== record.primary), former],
+    outage: undefined,
+    isLossAccepted: false,
+  };
+}
+
+/** The standby that takes over a volume of which it has every write. */
+function losslessHeir(record: VolumeRecord, situation: Situation): Standby | undefined {
+  const { origin, final, move } = record;
+  const isAbandoned = isLost(situation, record.primary) || primaryState(record, situation) === "damaged";
+  const isUnused = origin !== undefined && origin.snapshot === undefined && origin.directory === undefined;
+  if (isUnused) return isAbandoned ? record.standbys.find(({ node }) => isWilling(situation, node)) : undefined;
+  const heirs = heirsOf(record, situation).filter(({ snapshot }) => snapshot === final);
+  const wantedOn = situation.attachedTo ?? (move?.isReady === true ? move.to : undefined);
+  const wanted = heirs.find(({ node }) => node === wantedOn);
+  if (wanted !== undefined) return wanted;
+  // A standby that is behind can catch up only with a primary that answers.
+  const isAwaited = standbyOn(record, wantedOn) !== undefined && primaryState(record, situation) === "silent";
+  return isAbandoned || isAwaited ? heirs[0] : undefined;
+}
+
+/** True if the primary cannot send its writes, and makes no more. */
+function hasStopped(record: VolumeRecord, situation: Situation): boolean {
+  const state = primaryState(record, situation);
+  if (state === "damaged") return situation.reports.get(record.primary)?.isInUse === false;
+  // The grant stays while a pod that outlasts its session may run there.
+  return state === "silent" && situation.hasSessionEnded && situation.attachedTo !== record.primary;
+}
+
+/** The primary wrote nothing after the outage was first seen, so the loss does not grow while the volume waits. */
+function outageOf(record: VolumeRecord, heirs: readonly Standby[], { reports }: Situation): Outage {
+  const snapshot = heirs[0]?.snapshot;
+  if (snapshot === undefined) return record.outage ?? {};
+  if (record.outage?.snapshot === snapshot && record.outage.lossMs !== undefined) return record.outage;
+  const ages = heirs.flatMap(({ node }) => {
+    const { copy, ageMs } = reports.get(node) ?? {};
+    // A former primary may have vouched for its own last snapshot after the volume had gone on.
+    return copy?.since === record.since && ageMs !== undefined ? [Math.ceil(ageMs)] : [];
+  });
+  return { snapshot, lossMs: ages.length === 0 ? undefined : Math.min(...ages) };
+}
+
+/** Why the loss of an outage needs an operator's consent. Undefined if the class allows it. */
+export function whyLossIsRefused(record: VolumeRecord, { needsConsent }: Situation): string | undefined {
+  const { maxLossMs } = record.settings;
+  const lossMs = record.outage?.lossMs;
+  if (maxLossMs === 0) return "its class has no maxLoss";
+  if (record.isStopping) return "the node was shut down, and is expected back";
+  if (lossMs === undefined || lossMs > maxLossMs) return `maxLoss is ${maxLossMs / 1000} s`;
+  return needsConsent;
+}
+
+/** Hands the volume to a standby if that loses nothing, or no more than is allowed. Otherwise records what it would lose. */
+export function withSuccession(before: VolumeRecord, situation: Situation): Succession {
+  const lossless = losslessHeir(before, situation);
+  if (lossless !== undefined) return { record: promoted(before, lossless) };
+  const heirs = heirsOf(before, situation);
+  const [heir] = heirs;
+  const isWhole = heir !== undefined && heir.snapshot === before.final;
+  if (isWhole || !hasStopped(before, situation))
+    return { record: { ...before, outage: undefined, isLossAccepted: false } };
+  const outage = outageOf(before, heirs, situation);
+  // The consent was given for another copy.
+  const isLossAccepted = before.isLossAccepted && outage.snapshot === before.outage?.snapshot;
+  const record = { ...before, outage, isLossAccepted };
+  // Without a pod nothing is gained, and the primary may return.
+  const isAllowed = situation.hasPods && whyLossIsRefused(record, situation) === undefined;
+  if (heir === undefined || !(isAllowed || isLossAccepted)) return { record };
+  const lostMs = outage.lossMs ?? Math.max(1, Math.ceil(situation.wallMs - (heir.atMs ?? 0)));
+  return { record: { ...promoted(record, heir), untoldLossMs: (record.untoldLossMs ?? 0) + lostMs }, lostMs };
+}

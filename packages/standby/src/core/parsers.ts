@@ -1,0 +1,37 @@
+/** Building blocks for reading records, reports and the state of a pool. */
+import { InvalidValueError } from "@revoada/fabric";
+import { FieldReader } from "@revoada/fabric/util";
+
+export type Parser<Value> = (value: unknown, path: string) => Value;
+
+const maxTextLength = 4_096;
+const maxListLength = 1_000;
+
+export function text(value: unknown, path: string): string {
+  if (typeof value === "string" && value.length <= maxTextLength) return value;
+  throw new InvalidValueError(path, value, `a text of at most ${maxTextLength} characters`);
+}
+
+export function amount(value: unknown, path: string): number {
+  if (typeof value === "number" && value >= 0 && value < 1e15) return value;
+  throw new InvalidValueError(path, value, "a number from 0 to 10^15");
+}
+
+/** An id that passes is safe as a file name. */
+export function volumeId(value: unknown, path: string): string {
+  if (typeof value === "string" && /^[a-z\d][a-z\d-]{0,99}$/.test(value)) return value;
+  throw new InvalidValueError(path, value, "the id of a standby volume");
+}
+
+export function listOf<Item>(parse: Parser<Item>): Parser<readonly Item[]> {
+  return (value, path) => {
+    if (!Array.isArray(value) || value.length > maxListLength)
+      throw new InvalidValueError(path, value, `a list of at most ${maxListLength} items`);
+    return value.map((item, index) => parse(item, `${path}[${index}]`));
+  };
+}
+
+/** Unknown fields are left out, so that a later release can add some. */
+export function fieldsOf<Value>(read: (fields: FieldReader) => Value): Parser<Value> {
+  return (value, path) => read(new FieldReader(value, path));
+}

@@ -1,0 +1,181 @@
+import type { StandbySettings } from "@revoada/workload/conventions";
+import { amount, fieldsOf, listOf, type Parser, text, volumeId } from "./parsers.ts";
+import { compareSnapshots, parseSnapshotName, sinceOf } from "./snapshot-name.ts";
+
+/** What a new primary makes its files from. With neither field they are empty. */
+export interface Origin {
+  readonly snapshot?: string | undefined;
+  readonly directory?: string | undefined;
+}
+
+/** A node that keeps a copy. */
+export interface Standby {
+  readonly node: string;
+  /** The snapshot that it has on its disk. */
+  readonly snapshot?: string | undefined;
+  /** The wall time of that snapshot. It is only shown: no decision rests on it. */
+  readonly atMs?: number | undefined;
+}
+
+/** The primary has stopped, and may have writes that no copy has. */
+export interface Outage {
+  /** The newest copy that can be reached. */
+  readonly snapshot?: string | undefined;
+  /** The most that going on with it loses. Absent if no node has measured it. */
+  readonly lossMs?: number | undefined;
+}
+
+/** An operator's move. */
+export interface Move {
+  readonly to: string;
+  /** True once the target is close enough to stop the pods. */
+  readonly isReady: boolean;
+  /** The wall time at which it is given up, unless its command renews it. */
+  readonly untilMs: number;
+}
+
+/** A line of `revoada health`. */
+export interface Problem {
+  readonly message: string;
+  readonly failsHealth: boolean;
+}
+
+/** What the catalog holds about one standby volume. */
+export interface VolumeRecord {
+  readonly id: string;
+  readonly claim: { readonly namespace: string; readonly name: string };
+  readonly sizeBytes: number;
+  /** A larger size that the claim asks for. It becomes the size once the primary has it. */
+  readonly wantedBytes?: number | undefined;
+  readonly settings: StandbySettings;
+  readonly primary: string;
+  /** Rises whenever a primary may begin to write. It never writes again under a term that it has closed. */
+  readonly term: number;
+  /** The term in which the primary got the volume. */
+  readonly since: number;
+  /** Present until the primary has its files. */
+  readonly origin?: Origin | undefined;
+  /** The snapshot with which the term was closed. It has every write. */
+  readonly final?: string | undefined;
+  /** The primary has closed the term and is shutting down, so it is expected back. */
+  readonly isStopping: boolean;
+  readonly standbys: readonly Standby[];
+  /** Former primaries that still have their files, each with the snapshot from which the volume went on. */
+  readonly forks: readonly Standby[];
+  /** Nodes that are to delete their copies. */
+  readonly retired: readonly string[];
+  readonly outage?: Outage | undefined;
+  /** What failovers have lost since a pod last ran. Each new pod is told, and the incident reads it there. */
+  readonly untoldLossMs?: number | undefined;
+  /** The record is missing or older than the disks, so the nodes are asked for the newest data. */
+  readonly isSearching: boolean;
+  /** An operator has accepted the loss of the present outage or search. */
+  readonly isLossAccepted: boolean;
+  readonly move?: Move | undefined;
+  /** All nodes are to delete all that they have of it. */
+  readonly isDeleted: boolean;
+  readonly problems: readonly Problem[];
+}
+
+export function newRecord(
+  given: Pick<VolumeRecord, "id" | "claim" | "sizeBytes" | "settings" | "primary" | "origin">,
+): VolumeRecord {
+  return {
+    ...given,
+    term: 1,
+    since: 1,
+    isStopping: false,
+    standbys: [],
+    forks: [],
+    retired: [],
+    isSearching: given.origin === undefined,
+    isLossAccepted: false,
+    isDeleted: false,
+    problems: [],
+  };
+}
+
+/** The nodes that have a pool of the volume, or are to make one. */
+export function holdersOf({ primary, standbys, retired, isDeleted }: VolumeRecord): readonly string[] {
+  return isDeleted ? retired : [primary, ...standbys.map(({ node }) => node), ...retired];
+}
+
+export function standbyOn({ standbys }: VolumeRecord, node: string | undefined): Standby | undefined {
+  return standbys.find((one) => one.node === node);
+}
+
+export function asDeleted(record: VolumeRecord): VolumeRecord {
+  return { ...record, isDeleted: true, isSearching: false, standbys: [], retired: holdersOf(record), problems: [] };
+}
+
+/** True if the primary may let a pod write. */
+export function isOpen({ origin, final, outage, isSearching, isDeleted }: VolumeRecord): boolean {
+  return origin === undefined && final === undefined && outage === undefined && !isSearching && !isDeleted;
+}
+
+/** True if a standby has a later snapshot of this primary than the primary itself, whose disk must have been rolled back. */
+export function isAheadOf({ standbys, since }: VolumeRecord, newest: string | undefined): boolean {
+  return standbys.some(({ snapshot }) => sinceOf(snapshot) === since && compareSnapshots(snapshot, newest) > 0);
+}
+
+const parseClaim = fieldsOf((fields) => ({
+  namespace: fields.read("namespace", text),
+  name: fields.read("name", text),
+}));
+
+const parseSettings = fieldsOf((fields) => ({
+  copies: fields.read("copies", amount),
+  intervalMs: fields.read("intervalMs", amount),
+  maxLossMs: fields.read("maxLossMs", amount),
+}));
+
+const parseOrigin = fieldsOf((fields) => ({
+  snapshot: fields.optional("snapshot", parseSnapshotName),
+  directory: fields.optional("directory", text),
+}));
+
+const parseStandby = fieldsOf((fields) => ({
+  node: fields.read("node", text),
+  snapshot: fields.optional("snapshot", parseSnapshotName),
+  atMs: fields.optional("atMs", amount),
+}));
+
+const parseOutage = fieldsOf((fields) => ({
+  snapshot: fields.optional("snapshot", parseSnapshotName),
+  lossMs: fields.optional("lossMs", amount),
+}));
+
+const parseMove = fieldsOf((fields) => ({
+  to: fields.read("to", text),
+  isReady: fields.boolean("isReady"),
+  untilMs: fields.read("untilMs", amount),
+}));
+
+const parseProblem = fieldsOf((fields) => ({
+  message: fields.read("message", text),
+  failsHealth: fields.boolean("failsHealth"),
+}));
+
+export const parseRecord: Parser<VolumeRecord> = fieldsOf((fields) => ({
+  id: fields.read("id", volumeId),
+  claim: fields.read("claim", parseClaim),
+  sizeBytes: fields.read("sizeBytes", amount),
+  wantedBytes: fields.optional("wantedBytes", amount),
+  settings: fields.read("settings", parseSettings),
+  primary: fields.read("primary", text),
+  term: fields.read("term", amount),
+  since: fields.read("since", amount),
+  origin: fields.optional("origin", parseOrigin),
+  final: fields.optional("final", parseSnapshotName),
+  isStopping: fields.boolean("isStopping"),
+  standbys: fields.read("standbys", listOf(parseStandby)),
+  forks: fields.read("forks", listOf(parseStandby)),
+  retired: fields.read("retired", listOf(text)),
+  outage: fields.optional("outage", parseOutage),
+  untoldLossMs: fields.optional("untoldLossMs", amount),
+  isSearching: fields.boolean("isSearching"),
+  isLossAccepted: fields.boolean("isLossAccepted"),
+  move: fields.optional("move", parseMove),
+  isDeleted: fields.boolean("isDeleted"),
+  problems: fields.read("problems", listOf(parseProblem)),
+}));

@@ -1,0 +1,100 @@
+import { amount, fieldsOf, listOf, type Parser, text } from "./parsers.ts";
+import { parseSnapshotName } from "./snapshot-name.ts";
+
+/** What a node keeps in a pool beside the data. It names a snapshot only once that is whole and synced. */
+export interface PoolState {
+  /** The highest that the node has seen. */
+  readonly term: number;
+  readonly snapshots: readonly string[];
+  /** The last snapshot of its live files, or the one from which it made them. */
+  readonly newest?: string | undefined;
+  /** The term that it has closed. Absent once it may write again. */
+  readonly closed?: { readonly term: number; readonly snapshot: string } | undefined;
+  /** The last snapshot that it got as a standby, and the `since` of the primary that sent it. */
+  readonly copy?: { readonly since: number; readonly snapshot: string } | undefined;
+}
+
+/** What a node tells the controller about one volume. */
+export interface Report extends PoolState {
+  readonly hasPool: boolean;
+  /** Why it cannot open or create its pool. */
+  readonly refusal?: string | undefined;
+  /** Why its work keeps failing. */
+  readonly failure?: string | undefined;
+  /** Why its pool keeps a former size. Its work goes on. */
+  readonly growthFailure?: string | undefined;
+  /** The `since` of its live files. */
+  readonly live?: number | undefined;
+  readonly isInUse: boolean;
+  /** A pod waits to mount it. */
+  readonly isWanted: boolean;
+  readonly isStopping: boolean;
+  /** At most this long ago, `copy` had all writes. Measured on monotonic clocks, so a restarted standby does not know it. */
+  readonly ageMs?: number | undefined;
+  /** The age, or else for how long the standby has been trying to get a copy. */
+  readonly lagMs?: number | undefined;
+  /** As the target of a move, it gains nothing from another round. */
+  readonly isCaughtUp: boolean;
+  /** Of the transfer that is under way. */
+  readonly receivedBytes?: number | undefined;
+  readonly limitBytes?: number | undefined;
+  readonly usedBytes?: number | undefined;
+  /** The directories with writes that only this node has. */
+  readonly setAside: readonly string[];
+}
+
+export const noPool: Report = {
+  term: 0,
+  snapshots: [],
+  hasPool: false,
+  isInUse: false,
+  isWanted: false,
+  isStopping: false,
+  isCaughtUp: false,
+  setAside: [],
+};
+
+/** Reasons and paths are quoted in the record, whose texts have a bound of their own. */
+function shortText(value: unknown, path: string): string {
+  return text(typeof value === "string" ? value.slice(0, 500) : value, path).toWellFormed();
+}
+
+const parseClosed = fieldsOf((fields) => ({
+  term: fields.read("term", amount),
+  snapshot: fields.read("snapshot", parseSnapshotName),
+}));
+
+const parseCopy = fieldsOf((fields) => ({
+  since: fields.read("since", amount),
+  snapshot: fields.read("snapshot", parseSnapshotName),
+}));
+
+export const parsePoolState: Parser<PoolState> = fieldsOf((fields) => ({
+  term: fields.read("term", amount),
+  snapshots: fields.read("snapshots", listOf(parseSnapshotName)),
+  newest: fields.optional("newest", parseSnapshotName),
+  closed: fields.optional("closed", parseClosed),
+  copy: fields.optional("copy", parseCopy),
+}));
+
+const parseActivity = fieldsOf((fields) => ({
+  hasPool: fields.boolean("hasPool"),
+  refusal: fields.optional("refusal", shortText),
+  failure: fields.optional("failure", shortText),
+  growthFailure: fields.optional("growthFailure", shortText),
+  live: fields.optional("live", amount),
+  isInUse: fields.boolean("isInUse"),
+  isWanted: fields.boolean("isWanted"),
+  isStopping: fields.boolean("isStopping"),
+  ageMs: fields.optional("ageMs", amount),
+  lagMs: fields.optional("lagMs", amount),
+  isCaughtUp: fields.boolean("isCaughtUp"),
+  receivedBytes: fields.optional("receivedBytes", amount),
+  limitBytes: fields.optional("limitBytes", amount),
+  usedBytes: fields.optional("usedBytes", amount),
+  setAside: fields.read("setAside", listOf(shortText)),
+}));
+
+export function parseReport(value: unknown, path: string): Report {
+  return { ...parsePoolState(value, path), ...parseActivity(value, path) };
+}

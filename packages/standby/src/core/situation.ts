@@ -1,0 +1,57 @@
+import { isAheadOf, type VolumeRecord } from "./record.ts";
+import type { Report } from "./report.ts";
+
+/** A member of the cluster, as a place for one volume. */
+export interface Member {
+  readonly name: string;
+  readonly zone: string;
+  /** `away` turns into `lost` after longer than a reboot takes. */
+  readonly standing: "alive" | "away" | "lost";
+  /** It runs pods, and the class allows it. */
+  readonly isEligible: boolean;
+  /** The volume's pods could run on it. */
+  readonly fitsPods: boolean;
+  /** It joined with a worker token. */
+  readonly isRestricted: boolean;
+  /** It has another volume of the same pods. */
+  readonly hasCompanion: boolean;
+  /** The number of other standby volumes that it holds. */
+  readonly load: number;
+}
+
+/** All that a decision about one volume rests on, beside its record. */
+export interface Situation {
+  readonly members: ReadonlyMap<string, Member>;
+  /** Of the nodes that have answered. The primary is asked after the standbys, so none of them reports a snapshot that it does not know. */
+  readonly reports: ReadonlyMap<string, Report>;
+  /** The node that the controllers have granted the volume to. */
+  readonly attachedTo: string | undefined;
+  readonly hasPods: boolean;
+  /** The primary's session had ended before the reports were made, and no pod that could outlast it is unaccounted for. */
+  readonly hasSessionEnded: boolean;
+  readonly sessionTtlMs: number;
+  /** Why its pods need an operator's consent for any loss. */
+  readonly needsConsent: string | undefined;
+  readonly wallMs: number;
+}
+
+/** `damaged`: it answers, and lacks the data that the record says it has. */
+export function primaryState(record: VolumeRecord, { reports }: Situation): "sound" | "damaged" | "silent" {
+  const report = reports.get(record.primary);
+  if (report === undefined) return "silent";
+  if (report.refusal !== undefined) return "damaged";
+  if (report.live === record.since) return isAheadOf(record, report.newest) ? "damaged" : "sound";
+  if (record.origin === undefined) return "damaged";
+  const { snapshot } = record.origin;
+  return snapshot === undefined || report.snapshots.includes(snapshot) ? "sound" : "damaged";
+}
+
+export function isLost({ members }: Situation, node: string): boolean {
+  return (members.get(node)?.standing ?? "lost") === "lost";
+}
+
+/** True if the node has answered, and has a pool or can make one. */
+export function isWilling({ reports }: Situation, node: string): boolean {
+  const report = reports.get(node);
+  return report !== undefined && report.refusal === undefined;
+}

@@ -1,0 +1,47 @@
+/** Notices that a cluster has begun to use standby volumes. Until then none of their code is loaded. */
+import { type CatalogObject, type Revision, type ServiceHost, silentLogger } from "@revoada/fabric";
+import { fieldOf, keepWatching, Notifier } from "@revoada/fabric/util";
+import { standbyKind, standbyProvisioner } from "@revoada/workload/conventions";
+
+const selectors = [
+  standbyKind,
+  { group: "storage.k8s.io", kind: "StorageClass" },
+  { group: "", kind: "PersistentVolume" },
+];
+
+function showsUse(stored: CatalogObject): boolean {
+  const { kind } = stored.ref;
+  try {
+    if (kind === "StorageClass") return stored.value["provisioner"] === standbyProvisioner;
+    if (kind !== "PersistentVolume") return kind === standbyKind.kind;
+    if (stored.mayHaveField?.("flexVolume") === false) return false;
+    return fieldOf(fieldOf(stored.value["spec"], "flexVolume"), "driver") === standbyProvisioner;
+  } catch {
+    return false;
+  }
+}
+
+async function findsUse({ objects }: ServiceHost, signal: AbortSignal): Promise<boolean> {
+  const pages = await Promise.all(selectors.map((selector) => objects.list(selector, { signal, count: false })));
+  if (pages.some(({ items }) => items.some(showsUse))) return true;
+  const fromRevision = (Math.min(...pages.map(({ revision }) => revision)) + 1) as Revision;
+  for await (const batch of objects.watch({}, { fromRevision, signal, within: selectors, previous: false }))
+    if (batch.type === "changes" && batch.changes.some((one) => one.type === "put" && showsUse(one.object)))
+      return true;
+  return false;
+}
+
+/** Resolves at the first use, or when the signal aborts. Only a node with a replica looks: the leader asks the others when it needs them. */
+export async function untilFirstUse(host: ServiceHost): Promise<void> {
+  const { nodes, node, clock } = host;
+  const found = new AbortController();
+  const signal = AbortSignal.any([host.signal, found.signal]);
+  const changed = new Notifier();
+  const unsubscribe = nodes.onChange(() => changed.notify());
+  // Others report a lost quorum.
+  await keepWatching("failed to watch", { clock, logger: silentLogger, signal }, async () => {
+    await changed.until(() => (nodes.formation().nodes.get(node.id)?.replica ?? "none") !== "none", signal);
+    if (await findsUse(host, signal)) found.abort();
+  });
+  unsubscribe();
+}

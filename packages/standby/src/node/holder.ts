@@ -1,0 +1,247 @@
+import { messageOf, Notifier, retryDelayMs } from "@revoada/fabric/util";
+import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { standbyOn, type VolumeRecord } from "../core/record.ts";
+import { noPool, type Report } from "../core/report.ts";
+import type { NodeContext } from "./context.ts";
+import { PrimaryRole } from "./primary-role.ts";
+import type { Role } from "./role.ts";
+import { StandbyRole } from "./standby-role.ts";
+import { Store } from "./store.ts";
+
+const idleMs = 3_600_000;
+/** Nodes learn of a change at different times, so a first failure means little. */
+const reportedFailures = 6;
+
+type Part = "primary" | "standby" | "retired" | "none";
+
+function partOf(record: VolumeRecord | undefined, node: string): Part {
+  if (record === undefined || record.isSearching) return "none";
+  if (record.retired.includes(node)) return "retired";
+  if (record.isDeleted) return "none";
+  if (record.primary === node) return "primary";
+  return standbyOn(record, node) === undefined ? "none" : "standby";
+}
+
+/** One volume on one node: opens its pool, and does what the record asks. It deletes nothing without a record that says so. */
+export class Holder {
+  /** The uids of the pods that have mounted it. */
+  readonly users: Set<string> = new Set();
+  /** The number of pods that wait to. */
+  waiters = 0;
+  /** Notified after each step and each new record. */
+  readonly progress: Notifier = new Notifier();
+  /** Resolves when it has stopped. */
+  readonly stopped: Promise<void>;
+  readonly #context: NodeContext;
+  readonly #id: string;
+  #looked = Promise.withResolvers<void>();
+  #record: VolumeRecord | undefined;
+  #revision = -1;
+  #store: Store | undefined;
+  #role: Role | undefined;
+  #roleEnd = new AbortController();
+  #woken = Promise.withResolvers<void>();
+  #hasPool = false;
+  #refusal: string | undefined;
+  #failure: string | undefined;
+  #failures = 0;
+
+  /** `onEnd` is called when nothing is left of the volume. */
+  constructor(context: NodeContext, id: string, onEnd: () => void) {
+    this.#context = context;
+    this.#id = id;
+    this.stopped = this.#run(onEnd);
+  }
+
+  get record(): VolumeRecord | undefined {
+    return this.#record;
+  }
+
+  get store(): Store | undefined {
+    return this.#store;
+  }
+
+  get primary(): PrimaryRole | undefined {
+    return this.#role instanceof PrimaryRole ? this.#role : undefined;
+  }
+
+  /** Resolves once its report tells what is on the disk. */
+  get looked(): Promise<void> {
+    return this.#looked.promise;
+  }
+
+  report(): Report {
+    const { state, live, setAside = [] } = this.#store?.contents ?? {};
+    return {
+      ...noPool,
+      ...state,
+      ...this.#role?.report(),
+      live,
+      setAside,
+      hasPool: this.#hasPool,
+      refusal: this.#refusal,
+      failure: this.#failure,
+      isInUse: this.users.size > 0,
+      isWanted: this.waiters > 0,
+    };
+  }
+
+  /** Takes the record as of a revision, unless it knows a later one. */
+  follow(record: VolumeRecord | undefined, revision: number): void {
+    if (revision <= this.#revision) return;
+    const { name } = this.#context.node;
+    if (partOf(record, name) !== partOf(this.#record, name) || record?.since !== this.#record?.since) this.endRole();
+    this.#record = record;
+    this.#revision = revision;
+    this.wake();
+    this.progress.notify();
+  }
+
+  wake(): void {
+    this.#woken.resolve();
+  }
+
+  endRole(): void {
+    this.#roleEnd.abort(new VolumeError("VOLUME_INTERRUPTED", "the volume has moved, or its node stops"));
+    this.#roleEnd = new AbortController();
+    this.#role = undefined;
+    this.#failure = undefined;
+    this.#failures = 0;
+    this.wake();
+  }
+
+  async removePool(): Promise<void> {
+    if (this.users.size > 0) throw new VolumeError("VOLUME_BUSY", `a pod on node ${this.#context.node.name} uses it`);
+    this.#store = undefined;
+    await this.#context.pools.remove(this.#id);
+    this.#hasPool = false;
+    this.#refusal = undefined;
+    this.#looked.resolve();
+    this.#context.tellController(this.#id);
+  }
+
+  async #run(onEnd: () => void): Promise<void> {
+    const { clock, signal } = this.#context;
+    while (!signal.aborted) {
+      const woken = Promise.withResolvers<void>();
+      this.#woken = woken;
+      const delayMs = await this.#attempt(this.#roleEnd.signal);
+      this.progress.notify();
+      if (this.#record === undefined && !this.#hasPool && this.users.size + this.waiters === 0) return onEnd();
+      const cancel = clock.schedule(delayMs, woken.resolve);
+      await woken.promise;
+      cancel();
+    }
+  }
+
+  async #attempt(signal: AbortSignal): Promise<number> {
+    const { logger, tellController } = this.#context;
+    try {
+      const delayMs = await this.#step(signal);
+      if (this.#failure !== undefined) tellController(this.#id);
+      this.#failure = undefined;
+      this.#failures = 0;
+      return delayMs;
+    } catch (error) {
+      if (signal.aborted) return 0;
+      this.#failures += 1;
+      if (this.#failures >= reportedFailures) this.#failure = messageOf(error);
+      if (this.#failures === reportedFailures) {
+        logger.warn("work on a standby volume keeps failing", { volume: this.#id, error: this.#failure });
+        tellController(this.#id);
+      }
+      await this.#closeIfUnsound().catch(() => undefined);
+      return retryDelayMs(this.#failures - 1);
+    }
+  }
+
+  /** Btrfs stops writing after an error of its disk, until it is mounted again. */
+  async #closeIfUnsound(): Promise<void> {
+    const { pools } = this.#context;
+    if (this.#store === undefined || (await pools.isSound(this.#id)) || this.users.size > 0) return;
+    this.#roleEnd.abort();
+    this.#roleEnd = new AbortController();
+    this.#role = undefined;
+    // Without a report it counts as silent, which causes no failover while its session lasts.
+    this.#looked = Promise.withResolvers();
+    this.#store = undefined;
+    await pools.close(this.#id);
+  }
+
+  async #step(signal: AbortSignal): Promise<number> {
+    const record = this.#record;
+    const part = partOf(record, this.#context.node.name);
+    if (part === "retired" && record?.isDeleted === true) {
+      await this.removePool();
+      return idleMs;
+    }
+    const needsPool = part === "standby" || (part === "primary" && record?.origin !== undefined);
+    const store = this.#store ?? (await this.#open(needsPool ? record?.sizeBytes : undefined));
+    if (record === undefined || store === undefined || part === "none" || record.term < store.state.term) return idleMs;
+    if (record.term > store.state.term) await store.exclusively(() => this.#noteTerm(store, record));
+    const { live } = store.contents;
+    if (live !== undefined && (part !== "primary" || live !== record.since)) {
+      if (this.users.size > 0) return idleMs;
+      await store.exclusively(() => this.#endLive(store, record));
+    }
+    signal.throwIfAborted();
+    if (part === "retired") return this.#retire(store);
+    this.#role ??= this.#newRole(part, store, record, signal);
+    return this.#role.step();
+  }
+
+  /** Creates the pool if it is given a size. */
+  async #open(sizeBytes: number | undefined): Promise<Store | undefined> {
+    const { pools } = this.#context;
+    try {
+      this.#hasPool = (await pools.ids()).includes(this.#id);
+      if (!this.#hasPool && sizeBytes !== undefined) {
+        await pools.create(this.#id, sizeBytes);
+        this.#hasPool = true;
+      }
+      const pool = await pools.open(this.#id);
+      this.#store = pool && new Store(pool, await pool.read());
+      this.#refusal = undefined;
+      return this.#store;
+    } catch (error) {
+      this.#refusal = messageOf(error);
+      throw error;
+    } finally {
+      this.#looked.resolve();
+    }
+  }
+
+  async #noteTerm(store: Store, { term }: VolumeRecord): Promise<void> {
+    if (term > store.state.term) await store.update({ term });
+  }
+
+  async #endLive(store: Store, record: VolumeRecord): Promise<void> {
+    const { node, logger, tellController } = this.#context;
+    if (await store.endLive(record, node.name)) {
+      const path = store.contents.setAside.at(-1);
+      logger.warn("set aside writes that only this node has", { claim: claimText(record.claim), path });
+    }
+    tellController(this.#id);
+  }
+
+  async #retire(store: Store): Promise<number> {
+    if (store.contents.setAside.length === 0) await this.removePool();
+    else if (store.state.snapshots.length > 0)
+      await store.exclusively(async () => {
+        await store.update({ copy: undefined });
+        await store.keepOnly([]);
+      });
+    return idleMs;
+  }
+
+  #newRole(part: Part, store: Store, first: VolumeRecord, signal: AbortSignal): Role {
+    let latest = first;
+    const record = (): VolumeRecord => {
+      if (!signal.aborted) latest = this.#record ?? latest;
+      return latest;
+    };
+    const isBusy = (): boolean => this.users.size + this.waiters > 0;
+    const context = { node: this.#context, store, record, isBusy, signal };
+    return part === "primary" ? new PrimaryRole(context) : new StandbyRole(context);
+  }
+}

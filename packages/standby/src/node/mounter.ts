@@ -1,0 +1,89 @@
+import type { MountedVolume, VolumeMounter, VolumeRequest } from "@revoada/fabric";
+import { fieldOf, unlessAborted, waitAtMost } from "@revoada/fabric/util";
+import { claimText, VolumeError } from "@revoada/pod-host/volumes";
+import { standbyProvisioner } from "@revoada/workload/conventions";
+import { volumeId } from "../core/parsers.ts";
+import { standbyOn } from "../core/record.ts";
+import type { Holder } from "./holder.ts";
+import type { Holders } from "./holders.ts";
+
+/** After this, the pod's status says what it waits for. */
+const mountWaitMs = 15_000;
+const lookMs = 500;
+
+function idOf({ source, persistent }: VolumeRequest): string {
+  if (source["driver"] !== standbyProvisioner)
+    throw new VolumeError("VOLUME_REFUSED", "volumes of the kind flexVolume are not supported");
+  // Anybody who may create pods could otherwise name the volume of another namespace.
+  if (persistent === undefined) throw new VolumeError("VOLUME_REFUSED", "a standby volume needs a claim");
+  if (persistent.mountOptions.length > 0)
+    throw new VolumeError("VOLUME_REFUSED", "a standby volume takes no mountOptions");
+  return volumeId(fieldOf(source["options"], "id"), "flexVolume.options.id");
+}
+
+function whyWaiting(holder: Holder, node: string): string {
+  const { record } = holder;
+  if (record === undefined) return "waiting for the leader to record the volume";
+  const fault = record.problems.find(({ failsHealth }) => failsHealth)?.message;
+  if (record.primary === node) {
+    const { refusal, failure = refusal } = holder.report();
+    if (record.origin?.directory !== undefined) return failure ?? `copying the files of ${record.origin.directory}`;
+    return failure ?? fault ?? "waiting for the leader to open the volume";
+  }
+  if (standbyOn(record, node) !== undefined) return fault ?? `waiting for the last changes from node ${record.primary}`;
+  return `this node has no copy. Run: revoada volume move ${claimText(record.claim)} --to ${node}`;
+}
+
+async function admit(holders: Holders, id: string, podUid: string, signal: AbortSignal): Promise<string> {
+  const { clock, pools, node, tellController } = holders.context;
+  const holder = holders.of(id);
+  const register = async (): Promise<void> => {
+    await pools.addUser({ id, podUid });
+    holder.users.add(podUid);
+  };
+  const deadlineMs = clock.monotonicMs() + mountWaitMs;
+  while (clock.monotonicMs() < deadlineMs) {
+    // A node that was away may still believe that it is the primary.
+    const record = await holders.refresh(id, signal);
+    const progressed = holder.progress.next(signal);
+    const path = record && (await holder.primary?.admit(register));
+    if (path !== undefined) return path;
+    tellController(id);
+    await waitAtMost(lookMs, progressed, { clock, signal });
+    signal.throwIfAborted();
+  }
+  throw new VolumeError("VOLUME_BUSY", whyWaiting(holder, node.name));
+}
+
+async function mount(holders: Holders, request: VolumeRequest, signal: AbortSignal): Promise<MountedVolume> {
+  const id = idOf(request);
+  const holder = holders.of(id);
+  holder.waiters += 1;
+  try {
+    await unlessAborted(holder.looked, signal);
+    const { store } = holder;
+    const isMounted = request.pod.isRunning && holder.users.has(request.pod.uid);
+    if (isMounted && store?.contents.live !== undefined) return { path: store.pool.pathOf(store.contents.live) };
+    return { path: await admit(holders, id, request.pod.uid, signal), needsOwnership: true };
+  } finally {
+    holder.waiters -= 1;
+    holder.wake();
+  }
+}
+
+/** Gives pods the live files of the volumes of which this node is the primary. After the last unmount, the primary closes its term. */
+export function standbyMounter(holders: Holders): VolumeMounter {
+  return {
+    mount: (request, { signal }) => mount(holders, request, signal),
+    async unmount(podUid) {
+      for (const [id, holder] of holders.all) {
+        if (!holder.users.has(podUid)) continue;
+        await holders.context.pools.removeUser({ id, podUid });
+        holder.users.delete(podUid);
+        holder.wake();
+      }
+    },
+    pods: async () => [...new Set(holders.all.values().flatMap(({ users }) => users))],
+    [Symbol.asyncDispose]: async () => undefined,
+  };
+}

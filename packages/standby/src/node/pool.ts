@@ -1,0 +1,71 @@
+/** What a node needs of its storage. `btrfs/` implements it. */
+import type { Origin } from "../core/record.ts";
+import type { PoolState } from "../core/report.ts";
+
+/** What an opened pool holds. */
+export interface PoolContents {
+  readonly state: PoolState;
+  /** The `since` of the live files. */
+  readonly live: number | undefined;
+  /** Directories, the oldest first. */
+  readonly setAside: readonly string[];
+}
+
+/** The storage of one volume on one node. Live files are named by their `since`. Every change is on the disk when its call resolves. */
+export interface Pool {
+  read(): Promise<PoolContents>;
+  write(state: PoolState): Promise<void>;
+  /** Makes room for a volume of this size, its snapshots, and what was set aside. */
+  grow(sizeBytes: number): Promise<void>;
+  /** True if snapshots have left too little room for the live files. Rejects if the pool takes no writes. */
+  isShort(sizeBytes: number): Promise<boolean>;
+  /** They appear whole or not at all. */
+  createLive(since: number, origin: Origin, signal: AbortSignal): Promise<void>;
+  pathOf(since: number): string;
+  limit(since: number, sizeBytes: number): Promise<void>;
+  usedBytes(since: number): Promise<number>;
+  /** False if nothing was written to the live files since `snapshot`, their last one or their origin. */
+  hasChanged(since: number, snapshot: string): Promise<boolean>;
+  /** Rejects if the snapshot would lack some files. */
+  snapshot(since: number, name: string): Promise<void>;
+  deleteLive(since: number): Promise<void>;
+  setAside(since: number): Promise<void>;
+  discardSetAside(): Promise<void>;
+  /** Makes a read-only directory that lasts as long as `prune` keeps its name. */
+  view(since: number, name: string): Promise<string>;
+  /** Deletes all other snapshots and views, also unfinished ones. */
+  prune(kept: readonly string[]): Promise<void>;
+  /** Waits until the room of what was deleted is free. */
+  reclaim(): Promise<void>;
+  /**
+   * One snapshot must not be sent twice at once. The kernel drops what it has sent from the page cache, and on Linux 7.3 the other stream then
+   * has blocks of zeros, without an error.
+   */
+  send(snapshot: string, parent: string | undefined, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** The stream is not trusted. */
+  receive(snapshot: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void>;
+}
+
+/** A pod that has mounted a volume. */
+export interface PoolUser {
+  readonly id: string;
+  readonly podUid: string;
+}
+
+/** The pools of a node. */
+export interface Pools {
+  ids(): Promise<readonly string[]>;
+  /** Why a pool for a volume of this size cannot be made. */
+  refusal(sizeBytes: number): Promise<string | undefined>;
+  create(id: string, sizeBytes: number): Promise<void>;
+  /** Undefined if there is none. */
+  open(id: string): Promise<Pool | undefined>;
+  /** False if an opened pool was unmounted or deleted, or takes no more writes. */
+  isSound(id: string): Promise<boolean>;
+  close(id: string): Promise<void>;
+  remove(id: string): Promise<void>;
+  /** Users outlast the daemon, as their programs do. */
+  users(): Promise<readonly PoolUser[]>;
+  addUser(user: PoolUser): Promise<void>;
+  removeUser(user: PoolUser): Promise<void>;
+}

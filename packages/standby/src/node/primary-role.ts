@@ -1,0 +1,226 @@
+import { messageOf, Notifier, toHex, waitAtMost } from "@revoada/fabric/util";
+import { VolumeError } from "@revoada/pod-host/volumes";
+import { isAheadOf, isOpen } from "../core/record.ts";
+import type { Report } from "../core/report.ts";
+import { compareSnapshots, nextSnapshotName } from "../core/snapshot-name.ts";
+import type { Role, RoleContext } from "./role.ts";
+import type { CopyRequest, Offer, Offerer } from "./transfer.ts";
+
+const roomCheckMs = 1_000;
+const turnWaitMs = 3_000;
+const idleMs = 60_000;
+const poolIsFull = "its pool is too full for snapshots";
+
+interface Sending {
+  readonly standby: string;
+  readonly abort: AbortController;
+  /** Absent while it waits for its turn. */
+  snapshot?: string;
+  parent?: string | undefined;
+}
+
+/** Keeps the live files, and takes snapshots of them when a standby asks. */
+export class PrimaryRole implements Role {
+  readonly #context: RoleContext;
+  readonly #since: number;
+  /** By standby, the last snapshot that it was offered. It becomes the parent of the next. */
+  readonly #offered = new Map<string, string>();
+  readonly #sending = new Set<Sending>();
+  readonly #sent = new Notifier();
+  readonly #views = new Set<string>();
+  #currentAtMs = Number.NEGATIVE_INFINITY;
+  #limitBytes: number | undefined;
+  #usedBytes: number | undefined;
+  #growthFailure: string | undefined;
+  #seed: string | undefined;
+
+  constructor(context: RoleContext) {
+    this.#context = context;
+    this.#since = context.record().since;
+  }
+
+  report(): Partial<Report> {
+    return { limitBytes: this.#limitBytes, usedBytes: this.#usedBytes, growthFailure: this.#growthFailure };
+  }
+
+  async step(): Promise<number> {
+    const { store, record, isBusy, node } = this.#context;
+    this.#seed ??= record().origin?.directory;
+    if (store.contents.live !== this.#since) await store.exclusively(() => this.#createLive());
+    await this.#withLive(async () => {
+      await this.#applySize();
+      await this.#keepRoom();
+      if (!isBusy() && store.state.closed?.term !== record().term) await this.#close();
+      await this.#prune();
+    });
+    if (this.#seed !== undefined && record().origin === undefined) {
+      await node.seeds.release(this.#seed);
+      this.#seed = undefined;
+    }
+    return isBusy() ? roomCheckMs : idleMs;
+  }
+
+  /** Lets a pod write if the term is open. Calls `register` before the term can be closed, and resolves with the directory. */
+  async admit(register: () => Promise<void>): Promise<string | undefined> {
+    const { store, record } = this.#context;
+    if (!isOpen(record())) return undefined;
+    return this.#withLive(async () => {
+      const { term } = record();
+      if (!isOpen(record()) || (store.state.closed?.term ?? 0) >= term) return undefined;
+      await this.#applySize();
+      await store.update({ term, closed: undefined });
+      await register();
+      return store.pool.pathOf(this.#since);
+    });
+  }
+
+  async offer(standby: string, ...[request, send, given]: Parameters<Offerer>): Promise<void> {
+    const { clock } = this.#context.node;
+    const sending: Sending = { standby, abort: new AbortController() };
+    const signal = AbortSignal.any([given, this.#context.signal, sending.abort.signal]);
+    for (const earlier of this.#sending) if (earlier.standby === standby) earlier.abort.abort();
+    this.#sending.add(sending);
+    try {
+      let offer = await this.#withLive(() => this.#prepare(sending, request, signal));
+      // A slow standby must not hold this one up, so it soon gets a newer snapshot if there are changes.
+      const impatient = { ...request, maxAgeMs: Math.min(request.maxAgeMs, turnWaitMs) };
+      while (offer === undefined) {
+        await waitAtMost(turnWaitMs, this.#sent.next(signal), { clock });
+        signal.throwIfAborted();
+        offer = await this.#withLive(() => this.#prepare(sending, impatient, signal));
+      }
+      await send(offer, signal);
+    } finally {
+      this.#sending.delete(sending);
+      this.#sent.notify();
+    }
+  }
+
+  /** A snapshot for a backup. Its disposal rejects if it had to be deleted while it was read. */
+  view(): Promise<AsyncDisposable & { readonly path: string }> {
+    const { store, node } = this.#context;
+    const name = toHex(node.random.bytes(8));
+    const release = async (): Promise<void> => {
+      if (!this.#views.delete(name)) throw new VolumeError("VOLUME_COPY_FAILED", poolIsFull);
+      await this.#prune();
+    };
+    return this.#withLive(async () => {
+      const path = await store.pool.view(this.#since, name);
+      this.#views.add(name);
+      return { path, [Symbol.asyncDispose]: () => this.#withLive(release) };
+    });
+  }
+
+  #withLive<Result>(work: () => Promise<Result>): Promise<Result> {
+    const { store, record, signal } = this.#context;
+    return store.exclusively(async () => {
+      signal.throwIfAborted();
+      if (store.contents.live !== this.#since) throw new VolumeError("VOLUME_BUSY", "its pool lacks the live files");
+      if (isAheadOf(record(), store.state.newest))
+        throw new VolumeError("VOLUME_REFUSED", "its pool is older than a standby's copy");
+      return work();
+    });
+  }
+
+  /** Undefined while the snapshot is being sent to another standby: see `Pool.send`. */
+  async #prepare(sending: Sending, request: CopyRequest, signal: AbortSignal): Promise<Offer | undefined> {
+    const { store } = this.#context;
+    const snapshot = await this.#current(request.maxAgeMs);
+    const currentAtMs = this.#currentAtMs;
+    this.#offered.set(sending.standby, snapshot);
+    if (request.snapshots.includes(snapshot)) return { snapshot, currentAtMs, chunks: undefined };
+    if (this.#sending.values().some((other) => other.snapshot === snapshot)) return undefined;
+    const shared = store.state.snapshots.filter((name) => !request.isFull && request.snapshots.includes(name));
+    sending.snapshot = snapshot;
+    sending.parent = shared.toSorted(compareSnapshots).at(-1);
+    return { snapshot, currentAtMs, chunks: store.pool.send(snapshot, sending.parent, signal) };
+  }
+
+  async #createLive(): Promise<void> {
+    const { store, record, node, signal } = this.#context;
+    const { origin, claim, id } = record();
+    if (origin === undefined) return;
+    const { snapshot, directory } = origin;
+    if (snapshot !== undefined && !store.state.snapshots.includes(snapshot)) return;
+    if (directory !== undefined) await node.seeds.check(directory, claim);
+    const closed = snapshot === undefined ? undefined : { term: this.#since, snapshot };
+    await store.update({ newest: snapshot, closed, copy: undefined });
+    await store.pool.createLive(this.#since, origin, signal);
+    await store.reread();
+    node.tellController(id);
+  }
+
+  /** A volume that cannot grow keeps working at its former size. */
+  async #applySize(): Promise<void> {
+    const { store, record, node } = this.#context;
+    const { sizeBytes, wantedBytes = sizeBytes, id } = record();
+    const isApplied = this.#limitBytes === wantedBytes && this.#growthFailure === undefined;
+    if (isApplied) return;
+    this.#growthFailure = await store.pool.grow(wantedBytes).then(() => undefined, messageOf);
+    const limitBytes = this.#growthFailure === undefined ? wantedBytes : sizeBytes;
+    if (this.#limitBytes === limitBytes) return;
+    await store.pool.limit(this.#since, limitBytes);
+    this.#usedBytes = await store.pool.usedBytes(this.#since);
+    this.#limitBytes = limitBytes;
+    node.tellController(id);
+  }
+
+  /** The program comes before its copies: gives up snapshots, the oldest first, until there is room. The standbys then need a full copy. */
+  async #keepRoom(): Promise<void> {
+    const { store, record, node } = this.#context;
+    if (!(await this.#isShort())) return;
+    await store.pool.grow(record().sizeBytes).catch(() => undefined);
+    await store.pool.reclaim();
+    while (store.state.closed === undefined && (await this.#isShort())) {
+      const [oldest, ...others] = store.state.snapshots.toSorted(compareSnapshots);
+      if (oldest === undefined && this.#views.size === 0) throw new VolumeError("VOLUME_COPY_FAILED", poolIsFull);
+      node.logger.warn("deleting a snapshot to keep room for a volume", { volume: record().id, snapshot: oldest });
+      for (const { snapshot, parent, abort } of this.#sending)
+        if (snapshot === oldest || parent === oldest) abort.abort(new VolumeError("VOLUME_COPY_FAILED", poolIsFull));
+      if (others.length === 0) this.#views.clear();
+      await store.keepOnly(others, [...this.#views]);
+      await store.pool.reclaim();
+    }
+  }
+
+  #isShort(): Promise<boolean> {
+    return this.#context.store.pool.isShort(this.#limitBytes ?? 0);
+  }
+
+  /** A snapshot that had all writes at most `maxAgeMs` ago. */
+  async #current(maxAgeMs: number): Promise<string> {
+    const { store, node } = this.#context;
+    const { closed, newest, snapshots } = store.state;
+    const nowMs = node.clock.monotonicMs();
+    const last = snapshots.find((name) => name === newest);
+    if (closed === undefined && last !== undefined && nowMs - this.#currentAtMs < maxAgeMs) return last;
+    const isCurrent = last !== undefined && (closed !== undefined || !(await store.pool.hasChanged(this.#since, last)));
+    const snapshot = isCurrent ? last : await this.#takeSnapshot();
+    this.#currentAtMs = nowMs;
+    return snapshot;
+  }
+
+  async #takeSnapshot(): Promise<string> {
+    const { store, node, isBusy } = this.#context;
+    if (isBusy() && (await this.#isShort())) throw new VolumeError("VOLUME_COPY_FAILED", poolIsFull);
+    const name = nextSnapshotName(this.#since, store.state.newest, toHex(node.random.bytes(4)));
+    await store.pool.snapshot(this.#since, name);
+    await store.update({ newest: name, snapshots: [...store.state.snapshots, name] });
+    this.#usedBytes = await store.pool.usedBytes(this.#since).catch(() => undefined);
+    return name;
+  }
+
+  async #close(): Promise<void> {
+    const { store, record, node } = this.#context;
+    const { term, id } = record();
+    await store.update({ closed: { term, snapshot: await this.#current(0) } });
+    node.tellController(id);
+  }
+
+  #prune(): Promise<void> {
+    const { store, record } = this.#context;
+    const parents = record().standbys.flatMap(({ node, snapshot }) => [snapshot, this.#offered.get(node)]);
+    const inUse = [...this.#sending].flatMap(({ snapshot, parent }) => [snapshot, parent]);
+    return store.keepOnly([store.state.newest, ...parents, ...inUse], [...this.#views]);
+  }
+}

@@ -1,0 +1,35 @@
+import { existsSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { removeTree } from "@revoada/fabric/runtime";
+import { programsKey } from "@revoada/pod-host";
+import { allStored, volumeDirectory, type VolumeNode, whyDiskMissing } from "@revoada/pod-host/volumes";
+import { usableObject } from "@revoada/workload/controller";
+import { placeOfVolume } from "@revoada/workload/conventions";
+import { type PersistentVolume, unsoundMark } from "@revoada/workload/objects";
+import { refuse } from "../requests.ts";
+import type { Seeds } from "./context.ts";
+
+/** Seeds are directories of local volumes, and follow their rules. */
+export function localSeeds(host: VolumeNode): Seeds {
+  const isProvisioned = (directory: string): boolean => dirname(resolve(directory)) === volumeDirectory(host, "claims");
+  const volumes = async (): Promise<readonly PersistentVolume[]> =>
+    (await allStored(host, { group: "", kind: "PersistentVolume" })).map((stored) => usableObject(stored));
+  return {
+    async check(directory, claim) {
+      const mark = join(directory, unsoundMark);
+      if (existsSync(mark))
+        refuse(`it was copied under a running program. Keep only its sound files, then run: rm ${mark}`);
+      const volume = isProvisioned(directory)
+        ? undefined
+        : (await volumes()).find((one) => placeOfVolume(one) === directory);
+      const absence = volume && (await whyDiskMissing(volume, directory, volumeDirectory(host, "disks")));
+      if (absence !== undefined) refuse(absence);
+      if (await host.service(programsKey)?.usesClaim?.(claim)) refuse(`a program may still write to ${directory}`);
+    },
+    async release(directory) {
+      if (!isProvisioned(directory)) return;
+      const isNamed = (await volumes()).some((one) => placeOfVolume(one)?.split("/").includes(basename(directory)));
+      if (!isNamed) await removeTree(directory);
+    },
+  };
+}

@@ -1,0 +1,128 @@
+import { isFabricError, type Metrics } from "@revoada/fabric";
+import { mapAsync, messageOf } from "@revoada/fabric/util";
+import { VolumeError } from "@revoada/pod-host/volumes";
+import { standbyOn } from "../core/record.ts";
+import type { Report } from "../core/report.ts";
+import { compareSnapshots } from "../core/snapshot-name.ts";
+import type { Role, RoleContext } from "./role.ts";
+import { fetchCopy, type Offer } from "./transfer.ts";
+
+/** Over half, so that standbys fall into step and share their snapshots. After a failover they then have a common parent. */
+const reusedShare = 0.6;
+const recordWaitMs = 1_000;
+/** The target of a move copies without a pause until a round is this short, or for this many rounds. */
+const catchUp = { roundMs: 1_500, rounds: 5 };
+/** After this many changes that could not be applied, the standby asks for all files. */
+const maxBadStreams = 3;
+
+/** Fetches a copy from the primary once in each interval. */
+export class StandbyRole implements Role {
+  readonly #context: RoleContext;
+  readonly #startedMs: number;
+  #currentAtMs: number | undefined;
+  /** The `final` of the record when the last copy was asked for. */
+  #askedFinal: string | undefined;
+  #receivedBytes: number | undefined;
+  #growthFailure: string | undefined;
+  #badStreams = 0;
+  #moveRounds = 0;
+
+  constructor(context: RoleContext) {
+    this.#context = context;
+    this.#startedMs = context.node.clock.monotonicMs();
+  }
+
+  report(): Partial<Report> {
+    const lagMs = this.#context.node.clock.monotonicMs() - (this.#currentAtMs ?? this.#startedMs);
+    return {
+      lagMs,
+      growthFailure: this.#growthFailure,
+      ageMs: this.#currentAtMs === undefined ? undefined : lagMs,
+      isCaughtUp: this.#moveRounds >= catchUp.rounds,
+      receivedBytes: this.#receivedBytes,
+    };
+  }
+
+  async step(): Promise<number> {
+    const { node, store, signal } = this.#context;
+    const record = this.#context.record();
+    const { id, since, primary, settings, final, move } = record;
+    const { copy } = store.state;
+    // Until then the former copy is the one that counts, and a third would need room of its own.
+    if (copy?.since === since && copy.snapshot !== standbyOn(record, node.node.name)?.snapshot) {
+      node.tellController(id);
+      return recordWaitMs;
+    }
+    await store.exclusively(() => this.#prune());
+    const isTarget = move?.to === node.node.name;
+    if (!isTarget) this.#moveRounds = 0;
+    const lacksFinal = final !== undefined && final !== copy?.snapshot && final !== this.#askedFinal;
+    const isUrgent = lacksFinal || (isTarget && this.#moveRounds < catchUp.rounds);
+    const startedMs = node.clock.monotonicMs();
+    const dueMs = (this.#currentAtMs ?? Number.NEGATIVE_INFINITY) + settings.intervalMs - startedMs;
+    if (dueMs > 0 && !isUrgent) return dueMs;
+
+    // A deleted file works until the next reboot, and must not count as a copy.
+    if (!(await node.pools.isSound(id))) throw new VolumeError("VOLUME_COPY_FAILED", "its pool is gone or read-only");
+    this.#growthFailure = await store.pool.grow(record.sizeBytes).then(() => undefined, messageOf);
+    const maxAgeMs = isUrgent ? 0 : reusedShare * settings.intervalMs;
+    const request = {
+      id,
+      since,
+      snapshots: store.state.snapshots,
+      isFull: this.#badStreams >= maxBadStreams,
+      maxAgeMs,
+    };
+    await fetchCopy(node, { primary, request, signal }, (offer, stalled) => this.#take(offer, stalled));
+    this.#askedFinal = final;
+    if (isTarget) this.#moveRounds += node.clock.monotonicMs() - startedMs < catchUp.roundMs ? catchUp.rounds : 1;
+    return 0;
+  }
+
+  async #take({ snapshot, currentAtMs, chunks }: Offer, signal: AbortSignal): Promise<void> {
+    const { store, record, node } = this.#context;
+    const { id, since } = record();
+    const { copy } = store.state;
+    const isKnown = copy?.since === since && copy.snapshot === snapshot;
+    if (copy?.since === since && !isKnown && compareSnapshots(snapshot, copy.snapshot) <= 0)
+      throw new VolumeError("VOLUME_REFUSED", "the primary has older data than this copy");
+    if (chunks !== undefined) await this.#receive(snapshot, chunks, signal);
+    const snapshots = [...new Set([...store.state.snapshots, snapshot])];
+    if (!isKnown) await store.exclusively(() => store.update({ snapshots, copy: { since, snapshot } }));
+    const isFirst = this.#currentAtMs === undefined;
+    this.#currentAtMs = currentAtMs;
+    if (isFirst) node.tellController(id);
+  }
+
+  async #receive(snapshot: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+    const { store, node } = this.#context;
+    // The state on the disk may still name a deleted snapshot of this name, and would vouch for half of one after a crash.
+    await store.exclusively(() => store.update({}));
+    if (this.#badStreams > 0) await store.pool.reclaim();
+    try {
+      await store.pool.receive(snapshot, this.#counted(chunks, node.metrics), signal);
+      this.#badStreams = 0;
+    } catch (error) {
+      if (isFabricError(error, "VOLUME_COPY_FAILED")) this.#badStreams += 1;
+      throw error;
+    } finally {
+      this.#receivedBytes = undefined;
+    }
+  }
+
+  #counted(chunks: AsyncIterable<Uint8Array>, metrics: Metrics): AsyncIterable<Uint8Array> {
+    return mapAsync(chunks, (chunk) => {
+      this.#receivedBytes = (this.#receivedBytes ?? 0) + chunk.length;
+      metrics.count("revoada_standby_received_bytes_total", chunk.length);
+      return chunk;
+    });
+  }
+
+  /** The copies of the other standbys are kept as parents for after a failover, unless their room may be needed. */
+  #prune(): Promise<void> {
+    const { store, node } = this.#context;
+    const record = this.#context.record();
+    const others = this.#badStreams > 0 ? [] : record.standbys.map(({ snapshot }) => snapshot);
+    return store.keepOnly([store.state.copy?.snapshot, standbyOn(record, node.node.name)?.snapshot, ...others]);
+  }
+}

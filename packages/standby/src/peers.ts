@@ -1,0 +1,75 @@
+/** Requests to the holders of volumes, this node included. */
+import { isFabricError } from "@revoada/fabric";
+import { waitAtMost } from "@revoada/fabric/util";
+import { VolumeError } from "@revoada/pod-host/volumes";
+import { amount, fieldsOf, type Parser, volumeId } from "./core/parsers.ts";
+import { noPool, parseReport, type Report } from "./core/report.ts";
+import type { StandbyHost } from "./host.ts";
+import { controlProtocol, decode, encode } from "./protocol.ts";
+
+const reportMs = 3_000;
+const orderMs = 120_000;
+
+/** Each is answered with a report. */
+export interface PeerRequest {
+  readonly verb: "report" | "discard-set-aside" | "discard-pool";
+  readonly id: string;
+  /** A node without a pool tells whether it could make one for this size. */
+  readonly sizeBytes: number;
+}
+
+export const parsePeerRequest: Parser<PeerRequest> = fieldsOf((fields) => ({
+  verb: fields.oneOf("verb", ["report", "discard-set-aside", "discard-pool"]),
+  id: fields.read("id", volumeId),
+  sizeBytes: fields.read("sizeBytes", amount),
+}));
+
+/** Its pods may still run from before a downgrade. */
+export const unsupported: Report = { ...noPool, isInUse: true, refusal: "it runs without standby volumes: upgrade it" };
+
+export class Peers {
+  readonly #host: StandbyHost;
+  readonly #answerLocally: (request: PeerRequest) => Promise<Report>;
+
+  constructor(host: StandbyHost, answerLocally: (request: PeerRequest) => Promise<Report>) {
+    this.#host = host;
+    this.#answerLocally = answerLocally;
+  }
+
+  async ask(name: string, request: PeerRequest): Promise<Report> {
+    const timeoutMs = request.verb === "report" ? reportMs : orderMs;
+    const report = await waitAtMost(timeoutMs, this.#send(name, request, timeoutMs), this.#host);
+    if (report === undefined) throw new VolumeError("VOLUME_INTERRUPTED", `node ${name} does not answer`);
+    return report;
+  }
+
+  /** Leaves out the nodes that do not answer. */
+  async reports(
+    names: Iterable<string>,
+    { id, sizeBytes }: Pick<PeerRequest, "id" | "sizeBytes">,
+  ): Promise<Map<string, Report>> {
+    const answers = [...new Set(names)].map((name) =>
+      this.ask(name, { verb: "report", id, sizeBytes }).then(
+        (report) => [[name, report] as const],
+        () => [],
+      ),
+    );
+    return new Map((await Promise.all(answers)).flat());
+  }
+
+  async #send(name: string, request: PeerRequest, timeoutMs: number): Promise<Report | undefined> {
+    const { node, nodes, transport } = this.#host;
+    if (name === node.name) return parseReport(await this.#answerLocally(request), "report");
+    const peer = nodes.list().find((one) => one.name === name && one.isAlive);
+    if (peer === undefined) return undefined;
+    try {
+      return parseReport(
+        decode(await transport.request(peer.id, controlProtocol, encode(request), { timeoutMs })),
+        "report",
+      );
+    } catch (error) {
+      if (isFabricError(error, "TRANSPORT_UNSUPPORTED")) return unsupported;
+      throw error;
+    }
+  }
+}

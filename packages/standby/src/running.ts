@@ -1,0 +1,138 @@
+import { join } from "node:path";
+import {
+  NodeRestrictedError,
+  type PlainValue,
+  type ServiceHost,
+  type ServiceStatus,
+  sessionTimings,
+  type VolumeMounter,
+} from "@revoada/fabric";
+import { FieldReader, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { programsKey, type StandbyAccess } from "@revoada/pod-host";
+import {
+  type ClaimName,
+  isTrusted,
+  type MoveProgress,
+  parseClaimName,
+  type VolumeLine,
+} from "@revoada/pod-host/volumes";
+import { btrfsPools } from "./btrfs/btrfs-pools.ts";
+import { type CommandContext, requireRecord } from "./commands/context.ts";
+import { convert } from "./commands/convert.ts";
+import { describe } from "./commands/describe.ts";
+import { discardPool, discardSetAside } from "./commands/discard.ts";
+import { failOver } from "./commands/failover.ts";
+import { moveStandby } from "./commands/move.ts";
+import { volumeId } from "./core/parsers.ts";
+import { standbyOn } from "./core/record.ts";
+import { refuseLeaveWithWrites, sendLastChanges } from "./node/departure.ts";
+import { gaugeWriter } from "./node/gauges.ts";
+import { standbyMounter } from "./node/mounter.ts";
+import { localSeeds } from "./node/seeds.ts";
+import { standbyFolder, type StandbyOptions } from "./options.ts";
+import { refuse } from "./requests.ts";
+import { StandbyNode } from "./standby-node.ts";
+
+const defaultBytesPerSecond = 50 * 2 ** 20;
+const stopMs = 3_000;
+
+/** The service once its cluster uses standby volumes. */
+export class RunningStandby implements StandbyAccess {
+  readonly node: StandbyNode;
+  readonly mounter: VolumeMounter;
+  readonly #host: ServiceHost;
+
+  static async start(host: ServiceHost, options: StandbyOptions): Promise<RunningStandby> {
+    const { poolDirectory, bytesPerSecond = defaultBytesPerSecond } = options;
+    const reserveBytes = (): number | undefined => host.service(programsKey)?.diskReserveBytes;
+    const pools = await btrfsPools({ directory: join(host.directory, standbyFolder), poolDirectory, reserveBytes });
+    const sessionTtlMs = (): number => sessionTimings(host.cluster.declaration.strategy.sessions).ttlMs;
+    const node = await StandbyNode.start(host, { pools, seeds: localSeeds(host), bytesPerSecond, sessionTtlMs });
+    return new RunningStandby(host, node);
+  }
+
+  private constructor(host: ServiceHost, node: StandbyNode) {
+    this.#host = host;
+    this.node = node;
+    this.mounter = standbyMounter(node.holders);
+    const withdraw = host.metrics.beforeRead?.(gaugeWriter(node.holders));
+    if (withdraw !== undefined) whenAborted(host.signal, withdraw);
+  }
+
+  status(): ServiceStatus | undefined {
+    const { name } = this.#host.node;
+    const records = this.node.holders.records()?.filter(({ isDeleted }) => !isDeleted) ?? [];
+    if (records.length === 0) return undefined;
+    const primary = records.filter((record) => record.primary === name).length;
+    const standby = records.filter((record) => standbyOn(record, name) !== undefined).length;
+    return {
+      summary: `this node is the primary of ${primary} and a standby of ${standby}`,
+      details: { primary, standby },
+    };
+  }
+
+  async describe(id: string): Promise<Partial<VolumeLine>> {
+    const record = await this.node.holders.known(id);
+    return record === undefined ? { copies: [] } : describe(this.#command(this.#host.signal), record);
+  }
+
+  move(claim: ClaimName, to: string, signal: AbortSignal): AsyncIterable<MoveProgress> {
+    return moveStandby(this.#command(signal), claim, to);
+  }
+
+  async requireRoom(id: string, node: string, signal: AbortSignal): Promise<void> {
+    const { sizeBytes } = await requireRecord(this.#command(signal), id);
+    const { refusal } = await this.node.peers.ask(node, { verb: "report", id: "next", sizeBytes });
+    if (refusal !== undefined) refuse(`node ${node}: ${refusal}`);
+  }
+
+  async snapshot(id: string): Promise<AsyncDisposable & { readonly path: string }> {
+    const primary = this.node.holders.all.get(id)?.primary;
+    return primary?.view() ?? refuse(`node ${this.#host.node.name} is not its primary`);
+  }
+
+  /** The method `volume.failover`. Like the next two, it yields lines for the operator. */
+  async *failover(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
+    const fields = new FieldReader(parameters, "failover");
+    const claim = fields.read("claim", parseClaimName);
+    const acceptsLoss = fields.boolean("acceptLoss", false);
+    fields.finish();
+    yield await failOver(this.#command(signal), claim, acceptsLoss);
+  }
+
+  async *convert(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
+    const fields = new FieldReader(parameters, "convert");
+    const claim = fields.read("claim", parseClaimName);
+    const className = fields.string("class", { maxLength: 253 });
+    fields.finish();
+    yield* convert(this.#command(signal), claim, className);
+  }
+
+  async *discard(parameters: PlainValue, signal: AbortSignal): AsyncGenerator<string, void> {
+    const fields = new FieldReader(parameters, "discard");
+    const subject = fields.optional("pool", volumeId) ?? fields.read("claim", parseClaimName);
+    fields.finish();
+    const context = this.#command(signal);
+    yield await (typeof subject === "string" ? discardPool(context, subject) : discardSetAside(context, subject));
+  }
+
+  beforeLeave(): void {
+    refuseLeaveWithWrites(this.node.holders);
+  }
+
+  beforeStop(): Promise<void> {
+    return sendLastChanges(this.node.holders);
+  }
+
+  /** Waits for the holders after the signal has aborted. The pools stay mounted, because programs outlast the daemon. */
+  async stopped(): Promise<void> {
+    const holders = [...this.node.holders.all.values()];
+    await waitAtMost(stopMs, Promise.all(holders.map(({ stopped }) => stopped)), { clock: this.#host.clock });
+  }
+
+  #command(signal: AbortSignal): CommandContext {
+    const host = this.#host;
+    if (!isTrusted(host, host.node.id)) throw new NodeRestrictedError("manage volumes");
+    return { ...host, signal, peers: this.node.peers };
+  }
+}

@@ -1,0 +1,110 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { type ServiceHost, type ServiceInstance, type ServiceMethod, type VolumeMounter } from "@revoada/fabric";
+import { auditedName, fieldOf, joinWords, retry, whenAborted } from "@revoada/fabric/util";
+import { standbyKey } from "@revoada/pod-host";
+import { untilFirstUse } from "./first-use.ts";
+import { standbyFolder, type StandbyOptions } from "./options.ts";
+import { controlProtocol, copyProtocol } from "./protocol.ts";
+import type { RunningStandby } from "./running.ts";
+import { unmountPools } from "./unmount.ts";
+
+/** Longer than the wait for the last changes. */
+const stepTimeoutMs = 60_000;
+
+/** One run of the service on one node. It loads the rest of the package on first use. */
+export class StandbyService {
+  readonly #options: StandbyOptions;
+  readonly #host = Promise.withResolvers<ServiceHost>();
+  readonly #end = new AbortController();
+  #loading: Promise<RunningStandby> | undefined;
+  #running: RunningStandby | undefined;
+
+  constructor(options: StandbyOptions) {
+    this.#options = options;
+  }
+
+  async mounter(): Promise<VolumeMounter> {
+    return (await this.#load()).mounter;
+  }
+
+  /** `onStart` gets the node before anything runs. */
+  instance(onStart: (host: ServiceHost) => void): ServiceInstance {
+    const load = (): Promise<RunningStandby> => this.#load();
+    return {
+      start: (host) => {
+        onStart(host);
+        return this.#start({ ...host, logger: host.logger.child({ layer: "standby" }), signal: this.#end.signal });
+      },
+      offers: [
+        standbyKey.offer({
+          describe: async (id) => (await load()).describe(id),
+          requireRoom: async (...call) => (await load()).requireRoom(...call),
+          snapshot: async (id) => (await load()).snapshot(id),
+          async *move(claim, to, signal) {
+            yield* (await load()).move(claim, to, signal);
+          },
+        }),
+      ],
+      methods: (["failover", "convert", "discard"] as const).map((verb) => methodOf(verb, load)),
+      status: () => this.#running?.status(),
+      problems: () => this.#running?.node.problems() ?? [],
+      beforeLeave: async () => this.#running?.beforeLeave(),
+      beforeStop: async (reason) => (reason === "stopped" ? this.#running?.beforeStop() : undefined),
+      afterLeave: async () => {
+        await this.#stop();
+        await unmountPools((await this.#host.promise).directory);
+      },
+      stepTimeoutMs,
+    };
+  }
+
+  #start(host: ServiceHost): AsyncDisposable {
+    const { transport, signal } = host;
+    this.#host.resolve(host);
+    const withdrawals = [
+      transport.handle(controlProtocol, {
+        onRequest: async (payload, { peer }) => (await this.#load()).node.answer(payload, peer),
+        onMessage: (payload) => this.#running?.node.hear(payload),
+      }),
+      transport.handle(copyProtocol, { onStream: async (stream) => (await this.#load()).node.holders.serve(stream) }),
+    ];
+    for (const withdraw of withdrawals) whenAborted(signal, withdraw);
+    void retry("failed to start standby volumes", host, async () => {
+      if (!existsSync(join(host.directory, standbyFolder))) await untilFirstUse(host);
+      await this.#load();
+    });
+    return { [Symbol.asyncDispose]: () => this.#stop() };
+  }
+
+  async #stop(): Promise<void> {
+    this.#end.abort();
+    await this.#loading?.catch(() => undefined);
+    await this.#running?.stopped();
+  }
+
+  async #load(): Promise<RunningStandby> {
+    const host = await this.#host.promise;
+    host.signal.throwIfAborted();
+    this.#loading ??= import("./running.ts").then((module) => module.RunningStandby.start(host, this.#options));
+    try {
+      this.#running = await this.#loading;
+      return this.#running;
+    } catch (error) {
+      this.#loading = undefined;
+      throw error;
+    }
+  }
+}
+
+function methodOf(verb: "failover" | "convert" | "discard", load: () => Promise<RunningStandby>): ServiceMethod {
+  const subjectOf = (order: unknown): string | undefined =>
+    joinWords([auditedName(fieldOf(order, "claim")), fieldOf(order, "class"), fieldOf(order, "pool")]);
+  return {
+    name: `volume.${verb}`,
+    audit: { input: (order) => ({ resource: subjectOf(order) }) },
+    async *stream(parameters, { signal }) {
+      yield* (await load())[verb](parameters, signal);
+    },
+  };
+}
