@@ -26,6 +26,7 @@ export { fairWeather, GossipWorld } from "./gossip/world.ts";
 export { checkLinearizable } from "./linearizability/checker.ts";
 export { applyCall, emptyValue, type Call, type Operation } from "./linearizability/operation.ts";
 export { Trace } from "./trace.ts";
+export { runStandbySeed } from "./standby/run.ts";
 export { measureReplacement } from "./workloads/replacement.ts";
 export { runWorkloadSeed } from "./workloads/run.ts";
 export { addCounts, zeroCounts } from "./totals.ts";

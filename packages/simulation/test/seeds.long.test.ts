@@ -10,12 +10,14 @@ test.each([
   "cluster --seeds 30",
   "formation",
   "workloads",
+  "standby",
   "gossip",
   "backups",
   "consensus --mutations",
   "cluster --mutations",
   "formation --mutations",
   "workloads --mutations",
+  "standby --mutations",
   "backups --mutations",
 ])("pnpm sim %s passes", { timeout }, (args) => {
   const command = ["--conditions=@revoada/source", main, ...args.split(" ")];

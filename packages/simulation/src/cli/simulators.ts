@@ -5,6 +5,8 @@ import { clusterBugs } from "../cluster/bugs.ts";
 import type { RunOptions, RunResult } from "../cluster/run.ts";
 import { formationBugs } from "../formation/bugs.ts";
 import type { FormationRunOptions, FormationRunResult } from "../formation/run.ts";
+import { standbyBugs } from "../standby/bugs.ts";
+import type { StandbyRunResult } from "../standby/run.ts";
 import { zeroCounts } from "../totals.ts";
 import { workloadBugs } from "../workloads/bugs.ts";
 import type { WorkloadRunOptions, WorkloadRunResult } from "../workloads/run.ts";
@@ -15,8 +17,8 @@ import type { Simulator } from "./simulator.ts";
 
 const chaosFlag = { "chaos-seconds N": "virtual seconds of fault injection (60)" };
 
-function chaosOptions(seed: number, flags: Flags): { seed: number; chaosMs: number } {
-  return { seed, chaosMs: (flags.integer("chaos-seconds", 1, 3600) ?? 60) * 1000 };
+function chaosOptions(seed: number, flags: Flags, defaultSeconds = 60): { seed: number; chaosMs: number } {
+  return { seed, chaosMs: (flags.integer("chaos-seconds", 1, 3600) ?? defaultSeconds) * 1000 };
 }
 
 /** Events that cannot occur in smaller clusters. */
@@ -64,6 +66,17 @@ const workloads: Simulator<WorkloadRunOptions, WorkloadRunResult> = {
     `${totals.starts} starts, ${totals.moves} moves, ${totals.needlessRestarts} needless restarts`,
 };
 
+const standby: Simulator<WorkloadRunOptions, StandbyRunResult> = {
+  name: "standby",
+  summary: "the same machines and programs, and a volume with standby copies",
+  defaultSeeds: 50,
+  flags: { "chaos-seconds N": "virtual seconds of fault injection (120)" },
+  bugs: standbyBugs,
+  load: async () => ({ run: (await import("../standby/run.ts")).runStandbySeed }),
+  options: (seed, flags) => chaosOptions(seed, flags, 120),
+  describe: ({ totals }) => `${totals.writes} writes, ${totals.losses} losses, ${totals.setAside} set aside`,
+};
+
 const backups: Simulator<BackupRunOptions> = {
   name: "backups",
   summary: "backups, retention and restores, with lost volumes and full repositories",
@@ -77,7 +90,7 @@ const backups: Simulator<BackupRunOptions> = {
 };
 
 /** All simulators. */
-export const simulators: readonly Simulator[] = [consensus, cluster, gossip, formation, workloads, backups];
+export const simulators: readonly Simulator[] = [consensus, cluster, gossip, formation, workloads, standby, backups];
 
 /** Throws {@link UsageError} for an unknown name. */
 export function simulatorNamed(name: string): Simulator {

@@ -159,6 +159,18 @@ async function press(world: WorkloadWorld): Promise<void> {
   world.time.schedule(world.random.below(8_000), () => (machine.isShortOfMemory = false));
 }
 
+/** Injects one fault, by default a random one. */
+export async function injectFault(
+  world: WorkloadWorld,
+  machine: Machine,
+  durationMs: number,
+  drawn: readonly [WorkloadEvent, Fault] = drawFault(world.random),
+): Promise<void> {
+  const [event, fault] = drawn;
+  world.note(machine.name, `${event} for ${durationMs} ms`);
+  if (await fault({ world, machine, durationMs })) world.totals[event] += 1;
+}
+
 /** Injects random faults for the given time. */
 export async function injectFaults(world: WorkloadWorld, durationMs: number): Promise<void> {
   const { random, time } = world;
@@ -169,11 +181,8 @@ export async function injectFaults(world: WorkloadWorld, durationMs: number): Pr
     await world.pass(200 + random.below(random.pick([500, 3_000, 12_000])));
     if (random.chance(0.15)) world.elect();
     if (world.hasPressure && random.chance(0.3)) await press(world);
-    const [event, fault] = drawFault(random);
-    const machine = random.pick(world.members);
-    const lasting = random.below(random.pick([1_000, 8_000, 30_000]));
-    world.note(machine.name, `${event} for ${lasting} ms`);
-    if (await fault({ world, machine, durationMs: lasting })) world.totals[event] += 1;
+    const drawn = drawFault(random);
+    await injectFault(world, random.pick(world.members), random.below(random.pick([1_000, 8_000, 30_000])), drawn);
   }
   // Removals are otherwise too rare for a few dozen seeds to cover them.
   if (world.hasPressure && removal({ world, machine: random.pick(world.members), durationMs: 0 }))

@@ -1,9 +1,9 @@
-import { type Logger, type NodeId, noLeases, sessionTimings, silentLogger } from "@revoada/fabric";
+import { type Logger, type NodeId, noLeases, type ObjectCatalog, sessionTimings, silentLogger } from "@revoada/fabric";
 import { jsonObjectCodec, type SeededRandom, type VirtualClock, type VirtualHost } from "@revoada/fabric/memory";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import type { WitnessAnswer } from "@revoada/fabric/runtime";
 import { WitnessedNodes, workloadDuty, workloadKeys } from "@revoada/workload";
-import { nodeAgent, type NodeAgent } from "@revoada/workload/agent";
+import { nodeAgent, type NodeAgent, type NodeAgentOptions } from "@revoada/workload/agent";
 import type { StartRun } from "@revoada/workload/testing";
 import { holdDuty } from "./duty-holder.ts";
 import { LocalRuntime } from "./local-runtime.ts";
@@ -16,6 +16,20 @@ import type { Leader, SharedLog } from "./shared-log.ts";
 import type { ExitBehaviour } from "./simulated-run.ts";
 import { SupervisorProcess } from "./supervisor-process.ts";
 import type { WorkloadTotals } from "./totals.ts";
+
+/** What a service gets of a starting daemon. */
+export interface DaemonParts {
+  readonly name: string;
+  readonly id: NodeId;
+  readonly clock: MachineClock;
+  readonly catalog: NodeCatalog;
+  readonly objects: ObjectCatalog;
+  readonly nodes: NodeWatch;
+  readonly random: SeededRandom;
+  readonly logger: Logger;
+}
+
+export type DaemonVolumes = Pick<NodeAgentOptions, "volumePlugins" | "volumeLedger">;
 
 /** The dependencies shared by all simulated machines. */
 export interface MachineDependencies {
@@ -32,6 +46,8 @@ export interface MachineDependencies {
   readonly hasPressure: boolean;
   /** Parent directory of pod volumes. */
   readonly directory: string;
+  /** Starts the volume plugins of a daemon, if the world has any. */
+  readonly volumes: () => ((parts: DaemonParts) => DaemonVolumes) | undefined;
   readonly logger?: Logger;
 }
 
@@ -135,7 +151,18 @@ export class Machine {
     const supervisor = this.#supervisor as SupervisorProcess;
     network.setUp(this.name, true);
     const objects = objectCatalog(catalog, codec);
+    const volumes = this.#dependencies.volumes()?.({
+      name: this.name,
+      id: this.id,
+      clock,
+      catalog,
+      objects,
+      nodes: new NodeWatch(this.name, host, network, peers, () => log.leader?.name),
+      random: random.fork(`${this.name}/volumes/${this.#lives}`),
+      logger,
+    });
     const agent = nodeAgent({
+      ...volumes,
       node: { id: this.id, name: this.name, address: "127.0.0.1" },
       objects,
       runtimes: [new LocalRuntime(clock, supervisor)],

@@ -38,12 +38,14 @@ export class NodeWatch implements ClusterNodes {
   readonly #host: VirtualHost;
   readonly #network: Network;
   readonly #peers: Peers;
+  readonly #leader: (() => string | undefined) | undefined;
   readonly #heardMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #known = "";
   #lookedMs = 0;
 
-  constructor(self: string, host: VirtualHost, network: Network, peers: Peers) {
+  constructor(self: string, host: VirtualHost, network: Network, peers: Peers, leader?: () => string | undefined) {
+    this.#leader = leader;
     this.#self = self;
     this.#host = host;
     this.#network = network;
@@ -85,8 +87,9 @@ export class NodeWatch implements ClusterNodes {
     return new Promise((resolve) => void this.#host.input(delayMs, () => resolve(answer)));
   }
 
-  leader(): undefined {
-    return undefined;
+  leader(): NodeId | undefined {
+    const name = this.#leader?.();
+    return name === undefined ? undefined : this.#peers.idOf(name);
   }
 
   list(): readonly ClusterNode[] {
@@ -125,7 +128,7 @@ export class NodeWatch implements ClusterNodes {
       if (this.#network.isOpen(this.#self, name) && this.#peers.isResponsive(name))
         this.#heardMs.set(name, this.#host.monotonicMs());
     const known = this.list()
-      .map(({ name, isAlive }) => `${name}:${isAlive}:${this.#silentMs(name) > suspectMs}`)
+      .map(({ name, isAlive }) => `${name}:${isAlive}:${this.#silentMs(name) > suspectMs}:${name === this.#leader?.()}`)
       .join();
     if (known !== this.#known) for (const listener of this.#listeners) listener();
     this.#known = known;

@@ -5,7 +5,7 @@ import { foundWorkloads, workloadKeys } from "@revoada/workload";
 import { sessionTtlMs } from "@revoada/workload/conventions";
 import { Trace } from "../trace.ts";
 import { InvariantViolation } from "../violation.ts";
-import { Machine } from "./machine.ts";
+import { type DaemonParts, type DaemonVolumes, Machine } from "./machine.ts";
 import { MachineClock } from "./machine-clock.ts";
 import { Monitor } from "./monitor.ts";
 import { Network } from "./network.ts";
@@ -47,13 +47,16 @@ export class WorkloadWorld {
   readonly log: SharedLog;
   readonly operator: Operator;
   readonly hasPressure: boolean;
-  readonly #monitor: Monitor;
+  readonly monitor: Monitor;
   readonly #machines = new Map<string, Machine>();
   readonly #removed = new Set<string>();
   readonly #unjoined: Set<string>;
   readonly #mistaken = new Set<string>();
   /** True after fault injection has ended. */
   isCalm = false;
+  /** Set it before the machines boot. */
+  startVolumes: ((parts: DaemonParts) => DaemonVolumes) | undefined;
+  onRestore: (() => void) | undefined;
   #backup: readonly Uint8Array[] | undefined;
 
   constructor({ random, totals, directory, startsAlone = false, hasPressure = false, logger }: WorldOptions) {
@@ -67,7 +70,7 @@ export class WorkloadWorld {
     const { time, trace, network, log } = this;
     const machine = (name: string): Machine => this.machine(name);
     const nowMs = (): number => time.monotonicMs();
-    this.#monitor = new Monitor({ trace, totals, nowMs, isFrozen: (name) => machine(name).isFrozen });
+    this.monitor = new Monitor({ trace, totals, nowMs, isFrozen: (name) => machine(name).isFrozen });
     const peers = {
       names: () => this.members.map(({ name }) => name),
       idOf: (name: string) => machine(name).id,
@@ -82,12 +85,13 @@ export class WorkloadWorld {
       network,
       log,
       peers,
-      monitor: this.#monitor,
+      monitor: this.monitor,
       totals,
       random,
       directory,
       isCalm,
       hasPressure,
+      volumes: () => this.startVolumes,
     };
     const dependencies = logger === undefined ? shared : { ...shared, logger };
     for (const [index, name] of names.entries()) {
@@ -115,7 +119,7 @@ export class WorkloadWorld {
   async found(): Promise<void> {
     for (const machine of this.members) machine.boot();
     this.#holdElections();
-    void watchForStorms(this.log, () => this.time.monotonicMs(), this.#monitor).catch(() => undefined);
+    void watchForStorms(this.log, () => this.time.monotonicMs(), this.monitor).catch(() => undefined);
     await this.do(() => foundWorkloads(privateCatalog(this.operator.catalog, workloadKeys)));
     await this.do(() => this.operator.apply());
     await this.#relabel();
@@ -136,22 +140,22 @@ export class WorkloadWorld {
 
   /** True if a machine runs a pod that may outlast its session. */
   mayRunPatientPods(machine: string): boolean {
-    return this.#monitor.pods([machine]).some((pod) => /^(fixed|store|patient)-/.test(pod));
+    return this.monitor.pods([machine]).some((pod) => /^(fixed|store|patient|vault)-/.test(pod));
   }
 
   /** From now on, a program that starts or ends is a violation. */
   expectNoRestarts(): void {
-    this.#monitor.isSteady = true;
+    this.monitor.isSteady = true;
   }
 
   /** Advances virtual time. Throws on the first violation. */
   async pass(durationMs: number): Promise<void> {
     try {
-      await this.time.runUntil(() => this.#monitor.violation !== undefined, { withinMs: durationMs });
+      await this.time.runUntil(() => this.monitor.violation !== undefined, { withinMs: durationMs });
     } catch (error) {
       if (!isFabricError(error, "CLOCK_CONDITION_NOT_MET")) throw error;
     }
-    if (this.#monitor.violation !== undefined) throw this.#monitor.violation;
+    if (this.monitor.violation !== undefined) throw this.monitor.violation;
   }
 
   /** Runs an operator action with retries. */
@@ -214,6 +218,7 @@ export class WorkloadWorld {
 
   /** Restores a backup of the catalog. */
   async restore(): Promise<void> {
+    this.onRestore?.();
     const backup = this.#backup ?? [];
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield* backup;
@@ -257,11 +262,11 @@ export class WorkloadWorld {
 
   /** True if a machine runs a pod of this name. */
   runs(pod: string, machine: string): boolean {
-    return this.#monitor.pods([machine]).includes(pod);
+    return this.monitor.pods([machine]).includes(pod);
   }
 
   get #running(): readonly string[] {
-    return this.#monitor.pods(this.members.map(({ name }) => name));
+    return this.monitor.pods(this.members.map(({ name }) => name));
   }
 
   #isWhole(): boolean {

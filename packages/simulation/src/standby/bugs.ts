@@ -1,0 +1,69 @@
+import type { PlantedBug } from "../planted-bug.ts";
+
+const loss = ["bounded-loss", "stated-loss", "prefix"];
+
+function bug(title: string, breaks: readonly string[], file: string, text: string, replacement: string) {
+  return { title, breaks, patches: [{ file: `standby/src/${file}`, text, replacement }] };
+}
+
+const bugs: readonly Omit<PlantedBug, "number">[] = [
+  bug(
+    "a failover ignores the age of the copy",
+    loss,
+    "core/failover.ts",
+    "lossMs === undefined || lossMs > maxLossMs",
+    "false",
+  ),
+  bug(
+    "a silent primary counts as stopped",
+    loss,
+    "core/failover.ts",
+    " && situation.hasSessionEnded && situation.attachedTo !== record.primary",
+    "",
+  ),
+  bug(
+    "a move does not wait for the last change",
+    loss,
+    "core/failover.ts",
+    ".filter(({ snapshot }) => snapshot === final)",
+    "",
+  ),
+  bug(
+    "a primary closes its term under a running program",
+    loss,
+    "node/primary-role.ts",
+    "!isBusy() && store.state.closed",
+    "store.state.closed",
+  ),
+  bug(
+    "the last snapshot may be an old one",
+    loss,
+    "node/primary-role.ts",
+    "await this.#current(0)",
+    "await this.#current(10_000)",
+  ),
+  bug(
+    "a former primary deletes what it wrote after its last snapshot",
+    ["set-aside"],
+    "node/store.ts",
+    " || (await this.pool.hasChanged(live, fork))",
+    "",
+  ),
+  bug(
+    "a retired node deletes what it has set aside",
+    ["set-aside"],
+    "node/holder.ts",
+    "store.contents.setAside.length === 0",
+    "true",
+  ),
+  bug(
+    "a lost standby is not replaced",
+    ["copies"],
+    "core/choice.ts",
+    'return member.standing !== "lost";',
+    "return true;",
+  ),
+];
+
+/** The planted bugs of the simulator of standby volumes. */
+export const standbyBugs: readonly PlantedBug[] = bugs.map((one, index) => ({ number: index + 1, ...one }));

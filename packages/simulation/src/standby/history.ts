@@ -1,0 +1,60 @@
+import type { Monitor } from "../workloads/monitor.ts";
+
+/** The content of a volume is the number of its last write. Each write knows the one before; 0 is the empty volume. */
+export type Content = number;
+
+/** Monotonic clocks drift by up to 2 % each way. */
+const driftFactor = 1.05;
+
+/** All writes that programs have made to the volume. Checks each step back. */
+export class History {
+  /** How often the volume went on without its last writes. */
+  losses = 0;
+  /** A restore of the catalog may bring back any earlier primary, and an operator may accept any loss. */
+  isExcused = false;
+  readonly #monitor: Pick<Monitor, "fail">;
+  readonly #maxLossMs: number;
+  readonly #writes = [{ previous: 0, atMs: 0 }];
+  /** The most that a controller has stated since the last loss. */
+  #statedMs: number | undefined;
+
+  constructor(monitor: Pick<Monitor, "fail">, maxLossMs: number) {
+    this.#monitor = monitor;
+    this.#maxLossMs = maxLossMs;
+  }
+
+  get latest(): Content {
+    return this.#writes.length - 1;
+  }
+
+  state(lostMs: number): void {
+    this.#statedMs = Math.max(this.#statedMs ?? 0, lostMs);
+  }
+
+  /** True if `whole` has all writes of `part`. */
+  includes(whole: Content, part: Content): boolean {
+    let at = whole;
+    while (at > part) at = this.#writes[at]?.previous ?? 0;
+    return at === part;
+  }
+
+  write(onto: Content, atMs: number): Content {
+    if (onto !== this.latest && !this.isExcused) this.#checkLoss(onto);
+    this.#writes.push({ previous: onto, atMs });
+    return this.latest;
+  }
+
+  #checkLoss(kept: Content): void {
+    if (!this.includes(this.latest, kept))
+      return this.#monitor.fail("prefix", `write ${kept} is back, although the volume had gone on without it`);
+    let first = this.#writes[this.latest];
+    while (first !== undefined && first.previous !== kept) first = this.#writes[first.previous];
+    const lostMs = Math.round((this.#writes[this.latest]?.atMs ?? 0) - (first?.atMs ?? 0));
+    if (this.#maxLossMs === 0 || lostMs > driftFactor * this.#maxLossMs)
+      this.#monitor.fail("bounded-loss", `${lostMs} ms of writes were lost, and maxLoss is ${this.#maxLossMs} ms`);
+    if (this.#statedMs === undefined || lostMs > driftFactor * this.#statedMs)
+      this.#monitor.fail("stated-loss", `${lostMs} ms of writes were lost, and the pod was told ${this.#statedMs}`);
+    this.#statedMs = undefined;
+    this.losses += 1;
+  }
+}

@@ -1,0 +1,110 @@
+/** Carries the messages of standby volumes over the simulated network. */
+import { type Duplex, FabricError, type NodeId } from "@revoada/fabric";
+import type { VirtualHost } from "@revoada/fabric/memory";
+import { Notifier } from "@revoada/fabric/util";
+import type { StandbyHost, StandbyNode } from "@revoada/standby/unstable/testing";
+import type { Network } from "../workloads/network.ts";
+
+/** A stream ends after this long without a message, as the transport's keepalive would end it. */
+const silenceMs = 12_000;
+
+/** One daemon. */
+export interface Endpoint {
+  readonly name: string;
+  readonly id: NodeId;
+  readonly host: VirtualHost;
+  readonly node: Promise<StandbyNode>;
+}
+
+const closed = (): FabricError => new FabricError("TRANSPORT_CLOSED", "the connection has ended");
+
+/** The messages that have arrived at one end of a stream, by their number. */
+class Inbox {
+  readonly #messages = new Map<number, Uint8Array>();
+  readonly #changed = new Notifier();
+  #isBroken = false;
+
+  put(number: number, message: Uint8Array): void {
+    this.#messages.set(number, message);
+    this.#changed.notify();
+  }
+
+  break(): void {
+    this.#isBroken = true;
+    this.#changed.notify();
+  }
+
+  async *read(host: VirtualHost): AsyncGenerator<Uint8Array, void> {
+    for (let number = 0; ; number += 1) {
+      const cancel = host.schedule(silenceMs, () => this.break());
+      await this.#changed.until(() => this.#isBroken || this.#messages.has(number));
+      cancel();
+      const message = this.#messages.get(number);
+      if (this.#isBroken || message === undefined) throw closed();
+      yield message;
+    }
+  }
+}
+
+export class Links {
+  /** While true, no copy gets through, and all else does. */
+  blocksCopies = false;
+  readonly #network: Network;
+  readonly #endpoints = new Map<NodeId, Endpoint>();
+
+  constructor(network: Network) {
+    this.#network = network;
+  }
+
+  /** Replaces the former daemon of the machine. */
+  connect(self: Endpoint): StandbyHost["transport"] {
+    this.#endpoints.set(self.id, self);
+    const reach = (peer: NodeId, act: (node: StandbyNode, other: Endpoint) => unknown): void => {
+      const other = this.#endpoints.get(peer);
+      if (other === undefined) return;
+      this.#deliver(self, other, () => void other.node.then((node) => act(node, other)).catch(() => undefined));
+    };
+    return {
+      send(peer, _protocol, payload) {
+        reach(peer, (node) => node.hear(payload));
+        return true;
+      },
+      // The caller has a deadline of its own.
+      request: (peer, _protocol, payload) =>
+        new Promise((resolve) => {
+          reach(peer, async (node, other) => {
+            const answer = await node.answer(payload, self.id);
+            this.#deliver(other, self, () => resolve(answer));
+          });
+        }),
+      open: async (peer) => {
+        const other = this.#endpoints.get(peer);
+        if (other === undefined || this.blocksCopies) throw closed();
+        const here = new Inbox();
+        const there = new Inbox();
+        reach(peer, (node) => node.holders.serve(this.#streamEnd(other, self, there, here)));
+        return this.#streamEnd(self, other, here, there);
+      },
+    };
+  }
+
+  #deliver(from: Endpoint, to: Endpoint, act: () => void): void {
+    if (this.#network.isOpen(from.name, to.name)) to.host.input(this.#network.delayMs(from.name, to.name), act);
+  }
+
+  #streamEnd(self: Endpoint, other: Endpoint, own: Inbox, others: Inbox): Duplex {
+    let sent = 0;
+    return {
+      peer: other.id,
+      channelBinding: new Uint8Array(32),
+      send: async (message) => {
+        const number = sent;
+        sent += 1;
+        this.#deliver(self, other, () => others.put(number, message));
+      },
+      receive: () => own.read(self.host),
+      close: async () => undefined,
+      abort: () => own.break(),
+    };
+  }
+}

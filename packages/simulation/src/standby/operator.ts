@@ -1,0 +1,94 @@
+import type { ObjectCatalog, ObjectValue } from "@revoada/fabric";
+import { jsonObjectCodec } from "@revoada/fabric/memory";
+import { objectCatalog, updateObject } from "@revoada/fabric/objects";
+import { toPlain } from "@revoada/fabric/util";
+import type { VolumeRecord } from "@revoada/standby/unstable/testing";
+import { standbyKind, standbyProvisioner, type StorageClass } from "@revoada/workload/conventions";
+import { refOf, type StatefulSet, valueOf } from "@revoada/workload/objects";
+import type { WorkloadWorld } from "../workloads/world.ts";
+import { writerPod } from "./storage.ts";
+
+/** Declares a StatefulSet on a standby volume, and gives the orders of `revoada volume`. */
+export class VolumeOperator {
+  readonly copies: number;
+  readonly maxLossMs: number;
+  readonly #world: WorkloadWorld;
+  readonly #objects: ObjectCatalog;
+  readonly #bindingMode: string;
+
+  constructor(world: WorkloadWorld) {
+    this.#world = world;
+    this.#objects = objectCatalog(world.operator.catalog, jsonObjectCodec());
+    this.copies = world.random.pick([1, 2]);
+    this.maxLossMs = world.random.pick([0, 25_000, 25_000, 120_000]);
+    this.#bindingMode = world.random.pick(["Immediate", "WaitForFirstConsumer"]);
+  }
+
+  apply(): Promise<void> {
+    const storageClass: StorageClass = {
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name: "standby" },
+      provisioner: standbyProvisioner,
+      volumeBindingMode: this.#bindingMode,
+      parameters: { copies: String(this.copies), interval: "3s", maxLoss: `${this.maxLossMs}ms` },
+    };
+    const labels = { app: "vault" };
+    const spec = { terminationGracePeriodSeconds: 5, containers: [{ name: "main", command: ["vault"] }] };
+    const claim = { storageClassName: "standby", resources: { requests: { storage: "1Gi" } } };
+    const set: StatefulSet = {
+      apiVersion: "apps/v1",
+      kind: "StatefulSet",
+      metadata: { name: "vault", namespace: "default" },
+      spec: {
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec },
+        volumeClaimTemplates: [{ metadata: { name: "data" }, spec: { ...claim, accessModes: ["ReadWriteOnce"] } }],
+      },
+    };
+    const writes = [storageClass, set].map((one) => ({ type: "put", ref: refOf(one), value: valueOf(one) }) as const);
+    return this.#world.do(() => this.#objects.write({ writes }));
+  }
+
+  /** Skips the first step of a move, so the target may be far behind. */
+  move(to: string): Promise<void> {
+    const untilMs = this.#world.operator.catalog.clock.wallMs() + 30_000;
+    return this.#change({ move: { to, isReady: true, untilMs } });
+  }
+
+  cancelMove(): Promise<void> {
+    return this.#change({ move: undefined });
+  }
+
+  acceptLoss(): Promise<void> {
+    return this.#change({ isLossAccepted: true });
+  }
+
+  /** By force, and with its claim if the data is gone. */
+  deleteWriter({ withClaim }: { readonly withClaim: boolean }): Promise<void> {
+    const pod = { kind: "Pod", namespace: "default", name: writerPod };
+    const claim = { kind: "PersistentVolumeClaim", namespace: "default", name: `data-${writerPod}` };
+    const writes = (withClaim ? [pod, claim] : [pod]).map((ref) => ({ type: "delete", ref }) as const);
+    return this.#world.do(() => this.#objects.write({ writes }));
+  }
+
+  async describe(): Promise<string> {
+    let text = "";
+    await this.#world.do(async () => {
+      const records = (await this.#objects.list(standbyKind)).items.map(({ value }) => value["spec"]);
+      const pod = (await this.#world.operator.describe()).find((line) => line.startsWith(writerPod));
+      text = `${pod}; ${JSON.stringify(records)}`;
+    });
+    return text;
+  }
+
+  #change(change: Partial<VolumeRecord>): Promise<void> {
+    return this.#world.do(async () => {
+      for (const { ref } of (await this.#objects.list(standbyKind)).items)
+        await updateObject(this.#objects, ref, (stored) => {
+          if (stored === undefined) return "keep";
+          return { ...stored.value, spec: toPlain({ ...(stored.value["spec"] as ObjectValue), ...change }) };
+        });
+    });
+  }
+}

@@ -1,0 +1,143 @@
+import { type ObjectCatalog, type ObjectTransaction, silentMetrics, type VolumePlugin } from "@revoada/fabric";
+import { fieldOf, sleep } from "@revoada/fabric/util";
+import { standbyMounter, StandbyNode } from "@revoada/standby/unstable/testing";
+import { lostWritesAnnotation, sessionTtlMs } from "@revoada/workload/conventions";
+import type { DaemonParts, DaemonVolumes } from "../workloads/machine.ts";
+import type { WorkloadWorld } from "../workloads/world.ts";
+import { type Content, History } from "./history.ts";
+import { Links } from "./links.ts";
+import { type Disk, memoryPools, type StoredPool } from "./memory-pools.ts";
+
+export const writerPod = "vault-0";
+const writeMs = 200;
+
+interface MachineDisk extends Disk {
+  readonly uses: Map<string, readonly string[]>;
+  /** The path that the writer got last. */
+  mounted?: string;
+}
+
+/** The disks of all machines, the standby service of each daemon, and a program that keeps writing. */
+export class Storage {
+  readonly history: History;
+  readonly links: Links;
+  /** Once the claim is deleted, so is its data. */
+  mayDelete = false;
+  readonly #world: WorkloadWorld;
+  readonly #disks = new Map<string, MachineDisk>();
+
+  constructor(world: WorkloadWorld, maxLossMs: number) {
+    this.#world = world;
+    this.history = new History(world.monitor, maxLossMs);
+    this.links = new Links(world.network);
+    this.#keepWriting();
+  }
+
+  get setAside(): number {
+    return this.#poolsOn(this.#disks.keys()).flatMap(({ setAside }) => setAside).length;
+  }
+
+  /** True if a machine has this write in any form. */
+  has(machine: string, content: Content): boolean {
+    return this.#poolsOn([machine]).some((pool) => this.#isIn(pool, content));
+  }
+
+  /** Starts the service in a daemon. */
+  start({ name, id, clock, catalog, objects, nodes, logger, random }: DaemonParts): DaemonVolumes {
+    const disk: MachineDisk = this.#disks.get(name) ?? { pools: new Map(), users: new Map(), uses: new Map() };
+    this.#disks.set(name, disk);
+    const node = Promise.withResolvers<StandbyNode>();
+    const host = {
+      node: { id, name },
+      nodes,
+      catalog,
+      objects: this.#observed(objects),
+      transport: this.links.connect({ name, id, host: clock.host, node: node.promise }),
+      clock,
+      random,
+      logger,
+      metrics: silentMetrics,
+      signal: new AbortController().signal,
+    };
+    const pools = memoryPools(disk, {
+      delay: () => sleep(1 + random.below(random.pick([20, 20, 400])), { clock }),
+      onDeleted: (content, pool) => this.#checkDeletion(name, content, pool),
+    });
+    const seeds = { check: async () => undefined, release: async () => undefined };
+    node.resolve(StandbyNode.start(host, { pools, seeds, bytesPerSecond: Infinity, sessionTtlMs: () => sessionTtlMs }));
+    return {
+      volumePlugins: [pluginOf(node.promise, disk)],
+      volumeLedger: {
+        read: () => disk.uses,
+        write: async (uid, names) => void disk.uses.set(uid, names),
+        remove: async (uid) => void disk.uses.delete(uid),
+      },
+    };
+  }
+
+  /** Notes the losses that a controller states, also if it never learns that its write has succeeded. */
+  #observed(objects: ObjectCatalog): ObjectCatalog {
+    const note = ({ writes }: ObjectTransaction): void => {
+      for (const write of writes) {
+        const annotations = write.type === "put" ? fieldOf(write.value["metadata"], "annotations") : undefined;
+        const stated = fieldOf(annotations, lostWritesAnnotation);
+        if (stated !== undefined) this.history.state(Number(stated));
+      }
+    };
+    return {
+      revision: () => objects.revision(),
+      get: (...call) => objects.get(...call),
+      list: (...call) => objects.list(...call),
+      watch: (...call) => objects.watch(...call),
+      write(transaction, options) {
+        note(transaction);
+        return objects.write(transaction, options);
+      },
+    };
+  }
+
+  #poolsOn(machines: Iterable<string>): readonly StoredPool[] {
+    return [...machines].flatMap((name) => [...(this.#disks.get(name)?.pools.values() ?? [])]);
+  }
+
+  #isIn({ contents }: StoredPool, content: Content): boolean {
+    return contents.some((one) => this.history.includes(one, content));
+  }
+
+  #checkDeletion(machine: string, content: Content, pool: StoredPool): void {
+    const others = this.#poolsOn(this.#disks.keys()).filter((other) => other !== pool);
+    if (!this.mayDelete && !others.some((other) => this.#isIn(other, content)))
+      this.#world.monitor.fail("set-aside", `${machine} deleted write ${content}, which no other machine has`);
+  }
+
+  #keepWriting(): void {
+    const world = this.#world;
+    for (const [name, { pools, mounted = "" }] of this.#disks) {
+      if (!world.runs(writerPod, name) || world.machine(name).isFrozen) continue;
+      const [, id = "", since] = mounted.split("/");
+      const live = pools.get(id)?.live;
+      const content = live?.get(Number(since));
+      if (content === undefined) world.monitor.fail("set-aside", `${name} took ${mounted} from a running program`);
+      else live?.set(Number(since), this.history.write(content, world.time.monotonicMs()));
+    }
+    world.time.schedule(writeMs, () => this.#keepWriting());
+  }
+}
+
+function pluginOf(node: Promise<StandbyNode>, disk: MachineDisk): VolumePlugin {
+  return {
+    kind: "flexVolume",
+    async open() {
+      const mounter = standbyMounter((await node).holders);
+      return {
+        ...mounter,
+        async mount(request, options) {
+          const mounted = await mounter.mount(request, options);
+          disk.mounted = mounted.path;
+          return mounted;
+        },
+      };
+    },
+    remove: async () => undefined,
+  };
+}
