@@ -11,7 +11,7 @@ import { psql, Writers } from "./postgres.ts";
 import type { Server } from "./server.ts";
 
 /** Stands in for `useradd`, which would change the host. */
-const addUser = `(echo patroni:x:15432:15432::/home/patroni:/usr/sbin/nologin; cat /etc/passwd) >/run/passwd
+const addUser = `(echo patroni:x:15432:15432::/nonexistent:/usr/sbin/nologin; cat /etc/passwd) >/run/passwd
   mount --bind /run/passwd /etc/passwd`;
 
 /** The settings of {@link killPrimaries}. */
