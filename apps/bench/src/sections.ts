@@ -58,7 +58,12 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("nomad", () => import("./nomad/suite.ts")),
     ...table("nomad-writes", () => import("./nomad/writes.ts")),
   },
-  volumes: table("volumes", () => import("./volumes/failover.ts")),
+  volumes: {
+    ...table("volumes", () => import("./volumes/failover.ts")),
+    ...table("standby-outages", async () => ({ measure: (await import("./standby/suite.ts")).measureOutages })),
+    ...table("standby-idle", async () => ({ measure: (await import("./standby/suite.ts")).measureIdle })),
+    ...table("standby-rate", async () => ({ measure: (await import("./standby/suite.ts")).measureRate })),
+  },
   backup: table("backup", () => import("./backup.ts")),
   units: table("units", () => import("./units.ts")),
   supervisor: table("supervisor", () => import("./supervisor.ts")),

@@ -2,21 +2,26 @@
 import { writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { say } from "../host.ts";
+import { runCampaign } from "../standby/campaign.ts";
 import { killPrimaries } from "../volumes/patroni.ts";
 import { burst } from "./burst.ts";
 import { diskFaults, type DiskVerdict, torturedByDisk } from "./disk.ts";
 import { spread, torturedByKills } from "./kills.ts";
 import { bounded, inScratch, wholeNumber } from "./scratch.ts";
 
-const kinds = ["kills", "disk", "burst", "patroni"] as const;
+const kinds = ["kills", "disk", "burst", "patroni", "volumes"] as const;
 
 const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture burst [--callers N] [--rounds N]
        pnpm torture patroni [--kills N]
+       pnpm torture volumes [--kills N] [--cuts N] [--power-cuts N] [--moves N] [--seed N]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
 
 const options = {
   kills: { type: "string" },
+  cuts: { type: "string", default: "20" },
+  "power-cuts": { type: "string", default: "10" },
+  moves: { type: "string", default: "4" },
   all: { type: "string", default: "50" },
   clients: { type: "string", default: "8" },
   callers: { type: "string", default: "1000" },
@@ -134,6 +139,31 @@ async function patroni(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return true;
 }
 
+async function volumes(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const seed = wholeNumber("seed", flags.seed, { from: 0, to: 2 ** 32 - 1 });
+  const count = (name: "cuts" | "power-cuts" | "moves"): number =>
+    wholeNumber(name, flags[name], { from: 0, to: 1000 });
+  const counts = {
+    kills: killCount(flags, 20),
+    cuts: count("cuts"),
+    powerCuts: count("power-cuts"),
+    moves: count("moves"),
+  };
+  say(`seed ${seed}`);
+  const campaign = await inScratch(
+    "volumes",
+    (directory) => runCampaign({ directory, signal, seed, say, ...counts }),
+    (result) => flags.keep && (result === undefined || result.findings.length > 0),
+  );
+  const { rounds, rows, findings } = campaign;
+  const losses = rounds.filter(({ lostRows }) => lostRows > 0).map(({ lostMs }) => lostMs);
+  say(`${rows} rows acknowledged`);
+  if (losses.length > 0) say(`writes lost in ${losses.length} steps: ${spread(losses)}`);
+  say(`verdict: no damage, never two writers, ${findings.length} findings`);
+  if (flags.json !== undefined) await writeFile(flags.json, `${JSON.stringify({ seed, ...campaign }, undefined, 2)}\n`);
+  return findings.length === 0;
+}
+
 async function main(): Promise<void> {
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.help) return say(usage);
@@ -144,6 +174,7 @@ async function main(): Promise<void> {
   const maxMinutes = wholeNumber("max-minutes", values["max-minutes"], { from: 1, to: 24 * 60 });
   await bounded(maxMinutes, (signal) => {
     if (kind === "patroni") return patroni(values, signal);
+    if (kind === "volumes") return volumes(values, signal);
     if (kind === "burst") return bursts(values, signal);
     return kind === "kills" ? kills(values, signal) : disk(rest, values, signal);
   });

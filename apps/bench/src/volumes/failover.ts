@@ -7,7 +7,6 @@ import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, milliseconds, ratioOfRounds, words } from "../table.ts";
 import { database, Writers } from "./postgres.ts";
-import type { Server } from "./server.ts";
 import { StorageCluster } from "./storage-cluster.ts";
 
 const faults = ["kill", "cut"] as const;
@@ -27,7 +26,7 @@ export function whyNoFailover(): string | undefined {
 async function runRound(cluster: StorageCluster, writers: Writers, fault: Round["fault"]): Promise<Round> {
   const [{ acknowledged }, { driver }] = [writers, cluster];
   const from = acknowledged.length + 100;
-  const victim = (await cluster.until("the database to take rows", () => acknowledged[from])).machine as Server;
+  const victim = (await cluster.until("the database to take rows", () => acknowledged[from])).machine;
   const [startMs, calls] = [performance.now(), driver.calls.length];
   // First for a kill too: a machine that loses power closes no connection.
   await victim.setConnected(false);

@@ -1,9 +1,8 @@
-import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { postgresDirectory as postgres } from "../chaos/host.ts";
+import type { Server } from "./server.ts";
 
 const nobody = 65_534;
 
@@ -46,13 +45,8 @@ export function database(replicas: number): object {
 /** A row whose commit the database on a machine has confirmed. */
 export interface Acknowledgement {
   readonly id: number;
-  readonly machine: Machine;
+  readonly machine: Server;
   readonly atMs: number;
-}
-
-/** True if port 5432 is open. Asking with psql all the time would load the host. */
-function isListening({ pid }: Machine): boolean {
-  return readFileSync(`/proc/${pid}/net/tcp`, "utf8").includes(":1538 00000000:0000 0A");
 }
 
 /** Inserts rows on every machine whose database answers. The clients are local, so one that is cut off is written to for as long as it runs. */
@@ -64,13 +58,13 @@ export class Writers implements AsyncDisposable {
   #lastId = 0;
 
   /** With a connection string, all clients write to that database instead. */
-  constructor(machines: readonly Machine[], connection?: string) {
+  constructor(machines: readonly Server[], connection?: string) {
     this.#connection = connection;
     this.#running = Promise.all(machines.map((machine) => this.#keepWriting(machine)));
   }
 
   /** The acknowledged rows that a client on this machine does not find. */
-  async lostRows(machine: Machine, connection: string | undefined = this.#connection): Promise<readonly number[]> {
+  async lostRows(machine: Server, connection: string | undefined = this.#connection): Promise<readonly number[]> {
     const ids = this.acknowledged.map(({ id }) => id);
     const query = `select generate_series(1, ${this.#lastId}) except select id from rows`;
     const absent = new Set((await machine.run(...psql(connection), "-c", query)).split("\n").map(Number));
@@ -82,13 +76,13 @@ export class Writers implements AsyncDisposable {
     await this.#running;
   }
 
-  async #keepWriting(machine: Machine): Promise<void> {
+  async #keepWriting(machine: Server): Promise<void> {
     // It fails while the machine is off.
     for (; !this.#stop.signal.aborted; await sleep(100)) await this.#write(machine).catch(() => undefined);
   }
 
-  async #write(machine: Machine): Promise<void> {
-    if (this.#connection === undefined && !isListening(machine)) return;
+  async #write(machine: Server): Promise<void> {
+    if (this.#connection === undefined && !machine.isListening(5432)) return;
     const { stdin, stdout } = machine.spawn(psql(this.#connection), ["pipe", "pipe", "ignore"]);
     stdin?.on("error", () => undefined);
     const insert = (): void => {

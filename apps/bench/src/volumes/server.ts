@@ -1,6 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connectNode } from "@revoada/node";
 import { Machine, ownerOf } from "@revoada/runtime-cri/unstable/testing";
@@ -19,6 +19,15 @@ export interface ServerOptions {
   readonly hasContainers?: boolean;
   /** A shell script that runs at each boot, before the daemon. */
   readonly bootScript?: string;
+}
+
+/** Empty for a process that has just ended. */
+function commandLineOf(directory: string): readonly string[] {
+  try {
+    return readFileSync(join(directory, "cmdline"), "utf8").split("\0");
+  } catch {
+    return [];
+  }
 }
 
 /** A machine with a node that runs processes. */
@@ -74,6 +83,21 @@ export class Server extends Machine {
   async kill(): Promise<void> {
     await this.setConnected(false);
     await this.powerOff();
+  }
+
+  /** True if a program runs with these words among its arguments. */
+  isRunning(program: string, ...words: readonly string[]): boolean {
+    const processes = `/proc/${this.pid}/root/proc`;
+    return readdirSync(processes)
+      .filter((entry) => /^\d+$/.test(entry))
+      .map((entry) => commandLineOf(join(processes, entry)))
+      .some(([path = "", ...given]) => basename(path) === program && words.every((word) => given.includes(word)));
+  }
+
+  /** True if a TCP port is open. Asking with a client all the time would load the host. */
+  isListening(port: number): boolean {
+    const hex = port.toString(16).toUpperCase().padStart(4, "0");
+    return readFileSync(`/proc/${this.pid}/net/tcp`, "utf8").includes(`:${hex} 00000000:0000 0A`);
   }
 
   /** Runs a command of `revoada` against its node. */

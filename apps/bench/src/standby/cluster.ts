@@ -1,0 +1,115 @@
+import { spawnSync } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Incident } from "@revoada/fabric";
+import { connectNode } from "@revoada/node";
+import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { missing } from "../chaos/host.ts";
+import { Cluster } from "../volumes/cluster.ts";
+import type { Server } from "../volumes/server.ts";
+import type { Fault } from "./plan.ts";
+import { cutPower, releasePools } from "./pools.ts";
+
+/** A line of `revoada volume ls --json`. */
+export interface Claim {
+  readonly name: string;
+  readonly node?: string;
+  readonly copies?: readonly { readonly node: string; readonly ageMs?: number }[];
+  readonly setAside?: readonly { readonly node: string; readonly path: string }[];
+}
+
+/** Why a {@link StandbyCluster} and its databases cannot run on this host; undefined if they can. */
+export function whyNoStandbys(): string | undefined {
+  const programs = ["btrfs", "kubectl", "perl", "socat", "sqlite3"];
+  const absent = programs.find((name) => spawnSync("sh", ["-c", `command -v ${name}`]).status !== 0);
+  return whyNoContainers() ?? missing("images") ?? missing("postgres") ?? (absent && `needs ${absent}`);
+}
+
+/** A cluster with standby volumes, and the faults of its machines. */
+export class StandbyCluster extends Cluster {
+  readonly #faults = new Map<Server, Fault>();
+
+  /** The machines without a fault. */
+  get healthy(): readonly Server[] {
+    return this.servers.filter((server) => !this.#faults.has(server));
+  }
+
+  named(name: string | undefined): Server {
+    const server = this.servers.find((one) => one.name === name);
+    if (server === undefined) throw new Error(`there is no machine ${name}`);
+    return server;
+  }
+
+  async strike(server: Server, fault: Fault): Promise<void> {
+    this.#faults.set(server, fault);
+    switch (fault) {
+      case "cut":
+        return server.setConnected(false);
+      case "kill":
+        return server.kill();
+      case "power cut":
+        return cutPower(server);
+    }
+  }
+
+  async heal(server: Server): Promise<void> {
+    if (this.#faults.get(server) === "cut") {
+      await server.setConnected(true);
+    } else {
+      await releasePools(server);
+      await server.boot();
+    }
+    this.#faults.delete(server);
+  }
+
+  async claims(): Promise<readonly Claim[]> {
+    await using node = await this.#connect();
+    const answer: unknown = await node.control.call("volume.list", {});
+    return (answer as { readonly volumes: readonly Claim[] }).volumes;
+  }
+
+  /** The directories with writes that failovers have left behind. */
+  async setAside(): Promise<readonly string[]> {
+    return (await this.claims()).flatMap(({ setAside = [] }) => setAside.map(({ path }) => path));
+  }
+
+  async incidents(): Promise<readonly Incident[]> {
+    await using node = await this.#connect();
+    return await node.incidents();
+  }
+
+  async commitIndex(): Promise<number> {
+    await using node = await this.#connect();
+    return (await node.status()).consensus?.commitIndex ?? Number.NaN;
+  }
+
+  /** Waits until both standbys of each standby volume have what was written before `sinceMs`. */
+  async untilCopied(sinceMs: number = performance.now()): Promise<void> {
+    await this.until("two fresh copies", async () => {
+      // Each listing asks the other nodes.
+      await sleep(400);
+      const maxAgeMs = performance.now() - sinceMs;
+      const lists = (await this.claims()).map(({ copies }) => copies).filter((copies) => copies !== undefined);
+      const counts = lists.map((copies) => copies.filter(({ ageMs = Infinity }) => ageMs < maxAgeMs).length);
+      return counts.length > 0 && counts.every((count) => count === 2);
+    });
+  }
+
+  /** Resolves while the machine sends or receives a copy. */
+  async untilCopying(server: Server, verb: "send" | "receive"): Promise<void> {
+    const signal = AbortSignal.timeout(60_000);
+    while (!server.isRunning("btrfs", verb)) await sleep(10, undefined, { signal });
+  }
+
+  override async [Symbol.asyncDispose](): Promise<void> {
+    await super[Symbol.asyncDispose]();
+    for (const server of this.servers) await releasePools(server);
+  }
+
+  protected override async diagnosis(): Promise<string> {
+    return `${JSON.stringify(await this.claims().catch(String))}\n${await super.diagnosis()}`;
+  }
+
+  #connect(): ReturnType<typeof connectNode> {
+    return connectNode((this.healthy[0] ?? this.servers[0]).dataDirectory);
+  }
+}

@@ -1,0 +1,77 @@
+/** What the death of a machine does to its pools. Their loop devices and page cache belong to the host, and would outlast it. */
+import { execFile } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { closeSync, globSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { command } from "../chaos/host.ts";
+import { attempt } from "../leftovers.ts";
+import type { Server } from "../volumes/server.ts";
+
+const run = promisify(execFile);
+
+/** Makes all further I/O of a loop device fail, by moving its offset to the end of what a file can hold: see loop(4). */
+const revoke = `open(my $device, "<", $ARGV[0]) or die $!; my $info = "\\0" x 232; ioctl($device, 0x4C05, $info) or die $!;
+  substr($info, 24, 8) = pack("Q", ~0 >> 1); ioctl($device, 0x4C04, $info) or die $!`;
+
+function imagesOf(server: Server): readonly string[] {
+  return globSync(join(server.dataDirectory, "standby/pools/*.img"));
+}
+
+function mountPointOf(image: string): string {
+  return image.replace(/\.img$/, "");
+}
+
+function devicesOf(image: string, ...columns: readonly string[]): readonly string[] {
+  const output = ["NAME", ...columns].join(",");
+  const lines = command("losetup", ["--associated", image, "--noheadings", "--raw", "--output", output]);
+  return lines.split("\n").filter((line) => line !== "");
+}
+
+/** Frees the loop devices of a machine that is off. Its next boot then reads the pools from their images. */
+export async function releasePools(server: Server): Promise<void> {
+  const signal = AbortSignal.timeout(120_000);
+  for (const image of imagesOf(server)) {
+    for (const line of devicesOf(image, "AUTOCLEAR")) {
+      const [device = "", autoclear] = line.split(" ");
+      // One that frees itself may belong to another program a moment later.
+      if (autoclear === "0") attempt(() => command("losetup", ["--detach", device]));
+    }
+    while (devicesOf(image).length > 0) await sleep(100, undefined, { signal });
+  }
+}
+
+/** Kills a machine, and drops what its pools have not written. Throws unless an unsynced file is seen to be lost. */
+export async function cutPower(server: Server): Promise<void> {
+  const mounts = readFileSync(`/proc/${server.pid}/mounts`, "utf8");
+  const images = imagesOf(server).filter((image) => mounts.includes(` ${mountPointOf(image)} btrfs `));
+  // An open directory puts off the unmount, which would sync the pool.
+  const pools = images.map((image) => ({
+    image,
+    root: openSync(`/proc/${server.pid}/root${mountPointOf(image)}`, "r"),
+  }));
+  const marker = `unsynced-${randomUUID()}`;
+  try {
+    await server.kill();
+    for (const { image, root } of pools) {
+      writeFileSync(`/proc/self/fd/${root}/${marker}`, marker);
+      for (const device of devicesOf(image)) await run("perl", ["-e", revoke, device]);
+    }
+  } finally {
+    for (const { root } of pools) closeSync(root);
+  }
+  await releasePools(server);
+  const trees = images.map((image) => command("btrfs", ["inspect-internal", "dump-tree", "--tree", "fs", image]));
+  // A periodic commit can save the marker of one pool.
+  if (trees.every((tree) => tree.includes(marker))) throw new Error(`the power cut of ${server.name} dropped nothing`);
+}
+
+/** Rejects if a pool of a machine that is off has damaged metadata or data. */
+export async function checkPools(server: Server): Promise<void> {
+  // The check miscounts the quota of a half-deleted snapshot, so deletions are finished first.
+  const script = `exec >&2; mount -o loop "$0" "$1"; btrfs filesystem sync "$1"; btrfs subvolume sync "$1"; umount "$1"
+    btrfs check --readonly --check-data-csum "$0"`;
+  for (const image of imagesOf(server))
+    await run("unshare", ["--mount", "sh", "-ec", script, image, mountPointOf(image)], { timeout: 120_000 });
+}

@@ -1,0 +1,97 @@
+/** Plays one step of a campaign, and heals its faults. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { SeededRandom } from "@revoada/fabric/memory";
+import type { Pod } from "@revoada/workload/objects";
+import type { Server } from "../volumes/server.ts";
+import type { Clients } from "./clients.ts";
+import type { StandbyCluster } from "./cluster.ts";
+import type { Fault, Step } from "./plan.ts";
+
+const takeoverMs = 60_000;
+
+/** A cluster with the pod `db-0`, and the clients of its databases. */
+export interface Stage {
+  readonly cluster: StandbyCluster;
+  readonly clients: readonly Clients[];
+  readonly random: SeededRandom;
+  /** The time between two copies. */
+  readonly intervalMs: number;
+  /** Is told of a broken promise after which the run can go on. */
+  readonly onFinding: (finding: string) => void;
+}
+
+/** Waits for a new commit in every database, on a machine other than `except`. Resolves with that machine. */
+export async function untilCommits({ cluster, clients }: Stage, except?: Server): Promise<Server> {
+  const nowMs = performance.now();
+  let node: string | undefined;
+  for (const each of clients)
+    ({ node } = await cluster.until(`a commit of ${each.engine.name}`, () => each.firstAfter(nowMs, except)));
+  return cluster.named(node);
+}
+
+/** Heals a machine once the databases run on another, or once it is clear that they wait for it. */
+async function healAfterTakeover({ cluster, clients, onFinding }: Stage, lost: Server): Promise<void> {
+  const startMs = performance.now();
+  const hasMoved = (): boolean => clients.every((each) => each.firstAfter(startMs, lost) !== undefined);
+  await cluster.until("the takeover", () => hasMoved() || performance.now() > startMs + takeoverMs);
+  if (!hasMoved()) onFinding(`no machine took over from ${lost.name}: ${JSON.stringify(await cluster.claims())}`);
+  await cluster.heal(lost);
+}
+
+async function failOver(stage: Stage, home: Server, fault: Fault): Promise<void> {
+  await stage.cluster.strike(home, fault);
+  await healAfterTakeover(stage, home);
+}
+
+/** Strikes the successor within a second of its getting the pod. The first machine returns only then, and restores the quorum. */
+async function interruptFailover(stage: Stage, home: Server, fault: Fault, second: Fault): Promise<void> {
+  const { cluster, random } = stage;
+  await cluster.strike(home, fault);
+  const successor = await cluster.until("the next pod", async () => {
+    const pods = await cluster.healthy[0]?.list<Pod>("Pod");
+    return cluster.healthy.find(({ name }) => pods?.some(({ spec }) => spec.nodeName === name));
+  });
+  await sleep(random.below(1000));
+  await cluster.strike(successor, second);
+  await cluster.heal(home);
+  await healAfterTakeover(stage, successor);
+}
+
+/** The machine is back before its session ends, unless the host is slow. */
+async function strikeBriefly({ cluster }: Stage, server: Server, fault: Fault): Promise<void> {
+  await cluster.strike(server, fault);
+  if (fault === "cut") await sleep(4000);
+  await cluster.heal(server);
+}
+
+/** `home` is the machine of the databases. */
+export async function play(stage: Stage, step: Step, home: Server): Promise<void> {
+  const { cluster, random, intervalMs } = stage;
+  const standby = random.pick(cluster.servers.filter((server) => server !== home));
+  switch (step.kind) {
+    case "move": {
+      await home.revoada("volume", "move", "data-db-0", "--to", standby.name);
+      const reached = await untilCommits(stage, home);
+      if (reached !== standby) throw new Error(`the move to ${standby.name} ended on ${reached.name}`);
+      return;
+    }
+    case "drain":
+      await cluster.onWorkstation(`kubectl drain ${home.name}`);
+      await untilCommits(stage, home);
+      await cluster.onWorkstation(`kubectl uncordon ${home.name}`);
+      return;
+    case "any time":
+      await sleep(random.below(intervalMs));
+      return failOver(stage, home, step.fault);
+    case "sending":
+      await cluster.untilCopying(home, "send");
+      return failOver(stage, home, step.fault);
+    case "receiving":
+      await cluster.untilCopying(standby, "receive");
+      return strikeBriefly(stage, standby, step.fault);
+    case "brief":
+      return strikeBriefly(stage, home, step.fault);
+    case "failover":
+      return interruptFailover(stage, home, step.fault, step.second);
+  }
+}
