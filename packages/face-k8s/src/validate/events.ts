@@ -47,21 +47,21 @@ export function newEventErrors(event: KubeObject): FieldErrors {
 }
 
 const immutableFields = [
-  ...[
-    "regarding",
-    "related",
-    "reason",
-    "note",
-    "type",
-    "action",
-    "eventTime",
-    "reportingController",
-    "reportingInstance",
-  ],
-  ...["deprecatedCount", "deprecatedFirstTimestamp", "deprecatedLastTimestamp", "deprecatedSource"],
+  "regarding",
+  "related",
+  "reason",
+  "type",
+  "action",
+  "eventTime",
+  "reportingController",
+  "reportingInstance",
+  "deprecatedCount",
+  "deprecatedFirstTimestamp",
+  "deprecatedLastTimestamp",
+  "deprecatedSource",
 ];
 
-/** In `events.k8s.io`, only an event's `series` and metadata can change. */
+/** In `events.k8s.io`, only an event's `series` and metadata can change. So can its `note`, as in Kubernetes 1.20 and in our earlier releases. */
 export function eventUpdateErrors(next: KubeObject, previous: KubeObject): FieldErrors {
   if (next.apiVersion === "v1") return [];
   return immutableFields.flatMap((field) => unchanged(field, next[field] || undefined, previous[field] || undefined));

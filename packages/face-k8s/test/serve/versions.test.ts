@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { builtinKinds } from "../../src/kinds.ts";
-import { adminClient, type Client } from "../support/client.ts";
+import { adminClient, type Client, mergePatch } from "../support/client.ts";
 import { startTestFace, type TestFace } from "../support/test-face.ts";
 
 let face: TestFace;
@@ -57,6 +57,9 @@ test("an events.k8s.io Event is stored as a core Event", async () => {
   expect(value).toMatchObject({ apiVersion: "v1", message: "text" });
   const found = await ask(`/apis/events.k8s.io/v1/${events}?fieldSelector=regarding.name%3Dp`);
   expect(found.json).toMatchObject({ items: [{ note: "text" }] });
+  const patch = (change: object) => ask(`/apis/events.k8s.io/v1/${events}/e`, mergePatch(change));
+  expect((await patch({ note: "other" })).status).toBe(200);
+  expect((await patch({ reason: "Other" })).status).toBe(422);
 });
 
 test("an autoscaler survives a round trip through v1", async () => {
