@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { sharedNodes } from "../src/core/choice.ts";
 import { decide } from "../src/core/decide.ts";
 import { noPool } from "../src/core/report.ts";
 import { primary, recordWith, situation, standby } from "./situations.ts";
@@ -57,4 +58,14 @@ test("a volume that does not change keeps its record", () => {
 test("a copy that a failover could soon not use fails health", () => {
   const { record } = decide(recordWith(), situation({ a: primary(9), b: standby(5, { lagMs: 51_000 }) }));
   expect(record.problems).toEqual([{ message: expect.stringContaining("is over 50 s old"), failsHealth: true }]);
+});
+
+test("the volumes of a pod follow the first, which gives way if its standby has no room for another", () => {
+  const first = recordWith();
+  const second = recordWith({ id: "pvc-2", standbys: [{ node: "c" }] });
+  expect([...sharedNodes(second, [first], () => false)]).toEqual(["a", "b"]);
+  expect([...sharedNodes(first, [second], () => false)]).toEqual(["a"]);
+  expect([...sharedNodes(first, [second], (id, node) => id === "pvc-2" && node === "b")]).toEqual(["a", "c"]);
+  const onBoth = recordWith({ standbys: [{ node: "b" }, { node: "c" }] });
+  expect([...sharedNodes(onBoth, [second], () => false)]).toEqual(["a", "c"]);
 });

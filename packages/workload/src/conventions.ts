@@ -90,6 +90,7 @@ export {
   type StandbyPlacement,
   standbyProvisioner,
   type StandbySettings,
+  volumeWaitAnnotation,
 } from "./contract/standby-volume.ts";
 export { holdAnnotation, holdRef, type VolumeHold, volumeHoldKind, whyHeld } from "./contract/volume-hold.ts";
 export { policyView, policyViewRanges, servedPolicyView } from "./node-rights/policy-view.ts";

@@ -37,6 +37,12 @@ export function planText(machine: string, plan: RemovalPlan, isGone: boolean): s
     lines.push(
       `${isGone ? "these volumes are detached from it" : "it has these volumes attached"}: ${attached.join(", ")}\n`,
     );
+  for (const claim of plan.copied ?? []) {
+    const remedy = isAlive
+      ? `to keep them, first run: revoada volume move ${claim} --to NODE`
+      : `if its pod waits, run: revoada volume failover ${claim} --accept-loss`;
+    lines.push(`${claim} has a standby copy, which may lack its last writes; ${remedy}\n`);
+  }
   if (barePods.length > 0) lines.push(`these pods have no controller, and are deleted: ${barePods.join(", ")}\n`);
   if (noQuorum !== undefined) lines.push(`warning: a removal needs a quorum. ${noQuorum}\n`);
   return lines.join("");

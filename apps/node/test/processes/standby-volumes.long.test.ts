@@ -137,6 +137,9 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
     const command = "volume failover default/data-db-0 --accept-loss";
     await expect.poll(async () => (await cluster.kubectl("describe", "pod", "db-0")).out, patiently).toContain(command);
     await expect.poll(async () => (await a.run("incidents --json")).out, patiently).toContain(command);
+    const removal = (await a.run("node remove b --gone --dry-run")).out;
+    expect(removal).toContain(command);
+    expect(removal).not.toContain("are lost with");
     expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes/);
     expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost/);
     await expect

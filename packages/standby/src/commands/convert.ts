@@ -151,7 +151,9 @@ export async function* convert(
   const stored = await context.objects.get({ group: "storage.k8s.io", kind: "StorageClass", name: className });
   const storageClass = stored && objectOf<StorageClass>(stored);
   if (storageClass?.provisioner !== standbyProvisioner)
-    refuse(`there is no storageclass ${className} with the provisioner ${standbyProvisioner}`);
+    refuse(
+      `there is no storageclass ${className} with the provisioner ${standbyProvisioner}; only a backup and a restore make a volume local again`,
+    );
   const { claim, volume } = await readClaim(context, name);
   if (volume === undefined) refuse(`claim ${claimText(name)} has no data yet: create it again with this class`);
   settingsFor(claim.object, storageClass);

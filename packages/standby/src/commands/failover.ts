@@ -18,7 +18,7 @@ function whyNotWaiting({ nodes }: CommandContext, { primary, claim, final, stand
     return `node ${primary} has ${name}, and answers. To move it without a loss, run: revoada volume move ${name} --to NODE`;
   if (final !== undefined && standbys.some(({ snapshot }) => snapshot === final))
     return `a standby has every write to ${name}, and takes over when a pod needs it`;
-  return `a pod may still write to ${name} on node ${primary}. Wait for its session to end. ${ifGone(primary)}`;
+  return `a pod may still write to ${name} on node ${primary}, until the session ends or for as long as the pod is not replaced. ${ifGone(primary)}`;
 }
 
 function describeWait({ problems, claim, outage }: VolumeRecord): string {

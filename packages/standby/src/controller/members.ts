@@ -4,7 +4,6 @@ import { nodeOfClaim, type StorageClass, storageClassRef } from "@revoada/worklo
 import { controllerOf, type Node, type PersistentVolume, type Pod } from "@revoada/workload/objects";
 import { isInTopology, whyNotOn } from "@revoada/workload/unstable/volumes";
 import type { Member } from "../core/situation.ts";
-import { recordOf, recordRef } from "../records.ts";
 import type { ClusterCache } from "./cluster-cache.ts";
 import type { ControllerContext } from "./context.ts";
 
@@ -53,15 +52,10 @@ export function membersFor(
   id: string,
   volume: PersistentVolume,
   pods: readonly Pod[],
+  shared: ReadonlySet<string>,
 ): ReadonlyMap<string, Member> {
   const { cache } = context;
   const storageClass = cache.get<StorageClass>(storageClassRef(volume))?.object;
-  // The volume with the lowest id chooses, and the others follow it.
-  const [guide] = companionsOf(cache, pods, id)
-    .filter((other) => other < id)
-    .toSorted();
-  const guided = recordOf(cache.informer.get(recordRef(guide ?? "")));
-  const shared = new Set([guided?.primary, ...(guided?.standbys ?? []).map(({ node }) => node)]);
   const members = context.nodes.list().map(({ id: nodeId, name, isAlive }): Member => {
     const node = cache.get<Node>({ kind: "Node", name })?.object;
     const absence = context.awayMs(name) < lostAfterMs ? "away" : "lost";

@@ -2,10 +2,11 @@ import { privateKey } from "@revoada/fabric/objects";
 import { workloadKeys } from "@revoada/workload";
 import { claimRange, parseClaim, sessionKey, subjectOfKey } from "@revoada/workload/conventions";
 import { objectOf, type PersistentVolume, type Pod, singletonAnnotation } from "@revoada/workload/objects";
-import { chooseStandbys } from "../core/choice.ts";
+import { chooseStandbys, sharedNodes } from "../core/choice.ts";
 import { holdersOf, type VolumeRecord } from "../core/record.ts";
 import type { Report } from "../core/report.ts";
 import type { Situation } from "../core/situation.ts";
+import { recordOf, recordRef } from "../records.ts";
 import type { ControllerContext } from "./context.ts";
 import { companionsOf, membersFor } from "./members.ts";
 
@@ -31,8 +32,13 @@ export class Observer {
     const pods = cache.podsOf(volume).flatMap(({ object }) => (object.metadata.deletionTimestamp ? [] : [object]));
     const granted = cache.attachedTo(volume);
     const attachedTo = granted.includes(primary) ? primary : granted[0];
-    const members = membersFor(this.#context, id, volume, pods);
-    const needsConsent = this.#needsConsent(pods, id);
+    const companions = companionsOf(cache, pods, id).flatMap(
+      (other) => recordOf(cache.informer.get(recordRef(other))) ?? [],
+    );
+    const shared = sharedNodes(record, companions, (other, node) => this.#refusals.has(`${other} ${node}`));
+    const members = membersFor(this.#context, id, volume, pods, shared);
+    const isScattered = companions.length > 0 && !record.standbys.some(({ node }) => shared.has(node));
+    const needsConsent = isScattered ? "no standby has all volumes of its pod" : this.#needsConsent(pods, id);
     const hasSessionEnded = attachedTo !== primary && (await this.#hasSessionEnded(record));
     const asked = record.isSearching ? [...members.keys()] : holdersOf(record);
     const others = await peers.reports(

@@ -96,6 +96,9 @@ async function steer(
   ];
   if (!(await commit(context, changes))) return conflictMs;
   if (decision.record.primary !== record.primary) announce(context, subject, record.primary, decision);
+  const message = situation.reports.get(record.primary)?.growthFailure;
+  if (message !== undefined && subject.claim !== undefined)
+    context.event({ about: subject.claim.object, type: "Warning", reason: "VolumeResizeFailed", message });
   const isUndecided = !situation.reports.has(record.primary) && decision.record.outage === undefined;
   return isUndecided || record.move !== undefined ? urgentMs : calmMs;
 }

@@ -11,6 +11,23 @@ function canServe(record: VolumeRecord, member: Member, situation: Situation): b
   return member.standing === "alive" && member.isEligible;
 }
 
+/**
+ * The nodes that a volume should share with the other volumes of its pods. The one with the lowest id chooses, and the others follow it. It gives
+ * way to one that its standby has refused.
+ */
+export function sharedNodes(
+  record: VolumeRecord,
+  companions: readonly VolumeRecord[],
+  isRefused: (id: string, node: string) => boolean,
+): ReadonlySet<string> {
+  const nodesOf = ({ primary, standbys }: VolumeRecord): string[] => [primary, ...standbys.map(({ node }) => node)];
+  const own = nodesOf(record);
+  const sorted = companions.toSorted((one, other) => (one.id < other.id ? -1 : 1));
+  const guide = sorted.find(({ id }) => id < record.id || own.some((node) => isRefused(id, node)));
+  if (guide !== undefined) return new Set(nodesOf(guide));
+  return new Set(own.filter((node) => companions.length > 0 && companions.every((one) => nodesOf(one).includes(node))));
+}
+
 /** The first difference decides, and lower is better. */
 function costsOf(record: VolumeRecord, member: Member, zones: ReadonlySet<string>, situation: Situation): number[] {
   const present = standbyOn(record, member.name);

@@ -13,6 +13,8 @@ function nameOf({ claim }: VolumeRecord): string {
 
 function describeAbsence(record: VolumeRecord, situation: Situation): string {
   const node = `node ${record.primary}`;
+  if (!situation.members.has(record.primary))
+    return `${node} had the newest data of ${nameOf(record)}, and is no member`;
   if (primaryState(record, situation) === "silent")
     return `waiting for ${node}, which has the newest data of ${nameOf(record)}`;
   const refusal = situation.reports.get(record.primary)?.refusal;

@@ -196,8 +196,9 @@ export class Holder {
     try {
       this.#hasPool = (await pools.ids()).includes(this.#id);
       if (!this.#hasPool && sizeBytes !== undefined) {
-        await pools.create(this.#id, sizeBytes);
+        // Otherwise a deletion meanwhile would count as done, and leave the pool behind.
         this.#hasPool = true;
+        await pools.create(this.#id, sizeBytes);
       }
       const pool = await pools.open(this.#id);
       this.#store = pool && new Store(pool, await pool.read());

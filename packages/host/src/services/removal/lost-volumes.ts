@@ -1,9 +1,17 @@
 import { backupStateKey } from "@revoada/backup/service";
 import type { NodeId } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
-import { isTrusted } from "@revoada/pod-host/volumes";
-import { nodeOfClaim, nodeOfVolume, type PersistentVolume, placeOfVolume } from "@revoada/workload/conventions";
-import type { PersistentVolumeClaim } from "@revoada/workload/objects";
+import { claimText, isTrusted } from "@revoada/pod-host/volumes";
+import {
+  nodeOfClaim,
+  nodeOfVolume,
+  nodesOfStandby,
+  type PersistentVolume,
+  placeOfVolume,
+  primaryOf,
+  volumeWaitAnnotation,
+} from "@revoada/workload/conventions";
+import { type PersistentVolumeClaim, toAcceptLoss } from "@revoada/workload/objects";
 import type { CoreContext } from "../../service.ts";
 import { ownVolumesProtocol } from "./protocol.ts";
 import type { LastBackup, LostVolume } from "./reports.ts";
@@ -21,6 +29,24 @@ async function readBackups({ catalog }: Stored): Promise<Backups> {
   return (uid) => copies?.[uid] ?? (copies === undefined && success !== undefined ? "unknown" : "none");
 }
 
+function claimOf({ spec }: PersistentVolume): { readonly namespace: string; readonly name: string } {
+  const { namespace = "default", name = "" } = spec?.claimRef ?? {};
+  return { namespace, name };
+}
+
+/** True for a standby volume that another node can take over, if need be with an operator's consent. */
+function hasCopy(volume: PersistentVolume): boolean {
+  const wait = volume.metadata.annotations?.[volumeWaitAnnotation] ?? "";
+  return nodesOfStandby(volume).length > 1 || wait.endsWith(toAcceptLoss(claimOf(volume)));
+}
+
+/** The claims whose standby volumes have this primary, and a copy. Undefined if there are none. */
+export async function copiedClaims(stored: Stored, node: string): Promise<readonly string[] | undefined> {
+  const all = await listAll<PersistentVolume>(stored, { group: "", kind: "PersistentVolume" });
+  const claims = all.filter((one) => primaryOf(one) === node && hasCopy(one)).map(claimOf);
+  return claims.length === 0 ? undefined : claims.map(claimText);
+}
+
 async function volumesOn(
   stored: Stored,
   node: string,
@@ -30,10 +56,10 @@ async function volumesOn(
   const homes = new Map(claims.map((claim) => [claim.metadata.uid, nodeOfClaim(claim)]));
   // A volume that allows several nodes has its data where its claim's first pod ran.
   const homeOf = (one: PersistentVolume): string | undefined => nodeOfVolume(one) ?? homes.get(one.spec?.claimRef?.uid);
-  // A standby volume counts while no other node can take it over.
   const all = await listAll<PersistentVolume>(stored, { group: "", kind: "PersistentVolume" });
   const lost = all
     .filter((one) => one.spec?.claimRef !== undefined && placeOfVolume(one) !== undefined && homeOf(one) === node)
+    .filter((one) => !hasCopy(one))
     .map(({ metadata, spec, status }): LostVolume => {
       const { namespace = "default", name = "" } = spec?.claimRef ?? {};
       const claim = status?.phase === "Released" ? undefined : { namespace, name };

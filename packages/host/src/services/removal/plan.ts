@@ -10,7 +10,7 @@ import { requireUnlimited, resolveNode } from "../../control/operator-control.ts
 import type { CoreContext } from "../../service.ts";
 import { quorumRemedy } from "../overview/overview.ts";
 import { requireSilence } from "./gone.ts";
-import { lostVolumes } from "./lost-volumes.ts";
+import { copiedClaims, lostVolumes } from "./lost-volumes.ts";
 import type { RemovalPlan, RemovalTarget } from "./reports.ts";
 import { attachmentKind, attachmentsOf, grantedIdsOf, listAll, type Stored, storedOn } from "./stored.ts";
 
@@ -53,6 +53,7 @@ export async function planRemoval(context: CoreContext, order: PlainValue): Prom
     ...target,
     isAlive: context.nodes.list().some((one) => one.id === id && one.isAlive),
     volumes: name === undefined ? [] : await lostVolumes(stored, name),
+    copied: name === undefined ? undefined : await copiedClaims(stored, name),
     attached: (await attachmentsOf(stored, target)).flatMap(({ spec }) => spec.source.persistentVolumeName ?? []),
     barePods: pods
       .filter((pod) => pod.spec.nodeName === name && isPodActive(pod) && !controllerOf(pod) && !isMirrorPod(pod))

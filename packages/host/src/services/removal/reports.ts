@@ -21,7 +21,9 @@ export interface RemovalTarget {
 export interface RemovalPlan extends RemovalTarget {
   readonly isAlive: boolean;
   readonly volumes: readonly LostVolume[];
-  /** The CSI and NFS volumes that it holds. */
+  /** The claims that go on with a standby copy, as `namespace/name`. */
+  readonly copied?: readonly string[] | undefined;
+  /** The CSI, NFS and standby volumes that it holds. */
   readonly attached: readonly string[];
   /** Its pods that no controller replaces, as `namespace/name`. */
   readonly barePods: readonly string[];
