@@ -28,7 +28,9 @@ test("a worker that could not run the pods gets no copy, and health says why the
   const now = situation(reports, {}, { b: { isRestricted: true, fitsPods: false } });
   expect(decide(recordWith({ standbys: [] }), now).record).toMatchObject({
     standbys: [],
-    problems: [{ message: "shop/db has 0 of 1 standbys; node c: btrfs-progs is not installed", failsHealth: true }],
+    problems: [
+      { message: "claim shop/db has 0 of 1 standbys; node c: btrfs-progs is not installed", failsHealth: true },
+    ],
   });
 });
 
@@ -68,4 +70,12 @@ test("the volumes of a pod follow the first, which gives way if its standby has 
   expect([...sharedNodes(first, [second], (id, node) => id === "pvc-2" && node === "b")]).toEqual(["a", "c"]);
   const onBoth = recordWith({ standbys: [{ node: "b" }, { node: "c" }] });
   expect([...sharedNodes(onBoth, [second], () => false)]).toEqual(["a", "c"]);
+});
+
+test("a former primary that was removed and joins again is told to set its writes aside", () => {
+  const joined = situation({ a: primary(5), b: standby(5) });
+  const removed = { ...joined, members: new Map([...joined.members].filter(([name]) => name !== "d")) };
+  const { record } = decide(recordWith({ forks: [{ node: "d" }] }), removed);
+  expect(record.retired).toEqual([]);
+  expect(decide(record, joined).record.retired).toEqual(["d"]);
 });

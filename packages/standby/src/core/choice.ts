@@ -1,5 +1,5 @@
 /** Which nodes keep the copies of a volume. */
-import { standbyOn, type VolumeRecord } from "./record.ts";
+import { holdersOf, standbyOn, type VolumeRecord } from "./record.ts";
 import { isWilling, type Member, primaryState, type Situation } from "./situation.ts";
 
 function canServe(record: VolumeRecord, member: Member, situation: Situation): boolean {
@@ -92,15 +92,18 @@ export function withStandbys(record: VolumeRecord, situation: Situation): Volume
   };
 }
 
-/** Forgets the nodes that have cleaned up or left the cluster. */
-export function withoutFinished(record: VolumeRecord, { members, reports }: Situation): VolumeRecord {
+/** Forgets the nodes that have cleaned up or left the cluster. A former primary is remembered: it may join again, with writes to set aside. */
+export function withoutFinished(record: VolumeRecord, situation: Situation): VolumeRecord {
+  const { members, reports } = situation;
+  const formers = primaryState(record, situation) === "sound" ? record.forks.map(({ node }) => node) : [];
+  const retired = [...record.retired, ...formers.filter((node) => !holdersOf(record).includes(node))];
   const hasLiveFiles = (node: string): boolean => {
     const report = reports.get(node);
     return report === undefined || report.refusal !== undefined || report.live !== undefined;
   };
   return {
     ...record,
-    retired: record.retired.filter((node) => members.has(node) && reports.get(node)?.hasPool !== false),
-    forks: record.forks.filter(({ node }) => members.has(node) && hasLiveFiles(node)),
+    retired: retired.filter((node) => members.has(node) && reports.get(node)?.hasPool !== false),
+    forks: record.forks.filter(({ node }) => hasLiveFiles(node)),
   };
 }

@@ -68,7 +68,7 @@ function shortage(record: VolumeRecord, { reports }: Situation): string | undefi
   const [reason = "no other node can keep one"] = [...reports].flatMap(([node, { refusal }]) =>
     refusal === undefined || standbyOn(record, node) !== undefined ? [] : [`node ${node}: ${refusal}`],
   );
-  return `${nameOf(record)} has ${standbys.length} of ${settings.copies} standbys; ${reason}`;
+  return `claim ${nameOf(record)} has ${standbys.length} of ${settings.copies} standbys; ${reason}`;
 }
 
 function faultsOf(record: VolumeRecord, situation: Situation): readonly (string | undefined)[] {
@@ -78,9 +78,10 @@ function faultsOf(record: VolumeRecord, situation: Situation): readonly (string 
   const state = primaryState(record, situation);
   if (state === "damaged" || (state === "silent" && isAway)) return [describeAbsence(record, situation)];
   const failure = situation.reports.get(record.primary)?.failure;
-  if (failure !== undefined) return [`${nameOf(record)} on node ${record.primary}: ${failure}`];
+  if (failure !== undefined) return [`claim ${nameOf(record)} on node ${record.primary}: ${failure}`];
   const ofGrowth = [...situation.reports].map(
-    ([node, { growthFailure }]) => growthFailure && `${nameOf(record)} cannot grow on node ${node}: ${growthFailure}`,
+    ([node, { growthFailure }]) =>
+      growthFailure && `claim ${nameOf(record)} cannot grow on node ${node}: ${growthFailure}`,
   );
   return [
     shortage(record, situation),
@@ -104,7 +105,7 @@ function noticesOf(record: VolumeRecord, situation: Situation): readonly string[
   const obstacle = whyNoFailover(record, situation);
   if (obstacle !== undefined) notices.push(`a failover of ${name} may need an operator: ${obstacle}`);
   if ((situation.reports.get(record.primary)?.usedBytes ?? 0) > nearlyFull * record.sizeBytes)
-    notices.push(`${name} is over ${100 * nearlyFull} % full: raise the claim's request`);
+    notices.push(`claim ${name} is over ${100 * nearlyFull} % full: raise the claim's request`);
   for (const node of holdersOf(record)) {
     const path = situation.reports.get(node)?.setAside.at(-1);
     if (path === undefined) continue;
