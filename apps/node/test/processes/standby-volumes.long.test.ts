@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { unmountBelow } from "@revoada/fabric/runtime";
 import type { VolumeLine } from "@revoada/host/client";
 import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -194,3 +195,37 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
     await expect.poll(async () => (await inPod("xargs </data/notes")).out, patiently).toContain("start a stop a start");
   });
 });
+
+test.skipIf(!canRun)(
+  "a standby volume is found by a new cluster, and fails over if its disk is gone after a reboot",
+  { timeout: 420_000 },
+  async () => {
+    const { cluster, a, b, c, apply, inPod, health, expectNotes, expectCopy } = await start();
+    await apply({ ...storageClass, parameters: { interval: "1s" } });
+    await apply(writer("standby"));
+    await expectNotes("start c");
+    await expectCopy("c", "a");
+    await a.run(`snapshot save ${cluster.folder}/saved.rvds`);
+    for (const machine of [c, b, a]) await machine.stop();
+    for (const machine of [a, c]) await machine.run("reset");
+    await a.up(...cluster.founding("solo"));
+    await a.until(({ consensus }) => consensus.quorum);
+    await cluster.join(c, a);
+    await a.run(`snapshot restore ${cluster.folder}/saved.rvds`);
+    await cluster.login(a);
+    await expectNotes("start c stop c start c");
+    await expectCopy("c", "a");
+
+    // A planned stop keeps the session, so the pod stays on its node.
+    await c.stop();
+    await c.daemon.endPrograms();
+    await unmountBelow(join(c.directory, "standby/pools"));
+    for (const pool of poolsOn(c)) rmSync(pool);
+    await c.up();
+    await expect.poll(health, patiently).toMatch(/its pool is gone.*--accept-loss/);
+    await a.run("volume failover data-db-0 --accept-loss");
+    await expect
+      .poll(async () => (await inPod("xargs </data/notes")).out, patiently)
+      .toMatch(/^start c stop c .*start [ac]$/);
+  },
+);

@@ -12,8 +12,10 @@ function isWaiting({ outage, isSearching }: VolumeRecord): boolean {
   return outage !== undefined || isSearching;
 }
 
-function whyNotWaiting({ nodes }: CommandContext, { primary, claim, final, standbys }: VolumeRecord): string {
+function whyNotWaiting({ nodes }: CommandContext, { primary, claim, final, standbys, problems }: VolumeRecord): string {
   const name = claimText(claim);
+  const lack = problems.find(({ message }) => message.startsWith(`node ${primary} lacks`));
+  if (lack !== undefined) return `${lack.message}, and a pod there still has it mounted. Delete that pod first`;
   if (nodes.list().some((node) => node.name === primary && node.isAlive))
     return `node ${primary} has ${name}, and answers. To move it without a loss, run: revoada volume move ${name} --to NODE`;
   if (final !== undefined && standbys.some(({ snapshot }) => snapshot === final))

@@ -70,10 +70,12 @@ export class ClusterCache {
     return this.get({ kind: "PersistentVolumeClaim", ...name });
   }
 
-  /** An operator may have made a second PersistentVolume for the data, to give it to a new claim. The newest counts. */
+  /** An operator may have made a second PersistentVolume for the data, to give it to a new claim. That counts once the first has lost its claim. */
   volumeWith(id: string): Stored<PersistentVolume> | undefined {
-    const [stored] = this.#volumesById(id).toSorted((one, other) => other.createRevision - one.createRevision);
-    return stored && typed(stored);
+    const volumes = this.#volumesById(id)
+      .toSorted((one, other) => one.createRevision - other.createRevision)
+      .map((stored) => typed<PersistentVolume>(stored));
+    return volumes.find(({ object }) => this.claimOf(object) !== undefined) ?? volumes.at(-1);
   }
 
   claimOf({ spec }: PersistentVolume): Stored<PersistentVolumeClaim> | undefined {

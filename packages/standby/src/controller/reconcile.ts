@@ -123,6 +123,8 @@ export async function reconcile(
   const volume = cache.volumeWith(id);
   if (volume === undefined) {
     if (before === undefined) return undefined;
+    // A search that has found nothing has nothing to remember.
+    if (before.isSearching && before.term === 1) return finish(changeTo(undefined));
     const problems = [unusedPoolProblem(id, `the former data of ${claimText(before.claim)}`)];
     return finish(changeTo({ ...before, problems }));
   }

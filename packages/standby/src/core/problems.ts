@@ -125,6 +125,6 @@ export function problemsOf(record: VolumeRecord, situation: Situation): readonly
 
 /** For data that a restore has replaced, or whose PersistentVolume was deleted. */
 export function unusedPoolProblem(id: string, subject: string): Problem {
-  const message = `no volume uses ${subject}. To delete it, run: revoada volume discard --pool ${id}`;
+  const message = `no volume uses ${subject}. It may hold the only copy of its data. If you will not restore or reuse it, run: revoada volume discard --pool ${id}`;
   return { message, failsHealth: false };
 }

@@ -36,7 +36,7 @@ export function whyUncertain(record: VolumeRecord, situation: Situation): string
     if (report.hasPool && report.refusal !== undefined) return `node ${name} cannot open its pool`;
   }
   const newest = newestHolder(situation);
-  if (newest === undefined) return "no node has any";
+  if (newest === undefined) return `no node has the pool ${record.id}`;
   if (newest.report.live === undefined) return `node ${newest.node} has only a copy`;
   const isHearsay = newest.node !== record.primary && members.get(newest.node)?.isRestricted === true;
   return isHearsay ? `node ${newest.node} says that it has it, and has only a worker token` : undefined;

@@ -176,7 +176,7 @@ export class Holder {
       return idleMs;
     }
     const needsPool = part === "standby" || (part === "primary" && record?.origin !== undefined);
-    const store = this.#store ?? (await this.#open(needsPool ? record?.sizeBytes : undefined));
+    const store = this.#store ?? (await this.#open(part, needsPool ? record?.sizeBytes : undefined));
     if (record === undefined || store === undefined || part === "none" || record.term < store.state.term) return idleMs;
     if (record.term > store.state.term) await store.exclusively(() => this.#noteTerm(store, record));
     const { live } = store.contents;
@@ -191,7 +191,7 @@ export class Holder {
   }
 
   /** Creates the pool if it is given a size. */
-  async #open(sizeBytes: number | undefined): Promise<Store | undefined> {
+  async #open(part: Part, sizeBytes: number | undefined): Promise<Store | undefined> {
     const { pools } = this.#context;
     try {
       this.#hasPool = (await pools.ids()).includes(this.#id);
@@ -201,6 +201,9 @@ export class Holder {
         await pools.create(this.#id, sizeBytes);
       }
       const pool = await pools.open(this.#id);
+      // Its disk may be mounted later.
+      if (pool === undefined && part === "primary")
+        throw new VolumeError("VOLUME_NOT_FOUND", (await pools.refusal(0)) ?? "its pool is gone");
       this.#store = pool && new Store(pool, await pool.read());
       this.#refusal = undefined;
       return this.#store;

@@ -3,9 +3,10 @@ import { fieldOf, unlessAborted, waitAtMost } from "@revoada/fabric/util";
 import { claimText, VolumeError } from "@revoada/pod-host/volumes";
 import { standbyProvisioner } from "@revoada/workload/conventions";
 import { volumeId } from "../core/parsers.ts";
-import { standbyOn } from "../core/record.ts";
+import { isAheadOf, standbyOn, type VolumeRecord } from "../core/record.ts";
 import type { Holder } from "./holder.ts";
 import type { Holders } from "./holders.ts";
+import type { PoolUser } from "./pool.ts";
 
 /** After this, the pod's status says what it waits for. */
 const mountWaitMs = 15_000;
@@ -26,6 +27,7 @@ function whyWaiting(holder: Holder, node: string): string {
   if (record === undefined) return "waiting for the leader to record the volume";
   const fault = record.problems.find(({ failsHealth }) => failsHealth)?.message;
   if (record.primary === node) {
+    if (record.outage !== undefined && fault !== undefined) return fault;
     const { refusal, failure = refusal } = holder.report();
     if (record.origin?.directory !== undefined) return failure ?? `copying the files of ${record.origin.directory}`;
     return failure ?? fault ?? "waiting for the leader to open the volume";
@@ -34,7 +36,25 @@ function whyWaiting(holder: Holder, node: string): string {
   return `this node has no copy. Run: revoada volume move ${claimText(record.claim)} --to ${node}`;
 }
 
-async function admit(holders: Holders, id: string, podUid: string, signal: AbortSignal): Promise<string> {
+async function release({ context }: Holders, holder: Holder, user: PoolUser): Promise<void> {
+  if (!holder.users.has(user.podUid)) return;
+  await context.pools.removeUser(user);
+  holder.users.delete(user.podUid);
+  holder.wake();
+}
+
+function lacksData({ store }: Holder, record: VolumeRecord): boolean {
+  return store?.contents.live !== record.since || isAheadOf(record, store.state.newest);
+}
+
+async function admit(
+  holders: Holders,
+  id: string,
+  { pod, persistent }: VolumeRequest,
+  signal: AbortSignal,
+): Promise<string> {
+  const podUid = pod.uid;
+  const claim = claimText({ namespace: pod.namespace, name: persistent?.claimName ?? "" });
   const { clock, pools, node, tellController } = holders.context;
   const holder = holders.of(id);
   const register = async (): Promise<void> => {
@@ -45,6 +65,11 @@ async function admit(holders: Holders, id: string, podUid: string, signal: Abort
   while (clock.monotonicMs() < deadlineMs) {
     // A node that was away may still believe that it is the primary.
     const record = await holders.refresh(id, signal);
+    if (record !== undefined && claimText(record.claim) !== claim)
+      throw new VolumeError("VOLUME_REFUSED", `the pool ${id} belongs to claim ${claimText(record.claim)}`);
+    // A use from before a reboot would keep the volume on a node whose disk has not come back.
+    if (record !== undefined && !pod.isRunning && lacksData(holder, record))
+      await release(holders, holder, { id, podUid });
     const progressed = holder.progress.next(signal);
     const path = record && (await holder.primary?.admit(register));
     if (path !== undefined) return path;
@@ -64,7 +89,7 @@ async function mount(holders: Holders, request: VolumeRequest, signal: AbortSign
     const { store } = holder;
     const isMounted = request.pod.isRunning && holder.users.has(request.pod.uid);
     if (isMounted && store?.contents.live !== undefined) return { path: store.pool.pathOf(store.contents.live) };
-    return { path: await admit(holders, id, request.pod.uid, signal), needsOwnership: true };
+    return { path: await admit(holders, id, request, signal), needsOwnership: true };
   } finally {
     holder.waiters -= 1;
     holder.wake();
@@ -76,12 +101,7 @@ export function standbyMounter(holders: Holders): VolumeMounter {
   return {
     mount: (request, { signal }) => mount(holders, request, signal),
     async unmount(podUid) {
-      for (const [id, holder] of holders.all) {
-        if (!holder.users.has(podUid)) continue;
-        await holders.context.pools.removeUser({ id, podUid });
-        holder.users.delete(podUid);
-        holder.wake();
-      }
+      for (const [id, holder] of holders.all) await release(holders, holder, { id, podUid });
     },
     pods: async () => [...new Set(holders.all.values().flatMap(({ users }) => users))],
     [Symbol.asyncDispose]: async () => undefined,

@@ -1,6 +1,7 @@
 import { attachedVolumeAnnotation, grantedAnnotation } from "../../contract/external-volume.ts";
 import { asSingleton, isSingletonPod } from "../../contract/pod-marks.ts";
 import { machineIdsOf } from "../../contract/registered-node.ts";
+import { standbyProvisioner } from "../../contract/standby-volume.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import { refOf } from "../../helpers/objects.ts";
 import { isPodFinished } from "../../helpers/pods.ts";
@@ -82,6 +83,8 @@ class NodeVolumes {
   /** The new machine cannot speak for the mounts of the old one, and a detach is no fence: attachers take the node's id from its present CSINode. */
   #withhold(name: string, attachment: VolumeAttachment, users: readonly { pod: Pod; use: ExternalUse }[]): void {
     this.#granted.delete(name);
+    // The old machine can write only to its own disk.
+    if (name.startsWith(`${standbyProvisioner}/`)) return this.#plan.remove(attachment);
     const writers = users.filter(({ use }) => isSingleWriter(use.claim));
     if (writers.length === 0 && users.length > 0) this.#plan.remove(attachment);
     for (const { pod, use } of writers)
