@@ -87,7 +87,7 @@ export class Server extends Machine {
 
   /** True if a program runs with these words among its arguments. */
   isRunning(program: string, ...words: readonly string[]): boolean {
-    const processes = `/proc/${this.pid}/root/proc`;
+    const processes = join("/proc", String(this.pid), "root", "proc");
     return readdirSync(processes)
       .filter((entry) => /^\d+$/.test(entry))
       .map((entry) => commandLineOf(join(processes, entry)))
