@@ -1,6 +1,5 @@
 import { type Aim, atLeast, atMost } from "./aim.ts";
 import type { ChainFigures } from "./chain/chain.ts";
-import { faceAims } from "./faces/tables.ts";
 import type { Figures } from "./figures.ts";
 import type { Phase } from "./snapshot/replica.ts";
 import { distribution } from "./statistics.ts";
@@ -144,7 +143,6 @@ const parts = [
   readAims,
   failoverAims,
   growthAims,
-  faceAims,
   groupsAims,
   masterAims,
   snapshotAims,

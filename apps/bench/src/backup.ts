@@ -4,9 +4,10 @@ import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { until } from "@revoada/node/unstable/fleet";
-import { compiledMain, Daemons } from "./faces/daemons.ts";
+import { Daemons } from "./faces/daemons.ts";
 import { elapsedMs, residentBytesIn } from "./host.ts";
 import { TemporaryDirectory } from "./leftovers.ts";
+import { packagedCommand } from "./packaged.ts";
 import type { Scope } from "./scope.ts";
 import { figure, markdownTable, mebibytes, ratio, words } from "./table.ts";
 
@@ -63,13 +64,7 @@ async function rowsFor(megabytes: number, folder: string): Promise<string[][]> {
   ]);
   await daemons.form();
   const [master, holder] = daemons.fleet.daemons;
-  const revoada = (line: string) => [
-    process.execPath,
-    compiledMain,
-    ...line.split(" "),
-    "--data-dir",
-    master?.directory ?? "",
-  ];
+  const revoada = (line: string) => [packagedCommand(), ...line.split(" "), "--data-dir", master?.directory ?? ""];
   const restic = (line: string) =>
     `restic -q -r ${folder}/plain -p ${folder}/password --cache-dir ${folder}/cache ${line}`.split(" ");
   writeFileSync(join(folder, "password"), "benchmark");

@@ -1,14 +1,21 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { bundleMain } from "./packaged.ts";
 import { suites } from "./sections.ts";
 
 /** The parsed command line. */
 export interface Command {
   readonly sections: readonly string[];
   readonly quick: boolean;
-  /** For each fault of the suites that cause faults. */
+  /** Of each load or fault. */
   readonly rounds?: number;
   /** Time limit of the run. */
   readonly limitMs: number;
+  /** Measured instead of the working tree. */
+  readonly bundle?: string;
+  /** A bundle that takes turns with the measured build. */
+  readonly before?: string;
   readonly json?: string;
   readonly plots?: string;
   readonly report?: string;
@@ -26,7 +33,9 @@ export const usage: string = `Usage: pnpm bench [SUITE…] [flags]
 
   --only SECTION,…    measure only these sections
   --quick             a short run
-  --rounds N          the rounds for each fault, in suites such as workloads and volumes
+  --rounds N          the rounds of each load or fault
+  --bundle DIRECTORY  start daemons from this output of "pnpm bundle" instead of the working tree
+  --before DIRECTORY  let such a bundle take turns too, in faces, k8s, etcd and nomad
   --json FILE         merge the figures into this file
   --from FILE         render the figures of this file without measuring
   --plots DIRECTORY   write the charts
@@ -64,6 +73,8 @@ export function parseCommand(args: readonly string[]): Command {
         quick: { type: "boolean", default: false },
         rounds: { type: "string" },
         only: { type: "string" },
+        bundle: { type: "string" },
+        before: { type: "string" },
         json: { type: "string" },
         plots: { type: "string" },
         report: { type: "string" },
@@ -79,6 +90,11 @@ export function parseCommand(args: readonly string[]): Command {
   if (!(limitMs > 0)) throw new UsageError(`--limit-seconds is ${JSON.stringify(limit)}, expected a number above 0`);
   if (rounds !== undefined && !/^[1-9]\d*$/.test(rounds))
     throw new UsageError(`--rounds is ${JSON.stringify(rounds)}, expected a whole number above 0`);
+  for (const flag of ["bundle", "before"] as const) {
+    const directory = given[flag];
+    if (directory !== undefined && !existsSync(join(directory, bundleMain)))
+      throw new UsageError(`--${flag} is ${JSON.stringify(directory)}, expected the output of "pnpm bundle"`);
+  }
   const sections = sectionsOf(parsed.positionals, only);
   return { ...given, sections, limitMs, ...(rounds === undefined ? {} : { rounds: Number(rounds) }) };
 }

@@ -1,6 +1,5 @@
 import { isRecord } from "@revoada/fabric/util";
 import type { ChainFigures } from "./chain/chain.ts";
-import type { FaceFigures } from "./faces/faces.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
 import type { SimulatedSize } from "./gossip/spread.ts";
 import type { FleetFigures } from "./groups/groups.ts";
@@ -41,7 +40,6 @@ export interface Figures {
   readonly failover?: FailoverFigures;
   readonly growth?: readonly Growth[];
   readonly catchUp?: CatchUp;
-  readonly faces?: FaceFigures;
   readonly groups?: readonly FleetFigures[];
   readonly losses?: readonly LossFigures[];
   readonly masters?: readonly MasterFigures[];

@@ -1,3 +1,4 @@
+import { elapsedMs } from "./host.ts";
 import { percentile } from "./statistics.ts";
 
 /** The result of a load run. Latencies are in milliseconds. */
@@ -91,4 +92,14 @@ export async function runCallers(
     p99Ms: percentile(sorted, 0.99),
     p999Ms: percentile(sorted, 0.999),
   };
+}
+
+/** Makes `count` calls, `callers` at a time, and returns the calls per second. Rejects if one fails. */
+export async function runBurst(count: number, callers: number, call: () => Promise<unknown>): Promise<number> {
+  let begun = 0;
+  const caller = async (): Promise<void> => {
+    while (begun++ < count) await call();
+  };
+  const tookMs = await elapsedMs(() => Promise.all(Array.from({ length: callers }, caller)));
+  return (1000 * count) / tookMs;
 }

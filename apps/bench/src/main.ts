@@ -11,6 +11,7 @@ import { parseFigures, type Conditions, type Figures } from "./figures.ts";
 import { fileSystemOf, say } from "./host.ts";
 import { boundRun } from "./leftovers.ts";
 import { parseCommand, usage, UsageError, type Command } from "./command.ts";
+import { chooseBundle } from "./packaged.ts";
 import { plotsOf } from "./plots.ts";
 import { renderReport } from "./report.ts";
 import { measureSection } from "./sections.ts";
@@ -70,7 +71,7 @@ class Run {
     const { sections, quick, rounds } = this.#command;
     const etcd = etcdVersion();
     const serf = sections.includes("detection") ? serfVersion() : undefined;
-    const scope: Scope = { quick, rounds, etcd, serf, say };
+    const scope: Scope = { quick, rounds, before: this.#command.before, etcd, serf, say };
     if (etcd === undefined) say("NO etcd ON THE PATH: its columns stay empty, and nothing is compared with it");
     if (sections.includes("detection") && serf === undefined)
       say("NO serf ON THE PATH: its row stays empty, and nothing is compared with it");
@@ -112,6 +113,7 @@ class Run {
 async function main(): Promise<void> {
   if (process.argv.includes("--help")) return void process.stdout.write(usage);
   const command = parseCommand(process.argv.slice(2));
+  if (command.bundle !== undefined) chooseBundle(command.bundle);
   const run = new Run(command);
   if (command.from !== undefined) return run.deliver();
   const unbound = boundRun(command.limitMs, say, () => run.deliver());

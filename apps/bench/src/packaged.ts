@@ -1,10 +1,15 @@
 /** The program as users get it. */
-import { execFile } from "node:child_process";
-import { join } from "node:path";
+import { execFile, execFileSync } from "node:child_process";
+import { chmodSync, cpSync, existsSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { promisify } from "node:util";
+import { TemporaryDirectory } from "./leftovers.ts";
 
-const builder = join(import.meta.dirname, "../../../tools/package/main.ts");
 const bundler = join(import.meta.dirname, "../../../tools/package/bundle-main.ts");
+const launcher = join(import.meta.dirname, "../../../tools/package/revoada.sh");
+
+/** The main file, within a bundle. */
+export const bundleMain = "node_modules/@revoada/node/dist/main.js";
 
 /** The paths of a package's command and of its Node. */
 export interface Installation {
@@ -12,17 +17,41 @@ export interface Installation {
   readonly node: string;
 }
 
-/** Builds the archive of the working tree and unpacks it into `directory`. */
-export async function installPackage(directory: string): Promise<Installation> {
-  const run = promisify(execFile);
-  const { stdout } = await run(process.execPath, [builder, "--quick", "--format", "tar.gz", "--output", directory]);
-  await run("tar", ["-xzf", stdout.trim(), "--strip-components", "1", "--no-same-owner", "-C", directory]);
-  return { command: join(directory, "revoada"), node: join(directory, "node") };
+let chosenBundle: string | undefined;
+const commands = new Map<string | undefined, string>();
+
+/** Makes this run measure a bundle instead of the working tree. */
+export function chooseBundle(directory: string): void {
+  chosenBundle = resolve(directory);
 }
 
-/** Bundles the working tree into `directory`, unless the tests have a bundle already. Resolves with its main file. */
+/** An unpacked archive keeps its own command and Node. Every installation begins with an empty code cache. */
+function install(directory: string, source: string | undefined): Installation {
+  if (source === undefined) execFileSync(process.execPath, [bundler, directory]);
+  else cpSync(source, directory, { recursive: true, filter: (path) => path !== join(source, "cache") });
+  const command = join(directory, "revoada");
+  const node = join(directory, "node");
+  cpSync(launcher, command, { force: false });
+  chmodSync(command, 0o755);
+  if (!existsSync(node)) symlinkSync(process.execPath, node);
+  return { command, node };
+}
+
+/** Installs the measured build into `directory`. */
+export async function installPackage(directory: string): Promise<Installation> {
+  return install(directory, chosenBundle);
+}
+
+/** The command of a bundle, by default of the measured build. It is installed at first use, and removed at the end of the run. */
+export function packagedCommand(source: string | undefined = chosenBundle): string {
+  const command = commands.get(source) ?? install(new TemporaryDirectory("package").path, source).command;
+  commands.set(source, command);
+  return command;
+}
+
+/** Bundles the working tree into `directory`, unless the run or the tests have a bundle already. Resolves with its main file. */
 export async function bundle(directory: string): Promise<string> {
-  const existing = process.env["BUNDLED_PROGRAM"];
+  const existing = chosenBundle === undefined ? process.env["BUNDLED_PROGRAM"] : join(chosenBundle, bundleMain);
   if (existing !== undefined) return existing;
   const { stdout } = await promisify(execFile)(process.execPath, [bundler, directory]);
   return stdout.trim();

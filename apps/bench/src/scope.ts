@@ -2,8 +2,10 @@
 export interface Scope {
   /** Fewer, shorter runs, as a smoke test. */
   readonly quick: boolean;
-  /** Overrides the rounds for each fault, in suites such as `workloads` and `volumes`. */
+  /** Overrides the rounds of each load or fault. */
   readonly rounds?: number | undefined;
+  /** The bundle of another build, which takes turns with the measured one. */
+  readonly before?: string | undefined;
   /** The version of etcd on the path; undefined if there is none. */
   readonly etcd: string | undefined;
   /** The version of serf on the path; undefined if there is none. */

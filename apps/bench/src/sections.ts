@@ -1,5 +1,4 @@
 import { measureChains } from "./chain/chain.ts";
-import { measureFaces } from "./faces/faces.ts";
 import type { Figures } from "./figures.ts";
 import { measureDetection } from "./gossip/detection.ts";
 import { measureSpreads } from "./gossip/spread.ts";
@@ -31,7 +30,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     growth: async (scope) => ({ growth: await measureGrowth(scope) }),
     "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
   },
-  faces: { faces: async (scope) => ({ faces: await measureFaces(scope) }) },
+  faces: table("faces", () => import("./faces/faces.ts")),
   etcd: {
     ...table("etcd-calls", async () => ({ measure: (await import("./etcd/suite.ts")).measureCalls })),
     ...table("etcd-kills", async () => ({ measure: (await import("./etcd/suite.ts")).measureKills })),
@@ -56,7 +55,6 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   },
   nomad: {
     ...table("nomad", () => import("./nomad/suite.ts")),
-    ...table("nomad-writes", () => import("./nomad/writes.ts")),
   },
   volumes: {
     ...table("volumes", () => import("./volumes/failover.ts")),
@@ -69,8 +67,6 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   supervisor: table("supervisor", () => import("./supervisor.ts")),
   k8s: {
     ...table("k8s", () => import("./k8s/suite.ts")),
-    ...table("k8s-writes", () => import("./k8s/writes.ts")),
-    ...table("k8s-upstream", () => import("./k8s/upstream.ts")),
   },
   scale: {
     ...table("scale-30", async () => (await import("./scale/suite.ts")).withWorkers(30)),

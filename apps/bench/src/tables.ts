@@ -1,7 +1,6 @@
 /** Renders results as Markdown tables. */
 import { aimsTable } from "./aims.ts";
 import { chainsTable } from "./chain/chain.ts";
-import { compactingTable, faceCostsTable, facesTable } from "./faces/tables.ts";
 import type { Conditions, Figures } from "./figures.ts";
 import type { DetectionFigures } from "./gossip/detection.ts";
 import type { SimulatedSize } from "./gossip/spread.ts";
@@ -246,7 +245,7 @@ export type NamedTable = readonly [caption: string, markdown: string | undefined
 
 /** Every table, those that these figures do not fill too. */
 export function tablesOf(figures: Figures): readonly NamedTable[] {
-  const { commits, reads, failover, growth, catchUp, faces, groups, losses, masters, snapshots, chain } = figures;
+  const { commits, reads, failover, growth, catchUp, groups, losses, masters, snapshots, chain } = figures;
   const { requests, bulk, channels, hostile, detection, spread } = figures;
   const programs = ["bare", "leader", "follower", "etcd"];
   return [
@@ -260,9 +259,6 @@ export function tablesOf(figures: Figures): readonly NamedTable[] {
     ["Time without writes", failover && failoverTable(failover), "failover.svg"],
     ["Memory and restart", growth && growthTable(growth), "restart.svg", "memory.svg"],
     ["A follower catches up", catchUp && catchUpTable(catchUp)],
-    ["Writes and reads per second through a daemon, and p50", faces && facesTable(faces)],
-    ["CPU seconds per 100,000 writes, leader's / all members', and RSS", faces && faceCostsTable(faces)],
-    ["The same while history is compacted", faces?.compacting && compactingTable(faces)],
     ["Many groups in one process", groups && groupsTable(groups)],
     ["Losing the leader of five daemons", losses && lossesTable(losses)],
     ["Replacing a master of seven daemons", masters && mastersTable(masters), "masters.svg"],

@@ -1,4 +1,6 @@
 /** Compared programs take turns in rounds, so that background load affects all of them alike. */
+import { until } from "@revoada/node/unstable/fleet";
+import { pause } from "./host.ts";
 import type { PeerProcess } from "./peer-process.ts";
 import type { LoadOptions, LoadResult } from "./load.ts";
 import { median, medians } from "./statistics.ts";
@@ -16,6 +18,19 @@ export interface Turn extends LoadResult {
 
 /** A process whose CPU time and memory are measured. */
 export type Member = Pick<PeerProcess, "cpuSeconds" | "residentBytes">;
+
+export function cpuSecondsOfAll(members: readonly Member[]): number {
+  return members.reduce((sum, member) => sum + member.cpuSeconds, 0);
+}
+
+/** Waits until the members together use less than a third of a core. */
+export async function untilIdle(members: readonly Member[], sampleMs: number): Promise<void> {
+  await until("the end of background work", 600_000, async () => {
+    const beforeSeconds = cpuSecondsOfAll(members);
+    await pause(sampleMs);
+    return 1_000 * (cpuSecondsOfAll(members) - beforeSeconds) < sampleMs / 3 || undefined;
+  });
+}
 
 /** One of the programs that take turns. */
 export interface Program {

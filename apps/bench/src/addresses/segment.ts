@@ -8,7 +8,7 @@ import { connectNode } from "@revoada/node";
 import { isWhole } from "@revoada/node/unstable/fleet";
 import { Machine, testImage } from "@revoada/runtime-cri/unstable/testing";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
-import { compiledMain } from "../faces/daemons.ts";
+import { packagedCommand } from "../packaged.ts";
 import { AddressRecord, nowMs, type Visit } from "./record.ts";
 
 const addresses = { revoada: "192.0.2.100", keepalived: "192.0.2.200" };
@@ -77,7 +77,7 @@ export class Server extends Machine {
   startNode(...flags: readonly string[]): Promise<void> {
     const up = `up --name n${this.#number} --listen 192.0.2.${this.#number}:7400 --resolv-conf /dev/null`.split(" ");
     const paths = ["--data-dir", this.dataDirectory, "--containers", this.socket];
-    return this.startService("revoada", [process.execPath, compiledMain, ...up, ...paths, ...flags]);
+    return this.startService("revoada", [packagedCommand(), ...up, ...paths, ...flags]);
   }
 
   /** With its default timing. */
@@ -137,7 +137,7 @@ export class Segment implements AsyncDisposable {
     await using node = await connectNode(first.dataDirectory);
     await this.until("three voters", async () => isWhole(await node.status(), 3));
     const pool = `address set --pool ${addresses.revoada} --api none --data-dir`.split(" ");
-    await first.run(process.execPath, compiledMain, ...pool, first.dataDirectory);
+    await first.run(packagedCommand(), ...pool, first.dataDirectory);
     for (const object of objects) await node.face.apply({ format: "json", body: Buffer.from(JSON.stringify(object)) });
     await this.untilSettled();
     this.#observe();

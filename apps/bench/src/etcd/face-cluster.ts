@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Fleet, stablePort, type Daemon } from "@revoada/node/unstable/fleet";
-import { compiledMain } from "../faces/daemons.ts";
 import { cpuSecondsOf, residentBytesOf } from "../host.ts";
 import { noteEnding, startOrDispose, TemporaryDirectory } from "../leftovers.ts";
 import type { ClientFiles } from "./client.ts";
@@ -14,12 +13,10 @@ const sourceMain = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@re
 
 /** How the daemons run. */
 export interface FaceClusterOptions {
-  readonly name?: string;
   /** Requires TLS and a client certificate. Default: open access over plain HTTP, as etcd's. */
   readonly tls?: boolean;
-  /** Default: compiled. */
-  readonly fromSources?: boolean;
-  readonly environment?: Readonly<Record<string, string>>;
+  /** Stands for `revoada`. Default: the sources. */
+  readonly command?: string;
 }
 
 /** Has a daemon write a certificate for all keys into `directory`. */
@@ -34,30 +31,25 @@ export async function issueCertificate(daemon: Daemon, directory: string): Promi
 
 /** Three daemons with the default strategy, each of which serves the etcd API. */
 export class FaceCluster extends Servers {
-  readonly name: string;
+  readonly name = "Revoada";
   readonly fleet: Fleet;
   readonly #directory = this.cleanup.use(new TemporaryDirectory("etcd-face")).path;
 
   private constructor(endpoints: readonly string[], options: FaceClusterOptions) {
     super();
-    const { name = "Revoada", tls = false, fromSources = false, environment = {} } = options;
-    const program = [
-      process.execPath,
-      ...(fromSources ? ["--conditions=@revoada/source", sourceMain] : [compiledMain]),
-    ];
+    const { tls = false, command } = options;
+    const program = command === undefined ? [process.execPath, "--conditions=@revoada/source", sourceMain] : [command];
     const fleet = new Fleet({
       directory: this.#directory,
       size,
       hostOf: (index) => ({
         program,
-        environment,
         // Linux schedules by session, and etcd's members share this one.
         detached: false,
         extraArguments: ["--face", `etcd?listen=${endpoints[index]}${tls ? "" : "&auth=off"}`],
       }),
     });
     for (const daemon of fleet.daemons) this.cleanup.defer(noteEnding(() => daemon.signal("SIGKILL")));
-    this.name = name;
     this.fleet = this.cleanup.use(fleet);
     this.members = fleet.daemons.map((daemon, index) => ({
       endpoint: endpoints[index] as string,

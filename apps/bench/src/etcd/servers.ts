@@ -1,4 +1,5 @@
 import { until } from "@revoada/node/unstable/fleet";
+import type { System } from "../bursts/plan.ts";
 import { hostMs, pause } from "../host.ts";
 import { Worker } from "../processes.ts";
 import type { Member, Program } from "../turns.ts";
@@ -50,6 +51,11 @@ export abstract class Servers<Kind extends Server = Server> implements AsyncDisp
       if (leader === undefined || statuses.some((status) => status.leaderId !== leaderId)) return undefined;
       return { leader, followers: this.members.filter((member) => member !== leader) };
     });
+  }
+
+  async system(): Promise<System> {
+    const { leader } = await this.whole();
+    return { access: { api: "etcd", endpoint: leader.endpoint, tls: this.tls }, members: this.members };
   }
 
   /** Callers of the leader. */

@@ -1,17 +1,14 @@
-import { fileURLToPath } from "node:url";
-import { Fleet, until } from "@revoada/node/unstable/fleet";
-import { cpuSecondsOf, pause, residentBytesOf } from "../host.ts";
-import { noteEnding } from "../leftovers.ts";
+import { type Daemon, Fleet } from "@revoada/node/unstable/fleet";
+import { cpuSecondsOf, residentBytesOf } from "../host.ts";
+import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
+import { packagedCommand } from "../packaged.ts";
 import { Worker } from "../processes.ts";
-import type { Member } from "../turns.ts";
+import { type Member, untilIdle } from "../turns.ts";
 import type * as Caller from "./caller.ts";
 
 const size = 3;
-export const compiledMain: string = fileURLToPath(
-  new URL("dist/main.js", import.meta.resolve("@revoada/node/package.json")),
-);
 
-/** Three compiled daemons, and a process of callers. */
+/** Three packaged daemons, and a process of callers. */
 export class Daemons implements AsyncDisposable {
   readonly caller: Worker<typeof Caller> = new Worker(new URL("./caller.ts", import.meta.url));
   readonly fleet: Fleet;
@@ -21,13 +18,10 @@ export class Daemons implements AsyncDisposable {
     directory: string,
     flags: readonly string[] | ((index: number) => readonly string[]) = [],
     strategy = "homelab",
-    packagedCommand?: string,
+    command: string = packagedCommand(),
   ) {
-    // A fleet shares a compile cache, which a daemon that npm has installed does not have. A package keeps its own.
-    const environment = packagedCommand === undefined ? { NODE_DISABLE_COMPILE_CACHE: "1" } : {};
-    const program = packagedCommand === undefined ? [process.execPath, compiledMain] : [packagedCommand];
     // Not detached: Linux schedules by session, and etcd's members share this one.
-    const host = { program, detached: false, environment };
+    const host = { program: [command], detached: false };
     const flagsOf = typeof flags === "function" ? flags : () => flags;
     this.fleet = new Fleet({
       directory,
@@ -63,17 +57,23 @@ export class Daemons implements AsyncDisposable {
 
   /** Waits until the daemons together use less than a third of a core. */
   async untilIdle(sampleMs = 3_000): Promise<void> {
-    const members = await this.members();
-    const cpuMs = (): number => 1_000 * members.reduce((sum, member) => sum + member.cpuSeconds, 0);
-    await until("the end of background work", 600_000, async () => {
-      const before = cpuMs();
-      await pause(sampleMs);
-      return cpuMs() - before < sampleMs / 3 || undefined;
-    });
+    await untilIdle(await this.members(), sampleMs);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.caller.kill();
     await this.fleet[Symbol.asyncDispose]();
   }
+}
+
+/** Forms three daemons that end with `stack`. */
+export async function formDaemons(
+  stack: AsyncDisposableStack,
+  command: string,
+  flags: readonly string[],
+): Promise<{ readonly leader: Daemon; readonly members: readonly Member[] }> {
+  const directory = stack.use(new TemporaryDirectory("daemons")).path;
+  const daemons = stack.use(new Daemons(directory, flags, "homelab", command));
+  await daemons.form();
+  return { leader: (await daemons.fleet.leader()).daemon, members: await daemons.members() };
 }

@@ -56,7 +56,7 @@ async function outlast(ttlSeconds: number): Promise<void> {
 
 describe.skipIf(!hasEtcdctl)("three daemons that require client certificates", { timeout: 240_000 }, () => {
   beforeAll(async () => {
-    face = await FaceCluster.open({ tls: true, fromSources: true });
+    face = await FaceCluster.open({ tls: true });
   });
   afterAll(() => face[Symbol.asyncDispose]());
 
