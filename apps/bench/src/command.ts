@@ -16,11 +16,7 @@ export interface Command {
   readonly bundle?: string;
   /** A bundle that takes turns with the measured build. */
   readonly before?: string;
-  readonly json?: string;
-  readonly plots?: string;
   readonly report?: string;
-  /** Figures of an earlier run, shown again instead of measured. */
-  readonly from?: string;
 }
 
 /** An invalid command line. */
@@ -36,10 +32,7 @@ export const usage: string = `Usage: pnpm bench [SUITE…] [flags]
   --rounds N          the rounds of each load or fault
   --bundle DIRECTORY  start daemons from this output of "pnpm bundle" instead of the working tree
   --before DIRECTORY  let such a bundle take turns too, in faces, k8s, etcd and nomad
-  --json FILE         merge the figures into this file
-  --from FILE         render the figures of this file without measuring
-  --plots DIRECTORY   write the charts
-  --report FILE       write the tables as Markdown
+  --report FILE       append the tables to this Markdown file
   --limit-seconds N   stop after this time (default: ${defaultLimitSeconds})
 
 Suites and their sections:
@@ -75,10 +68,7 @@ export function parseCommand(args: readonly string[]): Command {
         only: { type: "string" },
         bundle: { type: "string" },
         before: { type: "string" },
-        json: { type: "string" },
-        plots: { type: "string" },
         report: { type: "string" },
-        from: { type: "string" },
         "limit-seconds": { type: "string", default: String(defaultLimitSeconds) },
       },
     });

@@ -52,16 +52,12 @@ function clearLeftovers(): void {
   directories.clear();
 }
 
-/** On a signal or timeout, cleans up and reports the results so far. */
-export function boundRun(totalMs: number, say: (line: string) => void, deliver: () => void): () => void {
+/** On a signal or timeout, cleans up and exits. */
+export function boundRun(totalMs: number, say: (line: string) => void): () => void {
   const end = (why: string, code: number): void => {
     say(`ended early: ${why}`);
     clearLeftovers();
-    try {
-      deliver();
-    } finally {
-      process.exit(code);
-    }
+    process.exit(code);
   };
   const onInterrupt = (): void => end("interrupted", 130);
   const onTerminate = (): void => end("terminated", 143);

@@ -12,7 +12,6 @@ export interface LoadResult {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  readonly p999Ms: number;
 }
 
 export interface LoadOptions {
@@ -90,7 +89,6 @@ export async function runCallers(
     perSecond: (latencies.length * 1000) / measureMs,
     p50Ms: percentile(sorted, 0.5),
     p99Ms: percentile(sorted, 0.99),
-    p999Ms: percentile(sorted, 0.999),
   };
 }
 

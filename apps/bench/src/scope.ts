@@ -8,7 +8,5 @@ export interface Scope {
   readonly before?: string | undefined;
   /** The version of etcd on the path; undefined if there is none. */
   readonly etcd: string | undefined;
-  /** The version of serf on the path; undefined if there is none. */
-  readonly serf: string | undefined;
   readonly say: (line: string) => void;
 }

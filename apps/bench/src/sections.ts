@@ -1,34 +1,27 @@
-import { measureChains } from "./chain/chain.ts";
-import type { Figures } from "./figures.ts";
-import { measureDetection } from "./gossip/detection.ts";
-import { measureSpreads } from "./gossip/spread.ts";
-import { measureGroups } from "./groups/groups.ts";
-import { measureLosses, measureMasters } from "./losses.ts";
+import { chainsTable, measureChains } from "./chain/chain.ts";
 import { measureCommits } from "./raft/commits.ts";
 import { measureFailover } from "./raft/failover.ts";
-import { measureCatchUp, measureGrowth } from "./raft/growth.ts";
-import { measureReads } from "./raft/reads.ts";
+import { measureGrowth } from "./raft/growth.ts";
+import { commitsTable, failoverTable, growthTable } from "./raft/tables.ts";
 import type { Scope } from "./scope.ts";
-import { measureSnapshots } from "./snapshot/snapshot.ts";
-import { measureBulk } from "./transport/bulk.ts";
 import { measureChannels, measureHostile } from "./transport/disturbed.ts";
 import { measureRequests } from "./transport/requests.ts";
+import { channelsTable, hostileTable, requestsTable } from "./transport/tables.ts";
 
-type Section = (scope: Scope) => Promise<Partial<Figures>>;
+/** Resolves with Markdown. */
+type Section = (scope: Scope) => Promise<string>;
 
-/** A section whose module renders its own Markdown table. */
-function table(name: string, load: () => Promise<{ measure(scope: Scope): Promise<string> }>): Record<string, Section> {
-  return { [name]: async (scope) => ({ tables: { [name]: await (await load()).measure(scope) } }) };
+/** A section whose module is loaded when it runs. */
+function table(name: string, load: () => Promise<{ measure: Section }>): Record<string, Section> {
+  return { [name]: async (scope) => (await load()).measure(scope) };
 }
 
 /** The suites and their sections. `--only` selects sections. */
 export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>> = {
   raft: {
-    commits: async (scope) => ({ commits: await measureCommits(scope) }),
-    reads: async (scope) => ({ reads: await measureReads(scope) }),
-    failover: async (scope) => ({ failover: await measureFailover(scope) }),
-    growth: async (scope) => ({ growth: await measureGrowth(scope) }),
-    "catch-up": async (scope) => ({ catchUp: await measureCatchUp(scope) }),
+    commits: async (scope) => commitsTable(await measureCommits(scope)),
+    failover: async (scope) => failoverTable(await measureFailover(scope)),
+    growth: async (scope) => growthTable(await measureGrowth(scope)),
   },
   faces: table("faces", () => import("./faces/faces.ts")),
   etcd: {
@@ -37,8 +30,6 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("etcd-deletions", async () => ({ measure: (await import("./etcd/suite.ts")).measureDeletions })),
   },
   idle: table("idle", () => import("./faces/idle.ts")),
-  applies: table("applies", () => import("./faces/applies.ts")),
-  kinds: table("kinds", () => import("./faces/kinds.ts")),
   objects: table("objects", () => import("./faces/objects.ts")),
   containers: table("containers", () => import("./containers/containers.ts")),
   policies: table("policies", () => import("./containers/policies.ts")),
@@ -53,9 +44,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("content-writes", () => import("./content/consensus.ts")),
     ...table("content-faults", () => import("./content/faults.ts")),
   },
-  nomad: {
-    ...table("nomad", () => import("./nomad/suite.ts")),
-  },
+  nomad: table("nomad", () => import("./nomad/suite.ts")),
   volumes: {
     ...table("volumes", () => import("./volumes/failover.ts")),
     ...table("standby-outages", async () => ({ measure: (await import("./standby/suite.ts")).measureOutages })),
@@ -63,44 +52,19 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
     ...table("standby-rate", async () => ({ measure: (await import("./standby/suite.ts")).measureRate })),
   },
   backup: table("backup", () => import("./backup.ts")),
-  units: table("units", () => import("./units.ts")),
-  supervisor: table("supervisor", () => import("./supervisor.ts")),
-  k8s: {
-    ...table("k8s", () => import("./k8s/suite.ts")),
-  },
+  k8s: table("k8s", () => import("./k8s/suite.ts")),
   scale: {
     ...table("scale-30", async () => (await import("./scale/suite.ts")).withWorkers(30)),
     ...table("scale-300", async () => (await import("./scale/suite.ts")).withWorkers(300)),
   },
-  groups: { groups: async (scope) => ({ groups: await measureGroups(scope) }) },
-  snapshots: { snapshots: async (scope) => ({ snapshots: await measureSnapshots(scope) }) },
-  losses: {
-    losses: async ({ quick, say }) => ({
-      losses: [
-        await measureLosses("kill", { rounds: quick ? 3 : 20, withinMs: 70_000 }, say),
-        await measureLosses("pause", { rounds: quick ? 2 : 10, withinMs: 45_000 }, say),
-      ],
-    }),
-  },
+  losses: table("losses", () => import("./losses.ts")),
   transport: {
-    requests: async (scope) => ({ requests: await measureRequests(scope) }),
-    bulk: async (scope) => ({ bulk: await measureBulk(scope) }),
-    channels: async (scope) => ({ channels: await measureChannels(scope) }),
-    hostile: async (scope) => ({ hostile: await measureHostile(scope) }),
+    requests: async (scope) => requestsTable(await measureRequests(scope)),
+    channels: async (scope) => channelsTable(await measureChannels(scope)),
+    hostile: async (scope) => hostileTable(await measureHostile(scope)),
   },
-  gossip: {
-    detection: async (scope) => ({ detection: await measureDetection(scope) }),
-    spread: async (scope) => ({ spread: await measureSpreads(scope) }),
-  },
-  masters: {
-    masters: async ({ quick, say }) => ({
-      masters: [
-        await measureMasters("kill", { rounds: quick ? 5 : 50, withinMs: 300_000 }, say),
-        await measureMasters("pause", { rounds: quick ? 2 : 20, withinMs: 200_000 }, say),
-      ],
-    }),
-  },
-  chain: { chain: async (scope) => ({ chain: await measureChains(scope) }) },
+  gossip: table("detection", () => import("./gossip/detection.ts")),
+  chain: { chain: async (scope) => chainsTable(await measureChains(scope)) },
   workloads: {
     ...table("workloads", () => import("./workloads/suite.ts")),
     ...table("workloads-daemon", () => import("./workloads/daemon-faults.ts")),
@@ -108,7 +72,7 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
 };
 
 /** Measures one section. */
-export async function measureSection(name: string, scope: Scope): Promise<Partial<Figures>> {
+export async function measureSection(name: string, scope: Scope): Promise<string> {
   const section = Object.values(suites).find((suite) => Object.hasOwn(suite, name))?.[name];
   if (section === undefined) throw new Error(`no such section ${JSON.stringify(name)}`);
   return await section(scope);

@@ -1,4 +1,4 @@
-import { median } from "./statistics.ts";
+import { distribution, median } from "./statistics.ts";
 
 /** A column: its heading, and whether its cells are words rather than figures. */
 export type Column = string | { readonly heading: string; readonly words: true };
@@ -60,4 +60,13 @@ export function mebibytes(bytes: number | undefined): string {
 /** Formats a payload size. */
 export function payloadName(bytes: number): string {
   return bytes % 1024 === 0 ? `${bytes / 1024} KiB` : `${bytes} B`;
+}
+
+/** A row for each series of durations. That of a program that is not installed is undefined. */
+export function durationsTable(series: Readonly<Record<string, readonly number[] | undefined>>): string {
+  const rows = Object.entries(series).map(([what, samples]) => {
+    const { p50, p90, p99, worst } = distribution(samples ?? []);
+    return [what, figure(samples?.length), ...[p50, p90, p99, worst].map(milliseconds)];
+  });
+  return markdownTable([words("what"), "times", "p50", "p90", "p99", "longest"], rows);
 }

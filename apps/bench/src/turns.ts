@@ -68,8 +68,6 @@ export interface Standing extends Turn {
   readonly ratios: Readonly<Record<string, number>>;
   /** This program's p99 to another's in the same round, round by round, by the other's name. */
   readonly p99Ratios?: Readonly<Record<string, readonly number[]>>;
-  /** The same for the CPU time of all members per operation. */
-  readonly cpuRatios?: Readonly<Record<string, readonly number[]>>;
 }
 
 /** The results of all programs under one load. */
@@ -89,14 +87,13 @@ export function compare(
   for (const name of names) {
     const turns = rounds.map((round) => round[name] as Turn);
     const others = names.filter((other) => other !== name);
-    const byRound = (figure: "perSecond" | "p99Ms" | "allCpuSeconds", other: string): readonly number[] =>
+    const byRound = (figure: "perSecond" | "p99Ms", other: string): readonly number[] =>
       rounds.map((round) => (round[name] as Turn)[figure] / (round[other] as Turn)[figure]);
     standings[name] = {
       ...medians(turns),
       rounds: turns.map((turn) => turn.perSecond),
       ratios: Object.fromEntries(others.map((other) => [other, median(byRound("perSecond", other))])),
       p99Ratios: Object.fromEntries(others.map((other) => [other, byRound("p99Ms", other)])),
-      cpuRatios: Object.fromEntries(others.map((other) => [other, byRound("allCpuSeconds", other)])),
     };
   }
   return { callers: load.callers, payloadBytes: load.payloadBytes, standings };

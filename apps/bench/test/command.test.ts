@@ -10,7 +10,7 @@ test("with nothing said, everything is measured", () => {
 
 test("a suite brings its sections, and only those that are named", () => {
   expect(parseCommand(["raft"]).sections).not.toContain("losses");
-  expect(parseCommand(["raft", "--only", "reads,growth"]).sections).toEqual(["reads", "growth"]);
+  expect(parseCommand(["raft", "--only", "failover,growth"]).sections).toEqual(["failover", "growth"]);
 });
 
 test("the suite that commits once were is still known by its name", () => {
@@ -25,7 +25,11 @@ test("rounds are a whole number above 0", () => {
 
 test("an unknown suite is refused with the known ones", () => {
   expect(() => parseCommand(["speed"])).toThrow(UsageError);
-  expect(() => parseCommand(["raft", "--only", "losses"])).toThrow("known: commits, reads");
+  expect(() => parseCommand(["raft", "--only", "losses"])).toThrow("known: commits, failover");
   expect(() => parseCommand(["--slow"])).toThrow(UsageError);
   expect(() => parseCommand(["--limit-seconds", "soon"])).toThrow("expected a number above 0");
+});
+
+test.each(["--bundle", "--before"])("%s refuses a directory that holds no bundle", (flag) => {
+  expect(() => parseCommand([flag, import.meta.dirname])).toThrow('expected the output of "pnpm bundle"');
 });

@@ -10,7 +10,6 @@ function turn(perSecond: number, more: Partial<Turn> = {}): Turn {
     perSecond,
     p50Ms: 1,
     p99Ms: 2,
-    p999Ms: 3,
     leaderCpuSeconds: 1,
     allCpuSeconds: 2,
     residentBytes: 100,
@@ -21,13 +20,12 @@ function turn(perSecond: number, more: Partial<Turn> = {}): Turn {
 test("each figure is the median of its rounds, and a ratio the median of the rounds' ratios", () => {
   const { standings } = compare({ callers: 1, payloadBytes: 64 }, [
     { fast: turn(100), slow: turn(10, { p50Ms: 9 }) },
-    { fast: turn(300, { allCpuSeconds: 6 }), slow: turn(100, { p50Ms: 7 }) },
+    { fast: turn(300), slow: turn(100, { p50Ms: 7 }) },
     { fast: turn(200), slow: turn(50, { p50Ms: 8 }) },
   ]);
   expect(standings["fast"]?.perSecond).toBe(200);
   expect(standings["slow"]?.p50Ms).toBe(8);
   expect(standings["fast"]?.ratios).toEqual({ slow: 4 });
-  expect(standings["fast"]?.cpuRatios).toEqual({ slow: [1, 3, 1] });
   expect(standings["fast"]?.rounds).toEqual([100, 300, 200]);
 });
 

@@ -20,6 +20,8 @@ export type Calls = Partial<Record<Verb, (serial: number) => Promise<unknown>>>;
 
 /** The first burst writes this many objects. Later calls go through them in order, except those that create. */
 export const objects = 3_000;
+/** The same for Nomad, whose writes are slower. */
+export const variables = 1_000;
 export const pageSize = 500;
 export const valueBytes = 256;
 /** For the protocols that multiplex. */
@@ -99,8 +101,8 @@ function nomadCalls(url: string, token: string): Calls {
   };
   const TaskGroups = [{ Name: "main", Count: 0, Tasks: [{ Name: "main", Driver: "exec" }] }];
   return {
-    put: (serial) => call("PUT", `/v1/var/${nameOf(serial)}`, { Items: { value: valueOf(serial) } }),
-    get: (serial) => call("GET", `/v1/var/${nameOf(serial)}`),
+    put: (serial) => call("PUT", `/v1/var/${nameOf(serial % variables)}`, { Items: { value: valueOf(serial) } }),
+    get: (serial) => call("GET", `/v1/var/${nameOf(serial % variables)}`),
     register: (serial) => call("PUT", "/v1/jobs", { Job: { ID: `job-${serial}`, TaskGroups } }),
   };
 }

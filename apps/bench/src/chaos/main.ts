@@ -109,7 +109,7 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
-  const unbound = boundRun(command.maxMinutes * 60_000, say, () => {});
+  const unbound = boundRun(command.maxMinutes * 60_000, say);
   try {
     process.exitCode = (await run(command)) ? 0 : 1;
   } finally {

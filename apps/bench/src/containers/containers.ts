@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { TemporaryDirectory } from "../leftovers.ts";
+import { packagedCommand } from "../packaged.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { markdownTable, milliseconds, ratioOfRounds, words } from "../table.ts";
@@ -9,12 +10,11 @@ import { markdownTable, milliseconds, ratioOfRounds, words } from "../table.ts";
 export type Round = Record<"bare" | "container" | "process" | "endpoint", number>;
 
 const node = [process.execPath, "--conditions=@revoada/source"];
-const daemon = fileURLToPath(new URL("src/main.ts", import.meta.resolve("@revoada/node/package.json")));
 const driver = fileURLToPath(new URL("round.ts", import.meta.url));
 const address = "192.0.2.1";
 
 /** Measures the time from applying a Deployment to its first answer, beside bare CRI calls to the same containerd. */
-export async function measure({ quick, say }: Scope): Promise<string> {
+export async function measure({ quick, rounds: count = quick ? 3 : 15, say }: Scope): Promise<string> {
   const obstacle = whyNoContainers();
   if (obstacle !== undefined) return `Not measured: ${obstacle}.`;
   await using directory = new TemporaryDirectory("containers");
@@ -26,8 +26,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
     " ",
   );
   await machine.startService("revoada", [
-    ...node,
-    daemon,
+    packagedCommand(),
     "up",
     ...flags,
     "--data-dir",
@@ -38,7 +37,7 @@ export async function measure({ quick, say }: Scope): Promise<string> {
 
   const rounds: Round[] = [];
   // Round 0 warms up.
-  for (let index = 0; index <= (quick ? 3 : 15); index += 1) {
+  for (let index = 0; index <= count; index += 1) {
     const round = JSON.parse(await machine.run(...node, driver, directory.path, address, String(index))) as Round;
     say(
       `round ${index}: ${Object.entries(round)

@@ -7,6 +7,7 @@ import { systemClock } from "@revoada/fabric/node";
 import { Fleet, type Daemon } from "@revoada/node/unstable/fleet";
 import { elapsedMs, pause } from "../host.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
+import { packagedCommand } from "../packaged.ts";
 import type { Scope } from "../scope.ts";
 import { percentile } from "../statistics.ts";
 import { figure, ratio } from "../table.ts";
@@ -24,7 +25,7 @@ async function plant(daemon: Daemon): Promise<ContentHash> {
 
 async function latency({ quick }: Scope): Promise<Row[]> {
   await using directory = new TemporaryDirectory("content");
-  await using fleet = new Fleet({ directory: directory.path, size: 3 });
+  await using fleet = new Fleet({ directory: directory.path, size: 3, program: [packagedCommand()] });
   using endings = new DisposableStack();
   for (const daemon of fleet.daemons) endings.defer(noteEnding(() => daemon.signal("SIGKILL")));
   await fleet.form();

@@ -20,12 +20,12 @@ export async function connect(endpoints: readonly string[]): Promise<void> {
   for (const client of clients) await client.status();
 }
 
-export function load(options: LoadOptions, reads: boolean): Promise<LoadResult> {
+export function load(options: LoadOptions): Promise<LoadResult> {
   const keys = Array.from({ length: options.callers }, (_, caller) => keyOf(caller));
   return runCallers(options, (payload, caller) => {
     const key = keys[caller] as Uint8Array;
     const client = clients[caller % clients.length] as EtcdClient;
-    return reads ? client.get(key, caller) : client.put(key, payload, caller);
+    return client.put(key, payload, caller);
   });
 }
 

@@ -58,8 +58,8 @@ export abstract class Servers<Kind extends Server = Server> implements AsyncDisp
     return { access: { api: "etcd", endpoint: leader.endpoint, tls: this.tls }, members: this.members };
   }
 
-  /** Callers of the leader. */
-  program(reads = false): Program {
+  /** Callers that write at the leader. */
+  program(): Program {
     const { name, caller } = this;
     let connected: Kind | undefined;
     const members = async (): Promise<readonly Member[]> => {
@@ -68,7 +68,7 @@ export abstract class Servers<Kind extends Server = Server> implements AsyncDisp
       connected = leader;
       return [leader, ...followers];
     };
-    return { name, caller, members, load: (options) => caller.call("load", options, reads) };
+    return { name, caller, members, load: (options) => caller.call("load", options) };
   }
 
   /** Kills and restarts the leader. Returns the time until a follower acknowledged a write that began after the kill. */

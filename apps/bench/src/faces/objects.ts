@@ -9,128 +9,90 @@ import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, milliseconds, ratio } from "../table.ts";
 import { Daemons } from "./daemons.ts";
-import { comparePages, kubernetesPages, nativePages } from "./pages.ts";
-import { controllerFailoverMs, restartMs } from "./recovery.ts";
+import { comparePages } from "./pages.ts";
+import { restartMs } from "./recovery.ts";
 
 const payloadBytes = 256;
 const objectsPerApply = 500;
-/** Long enough for the daemons to shrink their heaps. */
-const shrinkMs = 30_000;
-/** They then grow again for minutes, while V8 compiles periodic code. */
-const idleSamples = 60;
-const idleSampleMs = 5_000;
-/** After a load, they wait this much longer before they collect its garbage. */
-const dormantMs = 60_000;
-
 const baselineObjects = 10_000;
 /** Longer than the daemons wait to merge their journals, so that one cluster's work does not fall into the other's turn. */
 const settleMs = 17_000;
-/** Short turns let both clusters see the same changes in the host's speed. */
-const turns = 8;
+/** Unmeasured turns warm up the JIT compiler. */
+const warmUpTurns = 3;
 /** Turns with compaction are longer, so that it cannot put its work off until they are over. */
-const sustainedTurns = 3;
 const sustainedTurnMs = 15_000;
 
 const columns = [
   "objects",
   "updates/s of 100 objects",
-  "of random objects",
-  "the same, files cached",
+  "of random objects, files cached",
   "largest RSS",
   "store",
   "page of 1,000, files cached",
-  "the same through Kubernetes",
-  "restart to first read",
-  "after a kill, 100 objects updated",
-  "after a kill, random objects",
-  "controllers killed to new pod",
+  "killed under load → first read",
 ];
 
 /** Measures a growing cluster, in turns with one that keeps 10,000 objects. */
-export async function measure({ quick, say }: Scope): Promise<string> {
+export async function measure({ quick, rounds = quick ? 1 : 8, say }: Scope): Promise<string> {
   await using directory = new TemporaryDirectory("objects");
   await using baselineDirectory = new TemporaryDirectory("baseline");
   await using daemons = new Daemons(directory.path);
   await using baseline = new Daemons(baselineDirectory.path);
   await daemons.form();
   await baseline.form();
-  const idle = await idleMemory(daemons, quick ? 1 : idleSamples);
   await fill((await baseline.fleet.leader()).daemon, 0, baselineObjects);
+  // Short turns let both clusters see the same changes in the host's speed.
   const turnMs = quick ? 200 : 2_500;
-  await updatesPerSecond(baseline, baselineObjects, turns * turnMs);
-  if (!quick) await pause(dormantMs);
-  const rested = await idleMemory(baseline, quick ? 1 : idleSamples / 10);
-  // Unmeasured turns warm up the JIT compiler.
-  await updatesPerSecond(baseline, baselineObjects, turns * turnMs);
   const rows: string[][] = [];
+  const longRounds = Math.ceil(rounds / 3);
   let stored = 0;
   for (const objects of quick ? [30_000] : [100_000, 1_000_000]) {
     const { daemon: leader } = await daemons.fleet.leader();
     await fill(leader, stored, objects);
-    await updatesPerSecond(daemons, baselineObjects, turns * turnMs);
+    for (const one of [baseline, daemons]) await updatesPerSecond(one, baselineObjects, warmUpTurns * turnMs);
     stored = objects;
     const row = [figure(objects)];
-    for (const load of ["hot", "random", "random, cached"] as const) {
+    for (const load of ["hot", "random"] as const) {
       let [expected, measured] = [0, 0];
       // The mean, because merges of the journal fall into only some of the turns.
-      for (let turn = 0; turn < turns; turn++) {
+      for (let turn = 0; turn < rounds; turn++) {
         expected += await updatesPerSecond(baseline, load === "hot" ? undefined : baselineObjects, turnMs);
-        if (load === "random, cached") await cacheStores(daemons);
+        if (load === "random") await cacheStores(daemons);
         measured += await updatesPerSecond(daemons, load === "hot" ? undefined : objects, turnMs);
       }
-      row.push(`${figure(measured / turns)} (${ratio(measured / expected)})`);
+      row.push(`${figure(measured / rounds)} (${ratio(measured / expected)})`);
     }
     row.push(
       mebibytes(Math.max(...(await daemons.members()).map((member) => member.residentBytes))),
       mebibytes(statSync(storeFileOf(leader)).size),
     );
     if (!quick) await pause(settleMs);
-    const { fleet } = daemons;
-    for (const open of [nativePages, kubernetesPages]) {
-      for (const one of [daemons, baseline]) await one.untilIdle();
-      for (const one of [daemons, baseline]) await cacheStores(one);
-      const [expected, measured] = await comparePages(open, baseline.fleet, fleet);
-      row.push(`${milliseconds(measured)} (${ratio(measured / expected)})`);
-    }
-    row.push(await compareRestarts(daemons, baseline, (_, follower) => follower.stop()));
-    for (const isRandom of [false, true]) {
-      // Leaves writes that the follower has logged but not flushed.
-      const kill = async (cluster: Daemons, follower: Daemon): Promise<void> => {
-        const all = cluster === baseline ? baselineObjects : objects;
-        await updatesPerSecond(cluster, isRandom ? all : undefined, turnMs);
-        await follower.kill();
-      };
-      row.push(await compareRestarts(daemons, baseline, kill));
-    }
-    row.push(await medianOfThree(() => controllerFailoverMs(fleet)));
+    for (const one of [daemons, baseline]) await one.untilIdle(1_000);
+    for (const one of [daemons, baseline]) await cacheStores(one);
+    const [expectedMs, pageMs] = await comparePages(baseline.fleet, daemons.fleet);
+    row.push(`${milliseconds(pageMs)} (${ratio(pageMs / expectedMs)})`);
+    // Leaves writes that the follower has logged but not flushed.
+    const kill = async (cluster: Daemons, follower: Daemon): Promise<void> => {
+      await updatesPerSecond(cluster, cluster === baseline ? baselineObjects : objects, turnMs);
+      await follower.kill();
+    };
+    row.push(await compareRestarts(daemons, baseline, longRounds, kill));
     say(row.join(" | "));
     rows.push(row);
   }
-  const sustained = await sustainedUpdates(daemons, baseline, stored, quick ? turnMs : sustainedTurnMs);
+  const sustained = await sustainedUpdates(daemons, baseline, stored, longRounds, quick ? turnMs : sustainedTurnMs);
   const notes = [
-    `Ratios are to a cluster with 10,000 objects. RSS of the idle, empty daemons over five minutes, the leader first: ${idle}.`,
-    `With 10,000 objects, from 90 seconds after a load: ${rested}.`,
+    "Ratios are to a cluster with 10,000 objects.",
     `Updates/s of random objects among ${figure(stored)} while history is compacted, files cached: ${sustained}.`,
   ];
   return `${markdownTable(columns, rows)}\n\n${notes.join(" ")}`;
 }
 
-/** The lowest and highest RSS of each daemon. */
-async function idleMemory(daemons: Daemons, samples: number): Promise<string> {
-  const members = await daemons.members();
-  const series = members.map((): number[] => []);
-  await pause(shrinkMs);
-  for (let sample = 0; sample < samples; sample++) {
-    if (sample > 0) await pause(idleSampleMs);
-    members.forEach((member, at) => series[at]?.push(member.residentBytes));
-  }
-  return series.map((bytes) => `${mebibytes(Math.min(...bytes))} to ${mebibytes(Math.max(...bytes))}`).join(", ");
-}
-
-/** Medians of three restarts of a follower, in turns with the baseline. */
+/** Medians of the restarts of a follower, in turns with the baseline. */
 async function compareRestarts(
   daemons: Daemons,
   baseline: Daemons,
+  rounds: number,
   end: (cluster: Daemons, follower: Daemon) => Promise<unknown>,
 ): Promise<string> {
   const restart = async (cluster: Daemons): Promise<number> => {
@@ -139,7 +101,7 @@ async function compareRestarts(
     return restartMs(cluster.fleet, (follower) => end(cluster, follower));
   };
   const [expected, measured]: [number[], number[]] = [[], []];
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < rounds; round++) {
     expected.push(await restart(baseline));
     measured.push(await restart(daemons));
   }
@@ -147,7 +109,13 @@ async function compareRestarts(
 }
 
 /** By default history is compacted after five minutes. Both clusters now keep it for a second, so that each update also pays for its compaction. */
-async function sustainedUpdates(daemons: Daemons, baseline: Daemons, objects: number, turnMs: number): Promise<string> {
+async function sustainedUpdates(
+  daemons: Daemons,
+  baseline: Daemons,
+  objects: number,
+  rounds: number,
+  turnMs: number,
+): Promise<string> {
   const turn = async (cluster: Daemons): Promise<number> => {
     await cacheStores(cluster);
     const perSecond = await updatesPerSecond(cluster, cluster === baseline ? baselineObjects : objects, turnMs);
@@ -163,20 +131,19 @@ async function sustainedUpdates(daemons: Daemons, baseline: Daemons, objects: nu
     await turn(cluster);
   }
   let [expected, measured] = [0, 0];
-  for (let round = 0; round < sustainedTurns; round++) {
+  for (let round = 0; round < rounds; round++) {
     expected += await turn(baseline);
     measured += await turn(daemons);
   }
   const storeBytes = Math.max(...daemons.fleet.daemons.map((daemon) => statSync(storeFileOf(daemon)).size));
-  return `${figure(measured / sustainedTurns)} (${ratio(measured / expected)}), which leave a store of ${mebibytes(storeBytes)}`;
+  return `${figure(measured / rounds)} (${ratio(measured / expected)}), which leave a store of ${mebibytes(storeBytes)}`;
 }
 
 /** 100 callers update random objects among the first `objects`, or each its own. */
 async function updatesPerSecond(daemons: Daemons, objects: number | undefined, measureMs: number): Promise<number> {
   await daemons.members();
   const options = { callers: 100, payloadBytes, warmUpMs: measureMs / 8, measureMs };
-  const spread = objects === undefined ? {} : { objects };
-  return (await daemons.caller.call("load", { face: "native", reads: false, options, ...spread })).perSecond;
+  return (await daemons.caller.call("load", options, objects)).perSecond;
 }
 
 function storeFileOf(daemon: Daemon): string {
@@ -202,8 +169,4 @@ async function fill(leader: Daemon, from: number, to: number): Promise<void> {
     }
   };
   await Promise.all([writer(from), writer(from + objectsPerApply)]);
-}
-
-async function medianOfThree(measureMs: () => Promise<number>): Promise<string> {
-  return milliseconds(median([await measureMs(), await measureMs(), await measureMs()]));
 }

@@ -1,12 +1,12 @@
 import { hostMs, pause } from "../host.ts";
 import { type GroupNode, NodeGroup } from "../node-group.ts";
 import type { Scope } from "../scope.ts";
+import { durationsTable, figure } from "../table.ts";
 import type { Seen } from "./member.ts";
 import type * as Member from "./member.ts";
-import { measureSerf, type SerfFigures } from "./serf.ts";
 
 /** Times in milliseconds, one per trial. */
-export interface DetectionFigures {
+interface DetectionFigures {
   /** SIGKILL of one of five → all four others report it dead. */
   readonly killedMs: readonly number[];
   /** SIGSTOP → all four others report it dead. */
@@ -18,7 +18,6 @@ export interface DetectionFigures {
   /** Idle cost per node: share of a core, and gossip traffic. */
   readonly restCoreShare: number;
   readonly restBytesPerSecond: number;
-  readonly serf?: SerfFigures;
 }
 
 const script = new URL("./member.ts", import.meta.url);
@@ -128,17 +127,8 @@ function told(values: readonly number[]): string {
   return values.map((each) => Math.round(each)).join(", ");
 }
 
-/**
- * Measures failure detection, dissemination and idle cost with five processes, and with three Serf agents if `serf` is
- * installed.
- */
-export async function measureDetection({ quick, serf, say }: Scope): Promise<DetectionFigures> {
-  const ours = await measureOurs(quick, say);
-  if (serf === undefined) return ours;
-  return { ...ours, serf: await measureSerf(serf, quick ? 1 : 5, say) };
-}
-
-async function measureOurs(quick: boolean, say: Scope["say"]): Promise<DetectionFigures> {
+/** Measures failure detection, dissemination and idle cost with five processes. */
+export async function measure({ quick, rounds = quick ? 3 : 20, say }: Scope): Promise<string> {
   await using group = new GossipGroup(script, size);
   await group.form();
   const atRest = await rest(group, quick ? 2_000 : 10_000);
@@ -148,16 +138,27 @@ async function measureOurs(quick: boolean, say: Scope["say"]): Promise<Detection
     newsMs.push(await tellOnce(group, victimOf(group, round), String(round)));
   say(`ms until news is everywhere: ${told(newsMs)}`);
   const killedMs: number[] = [];
-  for (let round = 0; round < (quick ? 3 : 20); round += 1)
-    killedMs.push(await killOnce(group, victimOf(group, round)));
+  for (let round = 0; round < rounds; round += 1) killedMs.push(await killOnce(group, victimOf(group, round)));
   say(`ms from kill to known dead everywhere: ${told(killedMs)}`);
   const silentMs: number[] = [];
   const backMs: number[] = [];
-  for (let round = 0; round < (quick ? 1 : 5); round += 1) {
+  for (let round = 0; round < rounds / 4; round += 1) {
     const once = await silenceOnce(group, victimOf(group, round));
     silentMs.push(once.silentMs);
     backMs.push(once.backMs);
   }
   say(`ms from stop to known dead everywhere: ${told(silentMs)}; back after ${told(backMs)}`);
-  return { killedMs, silentMs, backMs, newsMs, ...atRest };
+  return detectionTable({ killedMs, silentMs, backMs, newsMs, ...atRest });
+}
+
+function detectionTable(figures: DetectionFigures): string {
+  const { killedMs, silentMs, backMs, newsMs, restCoreShare, restBytesPerSecond } = figures;
+  const table = durationsTable({
+    "`SIGKILL` → known dead by the four others": killedMs,
+    "`SIGSTOP` → known dead by the four others": silentMs,
+    "`SIGCONT` of one taken for dead → alive for all": backMs,
+    "a value is set → the four others have it": newsMs,
+  });
+  const cost = `At rest each of the five takes ${figure(restCoreShare * 100, 1)} % of a core, and its gossip sends ${figure(restBytesPerSecond / 1_000, 1)} kB/s.`;
+  return `${table}\n\n${cost}`;
 }

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { until } from "@revoada/node/unstable/fleet";
-import { type Access, objects } from "../bursts/clients.ts";
+import { type Access, variables } from "../bursts/clients.ts";
 import { compareWithPeer } from "../bursts/compare.ts";
 import type { Operation, System } from "../bursts/plan.ts";
 import { formDaemons } from "../faces/daemons.ts";
@@ -15,9 +15,9 @@ const turnMs = 900;
 const patienceMs = 60_000;
 
 const operations: readonly Operation[] = [
-  { name: "write a variable", verb: "put", callers, count: objects, turnMs },
+  { name: "write a variable", verb: "put", callers, count: variables, turnMs },
   { name: "read a variable", verb: "get", callers, count: 3_000, turnMs },
-  { name: "register a job", verb: "register", callers: 16, count: 200, turnMs, hasBackgroundWork: true },
+  { name: "register a job", verb: "register", callers: 16, count: 100, turnMs, hasBackgroundWork: true },
 ];
 
 /** Makes `token` the first management token. */

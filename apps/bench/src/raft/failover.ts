@@ -93,11 +93,11 @@ async function repeat(
 }
 
 /** Repeatedly kills the leader and transfers leadership under load. */
-export async function measureFailover({ quick, etcd, say }: Scope): Promise<FailoverFigures> {
+export async function measureFailover({ quick, rounds = quick ? 3 : 20, etcd, say }: Scope): Promise<FailoverFigures> {
   await using stack = new AsyncDisposableStack();
   const group = stack.use(await RaftGroup.open({ electionTimeoutMs: failoverElectionTimeoutMs }));
-  const killedMs = await repeat(quick ? 3 : 20, "ms from kill to write", () => killOnce(group), say);
-  const { transfers, refused } = await transferOften(group, quick ? 3 : 20, say);
+  const killedMs = await repeat(rounds, "ms from kill to write", () => killOnce(group), say);
+  const { transfers, refused } = await transferOften(group, rounds, say);
   const figures = {
     killedMs,
     transferMs: transfers.map(({ tookMs }) => tookMs),
@@ -106,6 +106,11 @@ export async function measureFailover({ quick, etcd, say }: Scope): Promise<Fail
   };
   if (etcd === undefined) return figures;
   const cluster = stack.use(await EtcdCluster.open());
-  const etcdKilledMs = await repeat(quick ? 1 : 5, "etcd, ms from kill to write", () => cluster.failoverMs(), say);
+  const etcdKilledMs = await repeat(
+    Math.ceil(rounds / 4),
+    "etcd, ms from kill to write",
+    () => cluster.failoverMs(),
+    say,
+  );
   return { ...figures, etcdKilledMs };
 }

@@ -83,16 +83,16 @@ export class RaftGroup extends NodeGroup<typeof Replica> {
     return { openMs, appliedMs: await member.call("reached", commitIndex) };
   }
 
-  /** Callers in the leader's process or in a follower's, writing or reading. */
-  program(name: string, at: "leader" | "follower", reads = false): Program {
+  /** Callers in the leader's process. */
+  program(): Program {
     const members = async (): Promise<readonly GroupMember[]> => {
       const { leader, followers } = await this.whole();
       return [leader, ...followers];
     };
     const load: Program["load"] = async (options) => {
-      const caller = (await members())[at === "leader" ? 0 : 1] as GroupMember;
-      return caller.call("load", options, reads);
+      const { leader } = await this.whole();
+      return leader.call("load", options);
     };
-    return { name, members, load };
+    return { name: "Revoada", members, load };
   }
 }

@@ -31,14 +31,6 @@ export interface Growth {
   readonly restartedResidentBytes: number;
 }
 
-/** The catch-up of a follower that missed the whole log. */
-export interface CatchUp {
-  readonly entries: number;
-  readonly payloadBytes: number;
-  readonly tookMs: number;
-  readonly entriesPerSecond: number;
-}
-
 /** Fills in batches, so that no request times out on a busy machine. */
 async function fill(leader: GroupMember, entries: number): Promise<void> {
   for (let left = entries; left > 0; left -= partEntries) {
@@ -77,33 +69,8 @@ async function growOnce(entries: number, compacted: boolean): Promise<Growth> {
   return { entries, compacted, leader: led, follower: larger(one, other), restart, restartedResidentBytes };
 }
 
-/** Memory and restart time of logs of several lengths, compacted and not. */
-export async function measureGrowth({ quick, say }: Scope): Promise<readonly Growth[]> {
-  const grown: Growth[] = [];
-  for (const entries of quick ? [10_000, 50_000] : [10_000, 100_000, 1_000_000]) {
-    for (const compacted of [true, false]) {
-      const growth = await growOnce(entries, compacted);
-      grown.push(growth);
-      const { openMs, appliedMs } = growth.restart;
-      say(
-        `${entries} entries, ${compacted ? "" : "not "}compacted: leader ${Math.round(growth.leader.steadyBytes / 2 ** 20)} MiB (peak ${Math.round(growth.leader.peakBytes / 2 ** 20)}), restart ${Math.round(openMs)} + ${Math.round(appliedMs - openMs)} ms`,
-      );
-    }
-  }
-  return grown;
-}
-
-/** Measures how fast a follower catches up after downtime. */
-export async function measureCatchUp({ quick, say }: Scope): Promise<CatchUp> {
-  const entries = quick ? 20_000 : 500_000;
-  await using group = await RaftGroup.open({ electionTimeoutMs: 1000, snapshotIntervalEntries: 100_000_000 });
-  const { leader, followers } = await group.whole();
-  const victim = followers[0] as GroupMember;
-  await victim.kill();
-  await fill(leader, entries);
-  const { openMs, appliedMs } = await group.restart(victim);
-  const tookMs = appliedMs - openMs;
-  const entriesPerSecond = (entries * 1000) / tookMs;
-  say(`a follower took ${entries} entries in ${Math.round(tookMs)} ms`);
-  return { entries, payloadBytes: growthPayloadBytes, tookMs, entriesPerSecond };
+/** Memory and restart time of a long log, compacted and not. */
+export async function measureGrowth({ quick }: Scope): Promise<readonly Growth[]> {
+  const entries = quick ? 50_000 : 1_000_000;
+  return [await growOnce(entries, true), await growOnce(entries, false)];
 }

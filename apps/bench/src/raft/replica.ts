@@ -18,7 +18,6 @@ export interface GroupTiming {
   readonly electionTimeoutMs: number;
   /** Defaults to the package's value. */
   readonly snapshotIntervalEntries?: number;
-  readonly leaseReads?: boolean;
 }
 
 /** Memory retained by a replica's process after garbage collection, in bytes. */
@@ -74,11 +73,6 @@ export async function collect(): Promise<Held> {
   return { heapBytes: heapUsed, externalBytes: external };
 }
 
-async function read(): Promise<number> {
-  await consensus.readBarrier();
-  return machine.commands;
-}
-
 export async function transfer(to: NodeId): Promise<{ readonly begunMs: number; readonly endedMs: number }> {
   const begunMs = hostMs();
   await consensus.transferLeadership(to);
@@ -94,8 +88,8 @@ export function beginWrites(): void {
   beginSteadyWrites((payload) => consensus.propose(payload));
 }
 
-export function load(options: LoadOptions, reads: boolean): Promise<LoadResult> {
-  return runCallers(options, reads ? read : (payload) => consensus.propose(payload));
+export function load(options: LoadOptions): Promise<LoadResult> {
+  return runCallers(options, (payload) => consensus.propose(payload));
 }
 
 /** The time from the start of the replica until it has applied `index`. */

@@ -49,7 +49,11 @@ async function besideBulk(pair: Pair, forMs: number): Promise<BulkRound> {
 /**
  * Measures requests on one channel while another is saturated between the same two processes. The programs take turns.
  */
-export async function measureChannels({ quick, say }: Scope): Promise<readonly DisturbedFigures[]> {
+export async function measureChannels({
+  quick,
+  rounds: count = quick ? 1 : 7,
+  say,
+}: Scope): Promise<readonly DisturbedFigures[]> {
   await using transport = await Pair.open("transport");
   await using bare = await Pair.open("bare");
   const forMs = quick ? 500 : 2500;
@@ -58,7 +62,7 @@ export async function measureChannels({ quick, say }: Scope): Promise<readonly D
     { pair: bare, what: "the bare program, likewise", rounds: [] },
   ];
   for (const { pair } of sides) await besideBulk(pair, forMs);
-  for (let number = 1; number <= (quick ? 1 : 7); number += 1) {
+  for (let number = 1; number <= count; number += 1) {
     for (const { pair, rounds } of sides) {
       const round = await besideBulk(pair, forMs);
       rounds.push(round);
@@ -93,7 +97,7 @@ async function underAttack(pair: Pair, attacker: Member, attack: Attack, scope: 
   const rounds: Round[] = [];
   const total = { connections: 0, frames: 0 };
   const before = pair.server.residentBytes;
-  for (let round = 1; round <= (scope.quick ? 1 : 5); round += 1) {
+  for (let round = 1; round <= (scope.rounds ?? (scope.quick ? 1 : 5)); round += 1) {
     const idle = await pair.client.call("pace", everyMs, forMs);
     await attacker.call("beginAttack", seed, pair.place, attack);
     const during = await pair.client.call("pace", everyMs, forMs);

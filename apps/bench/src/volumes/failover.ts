@@ -1,8 +1,10 @@
+import { join } from "node:path";
 import { whyNoLoopDriver } from "@revoada/csi/unstable/testing";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { PersistentVolume } from "@revoada/workload/objects";
 import { missing, postgresDirectory } from "../chaos/host.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
+import { bundle } from "../packaged.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, milliseconds, ratioOfRounds, words } from "../table.ts";
@@ -74,7 +76,7 @@ export async function failOver(
   say: Scope["say"],
 ): Promise<{ readonly rounds: readonly Round[]; readonly rows: number }> {
   await using directory = new TemporaryDirectory("csi");
-  await using cluster = new StorageCluster(directory.path);
+  await using cluster = new StorageCluster(directory.path, await bundle(join(directory.path, "program")));
   await cluster.start();
   await cluster.servers[0].apply(database(1));
   await using writers = new Writers(cluster.servers);

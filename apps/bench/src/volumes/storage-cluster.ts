@@ -8,8 +8,8 @@ export class StorageCluster extends Cluster {
   readonly driver: LoopDriver;
   #sidecars: AsyncDisposable | undefined;
 
-  constructor(directory: string) {
-    super(directory);
+  constructor(directory: string, main: string) {
+    super(directory, { main });
     this.driver = new LoopDriver(join(directory, "storage"));
   }
 

@@ -5,11 +5,11 @@ import { type Daemon, Fleet, until } from "@revoada/node/unstable/fleet";
 import { isPodReady, type Node, type Pod, reachedPort, refOf } from "@revoada/workload/objects";
 import { makeNetwork, type Network } from "../chaos/network.ts";
 import { noteEnding, TemporaryDirectory } from "../leftovers.ts";
+import { packagedCommand } from "../packaged.ts";
 import { type FaultName, faults } from "./faults.ts";
 import { roundManifests } from "./manifests.ts";
 import { isSchedulable, list } from "./objects.ts";
 
-const compiledDaemon = join(import.meta.dirname, "../../../node/dist/main.js");
 const nodes = 5;
 const withinMs = 90_000;
 
@@ -47,7 +47,7 @@ export async function measureFailover(
   await using fleet = new Fleet({
     directory: directory.path,
     size: nodes,
-    hostOf: (index) => ({ ...network.hostOf(index), program: [process.execPath, compiledDaemon] }),
+    hostOf: (index) => ({ ...network.hostOf(index), program: [packagedCommand()] }),
     extraArguments: ["--processes", "own-user"],
   });
   using notes = new DisposableStack();
