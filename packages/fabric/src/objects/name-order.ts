@@ -10,6 +10,8 @@ import type { CatalogEntry, RangeRequest, RangeResult } from "../seams/catalog.t
 /** Reads at a fixed revision. */
 type ReadRange = (request: RangeRequest) => Promise<Pick<RangeResult, "entries" | "more">>;
 
+type Batches<Item> = AsyncGenerator<readonly Item[], void, undefined>;
+
 interface KeyRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
@@ -20,7 +22,7 @@ interface NamedEntry {
   readonly entry: CatalogEntry;
 }
 
-/** A run reads this many entries first, and then twice as many each time. A namespace with no more is read at once. */
+/** A run reads at least this many entries first, and then twice as many each time. A namespace with no more is read at once. */
 const firstBatch = 32;
 const maxBatch = 512;
 /** Bounds a read per requested entry, so that a page of large resources does not read far ahead in every run. */
@@ -28,12 +30,13 @@ const bytesPerEntry = 4_096;
 /** Above every length and every character of a key. */
 const highestByte = 255;
 
-/** Yields the resources that follow `after`, by namespace and name. The selector must have a group and a kind. */
+/** Yields the resources that follow `after` in batches, by namespace and name. The selector must have a group and a kind. `wanted` sizes the reads. */
 export async function* inNameOrder(
   read: ReadRange,
   selector: ResourceSelector,
   after: ResourceRef | undefined,
-): AsyncGenerator<NamedEntry, void, undefined> {
+  wanted: () => number,
+): Batches<NamedEntry> {
   const firstNamespace = after?.namespace ?? "";
   const namespaces =
     selector.namespace === undefined
@@ -44,11 +47,15 @@ export async function* inNameOrder(
     const from = after !== undefined && namespace === firstNamespace ? `${after.name}\0` : "";
     const { entries, more } = await read({ ...range, limit: firstBatch, maxBytes: firstBatch * bytesPerEntry });
     if (more) {
-      const runs = (await runsFrom(read, range.start, from)).map((run) => entriesOf(read, run));
-      yield* merge(runs, ({ ref }) => ref.name);
+      const runs = await runsFrom(read, range.start, from);
+      const share = Math.min(maxBatch, Math.max(firstBatch, Math.ceil(wanted() / runs.length)));
+      yield* merge(
+        runs.map((run) => entriesOf(read, run, share)),
+        ({ ref }) => ref.name,
+      );
     } else {
       const rest = resourcesOf(entries).filter(({ ref }) => ref.name >= from);
-      yield* rest.toSorted((one, other) => (one.ref.name < other.ref.name ? -1 : 1));
+      yield rest.toSorted((one, other) => (one.ref.name < other.ref.name ? -1 : 1));
     }
   }
 }
@@ -59,7 +66,7 @@ async function* namespacesFrom(
   from: string,
 ): AsyncGenerator<string, void, undefined> {
   const runs = (await runsFrom(read, prefix, from)).map((run) => namespacesOf(read, prefix, run));
-  yield* merge(runs, (namespace) => namespace);
+  for await (const batch of merge(runs, (namespace) => namespace)) yield* batch;
 }
 
 /** For each length of the part after `prefix`, the range of the keys in which that part is not below `from`. */
@@ -76,46 +83,56 @@ async function runsFrom(read: ReadRange, prefix: Uint8Array, from: string): Prom
   return runs;
 }
 
-async function* namespacesOf(
-  read: ReadRange,
-  prefix: Uint8Array,
-  { start, end }: KeyRange,
-): AsyncGenerator<string, void, undefined> {
+async function* namespacesOf(read: ReadRange, prefix: Uint8Array, { start, end }: KeyRange): Batches<string> {
   for (let key = await firstKey(read, { start, end }); key !== undefined;) {
     const ref = findResourceRef(key);
-    if (ref !== undefined) yield ref.namespace ?? "";
+    if (ref !== undefined) yield [ref.namespace ?? ""];
     const namespaceEnd = prefix.length + 1 + (key[prefix.length] as number);
     const next = ref === undefined ? join(key, [0]) : join(key.slice(0, namespaceEnd), [highestByte]);
     key = await firstKey(read, { start: next, end });
   }
 }
 
-async function* entriesOf(read: ReadRange, range: KeyRange): AsyncGenerator<NamedEntry, void, undefined> {
-  for (let { start } = range, limit = firstBatch; ; limit = Math.min(2 * limit, maxBatch)) {
+async function* entriesOf(read: ReadRange, range: KeyRange, firstLimit: number): Batches<NamedEntry> {
+  for (let { start } = range, limit = firstLimit; ; limit = Math.min(2 * limit, maxBatch)) {
     const { entries, more } = await read({ start, end: range.end, limit, maxBytes: limit * bytesPerEntry });
-    for (const resource of resourcesOf(entries)) yield resource;
+    const resources = resourcesOf(entries);
+    if (resources.length > 0) yield resources;
     if (!more) return;
     start = join((entries.at(-1) as CatalogEntry).key, [0]);
   }
 }
 
-/** Merges sorted sources whose items have distinct texts. */
-async function* merge<Item>(
-  sources: readonly AsyncIterator<Item, void>[],
-  textOf: (item: Item) => string,
-): AsyncGenerator<Item, void, undefined> {
-  /** The next item of each source, the lowest last. */
-  const heads: { readonly source: AsyncIterator<Item, void>; readonly item: Item }[] = [];
-  const advance = async (source: AsyncIterator<Item, void>): Promise<void> => {
-    const step = await source.next();
-    if (step.done === true) return;
-    const text = textOf(step.value);
-    heads.splice(heads.findLastIndex(({ item }) => textOf(item) > text) + 1, 0, { source, item: step.value });
+/** A position in the last batch of a source. */
+interface Cursor<Item> {
+  readonly source: Batches<Item>;
+  readonly batch: readonly Item[];
+  at: number;
+}
+
+/** Merges sorted sources whose items have distinct texts, and whose batches are not empty. Yields what it has before it reads on. */
+async function* merge<Item>(sources: readonly Batches<Item>[], textOf: (item: Item) => string): Batches<Item> {
+  /** The one with the lowest item last. */
+  const cursors: Cursor<Item>[] = [];
+  const textAt = ({ batch, at }: Cursor<Item>): string => textOf(batch[at] as Item);
+  const insert = (cursor: Cursor<Item>): void => {
+    const text = textAt(cursor);
+    cursors.splice(cursors.findLastIndex((other) => textAt(other) > text) + 1, 0, cursor);
   };
-  await Promise.all(sources.map(advance));
-  for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
-    yield head.item;
-    await advance(head.source);
+  const refill = async (source: Batches<Item>): Promise<void> => {
+    const step = await source.next();
+    if (step.done !== true) insert({ source, batch: step.value, at: 0 });
+  };
+  await Promise.all(sources.map(refill));
+  const merged: Item[] = [];
+  for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
+    merged.push(cursor.batch[cursor.at++] as Item);
+    if (cursor.at < cursor.batch.length) {
+      insert(cursor);
+    } else {
+      yield merged.splice(0);
+      await refill(cursor.source);
+    }
   }
 }
 

@@ -143,11 +143,16 @@ class KeyedObjects implements ObjectCatalog {
     const items: CatalogObject[] = [];
     let more = false;
     let bytes = 0;
-    for await (const { ref, entry } of first.entries.length === 0 ? [] : inNameOrder(readRange, selector, last)) {
-      bytes += entry.value.length;
-      more = items.length >= limit || (bytes > maxBytes && items.length > 0);
+    // One more tells whether there is a next page.
+    const wanted = (): number => limit + 1 - items.length;
+    for await (const batch of first.entries.length === 0 ? [] : inNameOrder(readRange, selector, last, wanted)) {
+      for (const { ref, entry } of batch) {
+        bytes += entry.value.length;
+        more = items.length >= limit || (bytes > maxBytes && items.length > 0);
+        if (more) break;
+        items.push(new DecodedObject(ref, entry, this.#codec));
+      }
       if (more) break;
-      items.push(new DecodedObject(ref, entry, this.#codec));
     }
     return pageOf(first, items, more, isCounted ? first.count - items.length : undefined);
   }
