@@ -1,14 +1,15 @@
 import { type CatalogObject, isFabricError, type Revision } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
 import { decodeContinuation, encodeContinuation } from "../api/continue-token.ts";
+import type { LabelMatcher } from "../api/label-selector.ts";
 import type { Json, KubeObject } from "../api/object.ts";
 import type { ListOptions } from "../api/options.ts";
 import { parseVersion } from "../api/resource-version.ts";
 import { badRequest, StatusError, tooLargeVersion } from "../api/status.ts";
 import type { Exchange } from "../http/exchange.ts";
 import { type Kind, refOf } from "../kinds/kind.ts";
-import { type Freshness, isCompacted, type Page, type PageOptions, type Store } from "../store/store.ts";
-import { type EncodedItem, type EncodedList, ItemCache } from "./item-cache.ts";
+import { type Freshness, isCompacted, type Store } from "../store/store.ts";
+import { type EncodedItem, indexAfter, ItemCache } from "./item-cache.ts";
 import { ListWriter } from "./list-writer.ts";
 import type { Presentation } from "./presentation.ts";
 import type { Selection } from "./selection.ts";
@@ -30,6 +31,27 @@ interface Start {
   readonly startedMs?: number | undefined;
   /** The version that an exact list was asked for, and reports. */
   readonly exactVersion?: string;
+}
+
+/** One request for a list or a page of it. */
+interface Listing {
+  readonly exchange: Exchange;
+  readonly kind: Kind;
+  readonly selection: Selection;
+  readonly presentation: Presentation;
+  readonly start: Start;
+  readonly limit: number;
+  readonly rows: ListWriter;
+  /** Set if cached items can answer the request. */
+  readonly labels: LabelMatcher | undefined;
+}
+
+/** Where a response ends. */
+interface End {
+  readonly revision: Revision;
+  /** The last object, if others follow. */
+  readonly last?: CatalogObject["ref"];
+  readonly remaining?: number;
 }
 
 function startOf(kind: Kind, selection: Selection, options: ListOptions): Start {
@@ -76,21 +98,50 @@ export class Lister {
     const nowMs = this.#store.clock.wallMs();
     const { startedMs = nowMs } = start;
     if (nowMs - startedMs > continueMs) throw expired(options, selection, kind);
-    const versionOf = (revision: Revision): string => start.exactVersion ?? this.#store.versions.ofList(revision);
     // Like the watch cache of kube-apiserver, `resourceVersion=0` ignores the limit.
     const limit = start.freshness === "any" || options.limit === 0 ? Infinity : options.limit;
     const rows = new ListWriter(exchange, presentation);
     const labels = rows.isCompactJson && presentation.format.as === undefined ? selection.onlyLabels : undefined;
-    const isWhole =
-      limit === Infinity && start.after === undefined && start.revision === undefined && selection.name === "";
-    const unchanged =
-      isWhole && labels ? await this.#unchanged(kind, selection.namespace, start, exchange.signal) : undefined;
-    if (unchanged !== undefined) {
-      for (const item of unchanged.items) if (labels?.matches(item.labels) && rows.add(item.json)) await rows.flush();
-      return rows.end(versionOf(unchanged.revision));
+    const listing = { exchange, kind, selection, presentation, start, limit, rows, labels };
+    let end: End;
+    try {
+      end = (await this.#writeCached(listing)) ?? (await this.#writeStored(listing));
+    } catch (error) {
+      if (isCompacted(error)) throw expired(options, selection, kind);
+      if (isFabricError(error, "CATALOG_FUTURE_REVISION"))
+        throw tooLargeVersion(String(start.revision), this.#store.revision());
+      throw error;
     }
-    /** Undefined if the list cannot be cached. */
-    let cached: EncodedItem[] | undefined = isWhole && labels ? [] : undefined;
+    const { revision, last } = end;
+    const remaining = selection.isPlain && (end.remaining ?? 0) > 0 ? end.remaining : undefined;
+    const token = last && encodeContinuation(last, { revision, remaining, startedMs });
+    await rows.end(start.exactVersion ?? this.#store.versions.ofList(revision), token, remaining);
+  }
+
+  /** Writes rows of the cached list. Undefined if there is none, or an object has changed since it was read. */
+  async #writeCached({ exchange, kind, selection, start, limit, rows, labels }: Listing): Promise<End | undefined> {
+    const cached = this.#cache.list(kind, selection.namespace);
+    if (labels === undefined || cached === undefined) return undefined;
+    const read = { ...start, signal: exchange.signal };
+    const { revision, changedRevision } = await this.#store.lastChange(kind, selection.namespace, read);
+    if (cached.revision < changedRevision || cached.revision > revision) return undefined;
+    const { items } = cached;
+    let count = 0;
+    for (let at = indexAfter(cached, start.after); at < items.length; at++) {
+      const item = items[at] as EncodedItem;
+      if (!labels.matches(item.labels)) continue;
+      if (rows.add(item.json)) await rows.flush();
+      const remaining = items.length - at - 1;
+      if (++count >= limit && remaining > 0) return { revision, last: item.ref, remaining };
+    }
+    return { revision };
+  }
+
+  /** Writes rows from the store, and caches them if it can. */
+  async #writeStored(listing: Listing): Promise<End> {
+    const { exchange, kind, selection, presentation, start, limit, rows, labels } = listing;
+    /** Undefined if the page cannot be cached. */
+    let cached: EncodedItem[] | undefined = labels && [];
     const { listable } = this.#store;
     const present = (item: CatalogObject): KubeObject =>
       listable.checked(kind, item, { isMetadataOnly: presentation.format.as !== undefined });
@@ -110,57 +161,28 @@ export class Lister {
       if (selection.name === "" || selection.name === ref.name)
         exchange.warn(`${formatResourceRef(ref)} is left out: ${fault}`);
     };
+    const finish = (end: End): End => {
+      const page = cached && { revision: end.revision, items: cached, isComplete: end.last === undefined };
+      if (page !== undefined) this.#cache.keepPage(kind, selection.namespace, start.after, page);
+      return end;
+    };
     const isCounted = selection.isPlain && limit !== Infinity;
-    const read = { ...start, ...(isCounted && { wanted: limit }), signal: exchange.signal };
-    let { remaining } = start;
+    const read = { ...start, wanted: limit, isCounted, signal: exchange.signal };
+    let { remaining = 0 } = start;
+    let revision = 0 as Revision;
     let count = 0;
-    for await (const page of this.#pages(kind, selection, read, options)) {
-      const { revision, items, next } = page;
+    for await (const page of this.#store.pages(kind, selection, read)) {
+      const { items, next } = page;
+      ({ revision } = page);
       if (page.remaining !== undefined) remaining = items.length + page.remaining;
       for (const item of items) {
         const row = listable.attempt(item, { onSkip: (fault) => skip(item, fault) }, () => select(item));
         if (row === undefined) continue;
         if (rows.add(row)) await rows.flush();
         if (++count < limit || (item === items.at(-1) && next === undefined)) continue;
-        const rest = isCounted && remaining !== undefined && remaining > count ? remaining - count : undefined;
-        return rows.end(
-          versionOf(revision),
-          encodeContinuation(item.ref, { revision, remaining: rest, startedMs }),
-          rest,
-        );
+        return finish({ revision, last: item.ref, remaining: remaining - count });
       }
-      if (next !== undefined) continue;
-      if (cached !== undefined) this.#cache.keepList(kind, selection.namespace, { revision, items: cached });
-      await rows.end(versionOf(revision));
     }
-  }
-
-  /** The cached list at the current revision, if no object has changed since it was read. */
-  async #unchanged(
-    kind: Kind,
-    namespace: string,
-    { freshness }: Start,
-    signal: AbortSignal,
-  ): Promise<EncodedList | undefined> {
-    const cached = this.#cache.list(kind, namespace);
-    if (cached === undefined) return undefined;
-    const { revision, changedRevision } = await this.#store.lastChange(kind, namespace, freshness, signal);
-    return changedRevision <= cached.revision && cached.revision <= revision ? { ...cached, revision } : undefined;
-  }
-
-  async *#pages(
-    kind: Kind,
-    selection: Selection,
-    read: PageOptions,
-    options: ListOptions,
-  ): AsyncGenerator<Page, void, undefined> {
-    try {
-      yield* this.#store.pages(kind, selection, read);
-    } catch (error) {
-      if (isCompacted(error)) throw expired(options, selection, kind);
-      if (isFabricError(error, "CATALOG_FUTURE_REVISION"))
-        throw tooLargeVersion(String(read.revision), this.#store.revision());
-      throw error;
-    }
+    return finish({ revision });
   }
 }

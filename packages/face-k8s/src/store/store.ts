@@ -5,6 +5,7 @@ import {
   type ClusterNodes,
   isFabricError,
   type ObjectCatalog,
+  type ObjectListOptions,
   type ObjectPage,
   type ObjectValue,
   type ObjectWrite,
@@ -62,8 +63,10 @@ export interface PageOptions {
   readonly revision?: Revision;
   readonly freshness?: Freshness;
   readonly after?: ResourceRef;
-  /** The number of objects that the caller expects to need. The first page then also has `remaining`, unless `after` is set. */
+  /** The number of objects that the caller expects to need. It sizes the first page. */
   readonly wanted?: number;
+  /** Gives the first page `remaining`, unless `after` is set. */
+  readonly isCounted?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -238,18 +241,16 @@ export class Store {
     { namespace, name = "" }: { readonly namespace: string; readonly name?: string },
     options: PageOptions,
   ): AsyncGenerator<Page, void, undefined> {
-    const { freshness = "newest", revision, after, wanted, signal } = options;
+    const { freshness = "newest", revision, after, wanted = pageSize, isCounted = false, signal } = options;
     if (name !== "" && (namespace !== "" || !kind.isNamespaced) && (revision ?? after) === undefined)
       return yield await this.#pageOfOne(kind, namespace, name, freshness, signal);
-    if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
-    if (revision !== undefined) await this.#reach(revision, signal);
     const selector = this.#selector(kind, namespace);
-    const read = { order: "name", limit: Math.min(wanted ?? pageSize, pageSize), maxBytes: pageBytes, signal } as const;
+    const read = { order: "name", limit: pageSize, maxBytes: pageBytes, signal } as const;
     let page = await this.#objects.list(selector, {
       ...read,
-      count: wanted !== undefined,
-      consistency: freshness === "newest" && revision === undefined ? "linearizable" : "stale",
-      ...(revision === undefined ? {} : { revision }),
+      limit: Math.min(wanted, pageSize),
+      count: isCounted,
+      ...(await this.#startOfList(options)),
       ...(after === undefined ? {} : { after }),
     });
     for (;;) {
@@ -287,16 +288,22 @@ export class Store {
     return { revision, items };
   }
 
-  /** The current revision, and the last one that may have changed an object of this kind and namespace. */
+  /** The revision that {@link pages} would read, and the last one up to it that may have changed an object of this kind and namespace. */
   async lastChange(
     kind: Kind,
     namespace: string,
-    freshness: Freshness,
-    signal: AbortSignal,
+    options: PageOptions,
   ): Promise<{ readonly revision: Revision; readonly changedRevision: Revision }> {
+    const start = await this.#startOfList(options);
+    return this.#objects.list(this.#selector(kind, namespace), { ...start, limit: 1, count: false });
+  }
+
+  /** Waits until this replica can serve a list, and returns the options of its first read. */
+  async #startOfList({ freshness = "newest", revision, signal }: PageOptions): Promise<ObjectListOptions> {
     if (typeof freshness !== "string") await this.#reach(freshness.notBefore, signal);
-    const consistency = freshness === "newest" ? "linearizable" : "stale";
-    return this.#objects.list(this.#selector(kind, namespace), { limit: 1, count: false, consistency, signal });
+    if (revision === undefined) return { consistency: freshness === "newest" ? "linearizable" : "stale", signal };
+    await this.#reach(revision, signal);
+    return { consistency: "stale", revision, signal };
   }
 
   /** Lists objects in their API representation. */
