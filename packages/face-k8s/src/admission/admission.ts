@@ -55,13 +55,14 @@ export class Admission {
     previous: KubeObject | undefined,
     { isDryRun }: Pick<WriteOptions, "isDryRun">,
   ): Promise<KubeObject> {
-    let next = object;
+    let request = { ...requestOf(target, object, previous, isDryRun), object };
     for (const rule of this.#rules) {
       if (rule.mutate === undefined) continue;
-      const changed = await rule.mutate({ ...requestOf(target, next, previous, isDryRun), object: next });
-      if (changed !== undefined) next = changed;
+      const outcome = rule.mutate(request);
+      const changed = outcome && (await outcome);
+      if (changed !== undefined) request = { ...request, object: changed };
     }
-    return next;
+    return request.object;
   }
 
   async validate(
@@ -113,7 +114,8 @@ export class Admission {
   /** Runs the validating plugins. Deletions and connections have no other phase. */
   async review(request: AdmissionRequest): Promise<void> {
     for (const rule of this.#rules) {
-      await rule.validate?.(request);
+      const pending = rule.validate?.(request);
+      if (pending !== undefined) await pending;
       // `failurePolicy: Ignore` must not let a request skip checks by using up its budget.
       request.target.budget?.spend(0);
     }

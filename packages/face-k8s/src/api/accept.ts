@@ -1,3 +1,4 @@
+import { remembered } from "./remembered.ts";
 import { StatusError } from "./status.ts";
 
 /** The negotiated encoding and transformation of a response. */
@@ -24,7 +25,9 @@ const encodings: readonly (readonly [string, ResponseFormat["encoding"]])[] = [
 const transformations = new Set(["Table", "PartialObjectMetadata", "PartialObjectMetadataList"]);
 
 /** The media ranges of an Accept header (RFC 9110 §12.5.1), best first. */
-export function mediaRanges(header: string): readonly MediaRange[] {
+export const mediaRanges: (header: string) => readonly MediaRange[] = remembered(parseMediaRanges);
+
+function parseMediaRanges(header: string): readonly MediaRange[] {
   return header
     .split(",")
     .map((clause) => {
@@ -59,6 +62,8 @@ function answerOf(range: MediaRange): ResponseFormat | undefined {
   return isKnown ? { encoding, as: as as NonNullable<ResponseFormat["as"]>, asVersion: version } : undefined;
 }
 
+const answersOf = remembered((header) => mediaRanges(header).flatMap((range) => answerOf(range) ?? []));
+
 /** The 406 error. */
 export function notAcceptable(): StatusError {
   const types = encodings.map(([type]) => type).join(", ");
@@ -74,9 +79,7 @@ export function negotiate(
   { transforms = true }: { readonly transforms?: boolean } = {},
 ): ResponseFormat {
   if (header === undefined || header === "") return { encoding: "json" };
-  const answers = mediaRanges(header)
-    .flatMap((range) => answerOf(range) ?? [])
-    .filter(({ as }) => transforms || as === undefined);
+  const answers = transforms ? answersOf(header) : answersOf(header).filter(({ as }) => as === undefined);
   const [first] = answers;
   if (first === undefined) throw notAcceptable();
   if (first.encoding !== "protobuf") return first;

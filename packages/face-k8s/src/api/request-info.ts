@@ -42,7 +42,7 @@ export function pathSegments(path: string): readonly string[] | undefined {
   for (const part of path.split("/").slice(1)) {
     let segment: string;
     try {
-      segment = decodeURIComponent(part);
+      segment = part.includes("%") ? decodeURIComponent(part) : part;
     } catch {
       return undefined;
     }

@@ -113,7 +113,14 @@ export function trackQuotaUsage(context: FaceControllerContext, reviewed: Review
   void keepWatching("failed to watch quota usage", context, async () => {
     const { items, revision } = await objects.list(quotaSelector, { signal });
     for (const { ref } of items) queue.add(ref.namespace ?? "");
-    for await (const batch of objects.watch({}, { fromRevision: (revision + 1) as Revision, signal, ignores })) {
+    const options = { fromRevision: (revision + 1) as Revision, signal, previous: false };
+    // Without a quota, no other change needs to reach this thread.
+    for await (const batch of items.length === 0 ? objects.watch(quotaSelector, options) : []) {
+      if (batch.type !== "changes") continue;
+      options.fromRevision = batch.revision;
+      break;
+    }
+    for await (const batch of objects.watch({}, { ...options, ignores })) {
       if (batch.type !== "changes") continue;
       for (const ref of batch.changes.map(changedRef)) if (affectsQuota(ref)) queue.add(ref.namespace ?? "");
     }

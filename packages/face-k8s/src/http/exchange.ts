@@ -73,7 +73,7 @@ export class Exchange {
     this.url = request.url ?? "/";
     const mark = this.url.indexOf("?");
     this.path = mark < 0 ? this.url : this.url.slice(0, mark);
-    this.query = new URLSearchParams(mark < 0 ? "" : this.url.slice(mark + 1));
+    this.query = new URLSearchParams(mark < 0 ? undefined : this.url.slice(mark + 1));
     this.segments = pathSegments(this.path) ?? noPath;
     this.info = requestInfo(this.method, this.segments, this.query);
   }

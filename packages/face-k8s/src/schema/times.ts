@@ -3,6 +3,9 @@
 const timePattern =
   /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:[.,](\d{1,9})\d*)?(?:[Zz]|([+-])(\d{2}):(\d{2}))$/;
 
+/** Times that are normal and valid in any month. A list checks several for each object. */
+const plainTime = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
+
 /** Parses an RFC 3339 time into Unix seconds and nanoseconds; undefined if it is invalid. */
 function readTime(text: string): { readonly seconds: number; readonly nanos: number } | undefined {
   const match = timePattern.exec(text);
@@ -31,6 +34,7 @@ export function writeMicroseconds(seconds: number, nanos: number): string {
 
 /** Normalizes to whole seconds in UTC; undefined if invalid. */
 export function normalTime(text: string): string | undefined {
+  if (plainTime.test(text)) return text;
   const time = readTime(text);
   return time === undefined ? undefined : writeSeconds(time.seconds);
 }
