@@ -24,6 +24,8 @@ interface ChannelHooks<Remote extends Methods<Remote>> {
   readonly beforeFlush?: () => { [Name in keyof Remote]: [Name, Parameters<Remote[Name]>] }[keyof Remote] | undefined;
   /** Gets the errors that have no caller. Without it, they are uncaught. */
   readonly onError?: (error: unknown) => void;
+  /** The served methods that are done with their signal when they return. Later calls reuse it, since a new one costs more than a read. */
+  readonly briefMethods?: ReadonlySet<PropertyKey>;
 }
 
 interface PendingCall {
@@ -45,6 +47,7 @@ export class Channel<Remote extends Methods<Remote>, Local extends Methods<Local
   readonly #life = reusableAbortController();
   readonly #pending = new Map<number, PendingCall>();
   readonly #serving = new Map<number, AbortController>();
+  readonly #spareControllers: AbortController[] = [];
   readonly #queue: Message[] = [];
   #lastId = 0;
   #credit = windowSize;
@@ -171,7 +174,10 @@ export class Channel<Remote extends Methods<Remote>, Local extends Methods<Local
   }
 
   async #answer(id: number, method: PropertyKey, input: unknown, isAbortable: boolean): Promise<void> {
-    const controller = isAbortable ? new AbortController() : this.#life;
+    const isReused = isAbortable && this.#hooks.briefMethods?.has(method) === true;
+    let controller = this.#life;
+    if (isReused) controller = this.#spareControllers.pop() ?? reusableAbortController();
+    else if (isAbortable) controller = new AbortController();
     const { signal } = controller;
     if (isAbortable) this.#serving.set(id, controller);
     try {
@@ -180,6 +186,8 @@ export class Channel<Remote extends Methods<Remote>, Local extends Methods<Local
       this.#send(["reject", id, signal.aborted && error === signal.reason ? undefined : toPortable(error)]);
     } finally {
       this.#serving.delete(id);
+      if (isReused && !signal.aborted && this.#spareControllers.length < windowSize)
+        this.#spareControllers.push(controller);
     }
   }
 }

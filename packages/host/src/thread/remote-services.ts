@@ -1,4 +1,4 @@
-import type { AgentAccess, ClusterAccess, LogFields, Logger, Metrics } from "@revoada/fabric";
+import type { AgentAccess, ClusterAccess, LogFields, Logger } from "@revoada/fabric";
 import { onAbort } from "@revoada/fabric/util";
 import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { forwardedOverview } from "./forwarded-overview.ts";
@@ -7,10 +7,8 @@ import { toPortableFields } from "./portable.ts";
 import type { NodeApi, NodeState, PluginSource, TaskApi, TaskPort } from "./protocol.ts";
 import { RemoteAudit } from "./remote-audit.ts";
 import { type NodeChannel, RemoteCatalog } from "./remote-catalog.ts";
+import { remoteMetrics } from "./remote-metrics.ts";
 import type { Task, TaskServices } from "./task.ts";
-
-/** A scrape does not wait for this thread, so gauges that are set on demand are set this often. */
-const gaugeRefreshMs = 5_000;
 
 /** Connects to the node, and calls `run` with the task that the node sends. */
 export function acceptTask(
@@ -20,7 +18,11 @@ export function acceptTask(
   const [nodeListeners, accessListeners] = [new Set<() => void>(), new Set<() => void>()];
   let state: NodeState;
   const channel: NodeChannel = new Channel<NodeApi, TaskApi>(port, {
-    run: ([task], signal) => run(task, { ...services, signal }).finally(() => auditLog.flush()),
+    run: ([task], signal) =>
+      run(task, { ...services, signal }).finally(() => {
+        auditLog.flush();
+        metrics.flush();
+      }),
     deliver: (input) => catalog.deliver(...input),
     accessChanged: () => accessListeners.forEach((listener) => listener()),
     stateChanged([next]) {
@@ -30,6 +32,7 @@ export function acceptTask(
   });
   const catalog = new RemoteCatalog(channel, revision);
   const auditLog = new RemoteAudit((lines) => channel.notify("audit", [lines]));
+  const metrics = remoteMetrics(channel);
   const services: Omit<TaskServices, "signal"> = {
     catalog,
     askSpace: (owner, request, options) =>
@@ -52,7 +55,7 @@ export function acceptTask(
     clock: systemClock(),
     random: systemRandom(),
     logger: remoteLogger(channel, {}),
-    metrics: remoteMetrics(channel),
+    metrics,
     auditLog,
     onFace(...input) {
       channel.notify("onFace", input);
@@ -128,17 +131,5 @@ function remoteLogger(channel: NodeChannel, shared: LogFields): Logger {
   return {
     ...{ debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") },
     child: (fields) => remoteLogger(channel, { ...shared, ...fields }),
-  };
-}
-
-function remoteMetrics(channel: NodeChannel): Metrics {
-  return {
-    count: (...input) => channel.notifyLater("count", input),
-    gauge: (...input) => channel.notifyLater("gauge", input),
-    observe: (...input) => channel.notifyLater("observe", input),
-    beforeRead(update) {
-      const timer = setInterval(update, gaugeRefreshMs);
-      return () => clearInterval(timer);
-    },
   };
 }

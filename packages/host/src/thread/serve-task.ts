@@ -11,6 +11,7 @@ type Part<Name extends keyof NodeApi> = Pick<Handlers<NodeApi>, Name>;
 
 /** What a batch or an event counts against the window of its watch, beside its values. */
 const overheadBytes = 512;
+const briefMethods = new Set<keyof NodeApi>(["get", "range", "txn"]);
 
 /** Serves the node to one task in another thread. Closing the channel releases all that the task holds. */
 export function serveTask(services: TaskServices, onError: (error: unknown) => void): [TaskChannel, TaskPort] {
@@ -39,7 +40,7 @@ export function serveTask(services: TaskServices, onError: (error: unknown) => v
     ...agentStreams(services, life.signal),
     overview: async ([method, argument = ""]) => services.overview?.[method](argument),
   };
-  const channel: TaskChannel = new Channel(port1, handlers, { beforeFlush, onError });
+  const channel: TaskChannel = new Channel(port1, handlers, { beforeFlush, onError, briefMethods });
   const leaveAccess = access.onChange?.(() => channel.notify("accessChanged", []));
   const leaveNodes = nodes.onChange(() => {
     sent = undefined;

@@ -197,9 +197,9 @@ test("closing the channel releases a task's watches, streams, certificates and l
 test("a flood of messages leaves the node its turns", async () => {
   let counted = 0;
   const afterFirstTurn = Promise.withResolvers<number>();
-  const count = () => void (++counted === 1 && setImmediate(() => afterFirstTurn.resolve(counted)));
-  const { task, roundTrip } = await bridge({ metrics: { ...silentMetrics, count } });
-  for (let index = 0; index < 20_000; index++) task.metrics.count("requests");
+  const gauge = () => void (++counted === 1 && setImmediate(() => afterFirstTurn.resolve(counted)));
+  const { task, roundTrip } = await bridge({ metrics: { ...silentMetrics, gauge } });
+  for (let index = 0; index < 20_000; index++) task.metrics.gauge("requests", 1);
   expect(await afterFirstTurn.promise).toBeLessThanOrEqual(512);
   await roundTrip();
   expect(counted).toBe(20_000);
@@ -220,4 +220,34 @@ test("a notification that the node cannot handle fails the task, not the node", 
   const { task, failure } = await bridge({ metrics: createMetrics() });
   task.metrics.count("requests", 1, { code: 200 as never });
   expect(await failure).toBeInstanceOf(TypeError);
+});
+
+test("the counts of one series cross as one sum", async () => {
+  const counts: unknown[] = [];
+  const arrived = Promise.withResolvers<void>();
+  const count = (...input: unknown[]) => void (counts.push(input) === 2 && arrived.resolve());
+  const { task } = await bridge({ metrics: { ...silentMetrics, count } });
+  for (const code of ["200", "200", "404", "200"]) task.metrics.count("calls_total", 2, { code });
+  await arrived.promise;
+  expect(counts).toEqual([
+    ["calls_total", 6, { code: "200" }],
+    ["calls_total", 2, { code: "404" }],
+  ]);
+});
+
+test("the abort of one read reaches neither a read beside it nor a later one", async () => {
+  const { node, task } = await bridge();
+  const read = (signal = new AbortController().signal) => task.catalog.get(key(0), { signal });
+  await read();
+  const released = Promise.withResolvers<void>();
+  vi.spyOn(node.catalog, "get").mockImplementation(async (_key, options) => {
+    await Promise.race([released.promise, once(options!.signal!, "abort")]);
+    return void options?.signal?.throwIfAborted();
+  });
+  const stop = new AbortController();
+  const [aborted, beside] = [read(stop.signal), read()];
+  stop.abort(new Error("gone"));
+  await expect(aborted).rejects.toThrow("gone");
+  released.resolve();
+  await expect(Promise.all([beside, read(), read()])).resolves.toHaveLength(3);
 });
