@@ -88,10 +88,15 @@ export function struct<Value>(
   defaults: NoInfer<Partial<Value>> = {},
 ): Decoder<Value> {
   return (value, path) => {
-    const given = new Map(Object.entries(object(value, path)).map(([key, item]) => [key.toLowerCase(), item]));
-    return mapValues(decoders as Fields<Decoder<unknown>>, (decode, key) =>
-      decode(given.get(key.toLowerCase()) ?? (defaults as Fields)[key], path === "" ? key : `${path}.${key}`),
-    ) as Value;
+    const fields = object(value, path);
+    const given = new Map<string, unknown>();
+    for (const key of Object.keys(fields)) given.set(key.toLowerCase(), fields[key]);
+    const decoded = { ...decoders } as Record<string, unknown>;
+    for (const key in decoders) {
+      const item = given.get(key.toLowerCase()) ?? defaults[key];
+      decoded[key] = decoders[key](item, path === "" ? key : `${path}.${key}`);
+    }
+    return decoded as Value;
   };
 }
 

@@ -340,8 +340,8 @@ function taskGroup(job: JobHead): Decoder<TaskGroup> {
   };
 }
 
-/** Decodes a job of the API and fills in Nomad's defaults; a canonical job stays as it is. `namespace` overrides the job's own. */
-export function canonicalize(value: unknown, namespace?: string): JobSpec {
+/** Like {@link canonicalize}, but does not look for the fields that it drops. */
+export function decodeJob(value: unknown, namespace?: string): Required<JobSpec> {
   checkJobSize(value);
   const { ID, Type } = struct({ ID: bounded(text), Type: textOr("service") })(value, "Job");
   const identity = {
@@ -389,9 +389,14 @@ export function canonicalize(value: unknown, namespace?: string): JobSpec {
     droppedFields: texts,
   })(value, "Job");
   checkJobSize(job);
+  return job.Datacenters.length === 0 ? { ...job, Datacenters: ["*"] } : job;
+}
+
+/** Decodes a job of the API and fills in Nomad's defaults; a canonical job stays as it is. `namespace` overrides the job's own. */
+export function canonicalize(value: unknown, namespace?: string): JobSpec {
+  const job = decodeJob(value, namespace);
   const dropped = [...new Set([...job.droppedFields, ...droppedFields(value, job)])].slice(0, maxDroppedFields);
-  const Datacenters = job.Datacenters.length === 0 ? ["*"] : job.Datacenters;
-  return { ...omit(job, "droppedFields"), Datacenters, ...sparse({ droppedFields: dropped }) };
+  return { ...omit(job, "droppedFields"), ...sparse({ droppedFields: dropped }) };
 }
 
 /** A job as Nomad's client library canonicalizes it, which differs from the server's form in a few fields. */

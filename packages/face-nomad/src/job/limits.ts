@@ -18,7 +18,8 @@ export function checkJobSize(job: unknown): void {
     check("levels", level);
     if (Array.isArray(value)) check("listItems", value.length, "items in one list");
     else check("blocks", (blocks += 1));
-    for (const [key, item] of Object.entries(value)) {
+    for (const key of Object.keys(value)) {
+      const item = (value as Record<string, unknown>)[key];
       check("values", (values += Number(item !== null)));
       if (item !== null) visit(key, level);
       visit(item, level + 1);

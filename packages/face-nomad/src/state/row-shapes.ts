@@ -1,8 +1,8 @@
 // What the scheduler and the lists rely on in a stored row. Fields that an earlier release did not write are optional.
 import type { CatalogObject } from "@revoada/fabric";
 import { type Shape, shapeFault, shapes } from "@revoada/workload/controller";
-import { isFields, omit } from "../decode.ts";
-import { canonicalize } from "../job/canonicalize.ts";
+import { isFields } from "../decode.ts";
+import { decodeJob } from "../job/canonicalize.ts";
 import { type Rows, schemas, type TableName } from "./tables.ts";
 
 const { listOf, mapOf, number, record, text } = shapes;
@@ -10,22 +10,25 @@ const [texts, textMap, map] = [listOf(text), mapOf(text), record({})];
 const ofJob = { Namespace: text, JobID: text };
 
 /** The lists, maps and strings of `canonical` must be in `value` too. */
-function like(canonical: unknown): Shape {
-  if (Array.isArray(canonical))
-    return (value, path, findings) => {
-      if (!Array.isArray(value)) return listOf(map)(value, path, findings);
-      for (const [index, item] of canonical.entries()) like(item)(value[index], `${path}[${index}]`, findings);
-    };
-  if (typeof canonical === "string") return text;
-  if (!isFields(canonical)) return () => undefined;
-  // An earlier release stored this block without its defaults.
-  const { Disconnect: _, ...fields } = canonical;
-  return record(Object.fromEntries(Object.entries(fields).map(([key, item]) => [key, like(item)])));
+function checkLike(canonical: unknown, ...[value, path, findings]: Parameters<Shape>): void {
+  if (typeof canonical === "string") return text(value, path, findings);
+  if (Array.isArray(canonical)) {
+    if (!Array.isArray(value)) return listOf(map)(value, path, findings);
+    canonical.forEach((item, index) => checkLike(item, value[index], `${path}[${index}]`, findings));
+  } else if (isFields(canonical)) {
+    if (!isFields(value)) return map(value, path, findings);
+    for (const key of Object.keys(canonical)) {
+      // An earlier release stored this block without its defaults.
+      if (key !== "Disconnect") checkLike(canonical[key], value[key], path === "" ? key : `${path}.${key}`, findings);
+    }
+  }
 }
 
+const jobHead = record({ versionId: text, lineageId: text, Status: text, Version: number });
+
 const job: Shape = (value, path, findings) => {
-  record({ versionId: text, lineageId: text, Status: text, Version: number })(value, path, findings);
-  like(omit(canonicalize(value), "droppedFields"))(value, path, findings);
+  jobHead(value, path, findings);
+  checkLike({ ...decodeJob(value), droppedFields: undefined }, value, path, findings);
 };
 
 export const taskStates: Shape = mapOf(record({ State: text, Events: listOf(record({ Type: text })) }));
