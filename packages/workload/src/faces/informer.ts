@@ -42,10 +42,13 @@ function catalogSource({ objects, signal }: InformerContext, selectors: readonly
     },
     // One watch over all objects keeps the selectors in step. Values are decoded only when they are read.
     watch: (after) =>
-      mapAsync(objects.watch({}, { fromRevision: (after + 1) as Revision, signal, within: selectors }), (batch) => ({
-        revision: batch.revision,
-        changes: batch.type === "changes" ? batch.changes.filter(selects) : [],
-      })),
+      mapAsync(
+        objects.watch({}, { fromRevision: (after + 1) as Revision, signal, within: selectors, previous: false }),
+        (batch) => ({
+          revision: batch.revision,
+          changes: batch.type === "changes" ? batch.changes.filter(selects) : [],
+        }),
+      ),
   };
 }
 
