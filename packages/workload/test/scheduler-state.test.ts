@@ -1,12 +1,16 @@
 import type { NodeId, NodeRecord, PlacementStrategy, Random } from "@revoada/fabric";
 import { seededRandom } from "@revoada/fabric/memory";
-import { type KubernetesObject, type Node, type Pod, refOf } from "@revoada/workload/objects";
+import { type KubernetesObject, type Node, type Pod, type PodAffinityTerm, refOf } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
 import type { Moment, Plan } from "../src/core/controllers/plan.ts";
 import { ClusterState } from "../src/core/engine/cluster-state.ts";
 import { controllers } from "../src/core/engine/controllers.ts";
 import { ObjectIndex } from "../src/core/engine/object-index.ts";
 import { scheduling } from "../src/core/engine/triggers.ts";
+import { matchesPod, podsOnNode } from "../src/core/scheduler/affinity.ts";
+import { Census } from "../src/core/scheduler/census.ts";
+import { NodeState } from "../src/core/scheduler/node-state.ts";
+import { antiAffinityOf, labelKeys } from "../src/core/scheduler/pod-search.ts";
 import { schedule } from "../src/core/scheduler/schedule.ts";
 
 const moment: Moment = { wallMs: 0, uid: () => "uid", suffix: () => "x", nextTime: () => undefined, sha256: String };
@@ -139,4 +143,65 @@ test("a pass reads no pod of a node that has not changed", () => {
   put(view, pod("second", "1"));
   expect(pass(view).writes).toMatchObject([{ object: { spec: { nodeName: "b" } } }]);
   expect([...read]).toEqual(["a"]);
+});
+
+const ofWeb = { labelSelector: { matchLabels: { app: "web" } }, topologyKey: zoneLabel };
+const required = (term: object) => ({ requiredDuringSchedulingIgnoredDuringExecution: [term] });
+const avoiding = (app: string) => ({
+  affinity: { podAntiAffinity: required({ ...ofWeb, labelSelector: { matchLabels: { app } } }) },
+});
+
+test.each([
+  ["a spread constraint", { topologySpreadConstraints: [{ ...ofWeb, maxSkew: 1 }] }],
+  ["affinity", { affinity: { podAffinity: required(ofWeb) } }],
+  ["anti-affinity", avoiding("db")],
+])("placing a pod with %s reads as many pods among 50 nodes as among 5", (_, spec) => {
+  const readsAmong = (nodes: number): number => {
+    const view = new ClusterState();
+    const read = new Set<Pod>();
+    const get = (target: Pod, field: keyof Pod): unknown => read.add(target) && target[field];
+    const labels = { app: "web" };
+    for (let at = 0; at < nodes; at++) {
+      const nodeName = `node-${at}`;
+      setMember(view, nodeName, true, "worker");
+      put(view, node(nodeName, "8", { [zoneLabel]: "east" }));
+      put(view, new Proxy(pod(`on-${at}`, "1", { nodeName, ...avoiding("cache") }, { labels }), { get }));
+    }
+    for (const name of ["first", "second"]) {
+      read.clear();
+      put(view, pod(name, "1", structuredClone(spec), { labels }));
+      const { writes, events } = pass(view);
+      expect(events).toMatchObject([{ reason: "Scheduled" }]);
+      for (const { object } of writes) put(view, object);
+    }
+    return read.size;
+  };
+  expect([5, 50].map(readsAmong)).toEqual([1, 1]);
+});
+
+test.each([0, 1, 2])("a node finds the same pods and terms as a scan of its pods (seed %i)", (seed) => {
+  const pick = picker(seededRandom(seed));
+  const view = new ClusterState();
+  const state = new NodeState(node("a", "1"), true, false, view.index);
+  const labels = () => pick<Record<string, string>>({}, { app: pick("x", "y") }, { app: "x", tier: pick("x", "y") });
+  for (let step = 0; step < 600; step++) {
+    const expression = { key: "app", operator: pick("In", "NotIn"), values: pick(["x"], ["x", "y"]) };
+    const term = {
+      topologyKey: zoneLabel,
+      labelSelector: pick<unknown>(undefined, { matchLabels: labels() }, { matchExpressions: [expression] }),
+      ...pick<object>({}, { matchLabelKeys: ["app"] }, { mismatchLabelKeys: ["app"] }),
+      ...pick<object>({}, { namespaces: ["shop"] }, { namespaceSelector: { matchLabels: labels() } }),
+    } as PodAffinityTerm;
+    const metadata = { namespace: pick("shop", "bank"), labels: labels() };
+    const next = pod(`pod-${step}`, "0", { affinity: { podAntiAffinity: required(term) } }, metadata);
+    put(view, { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop", labels: labels() } });
+    const matching = state.pods.filter((other) => matchesPod(term, next, other, state));
+    expect(podsOnNode(term, next, state, new Census([state]))).toBe(matching.length);
+    const barring = state.pods.filter((other) =>
+      antiAffinityOf(other).some((one) => matchesPod(one, other, next, state)),
+    );
+    const found = state.search.exclusions(labelKeys(metadata.labels)).map((one) => one.pod);
+    expect(barring.filter((one) => !found.includes(one))).toEqual([]);
+    if (step % 20 === 0) state.add(next);
+  }
 });

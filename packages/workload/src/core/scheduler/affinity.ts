@@ -3,6 +3,7 @@ import type { Node } from "../../types/core.ts";
 import type { NodeSelectorRequirement, NodeSelectorTerm, Pod, PodAffinityTerm } from "../../types/pod.ts";
 import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
+import { type PodQuery, requiredLabels } from "./pod-search.ts";
 
 function exactNumber(text: string): number | bigint {
   return /^-?\d{16,19}$/.test(text) ? BigInt(text) : Number(text);
@@ -47,16 +48,38 @@ function coversNamespace(term: PodAffinityTerm, of: Pod, name: string, { index }
   return matchesLabels(namespaceSelector, { ...labels, "kubernetes.io/metadata.name": name });
 }
 
-/** True if `pod` matches an affinity term of the pod `of`. */
-export function matchesPod(term: PodAffinityTerm, of: Pod, pod: Pod, state: NodeState): boolean {
+function hasLabelsOf(term: PodAffinityTerm, of: Pod, pod: Pod): boolean {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const [own, labels] = [of.metadata.labels, pod.metadata.labels];
   return (
     matchesLabels(labelSelector, labels) &&
-    coversNamespace(term, of, pod.metadata.namespace ?? "", state) &&
     matchLabelKeys.every((key) => own?.[key] === undefined || own[key] === labels?.[key]) &&
     mismatchLabelKeys.every((key) => own?.[key] === undefined || own[key] !== labels?.[key])
   );
+}
+
+/** True if `pod` matches an affinity term of the pod `of`. */
+export function matchesPod(term: PodAffinityTerm, of: Pod, pod: Pod, state: NodeState): boolean {
+  return hasLabelsOf(term, of, pod) && coversNamespace(term, of, pod.metadata.namespace ?? "", state);
+}
+
+/** Asks for the pods with the labels that a term of the pod `of` selects. */
+export function queryOf(term: PodAffinityTerm, of: Pod): PodQuery {
+  const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;
+  const ownValues = [...matchLabelKeys, ...mismatchLabelKeys].map((key) => of.metadata.labels?.[key]);
+  return {
+    key: JSON.stringify([labelSelector, matchLabelKeys, mismatchLabelKeys, ownValues]),
+    labels: requiredLabels(labelSelector),
+    matches: (pod) => hasLabelsOf(term, of, pod),
+  };
+}
+
+/** Counts the pods of a node that match a term. */
+export function podsOnNode(term: PodAffinityTerm, of: Pod, state: NodeState, census: Census): number {
+  let total = 0;
+  for (const [namespace, count] of state.search.count(census.once(term, () => queryOf(term, of))))
+    if (coversNamespace(term, of, namespace, state)) total += count;
+  return total;
 }
 
 /** The value that nodes of one domain share, such as a zone. */
@@ -70,6 +93,6 @@ export function podsInDomain(term: PodAffinityTerm, of: Pod, state: NodeState, c
     term,
     state,
     (other) => domainOf(other, term.topologyKey),
-    ({ pods }) => pods.filter((pod) => matchesPod(term, of, pod, state)).length,
+    (other) => podsOnNode(term, of, other, census),
   );
 }

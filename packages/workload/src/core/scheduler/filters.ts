@@ -3,11 +3,12 @@ import { runtimeOfPod } from "../../contract/pod-marks.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Node, Taint } from "../../types/core.ts";
-import type { Pod, PodAffinityTerm, PodSpec, Toleration, TopologySpreadConstraint } from "../../types/pod.ts";
-import { domainOf, matchesNode, matchesPod, podsInDomain } from "./affinity.ts";
+import type { Pod, PodSpec, Toleration, TopologySpreadConstraint } from "../../types/pod.ts";
+import { domainOf, matchesNode, matchesPod, podsInDomain, podsOnNode, queryOf } from "./affinity.ts";
 import { demandOf, doPortsClash, exceeds } from "./demand.ts";
 import type { Census } from "./census.ts";
 import type { NodeState } from "./node-state.ts";
+import { antiAffinityOf, labelKeys } from "./pod-search.ts";
 import { hasRuntimeFor } from "./runtimes.ts";
 
 /** Returns kube-scheduler's reasons why a pod does not fit on a node, or undefined if it fits. */
@@ -79,20 +80,15 @@ function lacksRuntime(pod: Pod, { node, index }: NodeState): string | undefined 
   return hasNone ? "node(s) had no runtime switched on" : `node(s) didn't have the runtime "${runtimeOfPod(pod)}"`;
 }
 
-function antiAffinityOf({ spec }: Pod): readonly PodAffinityTerm[] {
-  return spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-}
-
 /** By topology key, the domains from which the anti-affinity of other pods bars this one. */
 function barredDomains(pod: Pod, all: readonly NodeState[]): ReadonlyMap<string, ReadonlySet<string | undefined>> {
   const barred = new Map<string, Set<string>>();
+  const labels = labelKeys(pod.metadata.labels);
   for (const state of all) {
-    for (const neighbour of state.exclusive) {
-      for (const term of antiAffinityOf(neighbour)) {
-        const domain = domainOf(state, term.topologyKey);
-        if (domain === undefined || !matchesPod(term, neighbour, pod, state)) continue;
-        barred.set(term.topologyKey, (barred.get(term.topologyKey) ?? new Set<string>()).add(domain));
-      }
+    for (const { pod: neighbour, term } of state.search.exclusions(labels)) {
+      const domain = domainOf(state, term.topologyKey);
+      if (domain === undefined || !matchesPod(term, neighbour, pod, state)) continue;
+      barred.set(term.topologyKey, (barred.get(term.topologyKey) ?? new Set<string>()).add(domain));
     }
   }
   return barred;
@@ -108,25 +104,23 @@ function breaksAntiAffinity(pod: Pod, state: NodeState, census: Census): string 
 
 function lacksAffinity(pod: Pod, state: NodeState, census: Census): string | undefined {
   const terms = pod.spec.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-  const isMet = terms.every((term) => {
+  const isMet = terms.every((term, at) => {
     if (domainOf(state, term.topologyKey) === undefined) return false;
     if (podsInDomain(term, pod, state, census) > 0) return true;
     // The first pod of a self-affine group may go anywhere.
-    const matches = (one: Pod): boolean => matchesPod(term, pod, one, state);
-    return census.once(term, () => matches(pod) && !census.states.some(({ pods }) => pods.some(matches)));
+    const hasMatch = (other: NodeState): boolean => podsOnNode(term, pod, other, census) > 0;
+    return census.once(`first of term ${at}`, () => matchesPod(term, pod, pod, state) && !census.states.some(hasMatch));
   });
   return isMet ? undefined : "node(s) didn't match pod affinity rules";
 }
 
 /** The skew in each domain if the pod were placed there. Dead nodes form no domain: otherwise a lost zone would block its own replacements. */
 function skews(constraint: TopologySpreadConstraint, pod: Pod, all: readonly NodeState[]): (domain: string) => number {
-  const { topologyKey, labelSelector, matchLabelKeys = [], minDomains = 1 } = constraint;
-  const { namespace, labels = {} } = pod.metadata;
-  const isCounted = ({ metadata }: Pod): boolean =>
-    metadata.namespace === namespace &&
-    metadata.deletionTimestamp === undefined &&
-    matchesLabels(labelSelector, metadata.labels) &&
-    matchLabelKeys.every((key) => labels[key] === undefined || labels[key] === metadata.labels?.[key]);
+  const { topologyKey, minDomains = 1 } = constraint;
+  const { namespace = "" } = pod.metadata;
+  const selected = queryOf(constraint, pod);
+  const isCounted = (other: Pod): boolean => other.metadata.deletionTimestamp === undefined && selected.matches(other);
+  const query = { ...selected, key: `not terminating ${selected.key}`, matches: isCounted };
   const isEligible = (node: NodeState): boolean =>
     node.isAlive &&
     (constraint.nodeAffinityPolicy === "Ignore" || isNodeSelected(pod.spec, node.node)) &&
@@ -134,7 +128,8 @@ function skews(constraint: TopologySpreadConstraint, pod: Pod, all: readonly Nod
   const counts = new Map<string, number>();
   for (const node of all.filter(isEligible)) {
     const domain = domainOf(node, topologyKey);
-    if (domain !== undefined) counts.set(domain, (counts.get(domain) ?? 0) + node.pods.filter(isCounted).length);
+    if (domain !== undefined)
+      counts.set(domain, (counts.get(domain) ?? 0) + (node.search.count(query).get(namespace) ?? 0));
   }
   const least = counts.size < minDomains ? 0 : Math.min(...counts.values());
   const own = isCounted(pod) ? 1 : 0;

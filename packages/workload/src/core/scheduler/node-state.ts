@@ -7,6 +7,7 @@ import type { Pod } from "../../types/pod.ts";
 import { podsByNode } from "../engine/lookups.ts";
 import type { ObjectIndex } from "../engine/object-index.ts";
 import { occupancyOf, priorityOf } from "./demand.ts";
+import { PodSearch } from "./pod-search.ts";
 
 /** A node and its pods, updated as pods are placed. */
 export class NodeState {
@@ -24,12 +25,11 @@ export class NodeState {
   readonly used: Map<string, number> = new Map();
   readonly hostPorts: Set<string> = new Set();
   readonly pods: Pod[] = [];
-  /** The pods with required anti-affinity. */
-  readonly exclusive: Pod[] = [];
   /** Pods by their controller's uid. */
   readonly siblings: Map<string, number> = new Map();
   lowestPriority: number = Infinity;
   #load: number | undefined;
+  #search: PodSearch | undefined;
 
   constructor(node: Node, isAlive: boolean, isMaster: boolean, index: Pick<ObjectIndex, "get">) {
     const { status = {}, metadata } = node;
@@ -67,10 +67,13 @@ export class NodeState {
     for (const port of hostPorts) this.hostPorts.add(port);
     this.pods.push(pod);
     this.#load = undefined;
-    if (pod.spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution !== undefined)
-      this.exclusive.push(pod);
+    this.#search = undefined;
     const uid = controllerOf(pod)?.uid;
     if (uid !== undefined) this.siblings.set(uid, (this.siblings.get(uid) ?? 0) + 1);
+  }
+
+  get search(): PodSearch {
+    return (this.#search ??= new PodSearch(this.pods));
   }
 
   /** How full the node is, by its fullest resource: 0 to 1. */
