@@ -1,21 +1,43 @@
 import { isSame } from "../../helpers/canonical.ts";
 import { withCondition } from "../../helpers/conditions.ts";
 import { resolveIntOrPercent } from "../../helpers/int-or-string.ts";
+import { controllerOf } from "../../helpers/objects.ts";
 import { isPodFinished, isPodReady } from "../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import type { Condition } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from "../../types/policy.ts";
+import type { PodSummary } from "../engine/pod-summaries.ts";
 import { Plan, type Moment } from "./plan.ts";
+import { addCount } from "./pod-counts.ts";
 
 const component = "controllermanager";
 /** A granted eviction expires if its pod is not deleted in this time. */
 const disruptionMs = 120_000;
 
+/** The unfinished pods that a budget selects. */
+export class BudgetPods implements PodSummary {
+  readonly byName: Map<string, Pod> = new Map();
+  /** The names of those that are ready and not being deleted. */
+  readonly healthy: Set<string> = new Set();
+  /** Their number by their controller's uid, which is empty for a pod without one. */
+  readonly byController: Map<string, number> = new Map();
+
+  replace(before: Pod | undefined, after: Pod | undefined): void {
+    if (before !== undefined && this.byName.delete(before.metadata.name)) {
+      this.healthy.delete(before.metadata.name);
+      addCount(this.byController, controllerOf(before)?.uid ?? "", -1);
+    }
+    if (after === undefined || isPodFinished(after)) return;
+    this.byName.set(after.metadata.name, after);
+    if (isPodReady(after) && after.metadata.deletionTimestamp === undefined) this.healthy.add(after.metadata.name);
+    addCount(this.byController, controllerOf(after)?.uid ?? "", 1);
+  }
+}
+
 export interface DisruptionView {
   readonly budget: PodDisruptionBudget;
-  /** Pods of its namespace that its selector matches. */
-  readonly pods: readonly Pod[];
+  readonly pods: BudgetPods;
   /** The total replicas of these pods' controllers. */
   readonly wanted: number;
 }
@@ -27,14 +49,14 @@ function targetOf({ budget, pods, wanted }: DisruptionView): { readonly expected
     const missing = resolveIntOrPercent(maxUnavailable, wanted, "up") ?? 0;
     return { expected: wanted, healthy: Math.max(0, wanted - missing) };
   }
-  const expected = typeof minAvailable === "string" && minAvailable.endsWith("%") ? wanted : pods.length;
+  const expected = typeof minAvailable === "string" && minAvailable.endsWith("%") ? wanted : pods.byName.size;
   return { expected, healthy: resolveIntOrPercent(minAvailable ?? 1, expected, "up") ?? 0 };
 }
 
 /** Evictions that were granted and have not deleted their pod yet. */
 function pendingDisruptions({ budget, pods }: DisruptionView, plan: Plan): Readonly<Record<string, string>> {
   const isPending = ([name, grantedAt]: readonly [string, string]): boolean => {
-    const pod = pods.find(({ metadata }) => metadata.name === name);
+    const pod = pods.byName.get(name);
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return false;
     const untilMs = (timeOf(grantedAt) ?? 0) + disruptionMs;
     plan.again(untilMs);
@@ -48,9 +70,7 @@ export function reconcileDisruptionBudget(view: DisruptionView, moment: Moment):
   const plan = new Plan(moment);
   const { budget, pods } = view;
   const disruptedPods = pendingDisruptions(view, plan);
-  const isHealthy = (pod: Pod): boolean =>
-    isPodReady(pod) && pod.metadata.deletionTimestamp === undefined && disruptedPods[pod.metadata.name] === undefined;
-  const currentHealthy = pods.filter(isHealthy).length;
+  const currentHealthy = pods.healthy.size - Object.keys(disruptedPods).filter((name) => pods.healthy.has(name)).length;
   const { expected, healthy: desiredHealthy } = targetOf(view);
   const disruptionsAllowed = expected === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
   const { generation } = budget.metadata;
@@ -71,7 +91,7 @@ export function reconcileDisruptionBudget(view: DisruptionView, moment: Moment):
     conditions: withCondition(budget.status?.conditions, condition, timestamp(moment.wallMs)),
   };
   if (isSame(status, budget.status)) return plan;
-  if (pods.length === 0 && budget.status === undefined) {
+  if (pods.byName.size === 0 && budget.status === undefined) {
     const message = "No matching pods found";
     plan.event({ about: budget, type: "Normal", reason: "NoPods", message, component });
   }

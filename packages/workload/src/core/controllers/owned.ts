@@ -3,6 +3,11 @@ import { controllerOf, controllerReference } from "../../helpers/objects.ts";
 import { matchesLabels } from "../../helpers/selectors.ts";
 import type { Plan } from "./plan.ts";
 
+/** True for a controlled object that its owner must release. */
+export function isStray({ metadata }: KubernetesObject, selector: LabelSelector | undefined): boolean {
+  return metadata.deletionTimestamp === undefined && !matchesLabels(selector, metadata.labels);
+}
+
 /** Adopts matching orphans, releases objects that no longer match, and returns those the owner now controls. */
 export function claimOwned<Type extends KubernetesObject>(
   owner: KubernetesObject,
@@ -13,10 +18,9 @@ export function claimOwned<Type extends KubernetesObject>(
   return candidates.flatMap((candidate): readonly Type[] => {
     const { metadata } = candidate;
     const controller = controllerOf(candidate);
-    const isMatching = matchesLabels(selector, metadata.labels);
     if (controller !== undefined) {
       if (controller.uid !== owner.metadata.uid) return [];
-      if (isMatching || metadata.deletionTimestamp !== undefined) return [candidate];
+      if (!isStray(candidate, selector)) return [candidate];
       const { ownerReferences = [], ...rest } = metadata;
       const others = ownerReferences.filter((one) => one !== controller);
       if (!plan.isFull)
@@ -24,7 +28,7 @@ export function claimOwned<Type extends KubernetesObject>(
       return [];
     }
     const isFree = metadata.deletionTimestamp === undefined && owner.metadata.deletionTimestamp === undefined;
-    if (!isMatching || !isFree) return [];
+    if (!matchesLabels(selector, metadata.labels) || !isFree) return [];
     const ownerReferences = [...(metadata.ownerReferences ?? []), controllerReference(owner)];
     const taken = { ...candidate, metadata: { ...metadata, ownerReferences } };
     // Counted even if a later pass stores it, or the owner would create a replacement.

@@ -5,7 +5,7 @@ import { refOf } from "../../helpers/objects.ts";
 import type { Service } from "../../types/service.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import { loadBalancersByAddress } from "../engine/lookups.ts";
-import { selectsPods } from "./endpoints.ts";
+import { selectsPods } from "./endpoints/endpoints.ts";
 import { ingressOf, portsOf } from "./load-balancer.ts";
 
 /** An address, or why there is none. */

@@ -1,7 +1,7 @@
 import { createdMs } from "../../helpers/objects.ts";
 import { timeOf, timestamp } from "../../helpers/time.ts";
 import { conditionOf, withCondition } from "../../helpers/conditions.ts";
-import { availableFromMs, isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
+import { isPodActive, isPodFinished, isPodReady } from "../../helpers/pods.ts";
 import { hasLabels } from "../../helpers/selectors.ts";
 import { isSame } from "../../helpers/canonical.ts";
 import type { ReplicaSet, ReplicaSetStatus } from "../../types/apps.ts";
@@ -9,8 +9,9 @@ import type { Condition, LabelSelector } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { compareCosts } from "../scheduler/scores.ts";
 import { podFromTemplate } from "./new-pod.ts";
-import { claimOwned } from "./owned.ts";
+import { claimOwned, isStray } from "./owned.ts";
 import { Plan, type Moment } from "./plan.ts";
+import { PodCounts } from "./pod-counts.ts";
 
 const component = "replicaset-controller";
 const deletionCost = "controller.kubernetes.io/pod-deletion-cost";
@@ -52,10 +53,12 @@ function podsToDelete(pods: readonly Pod[], count: number): readonly Pod[] {
     .map(({ pod }) => pod);
 }
 
+function isEvicted(pod: Pod): boolean {
+  return ["Evicted", "NodePorts"].includes(pod.status?.reason ?? "") && isPodFinished(pod);
+}
+
 function deleteOldEvictedPods(owner: ReplicaSet, pods: readonly Pod[], plan: Plan): void {
-  const evicted = pods.filter(
-    (pod) => ["Evicted", "NodePorts"].includes(pod.status?.reason ?? "") && isPodFinished(pod),
-  );
+  const evicted = pods.filter(isEvicted);
   for (const pod of evicted.toSorted((one, other) => createdMs(other) - createdMs(one)).slice(keptEvictedPods))
     if (!plan.isFull) plan.tryRemove(pod, owner);
 }
@@ -78,13 +81,41 @@ export function selectorOf({ kind, spec }: ReplicaSet): LabelSelector | undefine
   return matchLabels === undefined ? undefined : { matchLabels };
 }
 
-function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): ReplicaSetStatus {
-  const { minReadySeconds = 0, template } = replicaSet.spec;
+export type ReplicaCounts = PodCounts<
+  "active" | "ready" | "fullyLabeled" | "deleted" | "terminating" | "evicted" | "stray"
+>;
+
+/** The counts of no pods. They depend on the selector, the template's labels and `minReadySeconds`. */
+export function replicaCounts(replicaSet: ReplicaSet): ReplicaCounts {
+  const { minReadySeconds, template } = replicaSet.spec;
+  const selector = selectorOf(replicaSet);
+  return new PodCounts((pod) => {
+    const active = isPodActive(pod);
+    const deleted = pod.metadata.deletionTimestamp !== undefined;
+    return {
+      active,
+      deleted,
+      ready: active && isPodReady(pod),
+      fullyLabeled: active && hasLabels(pod.metadata.labels, template?.metadata?.labels ?? {}),
+      terminating: deleted && !isPodFinished(pod),
+      evicted: isEvicted(pod),
+      stray: isStray(pod, selector),
+    };
+  }, minReadySeconds);
+}
+
+export interface ReplicaSetView {
+  readonly replicaSet: ReplicaSet;
+  /** Of the pods that it controls. */
+  readonly counts: ReplicaCounts;
+  /** Lists those pods. */
+  readonly pods: () => readonly Pod[];
+  /** The unowned pods that it selects. */
+  readonly orphans: readonly Pod[];
+}
+
+function statusOf(replicaSet: ReplicaSet, counts: ReplicaCounts, plan: Plan): ReplicaSetStatus {
   const { wallMs } = plan.moment;
-  const active = pods.filter(isPodActive);
-  const terminating = pods.filter((pod) => pod.metadata.deletionTimestamp !== undefined && !isPodFinished(pod));
-  const availableFrom = active.map((pod) => availableFromMs(pod, minReadySeconds));
-  for (const atMs of availableFrom) plan.again(atMs);
   const reason = plan.createFailure === undefined ? "FailedDelete" : "FailedCreate";
   const conditions = withReplicaFailure(
     replicaSet.status?.conditions,
@@ -94,44 +125,48 @@ function statusOf(replicaSet: ReplicaSet, pods: readonly Pod[], plan: Plan): Rep
   );
   const generation = replicaSet.metadata.generation ?? replicaSet.status?.observedGeneration;
   return {
-    replicas: active.length,
-    fullyLabeledReplicas: active.filter((pod) => hasLabels(pod.metadata.labels, template?.metadata?.labels ?? {}))
-      .length,
-    readyReplicas: active.filter(isPodReady).length,
-    availableReplicas: availableFrom.filter((atMs) => atMs <= wallMs).length,
-    ...(replicaSet.kind === "ReplicaSet" ? { terminatingReplicas: terminating.length } : {}),
+    replicas: counts.of("active"),
+    fullyLabeledReplicas: counts.of("fullyLabeled"),
+    readyReplicas: counts.of("ready"),
+    availableReplicas: counts.available(plan),
+    ...(replicaSet.kind === "ReplicaSet" ? { terminatingReplicas: counts.of("terminating") } : {}),
     ...(generation === undefined ? {} : { observedGeneration: generation }),
     ...(conditions.length === 0 ? {} : { conditions }),
   };
 }
 
-/** Maintains the replica count. `candidates`: its own pods and the unowned pods that it selects. */
-export function reconcileReplicaSet(replicaSet: ReplicaSet, candidates: readonly Pod[], moment: Moment): Plan {
+/** Maintains the replica count. Reads its pods only to release or delete some. */
+export function reconcileReplicaSet(view: ReplicaSetView, moment: Moment): Plan {
+  const { replicaSet } = view;
   const plan = new Plan(moment);
-  const owned = claimOwned(replicaSet, selectorOf(replicaSet), candidates, plan);
-  const active = owned.filter(isPodActive);
+  const selector = selectorOf(replicaSet);
+  const kept = view.counts.of("stray") > 0 ? claimOwned(replicaSet, selector, view.pods(), plan) : undefined;
+  const adopted = claimOwned(replicaSet, selector, view.orphans, plan);
+  const owned = (): readonly Pod[] => [...(kept ?? view.pods()), ...adopted];
+  const counts = kept === undefined ? view.counts.with(adopted) : replicaCounts(replicaSet).with(owned());
+  const active = counts.of("active");
   const { replicas = 1, template } = replicaSet.spec;
   const created: Pod[] = [];
   const deleted = new Set<Pod>();
   if (replicaSet.metadata.deletionTimestamp === undefined && template !== undefined) {
-    for (let count = Math.min(maxBurst, replicas - active.length); count > 0 && !plan.isFull; count -= 1) {
+    for (let count = Math.min(maxBurst, replicas - active); count > 0 && !plan.isFull; count -= 1) {
       const pod = plan.createPod(podFromTemplate(template, replicaSet, moment), replicaSet, component);
       if (pod === undefined) break;
       created.push(pod);
     }
-    const surplus = Math.min(maxBurst, active.length - replicas);
-    for (const pod of surplus > 0 ? podsToDelete(active, surplus) : []) {
+    const surplus = Math.min(maxBurst, active - replicas);
+    for (const pod of surplus > 0 ? podsToDelete(owned().filter(isPodActive), surplus) : []) {
       if (plan.isFull) break;
       if (plan.tryRemove(pod, replicaSet)) deleted.add(pod);
     }
   }
-  deleteOldEvictedPods(replicaSet, owned, plan);
+  if (counts.of("evicted") > keptEvictedPods) deleteOldEvictedPods(replicaSet, owned(), plan);
   const tell = (reason: string, message: string): void =>
     plan.event({ about: replicaSet, type: "Normal", reason, message, component });
   for (const pod of created) tell("SuccessfulCreate", `Created pod: ${pod.metadata.name}`);
   for (const pod of deleted) tell("SuccessfulDelete", `Deleted pod: ${pod.metadata.name}`);
-  const remaining = owned.filter((pod) => !deleted.has(pod));
-  const status = statusOf(replicaSet, [...remaining, ...created], plan);
+  for (const pod of deleted) counts.replace(pod, undefined);
+  const status = statusOf(replicaSet, counts.with(created), plan);
   if (!isSame(status, replicaSet.status)) plan.put({ ...replicaSet, status } as ReplicaSet);
   return plan;
 }

@@ -2,12 +2,14 @@ import type { ResourceRef } from "@revoada/fabric";
 import { isRefusedPod } from "../admission/face-pods.ts";
 import { reconcileCronJob } from "../controllers/cron-job.ts";
 import { reconcileDaemonSet } from "../controllers/daemon-set.ts";
-import { forgetService, reconcileService } from "../controllers/endpoints.ts";
+import { Backends } from "../controllers/endpoints/backends.ts";
+import { forgetService, reconcileService } from "../controllers/endpoints/endpoints.ts";
 import { reconcileEphemeralClaims } from "../controllers/ephemeral-claims.ts";
 import { reconcileEvents } from "../controllers/expired-events.ts";
 import { reconcileGarbage } from "../controllers/garbage.ts";
 import { reconcileJob } from "../controllers/job/job.ts";
 import { withJobSelector } from "../controllers/job/job-pod.ts";
+import { OpenPods } from "../controllers/job/open-pods.ts";
 import { reconcileNamespace } from "../controllers/namespace.ts";
 import { reconcileStatefulSet } from "../controllers/stateful-set/stateful-set.ts";
 import { reconcileDeployment } from "../controllers/deployment/deployment.ts";
@@ -15,9 +17,9 @@ import { reconcileLostPods } from "../controllers/nodes/lost-pods.ts";
 import { reconcileNode } from "../controllers/nodes/node.ts";
 import { reconcilePatience } from "../controllers/nodes/patience.ts";
 import { reconcileTaints } from "../controllers/nodes/taint-eviction.ts";
-import { reconcileReplicaSet, selectorOf } from "../controllers/replica-set.ts";
+import { reconcileReplicaSet, type ReplicaCounts, replicaCounts, selectorOf } from "../controllers/replica-set.ts";
 import { reconcileDisplacedPod } from "../controllers/displaced-pods.ts";
-import { reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
+import { BudgetPods, reconcileDisruptionBudget } from "../controllers/disruption-budget.ts";
 import { keepsClaim, reconcileVolumeClaim } from "../controllers/volume-claim.ts";
 import { volumeBinder } from "../controllers/persistent-volume.ts";
 import { serviceAddresses } from "../controllers/service-addresses.ts";
@@ -27,7 +29,6 @@ import { awakened } from "../../contract/dormant.ts";
 import { admitAppliedPod } from "../controllers/applied-pod.ts";
 import { adopted } from "../controllers/adoption.ts";
 import { controllerOf, createdMs, refOf, refText, refTo, valueOf } from "../../helpers/objects.ts";
-import { isPodFinished } from "../../helpers/pods.ts";
 import { hasRuntimeFor } from "../scheduler/runtimes.ts";
 import { schedule } from "../scheduler/schedule.ts";
 import { attachDetach } from "../storage/attach-detach.ts";
@@ -43,6 +44,7 @@ import type { PersistentVolumeClaim } from "../../types/volume.ts";
 import { unknownFields } from "./check-object.ts";
 import { nameKey, podsByClaim, schedulablePods, slicesByService, untriedPods, volumesByClaim } from "./lookups.ts";
 import { standingOf, type ClusterView } from "./cluster-view.ts";
+import type { ObjectIndex } from "./object-index.ts";
 import type { Controller } from "./tasks.ts";
 
 /** A controller that is only called for existing, valid objects with a uid. */
@@ -61,6 +63,11 @@ function ofObject<Type extends KubernetesObject>(
   };
 }
 
+function replicaCountsOf(set: ReplicaSet, index: ObjectIndex): ReplicaCounts {
+  const { selector, template, minReadySeconds } = set.spec;
+  return index.summary(set, { inputs: [selector, template, minReadySeconds], create: () => replicaCounts(set) });
+}
+
 const deployment = ofObject<Deployment>("deployment", (object, { index }, moment) => {
   const { namespace } = object.metadata;
   const { metadata: { annotations = {} } = {}, spec } = object.spec.template;
@@ -69,16 +76,22 @@ const deployment = ofObject<Deployment>("deployment", (object, { index }, moment
     deployment: object,
     hasSingleWriterVolume: isSingletonByVolume({ index }, pod),
     replicaSets: index.candidates<ReplicaSet>(object, "apps/ReplicaSet", object.spec.selector),
-    podsOf: (owner: ReplicaSet) => index.controlledBy<Pod>(owner, "/Pod"),
+    countsOf: (set: ReplicaSet) => replicaCountsOf(set, index),
     isTaken: (name: string) =>
       index.get(refTo({ apiVersion: "apps/v1", kind: "ReplicaSet" }, name, namespace)) !== undefined,
   };
   return reconcileDeployment(view, moment);
 });
 
-const replicaSet = ofObject<ReplicaSet>("replica-set", (object, { index }, moment) =>
-  reconcileReplicaSet(object, index.candidates<Pod>(object, "/Pod", selectorOf(object)), moment),
-);
+const replicaSet = ofObject<ReplicaSet>("replica-set", (object, { index }, moment) => {
+  const view = {
+    replicaSet: object,
+    counts: replicaCountsOf(object, index),
+    pods: () => index.controlledBy<Pod>(object, "/Pod"),
+    orphans: index.orphans<Pod>(object, "/Pod", selectorOf(object)),
+  };
+  return reconcileReplicaSet(view, moment);
+});
 
 /** Recovers an overwritten owner's uid from its dependents, and a claim's from its volume, which a new uid would release. */
 function knownUidOf({ index }: ClusterView, ref: ResourceRef): string | undefined {
@@ -161,9 +174,11 @@ const daemonSet = ofObject<DaemonSet>("daemon-set", (set, view, moment) => {
   return reconcileDaemonSet({ set, nodes, pods, sharesName, hasRuntime, revisions: revisionsOf(set, view) }, moment);
 });
 
-const job = ofObject<Job>("job", (object, { index }, moment) =>
-  reconcileJob(object, index.candidates<Pod>(object, "/Pod", withJobSelector(object).spec.selector), moment),
-);
+const job = ofObject<Job>("job", (object, { index }, moment) => {
+  const { selector } = withJobSelector(object).spec;
+  const open = index.summary(object, { inputs: [selector], create: () => new OpenPods(selector) });
+  return reconcileJob(object, [...open.list(), ...index.orphans<Pod>(object, "/Pod", selector)], moment);
+});
 
 const cronJob = ofObject<CronJob>("cron-job", (object, { index }, moment) =>
   reconcileCronJob(object, index.controlledBy<Job>(object, "batch/Job"), moment),
@@ -176,23 +191,23 @@ const volumeClaim = ofObject<PersistentVolumeClaim>("volume-claim", (claim, { in
 });
 
 /** The desired replicas of these pods' top-level owners. A pod whose owner states none counts as one. */
-function wantedBy(pods: readonly Pod[], { index, kinds }: ClusterView): number {
-  const owners = new Map<KubernetesObject, number>();
-  for (const pod of pods) {
-    let owner = index.withUid(controllerOf(pod)?.uid ?? "")?.object;
+function wantedBy(pods: BudgetPods, { index, kinds }: ClusterView): number {
+  const owners = new Map<KubernetesObject | string, number>();
+  for (const [uid, count] of pods.byController) {
+    let owner = index.withUid(uid)?.object;
     const parent = owner?.kind === "ReplicaSet" ? index.withUid(controllerOf(owner)?.uid ?? "")?.object : undefined;
     if (parent !== undefined && kinds.replicasOf(parent) !== undefined) owner = parent;
     const replicas = owner && kinds.replicasOf(owner);
-    if (owner === undefined || replicas === undefined) owners.set(pod, 1);
+    if (owner === undefined || replicas === undefined) owners.set(uid, count);
     else owners.set(owner, replicas);
   }
   return [...owners.values()].reduce((sum, replicas) => sum + replicas, 0);
 }
 
 const disruptionBudget = ofObject<PodDisruptionBudget>("disruption-budget", (budget, view, moment) => {
-  const pods = view.index
-    .podsMatching(budget.metadata.namespace, budget.spec?.selector)
-    .filter((pod) => !isPodFinished(pod));
+  const selector = budget.spec?.selector;
+  const create = (): BudgetPods => new BudgetPods();
+  const pods = selector === undefined ? create() : view.index.summary(budget, { selector, inputs: [], create });
   return reconcileDisruptionBudget({ budget, pods, wanted: wantedBy(pods, view) }, moment);
 });
 
@@ -219,19 +234,36 @@ const namespace: Controller = {
   },
 };
 
+const zoneTexts = new WeakMap<ClusterView["members"], string>();
+
+/** Most changes of the members leave this text as it is. */
+function zonesOf(members: ClusterView["members"]): string {
+  const text = zoneTexts.get(members) ?? JSON.stringify(Array.from(members, ([name, { zone }]) => [name, zone]));
+  zoneTexts.set(members, text);
+  return text;
+}
+
 const endpoints: Controller = {
   name: "endpoints",
   rank: 4,
   reconcile({ index, members }, ref, moment) {
-    const found: Endpoints | undefined = index.get({ ...ref, kind: "Endpoints" })?.object;
+    const stored = index.get({ ...ref, kind: "Endpoints" });
+    const found: Endpoints | undefined = stored?.object;
     const slices = index.find(slicesByService, nameKey(ref.namespace, ref.name)).map(({ object }) => object);
     const item = index.get(ref);
     if (item === undefined) return forgetService(found, slices, moment);
     if (item.ignored !== undefined) return undefined;
-    const matchLabels = (item.object as Service).spec?.selector;
-    const pods = index.podsMatching(ref.namespace, matchLabels && { matchLabels });
+    const service: Service = item.object;
+    const selector = { matchLabels: service.spec?.selector ?? {} };
     const zoneOf = (node: string): string | undefined => members.get(node)?.zone;
-    return reconcileService({ service: item.object, pods, endpoints: found, slices, zoneOf }, moment);
+    const backends = (): Backends =>
+      index.summary(service, {
+        selector,
+        inputs: [service, zonesOf(members)],
+        create: () => new Backends(service, zoneOf),
+      });
+    const areEndpointsValid = stored?.ignored === undefined;
+    return reconcileService({ service, backends, endpoints: found, areEndpointsValid, slices }, moment);
   },
 };
 

@@ -1,10 +1,17 @@
 import type { ResourceRef, Revision } from "@revoada/fabric";
-import { controllerOf, groupOf, refText } from "../../helpers/objects.ts";
+import { controllerOf, groupOf, refOf, refText } from "../../helpers/objects.ts";
 import { type Labels, matchesLabels } from "../../helpers/selectors.ts";
 import type { KubernetesObject, LabelSelector } from "../../types/meta.ts";
 import type { Pod } from "../../types/pod.ts";
 import { Buckets } from "./buckets.ts";
 import { type Lookup, lookupKeys, podsByNode } from "./lookups.ts";
+import {
+  controllerScope,
+  namespaceScope,
+  PodSummaries,
+  type PodSummary,
+  type SummaryRequest,
+} from "./pod-summaries.ts";
 import { SelectorIndex } from "./selector-index.ts";
 
 /** An entry of the index. */
@@ -31,6 +38,10 @@ export function usable<Type extends KubernetesObject>(
   items: readonly (Indexed | undefined)[],
 ): readonly Indexed<Type>[] {
   return items.filter((item) => item !== undefined && item.ignored === undefined) as Indexed<Type>[];
+}
+
+function usablePod(item: Indexed | undefined): Pod | undefined {
+  return item?.ignored === undefined ? (item?.object as Pod | undefined) : undefined;
 }
 
 /** For example `apps/Deployment`, or `/Pod` for the core group. */
@@ -92,6 +103,7 @@ export class ObjectIndex {
   readonly #all = new Map<string, Indexed>();
   readonly #buckets = new Buckets<Indexed>();
   readonly #selectors = new SelectorIndex();
+  readonly #summaries = new PodSummaries();
   readonly #byUid = new Map<string, Indexed>();
   /** The number of objects with each name. Every write of a passive object is looked up, and a miss here saves building its key. */
   readonly #nameCounts = new Map<string, number>();
@@ -150,9 +162,33 @@ export class ObjectIndex {
     kind: SelectedKind,
     selector: LabelSelector | undefined,
   ): readonly Type[] {
+    return [...this.controlledBy<Type>(owner, kind), ...this.orphans<Type>(owner, kind, selector)];
+  }
+
+  /** The objects of a kind that an owner could adopt. */
+  orphans<Type extends KubernetesObject>(
+    owner: KubernetesObject,
+    kind: SelectedKind,
+    selector: LabelSelector | undefined,
+  ): readonly Type[] {
     const scope = scopeOf(kind, owner.metadata.namespace);
-    const free = this.#select<Type>(scope, selector, `uncontrolled ${scope}`);
-    return [...this.controlledBy<Type>(owner, kind), ...free.filter((one) => controllerOf(one) === undefined)];
+    return this.#select<Type>(scope, selector, `uncontrolled ${scope}`).filter(
+      (one) => controllerOf(one) === undefined,
+    );
+  }
+
+  /** The summary of an object's pods, for which only those are read that have changed since the last call. An object has one summary. */
+  summary<Summary extends PodSummary>(holder: KubernetesObject, request: SummaryRequest<Summary>): Summary {
+    const { selector } = request;
+    const { uid, namespace } = holder.metadata;
+    const id = refText(refOf(holder));
+    const scope = selector === undefined ? controllerScope(uid) : namespaceScope(namespace);
+    const summary = this.#summaries.read(id, scope, request, () =>
+      selector === undefined ? this.controlledBy(holder, "/Pod") : this.podsMatching(namespace, selector),
+    );
+    // A holder that is only planned may never be stored, and so never be deleted.
+    if (!this.#all.has(id)) this.#summaries.forget(id);
+    return summary;
   }
 
   /** The pods of a namespace that a selector matches. */
@@ -226,6 +262,8 @@ export class ObjectIndex {
       if (uid !== undefined) this.#byUid.set(uid, after);
     }
     this.#countName(ref.name, Number(after !== undefined) - Number(before !== undefined));
+    if (after === undefined) this.#summaries.forget(id);
+    if (kindKey(ref) === "/Pod") this.#summaries.notePod(id, usablePod(before), usablePod(after));
     const [former, next] = [before && selectorOf(before), after && selectorOf(after)];
     if (JSON.stringify(former) === JSON.stringify(next)) return;
     const scope = scopeOf(kindKey(ref), ref.namespace);

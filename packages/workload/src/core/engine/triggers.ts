@@ -1,7 +1,7 @@
 import type { ResourceRef } from "@revoada/fabric";
 import { volumeHoldKind } from "../../contract/volume-hold.ts";
 import { awaitsRecreation } from "../controllers/displaced-pods.ts";
-import { selectsPods } from "../controllers/endpoints.ts";
+import { selectsPods } from "../controllers/endpoints/endpoints.ts";
 import { rootCertificates } from "../controllers/namespace.ts";
 import { mobilityTasks } from "../controllers/nodes/patience.ts";
 import { claimReleaseTasks, volumeTasks } from "../controllers/persistent-volume.ts";

@@ -4,9 +4,9 @@ import { withCondition } from "../../../helpers/conditions.ts";
 import { counterOf } from "../../../helpers/int64.ts";
 import { timestamp } from "../../../helpers/time.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
-import type { Pod } from "../../../types/pod.ts";
 import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
+import type { ReplicaCounts } from "../replica-set.ts";
 import {
   currentAnnotations,
   currentReplicaSet,
@@ -26,8 +26,8 @@ export interface DeploymentView {
   readonly deployment: Deployment;
   /** Its own ReplicaSets and the unowned ones of its namespace. */
   readonly replicaSets: readonly ReplicaSet[];
-  /** The pods that a ReplicaSet controls. */
-  readonly podsOf: (replicaSet: ReplicaSet) => readonly Pod[];
+  /** Counts the pods that a ReplicaSet controls. */
+  readonly countsOf: (replicaSet: ReplicaSet) => ReplicaCounts;
   /** True if its pods are singletons because of a volume, although its template does not say so. */
   readonly hasSingleWriterVolume?: boolean;
   /** True if its namespace has a ReplicaSet of this name. */
@@ -98,8 +98,7 @@ export function reconcileDeployment(view: DeploymentView, moment: Moment): Plan 
   const found = currentReplicaSet(deployment, owned);
   const others = owned.filter((one) => one !== found);
   const isDeleted = deployment.metadata.deletionTimestamp !== undefined;
-  const toRelease = (replicaSet: ReplicaSet): Release =>
-    releaseOf(replicaSet, view.podsOf(replicaSet), replicaSet.spec.minReadySeconds ?? 0, moment.wallMs);
+  const toRelease = (replicaSet: ReplicaSet): Release => releaseOf(replicaSet, view.countsOf(replicaSet), plan);
   let old = others.map(toRelease);
   // No new ReplicaSet while paused, or with Recreate before the old pods have terminated.
   const isRecreating =

@@ -1,8 +1,8 @@
-import { availableFromMs, isPodActive, isPodReady } from "../../../helpers/pods.ts";
 import { resolveIntOrPercent } from "../../../helpers/int-or-string.ts";
 import { singletonAnnotation } from "../../../contract/pod-marks.ts";
 import type { Deployment, ReplicaSet } from "../../../types/apps.ts";
-import type { Pod } from "../../../types/pod.ts";
+import type { Plan } from "../plan.ts";
+import type { ReplicaCounts } from "../replica-set.ts";
 
 /** The label that distinguishes the pods of each ReplicaSet. */
 export const templateHashLabel = "pod-template-hash";
@@ -20,21 +20,15 @@ export interface Release {
   readonly terminating: number;
 }
 
-/** Counts the pods themselves: the status of a ReplicaSet may be older. */
-export function releaseOf(
-  replicaSet: ReplicaSet,
-  pods: readonly Pod[],
-  minReadySeconds: number,
-  wallMs: number,
-): Release {
-  const active = pods.filter(isPodActive);
+/** Takes the counts of the pods themselves: the status of a ReplicaSet may be older. */
+export function releaseOf(replicaSet: ReplicaSet, counts: ReplicaCounts, plan: Plan): Release {
   return {
     replicaSet,
     wanted: replicaSet.spec.replicas ?? 1,
-    active: active.length,
-    ready: active.filter(isPodReady).length,
-    available: active.filter((pod) => availableFromMs(pod, minReadySeconds) <= wallMs).length,
-    terminating: pods.filter(({ metadata }) => metadata.deletionTimestamp !== undefined).length,
+    active: counts.of("active"),
+    ready: counts.of("ready"),
+    available: counts.available(plan),
+    terminating: counts.of("deleted"),
   };
 }
 

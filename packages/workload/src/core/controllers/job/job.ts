@@ -1,6 +1,5 @@
 import { isSame } from "../../../helpers/canonical.ts";
 import { conditionOf, isConditionTrue, withCondition } from "../../../helpers/conditions.ts";
-import { createdMs } from "../../../helpers/objects.ts";
 import { isPodActive, isPodFinished, isPodReady } from "../../../helpers/pods.ts";
 import { timeOf, timestamp } from "../../../helpers/time.ts";
 import type { Job, JobStatus } from "../../../types/batch.ts";
@@ -11,7 +10,7 @@ import { claimOwned } from "../owned.ts";
 import { Plan, type Moment } from "../plan.ts";
 import { formatIndexes, indexOf, isWantedIndex } from "./indexes.ts";
 import { jobPod, withJobSelector } from "./job-pod.ts";
-import { asCounted, countPods, type Tally, type Verdict, verdictOf } from "./outcome.ts";
+import { asCounted, countPods, endOf, type Tally, type Verdict, verdictOf } from "./outcome.ts";
 
 const component = "job-controller";
 /** The back-off doubles with each consecutive failure. */
@@ -23,12 +22,6 @@ const maxBurst = 50;
 /** True if a Job is complete or failed. */
 export function isJobFinished({ status }: Job): boolean {
   return isConditionTrue(status?.conditions, "Complete") || isConditionTrue(status?.conditions, "Failed");
-}
-
-function endOf(pod: Pod): number {
-  const ends = (pod.status?.containerStatuses ?? []).map(({ state }) => timeOf(state?.terminated?.finishedAt) ?? 0);
-  const end = Math.max(0, ...ends);
-  return end > 0 ? end : createdMs(pod);
 }
 
 /** The end of the back-off for the failures since the last success. */

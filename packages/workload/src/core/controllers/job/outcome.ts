@@ -1,6 +1,7 @@
 /** Counts a Job's finished pods and decides whether the Job has succeeded or failed. */
 import { conditionOf } from "../../../helpers/conditions.ts";
 import { durationMs } from "../../../helpers/int64.ts";
+import { createdMs } from "../../../helpers/objects.ts";
 import { isPodFinished } from "../../../helpers/pods.ts";
 import { timeOf } from "../../../helpers/time.ts";
 import type { Job, PodFailurePolicyRule } from "../../../types/batch.ts";
@@ -47,6 +48,17 @@ function isInterrupted({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && status?.phase === "Running";
 }
 
+/** When a finished pod ended. */
+export function endOf(pod: Pod): number {
+  const ends = (pod.status?.containerStatuses ?? []).map(({ state }) => timeOf(state?.terminated?.finishedAt) ?? 0);
+  const end = Math.max(0, ...ends);
+  return end > 0 ? end : createdMs(pod);
+}
+
+export function isCounted({ metadata }: Pod): boolean {
+  return metadata.annotations?.[countedAnnotation] !== undefined;
+}
+
 /** The pod with the mark that keeps it from being counted. */
 export function asCounted(pod: Pod): Pod {
   const annotations = { ...pod.metadata.annotations, [countedAnnotation]: "true" };
@@ -70,8 +82,7 @@ export function countPods(job: Job, pods: readonly Pod[], plan: Plan): Tally {
   let fatal: Pod | undefined;
   let isPartial = false;
   for (const pod of pods) {
-    if (!(isPodFinished(pod) || isInterrupted(pod)) || pod.metadata.annotations?.[countedAnnotation] !== undefined)
-      continue;
+    if (!(isPodFinished(pod) || isInterrupted(pod)) || isCounted(pod)) continue;
     isPartial = plan.isFull;
     if (isPartial) break;
     plan.put(asCounted(pod));
