@@ -6,6 +6,7 @@ import {
   type ResourceSelector,
 } from "@revoada/fabric";
 import { formatResourceRef, type ObjectCodec, privateKey } from "@revoada/fabric/objects";
+import { storedMayHaveText } from "@revoada/format";
 import { type KeyRange, kindsOpenToNodes, nodeAuthorizer, type PodUses } from "@revoada/workload/rights";
 import { accessOwner } from "./encrypted-catalog.ts";
 
@@ -70,6 +71,7 @@ export function nodePolicy(options: {
   const { sources, codec, podRange } = options;
   return nodeAuthorizer({
     ...{ codec, podRange, openKinds, openKeys },
+    mayHaveText: storedMayHaveText,
     uses: { isUsedOn: async (node, ref) => (await sources).uses.isUsedOn(node, ref) },
     mayGet: async (node, ref) => isCustomDns(ref) || (ref.group === nomad && mayGetOfNomad(await sources, node, ref)),
   });

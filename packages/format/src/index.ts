@@ -27,6 +27,7 @@ export {
   encodeStored,
   storedBody,
   storedMayHaveField,
+  storedMayHaveText,
   type StoredValue,
   storedValue,
 } from "./stored.ts";

@@ -72,10 +72,15 @@ export function decodeStored(bytes: Uint8Array, ref: ResourceRef): StoredValue {
 
 /** False only if a stored resource has no field of this ASCII name at any depth. Does not decode it. */
 export function storedMayHaveField(bytes: Uint8Array, name: string): boolean {
+  return storedMayHaveText(bytes, name);
+}
+
+/** False only if no field name and no string of a stored resource equals this text. Does not decode it. */
+export function storedMayHaveText(bytes: Uint8Array, text: string): boolean {
   const formatLength = (bytes[2] ?? 0) - 0x60;
   const isPlainValue =
     bytes[0] === 0x84 && bytes[1] === storedVersion && formatLength < 24 && bytes[3 + formatLength] === valueContent;
-  if (!isPlainValue) return true;
+  if (!isPlainValue || /\P{ASCII}/u.test(text)) return true;
   // Steps from one CBOR head to the next. Only strings have content in between.
   for (let at = 0; at < bytes.length;) {
     const initial = bytes[at++] as number;
@@ -83,7 +88,7 @@ export function storedMayHaveField(bytes: Uint8Array, name: string): boolean {
     const end = at + (additional < 24 ? 0 : 1 << (additional - 24));
     let length = additional < 24 ? additional : 0;
     while (at < end) length = length * 256 + (bytes[at++] ?? 0);
-    if (initial >> 5 === 3 && length === name.length && hasTextAt(bytes, at, name)) return true;
+    if (initial >> 5 === 3 && length === text.length && hasTextAt(bytes, at, text)) return true;
     if (initial >> 5 === 2 || initial >> 5 === 3) at += length;
   }
   return false;

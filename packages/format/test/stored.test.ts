@@ -4,6 +4,7 @@ import {
   encodeStored,
   storedBody,
   storedMayHaveField,
+  storedMayHaveText,
   storedValue,
 } from "@revoada/format";
 import { encode } from "cborg";
@@ -75,6 +76,14 @@ describe("a stored resource", () => {
     );
   });
 });
+
+test.each(["node-1", "n".repeat(300), "nó"])(
+  "a search for a text in stored bytes finds the value %#, and not a part of it",
+  (nodeName) => {
+    const stored = encodeStored("json", { ref, value: { spec: { nodeName } } });
+    expect([nodeName, "n"].map((text) => storedMayHaveText(stored, text))).toEqual([true, false]);
+  },
+);
 
 describe("a search for a field in stored bytes", () => {
   test("finds it after any value, and only by its whole name", () => {

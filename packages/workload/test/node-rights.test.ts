@@ -524,3 +524,33 @@ describe("the view for NetworkPolicies", () => {
     await expect(servedPolicyView(() => whole).range(policyViewRanges.policies)).rejects.toMatchObject(restricted);
   });
 });
+
+test.each([10, 300])("a node's list of pods decodes its own and none of %i others", async (length) => {
+  const memory = memoryCatalog();
+  const codec = jsonObjectCodec();
+  const writes = ["w", ...Array.from({ length }, () => "other")].map((nodeName, at) => ({
+    type: "put" as const,
+    ref: { kind: "Pod", namespace: "default", name: `pod-${at}` },
+    value: { spec: { nodeName } },
+  }));
+  await objectCatalog(memory, codec).write({ writes });
+  const decoded: string[] = [];
+  const catalog = nodeAuthorizer({
+    codec: {
+      ...codec,
+      decode(value, ref) {
+        decoded.push(ref.name);
+        return codec.decode(value, ref);
+      },
+    },
+    mayHaveText: (value, text) => Buffer.from(value).includes(JSON.stringify(text)),
+    uses: { isUsedOn: async () => false },
+    podRange: "10.244.0.0/16",
+  }).catalogFor({ id, name: () => "w", isRestricted: () => true }, {
+    leases: fakeLeases(),
+    range: (request) => memory.range(request),
+  } as Catalog);
+  const { items } = await objectCatalog(catalog, codec).list({ group: "", kind: "Pod" });
+  expect(items).toMatchObject([{ ref: { name: "pod-0" } }]);
+  expect(decoded).toEqual(["pod-0"]);
+});

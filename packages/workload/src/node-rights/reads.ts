@@ -156,13 +156,14 @@ export class NodeReads {
   }
 
   #view(entry: CatalogEntry): CatalogEntry | undefined {
-    const { codec } = this.#options;
+    const { codec, mayHaveText } = this.#options;
     switch (this.#areaOf(entry.key)?.shows) {
       case "all":
         return entry;
       case "names":
         return { ...entry, value: noValue };
       case "pods":
+        if (mayHaveText?.(entry.value, this.node) === false) return undefined;
         return this.#placeOf(entry) === "here" ? entry : undefined;
       case "events":
         return decodeEntry<Event>(codec, entry)?.source?.host === this.node ? entry : undefined;

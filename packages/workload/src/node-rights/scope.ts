@@ -13,6 +13,8 @@ export interface KeyRange {
 /** Options of {@link nodeAuthorizer}. */
 export interface NodeAuthorizerOptions {
   readonly codec: ObjectCodec;
+  /** False only if an encoded object has no string that equals this text. With it, a list does not decode the pods of other nodes. */
+  readonly mayHaveText?: (bytes: Uint8Array, text: string) => boolean;
   readonly uses: Pick<PodUses, "isUsedOn">;
   /** The network of pod addresses, such as `10.244.0.0/16`. */
   readonly podRange: string;

@@ -17,6 +17,15 @@ export interface BoundPodsOptions extends StaticPodsOptions {
   readonly session: NodeSession | undefined;
 }
 
+/** Reads a pod that may be invalid or undecodable. */
+function nodeNameOf(object: CatalogObject): unknown {
+  try {
+    return (object.value as Partial<Pod>).spec?.nodeName;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Keeps one worker for each pod that the catalog binds to this node. */
 export class BoundPods implements StatusSource {
   readonly #options: BoundPodsOptions;
@@ -83,12 +92,14 @@ export class BoundPods implements StatusSource {
 
   #onPut(object: CatalogObject, recovered: readonly RecoveredPod[]): void {
     const { nodeName, workers, staticPods } = this.#options;
+    const key = refText(object.ref);
+    // A node with full rights receives the pods of all nodes, and validating them costs more than decoding them.
+    if (!this.#uids.has(key) && nodeNameOf(object) !== nodeName) return;
     const { item } = readObject(object);
     const pod = item.object as Pod;
     const { uid } = pod.metadata;
     // A pod that was just applied again has no uid until the controllers restore it.
     if (item.ignored !== undefined || uid === undefined) return;
-    const key = refText(object.ref);
     const isBoundHere = pod.spec.nodeName === nodeName;
     if (!isBoundHere || this.#uids.get(key) !== uid) this.#orphan(key);
     const isGated = (pod.spec.schedulingGates ?? []).length > 0 && pod.metadata.deletionTimestamp === undefined;
