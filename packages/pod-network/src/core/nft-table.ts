@@ -32,6 +32,7 @@ function isSame(a: readonly string[], b: readonly string[] | undefined): boolean
 
 /** The keys of `a` that `b` lacks or maps to another value. */
 function differingKeys(a: Elements | undefined, b: Elements | undefined): readonly string[] {
+  if (a === b) return [];
   const keys: string[] = [];
   a?.forEach((value, key) => {
     if (b?.get(key) !== value) keys.push(key);

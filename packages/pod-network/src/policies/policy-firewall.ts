@@ -6,7 +6,7 @@ import { resultDirectory } from "../cni-config.ts";
 import { isWithin, parseCidr } from "../core/ipv4.ts";
 import { readNodes } from "../core/nodes.ts";
 import { bridgeTable } from "../core/policies/bridge-table.ts";
-import { FilterTable } from "../core/policies/filter-table.ts";
+import { type FilterInput, FilterTable } from "../core/policies/filter-table.ts";
 import type { PolicyPod } from "../core/policies/pod-index.ts";
 import { matches, type Policy, readPolicy } from "../core/policies/policy.ts";
 import type { NetworkObject } from "../core/services.ts";
@@ -27,7 +27,7 @@ export interface StoredPolicy {
 /** The input of {@link PolicyFirewall.sync}. */
 export interface PolicyState {
   readonly policies: readonly StoredPolicy[];
-  /** Of all nodes. Of two with one address, the later one counts. */
+  /** Of all nodes. Of two with one address, the later one counts. Pass a new object for a pod that has changed. */
   readonly pods: readonly PolicyPod[];
   readonly namespaces: readonly { readonly name: string; readonly labels: PolicyPod["labels"] }[];
   readonly nodes: readonly NetworkObject[];
@@ -55,8 +55,10 @@ export function selectsPod(policy: StoredPolicy, pod: Pick<PolicyPod, "namespace
   return policy.namespace === pod.namespace && matches(policyOf(policy).pods, pod.labels);
 }
 
-async function inSlices(steps: Iterator<unknown>): Promise<void> {
-  for (let endMs = 0; steps.next().done !== true;) {
+async function inSlices<Result>(steps: Iterator<unknown, Result>): Promise<Result> {
+  for (let endMs = 0; ;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
     if (performance.now() < endMs) continue;
     await setImmediate();
     endMs = performance.now() + sliceMs;
@@ -75,6 +77,7 @@ export class PolicyFirewall {
   readonly #options: PolicyFirewallOptions;
   readonly #tables: SavedTables;
   readonly #attachments: Attachments;
+  #filter: FilterTable | undefined;
   #unknownSinceMs = new Map<string, number>();
 
   constructor(options: PolicyFirewallOptions) {
@@ -94,8 +97,7 @@ export class PolicyFirewall {
     const policies: Policy[] = [];
     await inSlices(state.policies.values().map((stored) => policies.push(policyOf(stored))));
     const digest = (definition: string): string => hash("sha256", definition).slice(0, 24);
-    const filter = new FilterTable({ ...state, self, nodes, range, attachments, policies, digest });
-    await inSlices(filter.build());
+    const filter = await this.#derive({ ...state, self, nodes, range, attachments, policies, digest });
     await this.#tables.apply({ ip: filter.table, bridge: bridgeTable(attachments, filter.verdicts) });
 
     const covered = attachments.filter(({ address }) => filter.pods.byAddress.has(address));
@@ -119,7 +121,20 @@ export class PolicyFirewall {
 
   /** Removes the rules, so that all traffic passes. */
   remove(): Promise<void> {
+    this.#filter = undefined;
     return this.#tables.remove();
+  }
+
+  async #derive(input: FilterInput): Promise<FilterTable> {
+    let filter = this.#filter;
+    // An update that throws is left half done.
+    this.#filter = undefined;
+    if (filter === undefined || !(await inSlices(filter.update(input)))) {
+      filter = new FilterTable(input);
+      await inSlices(filter.build());
+    }
+    this.#filter = filter;
+    return filter;
   }
 
   #overdue(addresses: readonly string[]): readonly string[] {

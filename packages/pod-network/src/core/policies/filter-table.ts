@@ -5,8 +5,8 @@ import { gatewayOf } from "../nodes.ts";
 import { masqueradeBit } from "../port-rules.ts";
 import { dnsPort } from "../service-rules.ts";
 import { intervalsOf } from "./address-blocks.ts";
-import { nameServer, PodIndex, type PodIndexInput, type PolicyPod } from "./pod-index.ts";
-import type { BlockPeer, Direction, PodPeer, Policy, Port, Rule } from "./policy.ts";
+import { type Attachment, nameServer, PodIndex, type PodIndexInput, type PolicyPod } from "./pod-index.ts";
+import { type BlockPeer, type Direction, matches, type PodPeer, type Policy, type Port, type Rule } from "./policy.ts";
 
 /**
  * Rules look at the connection of a packet, after the translation of Service addresses. So one rule serves both directions, and no connection
@@ -15,6 +15,10 @@ import type { BlockPeer, Direction, PodPeer, Policy, Port, Rule } from "./policy
 const client = "ct original ip saddr";
 const server = "ct reply ip saddr";
 const serverPort = "ct reply proto-src";
+
+const directions = ["ingress", "egress"] as const;
+
+type NamedPort = Extract<Port, { readonly name: string }>;
 
 export interface FilterInput extends PodIndexInput {
   /** The pod addresses of the whole cluster. */
@@ -26,38 +30,145 @@ export interface FilterInput extends PodIndexInput {
 
 /** The `ip` table that judges connections. It has the policies of all pods, so that both ends of a connection check both sides. */
 export class FilterTable {
-  readonly table: Table = { chains: new Map(), sets: new Map() };
-  /** By address. A pod of this node that no policy isolates has `accept`. */
-  readonly verdicts: Readonly<Record<Direction, Map<string, string>>> = { ingress: new Map(), egress: new Map() };
-  readonly pods: PodIndex;
-  readonly #input: FilterInput;
-  readonly #namedPorts = new Map<string, readonly string[]>();
+  /** An update replaces it, so that the caller can compare the two. */
+  table: Table = { chains: new Map(), sets: new Map() };
+  pods: PodIndex;
+  #input: FilterInput;
+  readonly #surroundings: string;
+  readonly #policiesByNamespace: ReadonlyMap<string, readonly Policy[]>;
+  /** The rule that leads to each policy that selects a pod. */
+  readonly #jumps: Readonly<Record<Direction, Map<Policy, string>>> = { ingress: new Map(), egress: new Map() };
+  /** How many elements of the verdict maps lead to each chain. */
+  readonly #verdictUses = new Map<string, number>();
+  /** By the name of their set. */
+  readonly #peers = new Map<string, PodPeer>();
+  readonly #namedPorts = new Map<string, { readonly port: NamedPort; readonly matches: readonly string[] }>();
+  /** The elements that the current update has copied, by the name of their set. */
+  readonly #copies = new Map<string, Map<string, string>>();
 
   constructor(input: FilterInput) {
     this.#input = input;
+    this.#surroundings = surroundingsOf(input);
+    this.#policiesByNamespace = Map.groupBy(input.policies, ({ namespace }) => namespace);
     this.pods = new PodIndex(input);
+  }
+
+  /** By address. A pod of this node that no policy isolates has `accept`. */
+  get verdicts(): Readonly<Record<Direction, ReadonlyMap<string, string>>> {
+    return { ingress: this.#elementsOf("ingress"), egress: this.#elementsOf("egress") };
   }
 
   /** Fills the table. Yields wherever the caller may pause: users decide how long this takes. */
   *build(): Generator<void> {
-    const { attachments, nodes, policies } = this.#input;
-    const namespaces = new Set(policies.map(({ namespace }) => namespace));
-    for (const direction of ["ingress", "egress"] as const) {
-      const elements = this.verdicts[direction];
-      for (const { address, namespace } of attachments)
-        if (this.pods.byAddress.has(address) || !namespaces.has(namespace)) elements.set(address, "accept");
-      yield* this.#isolate(direction);
+    const { attachments, nodes } = this.#input;
+    for (const direction of directions) {
+      const elements = new Map(
+        attachments.filter((one) => this.#isKnown(one)).map(({ address }) => [address, "accept"]),
+      );
+      yield* this.#isolate(direction, elements);
       this.table.sets.set(direction, { kind: "map", type: "ipv4_addr : verdict", elements });
       this.#addEntry(direction);
     }
-    const loops = attachments.map(({ address }) => `${address} . ${address}`);
-    this.table.sets
-      .set("loops", setOf("ipv4_addr . ipv4_addr", loops))
-      .set("name-servers", setOf("ipv4_addr", nodes.map(gatewayOf)));
+    this.#setLoops();
+    this.table.sets.set("name-servers", setOf("ipv4_addr", nodes.map(gatewayOf)));
     this.#addHooks();
   }
 
-  *#isolate(direction: Direction): Generator<void> {
+  /**
+   * Changes the elements of the addresses whose pods have changed. Returns false if a chain or set would have to come or go, as for a policy's first
+   * pod. This object is then of no further use.
+   */
+  *update(input: FilterInput): Generator<void, boolean> {
+    const { policies, attachments } = this.#input;
+    const hasSamePolicies =
+      policies.length === input.policies.length && policies.every((one, at) => one === input.policies[at]);
+    if (!hasSamePolicies || surroundingsOf(input) !== this.#surroundings) return false;
+    const former = this.pods;
+    this.#input = input;
+    this.pods = new PodIndex(input, former);
+    this.table = { chains: this.table.chains, sets: new Map(this.table.sets) };
+    this.#copies.clear();
+    this.#setLoops();
+    const reattached = Array.from(
+      new Set(attachments).symmetricDifference(new Set(input.attachments)),
+      ({ address }) => address,
+    );
+    for (const address of new Set([...this.pods.differences(former), ...reattached])) {
+      yield;
+      const before = former.byAddress.get(address);
+      const after = this.pods.byAddress.get(address);
+      if (!directions.every((direction) => this.#updateVerdict(direction, address, after))) return false;
+      if (!this.#updateServers(address, before, after)) return false;
+      for (const [name, peer] of this.#peers)
+        this.#setElement(name, address, after !== undefined && this.pods.selects(peer, after) ? "" : undefined);
+    }
+    return true;
+  }
+
+  #updateVerdict(direction: Direction, address: string, pod: PolicyPod | undefined): boolean {
+    const rules = this.#jumpsOf(pod, direction);
+    if (!rules.every((rule) => rule !== undefined)) return false;
+    const isolation = rules.length === 0 ? undefined : `goto ${this.#chainName("pods", podRules(rules))}`;
+    if (isolation !== undefined && this.#useVerdict(isolation, 1) === 1) return false;
+    const former = this.#elementsOf(direction).get(address) ?? "accept";
+    if (former !== "accept" && this.#useVerdict(former, -1) === 0) return false;
+    const isLocal = this.#input.attachments.some((one) => one.address === address && this.#isKnown(one));
+    this.#setElement(direction, address, isolation ?? (isLocal ? "accept" : undefined));
+    return true;
+  }
+
+  /** Undefined for a policy that has selected no pod so far. */
+  #jumpsOf(pod: PolicyPod | undefined, direction: Direction): readonly (string | undefined)[] {
+    if (pod === undefined) return [];
+    return (this.#policiesByNamespace.get(pod.namespace) ?? [])
+      .filter((policy) => policy[direction] !== undefined && matches(policy.pods, pod.labels))
+      .map((policy) => this.#jumps[direction].get(policy));
+  }
+
+  #useVerdict(verdict: string, change: number): number {
+    const uses = (this.#verdictUses.get(verdict) ?? 0) + change;
+    this.#verdictUses.set(verdict, uses);
+    return uses;
+  }
+
+  #updateServers(address: string, before?: PolicyPod, after?: PolicyPod): boolean {
+    for (const [key, { port }] of this.#namedPorts) {
+      const numbers = numbersOf(port, after);
+      for (const number of [...numbersOf(port, before), ...numbers]) {
+        const name = this.#setName("servers", [key, number]);
+        this.#setElement(name, address, numbers.includes(number) ? "" : undefined);
+        if (this.#elementsOf(name).size === 0) return false;
+      }
+    }
+    return true;
+  }
+
+  #elementsOf(name: string): ReadonlyMap<string, string> {
+    return this.table.sets.get(name)?.elements ?? new Map<string, string>();
+  }
+
+  /** Undefined removes the element. Does nothing if the set does not exist. */
+  #setElement(name: string, key: string, value: string | undefined): void {
+    const set = this.table.sets.get(name);
+    if (set === undefined || set.elements?.get(key) === value) return;
+    const elements = this.#copies.get(name) ?? new Map(set.elements);
+    if (value === undefined) elements.delete(key);
+    else elements.set(key, value);
+    this.#copies.set(name, elements);
+    this.table.sets.set(name, { ...set, elements });
+  }
+
+  /** True if it is known which policies select a pod on the bridge. */
+  #isKnown({ address, namespace }: Attachment): boolean {
+    return this.pods.byAddress.has(address) || !this.#policiesByNamespace.has(namespace);
+  }
+
+  #setLoops(): void {
+    const loops = this.#input.attachments.map(({ address }) => `${address} . ${address}`);
+    this.table.sets.set("loops", setOf("ipv4_addr . ipv4_addr", loops));
+  }
+
+  *#isolate(direction: Direction, verdicts: Map<string, string>): Generator<void> {
     const jumps = new Map<string, string[]>();
     for (const policy of this.#input.policies) {
       yield;
@@ -67,15 +178,17 @@ export class FilterTable {
       const lines: string[] = [];
       for (const rule of rules) yield* this.#addRule(lines, rule, direction);
       const jump = `jump ${this.#chain("policy", lines)}`;
+      this.#jumps[direction].set(policy, jump);
       for (const { address } of selected) if (jumps.get(address)?.push(jump) === undefined) jumps.set(address, [jump]);
     }
     const shared = new Map<string, string>();
     for (const [address, lines] of jumps) {
       yield;
       const key = lines.join();
-      const verdict = shared.get(key) ?? `goto ${this.#chain("pods", [...new Set(lines.toSorted()), "goto denied"])}`;
+      const verdict = shared.get(key) ?? `goto ${this.#chain("pods", podRules(lines))}`;
       shared.set(key, verdict);
-      this.verdicts[direction].set(address, verdict);
+      verdicts.set(address, verdict);
+      this.#useVerdict(verdict, 1);
     }
   }
 
@@ -104,23 +217,25 @@ export class FilterTable {
     if (!("name" in port)) return [portMatch(port.protocol, port.first, port.last)];
     const key = `${port.protocol}/${port.name}`;
     const known = this.#namedPorts.get(key);
-    if (known !== undefined) return known;
+    if (known !== undefined) return known.matches;
     const servers = new Map<number, Set<string>>();
-    for (const { address, ports } of this.pods.byAddress.values())
-      for (const served of ports)
-        if (covers(port, served) && positiveInteger(served.port, 65_535) !== undefined)
-          servers.set(served.port, (servers.get(served.port) ?? new Set<string>()).add(address));
+    for (const pod of this.pods.byAddress.values())
+      for (const number of numbersOf(port, pod))
+        servers.set(number, (servers.get(number) ?? new Set<string>()).add(pod.address));
     const found = [...servers].map(([number, addresses]) => {
       const set = this.#set("servers", [key, number], "ipv4_addr", () => [...addresses]);
       return `${portMatch(port.protocol, number)} ${server} @${set}`;
     });
-    this.#namedPorts.set(key, found.sort());
+    this.#namedPorts.set(key, { port, matches: found.sort() });
     return found;
   }
 
   #peerSet(peer: PodPeer | BlockPeer, direction: Direction): string {
-    if ("pods" in peer)
-      return this.#set("peers", peer, "ipv4_addr", () => this.pods.select(peer).map(({ address }) => address));
+    if ("pods" in peer) {
+      const name = this.#set("peers", peer, "ipv4_addr", () => this.pods.select(peer).map(({ address }) => address));
+      this.#peers.set(name, peer);
+      return name;
+    }
     const intervals = intervalsOf(peer, direction === "ingress" ? this.#input.nodes : []);
     return this.#set("block", intervals, "ipv4_addr; flags interval", () => intervals);
   }
@@ -159,17 +274,42 @@ export class FilterTable {
     add("to-pods", "forward", -9, "goto ingress");
   }
 
+  #chainName(prefix: string, rules: readonly string[]): string {
+    return `${prefix}-${this.#input.digest(rules.join("\n"))}`;
+  }
+
+  #setName(prefix: string, definition: unknown): string {
+    return `${prefix}-${this.#input.digest(JSON.stringify(definition))}`;
+  }
+
   #chain(prefix: string, rules: readonly string[]): string {
-    const name = `${prefix}-${this.#input.digest(rules.join("\n"))}`;
+    const name = this.#chainName(prefix, rules);
     this.table.chains.set(name, { rules });
     return name;
   }
 
   #set(prefix: string, definition: unknown, type: string, keys: () => readonly string[]): string {
-    const name = `${prefix}-${this.#input.digest(JSON.stringify(definition))}`;
+    const name = this.#setName(prefix, definition);
     if (!this.table.sets.has(name)) this.table.sets.set(name, setOf(type, keys()));
     return name;
   }
+}
+
+/** What the rules depend on, besides pods and policies. */
+function surroundingsOf({ self, nodes, range, namespaces }: FilterInput): string {
+  return JSON.stringify([self, nodes, range, namespaces]);
+}
+
+/** The chain of the pods that have these policies. */
+function podRules(jumps: readonly string[]): readonly string[] {
+  return [...new Set(jumps.toSorted()), "goto denied"];
+}
+
+/** The numbers that a name has in a pod. */
+function numbersOf(port: NamedPort, pod: PolicyPod | undefined): readonly number[] {
+  return (pod?.ports ?? [])
+    .filter((served) => covers(port, served) && positiveInteger(served.port, 65_535) !== undefined)
+    .map((served) => served.port);
 }
 
 function covers(port: Port, served: PolicyPod["ports"][number]): boolean {

@@ -49,7 +49,8 @@ export class PodIndex {
   readonly #byNamespace: ReadonlyMap<string, readonly PolicyPod[]>;
   readonly #namespaceLabels = new Map<string, Labels>();
 
-  constructor({ self, nodes, attachments, pods, namespaces }: PodIndexInput) {
+  /** `previous` must be of the same nodes. Its addresses are not checked again. */
+  constructor({ self, nodes, attachments, pods, namespaces }: PodIndexInput, previous?: PodIndex) {
     const ranges = new Map(nodes.map((node) => [node.name, node.pods]));
     const attached = Map.groupBy(attachments, ({ uid }) => uid);
     for (const pod of pods) {
@@ -57,6 +58,7 @@ export class PodIndex {
       // A runtime that has lost its state leaves the lease of the pod's earlier sandbox behind.
       if (pod.node === self.name)
         for (const { address } of attached.get(pod.uid) ?? []) this.byAddress.set(address, { ...pod, address });
+      else if (previous?.byAddress.get(pod.address) === pod) this.byAddress.set(pod.address, pod);
       // A node writes the status of its pods, and must not lend their labels to the addresses of others.
       else if (range !== undefined && isAddress(pod.address) && contains(range, pod.address))
         this.byAddress.set(pod.address, pod);
@@ -71,6 +73,25 @@ export class PodIndex {
     return this.#namespacesOf(peer).flatMap(
       (name) => this.#byNamespace.get(name)?.filter(({ labels }) => matches(peer.pods, labels)) ?? [],
     );
+  }
+
+  /** True if {@link select} returns this pod of the index. */
+  selects({ namespaces, pods }: PodPeer, { namespace, labels }: PolicyPod): boolean {
+    const isCovered =
+      typeof namespaces === "string"
+        ? namespaces === namespace
+        : matches(namespaces, this.#namespaceLabels.get(namespace) ?? {});
+    return isCovered && matches(pods, labels);
+  }
+
+  /** The addresses whose pods differ between two indexes. */
+  differences(other: PodIndex): readonly string[] {
+    const addresses = [...other.byAddress.keys()].filter((address) => !this.byAddress.has(address));
+    for (const [address, pod] of this.byAddress) {
+      const former = other.byAddress.get(address);
+      if (former !== pod && JSON.stringify(former) !== JSON.stringify(pod)) addresses.push(address);
+    }
+    return addresses;
   }
 
   selectsNameServers(peer: PodPeer): boolean {
