@@ -31,6 +31,7 @@ import type { PodHostNeeds } from "../needs.ts";
 import { NodePolicies, type NodePoliciesOptions } from "../policies/node-policies.ts";
 import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
+import { EndpointsWatch } from "./endpoints-watch.ts";
 import type { PodNetworkOptions } from "./options.ts";
 
 const recheckMs = 10_000;
@@ -44,7 +45,7 @@ const endpointDrainMs = 1_000;
 const startupMs = 10_000;
 
 const selectors = [
-  ...["Node", "Service", "Endpoints"].map((kind) => ({ group: "", kind })),
+  ...["Node", "Service"].map((kind) => ({ group: "", kind })),
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
 ];
 
@@ -81,6 +82,7 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #options: NodeNetworkOptions;
   readonly #informer: Informer;
   readonly #index = new ServiceIndex();
+  readonly #endpoints: EndpointsWatch;
   readonly #queue: WorkQueue;
   #kernel: KernelNetwork | undefined;
   #proxy: NodePortProxy | undefined;
@@ -110,6 +112,7 @@ export class NodeNetwork implements AsyncDisposable {
       await sleep(pauseMs, options);
       return delayMs;
     });
+    this.#endpoints = new EndpointsWatch(options, this.#index, () => this.refresh());
     this.#informer = new Informer(options, selectors, undefined, isDecodable);
     this.#informer.onChange((changes) => {
       for (const change of changes)
@@ -271,6 +274,7 @@ export class NodeNetwork implements AsyncDisposable {
     const { node, nodes, reserved, objects, directory, clock, signal, hostPorts } = this.#options;
     // Until then, the rules of the previous process are better than none.
     await this.#informer.synced();
+    await this.#endpoints.adjust();
     await this.#leaveProxy();
     if (this.#kernel !== undefined) this.#customDns ??= new CustomDnsWatch(this.#options, () => this.refresh());
     // Otherwise the operator's names would resolve to their public addresses for a moment.

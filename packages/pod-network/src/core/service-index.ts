@@ -1,3 +1,4 @@
+import { text } from "./fields.ts";
 import { type NetworkObject, readServices, type Service, serviceKey } from "./services.ts";
 
 /**
@@ -10,8 +11,14 @@ export class ServiceIndex {
   /** The objects of each Service, by its key. */
   readonly #objects = new Map<string, readonly NetworkObject[]>();
   readonly #changed = new Set<string>();
+  readonly #withoutSlices = new Set<string>();
   /** Sorted by key. */
   readonly #services: Service[] = [];
+
+  /** True while a Service has no EndpointSlice. The Endpoints of all others are ignored. */
+  get needsEndpoints(): boolean {
+    return this.#withoutSlices.size > 0;
+  }
 
   /** Records a change of a Service, EndpointSlice or Endpoints. `previous` is undefined for a new object, `next` for a deleted one. */
   replace(previous: NetworkObject | undefined, next: NetworkObject | undefined): void {
@@ -41,6 +48,8 @@ export class ServiceIndex {
     if (others.length + replacement.length === 0) this.#objects.delete(key);
     else this.#objects.set(key, others.concat(replacement));
     this.#changed.add(key);
+    if (lacksSlices(this.#objects.get(key) ?? [])) this.#withoutSlices.add(key);
+    else this.#withoutSlices.delete(key);
   }
 
   #read(key: string): void {
@@ -66,6 +75,11 @@ export class ServiceIndex {
 
 function keyOf({ namespace, name }: Service): string {
   return `${namespace}/${name}`;
+}
+
+function lacksSlices(objects: readonly NetworkObject[]): boolean {
+  if (objects.some(({ ref }) => ref.kind === "EndpointSlice")) return false;
+  return objects.some(({ ref, value }) => ref.kind === "Service" && text(value, "spec", "type") !== "ExternalName");
 }
 
 function lacksAddress({ clusterIp, isHeadless, externalName }: Service): boolean {
