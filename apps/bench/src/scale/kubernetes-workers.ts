@@ -6,6 +6,13 @@ import { capacity, workerAt } from "./cluster.ts";
 const renewMs = 10_000;
 const leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 const killed = new Set<string>();
+let startedPods = 0;
+
+/** A pod without an address would be no endpoint. Nothing connects to it. */
+function nextAddress(): string {
+  startedPods += 1;
+  return `10.244.${startedPods >> 8}.${startedPods & 255}`;
+}
 
 function met(...types: readonly string[]): readonly object[] {
   return types.map((type) => ({ type, status: "True", lastTransitionTime: new Date().toISOString() }));
@@ -20,7 +27,7 @@ async function report(api: ApiClient, { metadata, spec, status }: Pod): Promise<
   const containerStatuses = spec.containers.map((one) => ({ name: one.name, image: one.image, ready: true, state }));
   const conditions = met("PodScheduled", "Initialized", "ContainersReady", "Ready");
   await api.send("PATCH", `${base}/pods/${name}/status`, {
-    status: { phase: "Running", conditions, containerStatuses },
+    status: { phase: "Running", podIP: nextAddress(), conditions, containerStatuses },
   });
   const involvedObject = { kind: "Pod", name, namespace, uid };
   await api.send("POST", `${base}/events`, { metadata: { generateName: name }, involvedObject, reason: "Started" });

@@ -42,9 +42,9 @@ const memberships: Membership[] = [];
 /** The workers that notice a closed connection. Each signs a verdict, and hundreds of verdicts at once would stall the thread. */
 const witnesses = 10;
 
-/** What the pod network of a node follows. */
+/** What the pod network of a node follows while every Service has EndpointSlices. */
 const networkKinds = [
-  ...["Node", "Service", "Endpoints"].map((kind) => ({ group: "", kind })),
+  ...["Node", "Service"].map((kind) => ({ group: "", kind })),
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
 ];
 

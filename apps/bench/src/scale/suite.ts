@@ -1,25 +1,30 @@
 /** How the cost of a pod grows with the cluster, beside Kubernetes' control plane. */
 import { until } from "@revoada/node/unstable/fleet";
 import { pause } from "../host.ts";
-import type { ApiClient } from "../k8s/api-client.ts";
 import { kubernetesVersion } from "../k8s/kube-apiserver.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, ratio, words } from "../table.ts";
 import type { Member } from "../turns.ts";
-import { workload } from "../workloads/manifests.ts";
-import { type Cluster, inParallel, workerAt } from "./cluster.ts";
+import { type Cluster, workerAt } from "./cluster.ts";
 import { controllerPrograms, startKubernetes } from "./kubernetes.ts";
 import { PodCounts } from "./pod-counts.ts";
 import { startRevoada } from "./revoada.ts";
+import {
+  deploy,
+  deploymentPerWorker,
+  deployments,
+  oneDeploymentWithService,
+  podsPerWorker,
+  type Shape,
+} from "./shapes.ts";
 
-/** Also the replicas of a Deployment, of which there are as many as workers. */
-const podsPerWorker = 30;
+/** Beyond this size, Kubernetes would take most of the suite's time. */
+const largestWithPeer = 30;
 /** A larger cluster warms up in the first few percent of its run. */
 const largestWarmedUp = 30;
 const restingCores = 0.6;
 const restMs = 3_000;
-const deployments = "/apis/apps/v1/namespaces/default/deployments";
 
 /** Figures by the heading of their row. */
 type Result = Readonly<Record<string, number>>;
@@ -28,20 +33,11 @@ function total(members: readonly Member[], field: "cpuSeconds" | "residentBytes"
   return members.reduce((sum, member) => sum + member[field], 0);
 }
 
-async function deploy(api: ApiClient, prefix: string, count: number, replicas = podsPerWorker): Promise<void> {
-  const containers = [{ name: "main", image: "app", resources: { requests: { cpu: "100m", memory: "64Mi" } } }];
-  const spec = { containers, automountServiceAccountToken: false };
-  await inParallel(count, (index) =>
-    api.send("POST", deployments, workload("Deployment", `${prefix}-${index}`, spec, replicas)),
-  );
-}
-
 /** Without it, compiling would make a pod of the small cluster look expensive, and the growth small. */
-async function warmUp({ api }: Cluster, pods: PodCounts, count: number): Promise<void> {
-  await deploy(api, "warm", count);
+async function warmUp({ api }: Cluster, pods: PodCounts, count: number, shape: Shape): Promise<void> {
+  const names = await shape(api, "warm", count);
   await pods.when("the warm-up", () => pods.ready.size === count * podsPerWorker);
-  for (let index = 0; index < count; index++)
-    await api.send("PATCH", `${deployments}/warm-${index}`, { spec: { replicas: 0 } });
+  for (const name of names) await api.send("PATCH", `${deployments}/${name}`, { spec: { replicas: 0 } });
   await pods.when("the end of the warm-up", () => pods.bound.size === 0);
   await pause(restMs);
 }
@@ -50,11 +46,12 @@ async function fill(
   { api, controlPlane, workers }: Cluster,
   pods: PodCounts,
   size: number,
+  shape: Shape,
   say: Scope["say"],
 ): Promise<Result> {
   const wanted = size * podsPerWorker;
   const [startMs, startCpu, workersCpu] = [performance.now(), total(controlPlane, "cpuSeconds"), workers.cpuSeconds];
-  await deploy(api, "app", size);
+  await shape(api, "app", size);
   const boundMs = await pods.when("the bindings", () => pods.bound.size === wanted);
   say(`${wanted} pods are bound after ${figure(boundMs - startMs)} ms`);
   const readyMs = await pods.when("ready pods", () => pods.ready.size === wanted);
@@ -88,27 +85,38 @@ async function takeOverMs(cluster: Cluster, pods: PodCounts): Promise<number> {
   const [startMs, before] = [performance.now(), pods.ready.size];
   await cluster.killControllers();
   let attempt = 0;
-  await until("a write", 60_000, () => deploy(cluster.api, `probe-${attempt++}`, 1, 1).then(() => true));
+  await until("a write", 60_000, () => deploy(cluster.api, `probe-${attempt++}`, 1).then(() => true));
   return (await pods.when("the takeover", () => pods.ready.size > before)) - startMs;
 }
 
-async function run(start: typeof startRevoada, size: number, say: Scope["say"]): Promise<Result> {
+async function failures(cluster: Cluster, pods: PodCounts): Promise<Result> {
+  const losses: number[] = [];
+  for (const index of [1, 2, 3]) losses.push(await replaceMs(cluster, pods, workerAt(index).name));
+  return {
+    "worker lost → its pods ready elsewhere, ms": median(losses),
+    "controllers killed → a new pod ready, ms": await takeOverMs(cluster, pods),
+  };
+}
+
+async function runShape(start: typeof startRevoada, size: number, shape: Shape, say: Scope["say"]): Promise<Result> {
   await using stack = new AsyncDisposableStack();
   const cluster = await start(size, stack);
   say(`${size} workers have joined`);
   const pods = new PodCounts(cluster.api);
-  if (size <= largestWarmedUp) await warmUp(cluster, pods, size);
-  const filled = await fill(cluster, pods, size, say);
+  if (size <= largestWarmedUp) await warmUp(cluster, pods, size, shape);
+  const filled = await fill(cluster, pods, size, shape, say);
   say(JSON.stringify(filled));
-  const losses: number[] = [];
-  for (const index of [1, 2, 3]) losses.push(await replaceMs(cluster, pods, workerAt(index).name));
-  const result = {
-    ...filled,
-    "worker lost → its pods ready elsewhere, ms": median(losses),
-    "controllers killed → a new pod ready, ms": await takeOverMs(cluster, pods),
-  };
-  say(JSON.stringify(result));
-  return result;
+  return shape === deploymentPerWorker ? { ...filled, ...(await failures(cluster, pods)) } : filled;
+}
+
+/** Each shape gets a new cluster. */
+async function run(start: typeof startRevoada, size: number, say: Scope["say"]): Promise<Result> {
+  const many = await runShape(start, size, deploymentPerWorker, say);
+  const one = await runShape(start, size, oneDeploymentWithService, say);
+  const rows = Object.entries(one).map(
+    ([heading, value]) => [`one Deployment with a Service: ${heading}`, value] as const,
+  );
+  return { ...many, ...Object.fromEntries(rows) };
 }
 
 async function measure(size: number, { etcd, say }: Scope): Promise<string> {
@@ -116,7 +124,8 @@ async function measure(size: number, { etcd, say }: Scope): Promise<string> {
   const hasPeer = etcd !== undefined && !versions.includes(undefined);
   if (!hasPeer) say("NO etcd OR NO KUBERNETES SERVERS ON THE PATH: their column stays empty");
   const ours = await run(startRevoada, size, (line) => say(`Revoada: ${line}`));
-  const theirs = hasPeer ? await run(startKubernetes, size, (line) => say(`Kubernetes: ${line}`)) : {};
+  const theirs =
+    hasPeer && size <= largestWithPeer ? await run(startKubernetes, size, (line) => say(`Kubernetes: ${line}`)) : {};
   const rows = Object.entries(ours).map(([heading, value]) => {
     const peer = theirs[heading] ?? Number.NaN;
     return [heading, ...[value, peer].map((one) => figure(one, one < 100 ? 1 : 0)), ratio(value / peer)];
