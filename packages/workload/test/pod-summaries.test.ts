@@ -34,11 +34,11 @@ const readiness = (status: string, atMs = 0) => ({
   conditions: [{ type: "Ready", status, lastTransitionTime: timestamp(atMs) }],
 });
 
-function holder(name: Name, spec: object = {}): KubernetesObject {
+function holder(name: Name, spec: object = {}): KubernetesObject & { readonly spec: object } {
   const metadata = { name: "web", namespace: "default", uid: name, labels };
   const usual =
     name === "endpoints" ? { selector: labels, ports: [{ port: 80 }] } : { selector, template, manualSelector: true };
-  return { ...types[name], metadata, spec: { ...usual, ...spec } } as KubernetesObject;
+  return { ...types[name], metadata, spec: { ...usual, ...spec } };
 }
 
 function pod(id: number, metadata: object = {}, status: object = {}): Pod {
@@ -90,7 +90,7 @@ function changeSomething(view: ClusterState, name: Name, wallMs: number, pick: P
   const metadata = {
     labels: pick<object>(labels, labels, { ...labels, tier: "front" }, {}),
     ownerReferences: pick([], ownedBy(name), ownedBy(name), ownedBy("deployment")),
-    annotations: pick({}, counted),
+    annotations: pick<object>({}, counted),
     creationTimestamp: timestamp(wallMs - pick(0, 5_000)),
     ...pick({}, {}, {}, { deletionTimestamp: timestamp(wallMs) }),
   };
