@@ -5,6 +5,7 @@
  */
 export { isDiskFull } from "./disk-errors.ts";
 export { onAbort, reusableAbortController, unlessAborted, whenAborted } from "./abort.ts";
+export { alignedDelayMs, sleepAligned } from "./aligned-timers.ts";
 export { auditAgentCall, auditedName, auditFields, auditVerb, fieldOf, joinWords } from "./audit-fields.ts";
 export { readCounter, readUint32, uint32Bytes, writeCounter, writeUint32 } from "./big-endian.ts";
 export { allocateBytes, concatBytes, copyBytes, decodeUtf8, encodeUtf8, viewBytes, writeAscii } from "./bytes.ts";
