@@ -66,6 +66,13 @@ test.each([
   expect(idleHeartbeats(elected(options))).toBe(count);
 });
 
+test("after a read, the next heartbeat of an idle leader is due at a multiple of the interval", () => {
+  const world = elected({ stallToleranceMs: 5 * T });
+  world.run(2 * T + 7, 1);
+  world.node(1).step({ type: "read", id: 1 });
+  expect(world.node(1).core.wakeMs % (T / 2)).toBe(0);
+});
+
 test("an idle leader sends heartbeats at the full rate while a follower is silent", () => {
   const world = elected(tolerant);
   world.passes = ({ from }) => from !== nodeId(3);

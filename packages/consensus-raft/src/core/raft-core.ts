@@ -178,8 +178,12 @@ export class RaftCore {
 
   /** When a `tick` is due next. */
   get wakeMs(): number {
-    if (this.#state.storage === "failed" || this.#state.retired || isQuiescent(this.#state)) return Infinity;
-    return this.#state.isLeader ? this.#state.heartbeatDueMs : this.#state.electionDeadlineMs;
+    const core = this.#state;
+    if (core.storage === "failed" || core.retired || isQuiescent(core)) return Infinity;
+    if (core.isLeader) return core.heartbeatDueMs;
+    // An empty replica has no leader to give up and no election to start, until a leader's message restarts its timer.
+    const isEmpty = core.configuration === undefined && core.leader === undefined && core.installing === undefined;
+    return isEmpty ? Infinity : core.electionDeadlineMs;
   }
 
   /** The term of an entry, if it is known. */

@@ -16,8 +16,13 @@ export function beginRound(core: CoreState): number {
 export function broadcastHeartbeat(core: CoreState, fresh = false): void {
   // A lease starts at a round's send time, so each send needs its own round.
   if (!fresh && core.lease !== undefined) beginRound(core);
-  core.heartbeatDueMs = core.nowMs + (isIdle(core) ? core.idleHeartbeatMs : core.heartbeatMs);
+  core.heartbeatDueMs = isIdle(core) ? nextIdleHeartbeatMs(core) : core.nowMs + core.heartbeatMs;
   for (const peer of core.progress.values()) sendHeartbeat(core, peer);
+}
+
+/** The next multiple of the interval, when the other periodic work of the process wakes it anyway. */
+function nextIdleHeartbeatMs({ nowMs, heartbeatMs, idleHeartbeatMs }: CoreState): number {
+  return Math.max(nowMs + heartbeatMs, (Math.floor(nowMs / idleHeartbeatMs) + 1) * idleHeartbeatMs);
 }
 
 /** True if heartbeats have nothing to repair or renew: every follower is connected, has the whole log and answers, and there is no lease. */

@@ -33,7 +33,6 @@ export class StatusReporter<Command, Result> {
       storeId,
       role: stopped ? "stopped" : core.role,
       term: core.term as Term,
-      ...(leader === undefined || stopped ? {} : { leader }),
       firstIndex: core.firstIndex as LogIndex,
       lastIndex: core.lastIndex as LogIndex,
       durableIndex: core.durableIndex as LogIndex,
@@ -45,6 +44,8 @@ export class StatusReporter<Command, Result> {
       quorumSinceMs: Math.max(0, nowMs - this.#quorum.sinceMs),
       progress: core.progress(nowMs),
       storage: core.storage,
+      // Spreads come last, because V8 defines each property after one in a slow path.
+      ...(leader === undefined || stopped ? {} : { leader }),
       ...(slowSyncMs === undefined ? {} : { slowSyncMs }),
       ...(stopped ? {} : this.#withheld()),
       ...(core.isForked ? { withheld: "forked" } : {}),

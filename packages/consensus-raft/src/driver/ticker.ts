@@ -1,5 +1,8 @@
 import type { Clock } from "@revoada/fabric";
 
+/** In election timeouts: a timer that is this close may fire before the next heartbeat of an idle leader. */
+const imminentShare = 0.8;
+
 /** The replica that a {@link Ticker} drives. */
 export interface TickerTarget {
   /** When the core wants its next tick. */
@@ -38,18 +41,31 @@ export class Ticker {
     this.#target = target;
   }
 
-  /** Schedules the next tick, unless an earlier one is scheduled. */
+  /** Schedules the next tick. An earlier one usually stays scheduled. */
   arm(): void {
     if (this.#stopped) return;
     const wakeMs = this.#target.wakeMs();
-    if (!this.#draining && wakeMs < this.#dueMs) this.#plan(wakeMs);
+    if (!this.#draining && (wakeMs < this.#dueMs || this.#isSuperseded(wakeMs))) this.#plan(wakeMs);
     this.armSweep();
   }
 
-  /** Schedules the next check of deadlines. */
+  /** True if the election timer is about to fire for nothing. Moving it costs less than the wake-up, unless that is done for every message. */
+  #isSuperseded(wakeMs: number): boolean {
+    if (wakeMs === this.#dueMs || wakeMs === Infinity || this.#target.awaitsLeader?.() !== true) return false;
+    const leftMs = this.#dueMs - this.#clock.monotonicMs();
+    // An overdue timer stays, because it reports the stall.
+    return leftMs > 0 && leftMs < imminentShare * this.#electionTimeoutMs;
+  }
+
+  /** Schedules the next check of deadlines, or cancels it if no caller waits. */
   armSweep(): void {
-    if (this.#stopped || this.#cancelSweep !== undefined || !this.#target.needsSweep()) return;
-    this.#cancelSweep = this.#clock.schedule(this.#electionTimeoutMs / 5, () => {
+    if (this.#stopped) return;
+    if (!this.#target.needsSweep()) {
+      this.#cancelSweep?.();
+      this.#cancelSweep = undefined;
+      return;
+    }
+    this.#cancelSweep ??= this.#clock.schedule(this.#electionTimeoutMs / 5, () => {
       this.#cancelSweep = undefined;
       this.#target.sweep();
       this.armSweep();
