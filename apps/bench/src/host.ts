@@ -23,6 +23,11 @@ export function cpuSecondsIn(stat: string): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
+/** Bytes that a process has sent to disks, in whole pages, or NaN if unavailable. */
+export function writtenBytesOf(pid: number): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(readOrEmpty(`/proc/${pid}/io`))?.[1]);
+}
+
 /** Resident bytes of a process, or NaN if unavailable. */
 export function residentBytesOf(pid: number): number {
   return residentBytesIn(readOrEmpty(`/proc/${pid}/status`));

@@ -3,41 +3,58 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { type Daemon, type Fleet, stablePort, until } from "@revoada/node/unstable/fleet";
 import { EtcdCluster } from "../etcd/cluster.ts";
-import { elapsedMs, pause } from "../host.ts";
+import { cpuSecondsOf, elapsedMs, pause, residentBytesOf, writtenBytesOf } from "../host.ts";
 import { ApiClient } from "../k8s/api-client.ts";
 import { TemporaryDirectory } from "../leftovers.ts";
 import { installPackage, type Installation } from "../packaged.ts";
 import type { Scope } from "../scope.ts";
 import { median } from "../statistics.ts";
 import { figure, markdownTable, mebibytes, milliseconds, ratio, words } from "../table.ts";
-import type { Member } from "../turns.ts";
 import { Daemons } from "./daemons.ts";
 import { followerOf } from "./recovery.ts";
 
 type Rows = readonly (readonly string[])[];
 
-/** The mean share of a core that the members use, in percent. */
-async function cpuPercent(members: readonly Member[], forMs: number): Promise<number> {
-  const cpuMs = (): number => 1_000 * members.reduce((sum, member) => sum + member.cpuSeconds, 0);
-  const beforeMs = cpuMs();
+/** A minute after its first start, a node writes its ballast file and its first snapshot. Neither is repeated. */
+const settleMs = 80_000;
+
+/** What one of the processes uses on average: its share of a core, and what it writes to disk. */
+async function usage(
+  pids: readonly number[],
+  forMs: number,
+): Promise<{ cpuPercent: number; kilobytesPerSecond: number }> {
+  const mean = (read: (pid: number) => number): number => pids.reduce((sum, pid) => sum + read(pid), 0) / pids.length;
+  const beforeSeconds = mean(cpuSecondsOf);
+  const beforeBytes = mean(writtenBytesOf);
   await pause(forMs);
-  return (100 * (cpuMs() - beforeMs)) / forMs / members.length;
+  return {
+    cpuPercent: (100 * (mean(cpuSecondsOf) - beforeSeconds)) / (forMs / 1_000),
+    kilobytesPerSecond: (mean(writtenBytesOf) - beforeBytes) / forMs,
+  };
 }
 
 async function idleRows(daemons: Daemons, { quick, etcd }: Scope): Promise<Rows> {
   await using peers = etcd === undefined ? undefined : await EtcdCluster.open();
-  const members = await daemons.members();
-  await pause(quick ? 15_000 : 40_000);
-  const forMs = quick ? 5_000 : 40_000;
-  const [ours, theirs] = await Promise.all([cpuPercent(members, forMs), cpuPercent(peers?.members ?? [], forMs)]);
-  const largestBytes = Math.max(...members.map(({ residentBytes }) => residentBytes));
+  const pids = daemons.fleet.daemons.map(({ pid = 0 }) => pid);
+  const peerPids = peers?.members.map(({ pid }) => pid) ?? [];
+  await pause(quick ? 15_000 : settleMs);
+  const forMs = quick ? 5_000 : 60_000;
+  const [ours, theirs] = await Promise.all([usage(pids, forMs), usage(peerPids, forMs)]);
+  const largestBytes = Math.max(...pids.map(residentBytesOf));
   return [
     [
       "CPU of an idle node, beside an etcd member",
-      `${figure(ours, 1)} %`,
-      `${figure(theirs, 1)} %`,
-      ratio(ours / theirs),
-      "2×",
+      `${figure(ours.cpuPercent, 1)} %`,
+      `${figure(theirs.cpuPercent, 1)} %`,
+      ratio(ours.cpuPercent / theirs.cpuPercent),
+      "2.5×",
+    ],
+    [
+      "written by an idle node, beside an etcd member",
+      `${figure(ours.kilobytesPerSecond, 2)} kB/s`,
+      `${figure(theirs.kilobytesPerSecond, 2)} kB/s`,
+      "",
+      "0.5 kB/s",
     ],
     ["memory of the largest idle node", mebibytes(largestBytes), "", "", "150 MiB"],
   ];
