@@ -14,6 +14,7 @@ import {
   type ServerCertificate,
 } from "@revoada/fabric";
 import { objectCatalog, type ObjectCodec, privateCatalog } from "@revoada/fabric/objects";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import { Credentials } from "./credentials.ts";
 import { accessOwner, type ValueCipher } from "./encrypted-catalog.ts";
 import { KeysUnavailableError, rotationAdvice } from "./errors.ts";
@@ -241,7 +242,7 @@ export class ClusterKeys implements ClusterAccess, ValueCipher, AsyncDisposable 
   #reconcile(): void {
     const { clock, logger } = this.#options;
     this.#cancelTimer?.();
-    this.#cancelTimer = clock.schedule(reconcileMs, () => this.#reconcile());
+    this.#cancelTimer = clock.schedule(alignedDelayMs(reconcileMs, clock), () => this.#reconcile());
     this.#reconciling ??= this.keyring
       .reconcile()
       .then(() => this.#maintain())

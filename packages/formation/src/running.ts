@@ -14,7 +14,7 @@ import {
   type NodeId,
   type Transport,
 } from "@revoada/fabric";
-import { isDiskFull, type ReleaseStack, sleep } from "@revoada/fabric/util";
+import { alignedDelayMs, isDiskFull, type ReleaseStack, sleep } from "@revoada/fabric/util";
 import { memberKeys } from "@revoada/topology";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
 import { AdmissionProofs } from "./chain/admission-proofs.ts";
@@ -525,8 +525,10 @@ export class RunningCluster {
       this.holdsReplica()
         ? machine.formation.state?.formed === true && consensus.status().quorum
         : [...formationView.formation().nodes.values()].some(({ role }) => role === "master");
+    const { clock } = this.#common;
     return new HealthWatch({
       ...this.#common,
+      clock: { schedule: (periodMs, sample) => clock.schedule(alignedDelayMs(periodMs, clock), sample) },
       consensus,
       membership,
       formation: () => formationView.formation(),

@@ -1,11 +1,12 @@
 import type { Clock, Consensus, Logger } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 
 export interface StallDetectorOptions {
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "readBarrier">;
   /** True if another node leads. Otherwise no replica is better than this one. */
   readonly hasOtherLeader: () => boolean;
   readonly onChange: () => void;
-  readonly clock: Pick<Clock, "schedule">;
+  readonly clock: Pick<Clock, "schedule" | "monotonicMs">;
   readonly logger: Logger;
 }
 
@@ -28,7 +29,8 @@ export class StallDetector {
 
   start(): void {
     if (this.#stopped.signal.aborted) return;
-    this.#cancel = this.#options.clock.schedule(sampleMs, () => void this.#sample().then(() => this.start()));
+    const { clock } = this.#options;
+    this.#cancel = clock.schedule(alignedDelayMs(sampleMs, clock), () => void this.#sample().then(() => this.start()));
   }
 
   stop(): void {

@@ -446,10 +446,12 @@ describe("a node outside of the log", () => {
     const { kit, nodes } = await formed("b", "c", "d", "e", "f");
     await kit.clock.advanceAsync(6000);
     const outside = byName(nodes, [...formation(kit).nodes].find(([, record]) => record.replica === "none")?.[0]);
-    await commit(kit.founder, [{ verb: "cordon", node: nodeId("b") }]);
     const { formationView, transport } = outside.cluster.running();
-    await kit.clock.runUntil(() => state(kit.founder).sealed.height === state(kit.founder).head.height);
     const { request } = transport;
+    // Keeps the periodic refresh from fetching the change first.
+    transport.request = async () => Uint8Array.of(0x80);
+    await commit(kit.founder, [{ verb: "cordon", node: nodeId("b") }]);
+    await kit.clock.runUntil(() => state(kit.founder).sealed.height === state(kit.founder).head.height);
     const known = formationView.formation();
     for (const answer of [
       [0xff],

@@ -8,7 +8,7 @@ import {
   type NodeId,
   type ReadOptions,
 } from "@revoada/fabric";
-import { mapAsync, sleep, waitAtMost } from "@revoada/fabric/util";
+import { mapAsync, sleepAligned, waitAtMost } from "@revoada/fabric/util";
 import { type ClusterMember, nameKey, NameLostError, takeoverAfterMs } from "@revoada/formation";
 import type { DataDirectory } from "./data-directory/data-directory.ts";
 import { NameChangedError, NodeFailedError } from "./errors.ts";
@@ -121,7 +121,7 @@ export class NameKeeper {
         logger.debug("failed to confirm the name of this node", { error: String(error) });
       }
       await names.refresh().catch((error: unknown) => logger.debug("names not fetched", { error: String(error) }));
-      await sleep(checkMs, { clock, signal });
+      await sleepAligned(checkMs, { clock, signal });
     }
   }
 

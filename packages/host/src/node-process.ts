@@ -9,7 +9,7 @@ import {
   type ServiceKey,
   shortId,
 } from "@revoada/fabric";
-import { type ReleaseStack, sleep } from "@revoada/fabric/util";
+import { type ReleaseStack, sleep, sleepAligned } from "@revoada/fabric/util";
 import { controlRegistry, controlServer, type ControlServerOptions } from "@revoada/face-pure-raft";
 import type { ClusterDeclaration, ClusterMember, ClusterOperations } from "@revoada/formation";
 import type { AuditNode, AuditReport, AuditSearch } from "./audit/report.ts";
@@ -141,7 +141,7 @@ export class NodeProcess implements CoreNode {
   async start(): Promise<void> {
     const { node, cluster, config, services, clock, metrics, logger, admin } = this.#parts;
     if (config.adminListen !== undefined)
-      this.#taken.defer(measureProcess(metrics, { version, startedMs: clock.wallMs() }));
+      this.#taken.defer(measureProcess(metrics, { version, startedMs: clock.wallMs() }, clock));
     const founding = { ...this.#parts, signal: this.#abort.signal };
     await startDiscovery(founding);
     await cluster.start();
@@ -215,7 +215,7 @@ export class NodeProcess implements CoreNode {
     const { cluster, services, clock } = this.#parts;
     while (this.#stopping === undefined && cluster.isRunning()) {
       if (cluster.isRemoved()) return services.set.afterLeave();
-      await sleep(removalCheckMs, { clock, signal: this.#abort.signal });
+      await sleepAligned(removalCheckMs, { clock, signal: this.#abort.signal });
     }
   }
 

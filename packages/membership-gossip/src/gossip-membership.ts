@@ -13,7 +13,7 @@ import {
   silentLogger,
   silentMetrics,
 } from "@revoada/fabric";
-import { RepeatedLines, waitAtMost } from "@revoada/fabric/util";
+import { alignedDelayMs, RepeatedLines, waitAtMost } from "@revoada/fabric/util";
 import { ChangeFeed } from "./change-feed.ts";
 import { GossipCore } from "./core/core.ts";
 import type { Effect } from "./core/effects.ts";
@@ -121,12 +121,13 @@ class GossipMembership implements Membership {
     this.#core.setAddresses(this.#options.addresses(), this.#now());
     this.#perform();
     this.#cancelTick = clock.schedule(tickMs, () => this.#tick());
-    // Jitter keeps nodes that start together from staying synchronized.
+    // Jitter spreads the first rounds of nodes that start together.
     this.#cancelRound = clock.schedule(random.float() * strategy.gossipCadenceMs, () => this.#round());
   }
 
   #tick(): void {
-    this.#cancelTick = this.#options.clock.schedule(tickMs, () => this.#tick());
+    const { clock } = this.#options;
+    this.#cancelTick = clock.schedule(alignedDelayMs(tickMs, clock), () => this.#tick());
     this.#checkLag();
   }
 
@@ -138,7 +139,7 @@ class GossipMembership implements Membership {
 
   #round(): void {
     const { clock, strategy, addresses } = this.#options;
-    this.#cancelRound = clock.schedule(strategy.gossipCadenceMs, () => this.#round());
+    this.#cancelRound = clock.schedule(alignedDelayMs(strategy.gossipCadenceMs, clock), () => this.#round());
     // Frequent rounds take over the ticks, which saves a wake-up for each.
     if (strategy.gossipCadenceMs <= tickMs) {
       this.#cancelTick();

@@ -199,6 +199,10 @@ export class Connection {
   /** Runs the periodic liveness checks. `hostStalled` is set after this host has stalled. */
   tick(nowMs: number, hostStalled: boolean): void {
     this.#liveness.tick(nowMs, hostStalled);
+    if (this.#pending.size > 0) return;
+    // The deadline of an answered request would wake the process for nothing.
+    this.#cancelDeadline();
+    this.#deadlineAtMs = Number.POSITIVE_INFINITY;
   }
 
   /** True while a request to close this idle connection is unanswered. New traffic waits for the answer. */

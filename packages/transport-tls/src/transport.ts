@@ -22,7 +22,7 @@ import {
   type TransportEvent,
   type WaitOptions,
 } from "@revoada/fabric";
-import { parseAddress, RepeatedLines } from "@revoada/fabric/util";
+import { alignedDelayMs, parseAddress, RepeatedLines } from "@revoada/fabric/util";
 import { loadPrivateKey, nodeIdOfKey, selfSigned } from "./certificate.ts";
 import { maxPayloadBytes } from "./core/frame.ts";
 import { sessionBytes } from "./core/greeting.ts";
@@ -103,6 +103,8 @@ class TlsTransport implements Transport {
   #running = false;
   #closing: Promise<void> | undefined;
   #cancelTick: () => void = () => {};
+  /** Set while the metrics ask for the traffic when they are read. */
+  #stopMetering: (() => void) | undefined;
   #cancelRenewal: () => void = () => {};
 
   constructor(options: TlsTransportOptions) {
@@ -329,6 +331,7 @@ class TlsTransport implements Transport {
       throw new ClosedError("the transport was shut down while it started");
     }
     this.#running = true;
+    this.#stopMetering = this.#metrics.beforeRead?.(() => this.#meter.tell(this.#allSlots()));
     this.#scheduleTick(this.#clock.monotonicMs());
   }
 
@@ -337,6 +340,7 @@ class TlsTransport implements Transport {
     await this.#started?.catch(() => {});
     this.#running = false;
     this.#cancelTick();
+    this.#stopMetering?.();
     this.#cancelRenewal();
     this.#outages.stop();
     this.#listener?.close();
@@ -385,7 +389,11 @@ class TlsTransport implements Transport {
   #forgetIdle(peer: NodeId): void {
     const slots = this.#slots.get(peer);
     if (slots === undefined || this.#addresses.has(peer)) return;
-    for (const [channel, slot] of slots) if (slot.idle) slots.delete(channel);
+    for (const [channel, slot] of slots) {
+      if (!slot.idle) continue;
+      this.#meter.countBytes(slot);
+      slots.delete(channel);
+    }
     if (slots.size > 0) return;
     this.#slots.delete(peer);
     this.#outages.forget(peer);
@@ -431,13 +439,13 @@ class TlsTransport implements Transport {
 
   #scheduleTick(dueMs: number): void {
     const tickMs = this.#limits.pingIntervalMs / 4;
-    this.#cancelTick = this.#clock.schedule(tickMs, () => {
+    this.#cancelTick = this.#clock.schedule(alignedDelayMs(tickMs, this.#clock), () => {
       const nowMs = this.#clock.monotonicMs();
       // A late tick means that this host stalled, which must not count against peers.
       const hostStalled = nowMs - dueMs > tickMs + this.#limits.pingIntervalMs;
       for (const slot of this.#allSlots()) slot.tick(nowMs, hostStalled);
       for (const peer of this.#slots.keys()) this.#outages.check(peer, nowMs);
-      this.#meter.tell(this.#allSlots());
+      if (this.#stopMetering === undefined) this.#meter.tell(this.#allSlots());
       // Polled on every tick to keep its windows short.
       this.#load.perSecond(nowMs);
       for (const peer of [...this.#slots.keys()]) this.#forgetIdle(peer);

@@ -278,6 +278,35 @@ test("metrics report connections, queues and bytes per channel on every tick", a
   expect(before?.receivedBytes).toBeGreaterThan(5000);
 });
 
+test("metrics that announce their reads get the traffic then, and not on ticks", async () => {
+  await using nodes = new Nodes();
+  const clock = new ManualClock();
+  const updates = new Set<() => void>();
+  let receivedBytes = 0;
+  const metrics: Metrics = {
+    count(name, value = 1) {
+      if (name === "revoada_transport_received_bytes_total") receivedBytes += value;
+    },
+    gauge() {},
+    observe() {},
+    beforeRead(update) {
+      updates.add(update);
+      return () => updates.delete(update);
+    },
+  };
+  const left = await nodes.start(1, { clock, metrics });
+  const right = await nodes.start(2, { clock });
+  left.setAddresses(right.localId, right.listening());
+  right.handle(gossip, { onRequest: async (payload) => payload });
+  await left.request(right.localId, gossip, new Uint8Array(5000));
+  clock.advance(500);
+  expect(receivedBytes).toBe(0);
+  for (const update of updates) update();
+  expect(receivedBytes).toBe(left.statistics()[0]?.receivedBytes);
+  await left.shutdown();
+  expect(updates.size).toBe(0);
+});
+
 describe("an incomplete frame", () => {
   const head = Uint8Array.of(0, 0x80, 0, 0, kinds.request, 0, 0, 0, 1, 0, 0);
 

@@ -10,7 +10,7 @@ import {
   type Random,
   shortId,
 } from "@revoada/fabric";
-import { messageOf, RepeatedLines, unlessAborted } from "@revoada/fabric/util";
+import { alignedDelayMs, messageOf, RepeatedLines, unlessAborted } from "@revoada/fabric/util";
 import { encodeCanonical, openMessage } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
 import { type CommandRefusedError, refusedForNow } from "../errors.ts";
@@ -147,7 +147,7 @@ export class AdmissionProofs {
 
   #schedule(): void {
     const { clock, cadenceMs, logger } = this.#options;
-    this.#cancel = clock.schedule(cadenceMs(), () => {
+    this.#cancel = clock.schedule(alignedDelayMs(cadenceMs(), clock), () => {
       this.#sendNext()
         .catch((error: unknown) => logger.debug("admission proof not sent", { error: String(error) }))
         .finally(() => {

@@ -15,7 +15,7 @@ import {
   type NodeId,
   type Random,
 } from "@revoada/fabric";
-import { FieldReader } from "@revoada/fabric/util";
+import { alignedDelayMs, FieldReader } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { refusedForNow } from "../errors.ts";
 import { sealedRecords, type KnownUpTo } from "../machine/kept-chain.ts";
@@ -239,7 +239,7 @@ export class FormationView {
 
   #schedule(): void {
     const { clock, cadenceMs, isCurrent, logger } = this.#options;
-    this.#cancel = clock.schedule(cadenceMs(), () => {
+    this.#cancel = clock.schedule(alignedDelayMs(cadenceMs(), clock), () => {
       this.#dropHeld();
       const work = isCurrent() ? Promise.resolve() : this.refresh();
       work

@@ -12,7 +12,7 @@ import {
   type SealAttestor,
   type SealSignature,
 } from "@revoada/fabric";
-import { FieldReader, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
+import { alignedDelayMs, FieldReader, sleepOrThrow, unlessAborted } from "@revoada/fabric/util";
 import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { CommandRefusedError, refusedForNow, SealIncompleteError } from "../errors.ts";
 import { sealEnvelope } from "../machine/envelope.ts";
@@ -85,7 +85,7 @@ export class Sealer {
   /** Seals the head regularly while this node leads, until {@link stop}. `intervalMs` is asked before each pause. */
   start(intervalMs: () => number, isLeader: () => boolean): void {
     const { clock, logger } = this.#options;
-    this.#cancelNext = clock.schedule(intervalMs(), () => {
+    this.#cancelNext = clock.schedule(alignedDelayMs(intervalMs(), clock), () => {
       const work = isLeader() && this.isDue() ? this.seal({ signal: this.#abort.signal }) : Promise.resolve();
       work
         .catch((error: unknown) => logger.debug("head not sealed, retrying later", { error: String(error) }))

@@ -8,6 +8,7 @@ import {
   type DutyContext,
   type Revision,
 } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import { defaultHistoryLimits, defaultKeepBlocks } from "../defaults.ts";
 
 /** Retention of catalog history. A revision is kept while `keepRevisions` or `keepMs` covers it, within `maxBytes`. */
@@ -128,7 +129,7 @@ function trimHistory(context: DutyContext, maxBytes: number): AsyncDisposable {
       if (!signal.aborted && !isFabricError(error, "CATALOG_FENCED", "DUTY_LOST"))
         logger.warn("compaction failed", { error: String(error) });
     }
-    return sizeLookMs;
+    return alignedDelayMs(sizeLookMs, context.clock);
   });
 }
 

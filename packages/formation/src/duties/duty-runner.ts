@@ -9,6 +9,7 @@ import {
   type Metrics,
   type NodeId,
 } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import type { ChainArchiver } from "../chain/archiver.ts";
 import { DutyLostError } from "../errors.ts";
 import { dutyCatalog } from "./duty-catalog.ts";
@@ -102,7 +103,7 @@ export class DutyRunner {
     while (!this.#isClosed) {
       if (this.#options.standing() === "none") {
         this.#become("idle");
-        await this.#changeWithin(lookAgainMs);
+        await this.#changeOrNextLook();
         continue;
       }
       const isSingleton = this.duty.kind === "singleton";
@@ -123,7 +124,7 @@ export class DutyRunner {
     while (!this.#isClosed && this.#options.standing() === "takes") {
       if (await this.#isHeldByOther()) {
         freeSinceMs = undefined;
-        await this.#changeWithin(lookAgainMs);
+        await this.#changeOrNextLook();
         continue;
       }
       freeSinceMs ??= clock.monotonicMs();
@@ -151,7 +152,7 @@ export class DutyRunner {
       }
     }
     // A cordoned node waits until the cordon is lifted, or no other master is left.
-    if (!this.#isClosed && this.#options.standing() === "keeps") await this.#changeWithin(lookAgainMs);
+    if (!this.#isClosed && this.#options.standing() === "keeps") await this.#changeOrNextLook();
     return undefined;
   }
 
@@ -200,7 +201,7 @@ export class DutyRunner {
       this.#wake();
     };
     starting.then(settled, settled);
-    while (!attempt.isSettled && this.#mayGoOn(hold)) await this.#changeWithin(lookAgainMs);
+    while (!attempt.isSettled && this.#mayGoOn(hold)) await this.#changeOrNextLook();
     if (this.#mayGoOn(hold)) {
       await starting;
       this.#failures = 0;
@@ -208,7 +209,7 @@ export class DutyRunner {
       logger.info("duty started", { duty: name, ...(hold === undefined ? {} : { fence: hold.token }) });
       this.#become("running");
     }
-    while (this.#mayGoOn(hold)) await this.#changeWithin(lookAgainMs);
+    while (this.#mayGoOn(hold)) await this.#changeOrNextLook();
     this.#become("stopping");
     abort();
     await this.#end(starting);
@@ -284,6 +285,10 @@ export class DutyRunner {
     this.#state = state;
     this.#options.metrics.gauge("revoada_cluster_duty_running", state === "running" ? 1 : 0, { duty: this.duty.name });
     this.#options.onChange();
+  }
+
+  #changeOrNextLook(): Promise<void> {
+    return this.#changeWithin(alignedDelayMs(lookAgainMs, this.#options.clock));
   }
 
   /** Resolves when something changes, or after the given time. */

@@ -1,4 +1,5 @@
 import { isFabricError, type Clock, type FencingToken, type Lease, type Leases, type Logger } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import { DutyLostError } from "../errors.ts";
 
 export interface HeldLeaseOptions {
@@ -160,7 +161,7 @@ export class HeldLease {
     } finally {
       this.#renewing = false;
     }
-    if (!this.#lost.signal.aborted) this.#scheduleRenewal(nextMs);
+    if (!this.#lost.signal.aborted) this.#scheduleRenewal(alignedDelayMs(nextMs, clock));
   }
 
   #lose(why: string): void {

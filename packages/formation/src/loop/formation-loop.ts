@@ -17,6 +17,7 @@ import {
   type TopologyStrategy,
   type Transition,
 } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import {
   nextLeaderAction,
   ReplicationObserver,
@@ -269,7 +270,8 @@ export class FormationLoop {
 
   #schedule(): void {
     const { clock, activeDeclaration } = this.#options;
-    this.#cancelTick = clock.schedule(activeDeclaration.current.strategy.reconciliationCadenceMs, () => {
+    const { reconciliationCadenceMs } = activeDeclaration.current.strategy;
+    this.#cancelTick = clock.schedule(alignedDelayMs(reconciliationCadenceMs, clock), () => {
       this.kick();
       if (!this.#abort.signal.aborted) this.#schedule();
     });

@@ -10,6 +10,7 @@ import {
   type NodeId,
   type NodeRecord,
 } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 
 export { nameKey };
 
@@ -110,7 +111,7 @@ export class RunningNodes implements ClusterNodes, Disposable {
   #lookAgain(): void {
     if (this.#abort.signal.aborted) return;
     if (this.#cluster.isRunning()) this.#look();
-    this.#clock.schedule(pollMs, () => this.#lookAgain());
+    this.#clock.schedule(alignedDelayMs(pollMs, this.#clock), () => this.#lookAgain());
   }
 
   #notify(): void {

@@ -14,6 +14,7 @@ import {
   type ResourceRef,
 } from "@revoada/fabric";
 import { objectCatalog } from "@revoada/fabric/objects";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import { timestamp } from "@revoada/workload/objects";
 import { verifierAtBase } from "../control/chain-report.ts";
 
@@ -88,7 +89,7 @@ class FormationObjects implements AsyncDisposable {
     };
     this.#work = this.#publish().then(
       (isPublished) => {
-        if (!isPublished) return again(pollMs);
+        if (!isPublished) return again(alignedDelayMs(pollMs, this.#context.clock));
         this.#work = undefined;
         this.#sync();
       },

@@ -1,20 +1,31 @@
-import { monitorEventLoopDelay } from "node:perf_hooks";
+import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
+import type { Clock } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import type { MetricsRegistry } from "./metrics.ts";
 
-/** Each sample wakes an idle daemon. Node's histogram holds the time between samples, which includes this interval. */
-const delaySampleMs = 50;
+const delaySampleMs = 100;
 
-function delayMs(betweenSamplesNs: number): number {
-  return Math.max(0, betweenSamplesNs / 1e6 - delaySampleMs);
+/** Records by how many microseconds a timer is late. Node's `monitorEventLoopDelay` cannot share its wake-ups with other timers. */
+function sampleDelays(delays: RecordableHistogram, clock: Clock): () => void {
+  let cancel = schedule();
+  function schedule(): () => void {
+    const delayMs = alignedDelayMs(delaySampleMs, clock);
+    const dueMs = clock.monotonicMs() + delayMs;
+    return clock.schedule(delayMs, () => {
+      delays.record(Math.max(1, Math.round(1_000 * (clock.monotonicMs() - dueMs))));
+      cancel = schedule();
+    });
+  }
+  return () => cancel();
 }
 
 /** Registers process metrics. Returns a function that stops collecting. */
 export function measureProcess(
   metrics: MetricsRegistry,
   facts: { readonly version: string; readonly startedMs: number },
+  clock: Clock,
 ): () => void {
-  const delay = monitorEventLoopDelay({ resolution: delaySampleMs });
-  delay.enable();
+  const delay = createHistogram();
   let countedSeconds = 0;
   metrics.collect((page) => {
     const { rss, heapUsed, external } = process.memoryUsage();
@@ -27,9 +38,9 @@ export function measureProcess(
     countedSeconds = cpuSeconds;
     page.gauge("nodejs_heap_used_bytes", heapUsed);
     page.gauge("nodejs_external_memory_bytes", external);
-    page.gauge("nodejs_event_loop_delay_p99_ms", delayMs(delay.percentile(99)));
-    page.gauge("nodejs_event_loop_delay_max_ms", delayMs(delay.max));
+    page.gauge("nodejs_event_loop_delay_p99_ms", delay.percentile(99) / 1_000);
+    page.gauge("nodejs_event_loop_delay_max_ms", delay.max / 1_000);
     delay.reset();
   });
-  return () => delay.disable();
+  return sampleDelays(delay, clock);
 }

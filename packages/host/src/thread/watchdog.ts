@@ -1,4 +1,5 @@
 import type { Clock } from "@revoada/fabric";
+import { alignedDelayMs } from "@revoada/fabric/util";
 
 /** When a thread is ended. */
 export interface ThreadLimits {
@@ -35,7 +36,7 @@ const garbageFactor = 1.5;
 export class Watchdog implements Disposable {
   readonly #thread: WatchedThread;
   readonly #limits: ThreadLimits;
-  readonly #clock: Pick<Clock, "schedule">;
+  readonly #clock: Pick<Clock, "schedule" | "monotonicMs">;
   #cancel: () => void;
   #idleMs = 0;
   #cpuMs = 0;
@@ -44,7 +45,7 @@ export class Watchdog implements Disposable {
   #stalledMs: number | undefined;
   #isCollecting = false;
 
-  constructor(thread: WatchedThread, limits: ThreadLimits, clock: Pick<Clock, "schedule">) {
+  constructor(thread: WatchedThread, limits: ThreadLimits, clock: Pick<Clock, "schedule" | "monotonicMs">) {
     this.#thread = thread;
     this.#limits = limits;
     this.#clock = clock;
@@ -61,7 +62,7 @@ export class Watchdog implements Disposable {
       const hasWaited = idle > this.#idleMs;
       const isBusy = !hasWaited || active - this.#measuredAtActiveMs > busyMs;
       this.#idleMs = idle;
-      this.#cancel = this.#schedule(isBusy ? busyCheckMs : idleCheckMs);
+      this.#cancel = this.#schedule(isBusy ? busyCheckMs : alignedDelayMs(idleCheckMs, this.#clock));
       this.#thread.onCheck();
       if (!hasWaited) this.#checkStall(intervalMs);
       if (!isBusy) return;

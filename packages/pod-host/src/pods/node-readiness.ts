@@ -1,6 +1,7 @@
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { sleep, type TaskContext } from "@revoada/workload/controller";
+import { sleepAligned } from "@revoada/fabric/util";
+import { type TaskContext } from "@revoada/workload/controller";
 
 const pollMs = 2_000;
 /** A problem is reported after this many checks in a row, so that a restart of containerd moves nothing. */
@@ -25,7 +26,7 @@ export async function watchReadiness(
   report: (message: string) => void,
   context: TaskContext,
 ): Promise<void> {
-  for (let failures = 0; !context.signal.aborted; await sleep(pollMs, context)) {
+  for (let failures = 0; !context.signal.aborted; await sleepAligned(pollMs, context)) {
     const problem = await check();
     if (context.signal.aborted) return;
     if (problem === undefined && failures >= checksUntilReport) {

@@ -13,6 +13,7 @@ import {
   type SessionTimings,
 } from "@revoada/fabric";
 import { killBeforeEndMs } from "@revoada/fabric/runtime";
+import { alignedDelayMs } from "@revoada/fabric/util";
 import { patienceKey } from "../contract/patience.ts";
 import {
   encodeSession,
@@ -136,7 +137,8 @@ export class SessionLease implements AsyncDisposable {
     // A replica whose answers are only late is overloaded, and more attempts by every node would keep it so.
     const isUrgent =
       this.#renewedNs === undefined || (this.#isOverdue() && this.#isOverdue(this.#answeredNs) && this.isOpen);
-    this.#cancel = clock.schedule(isUrgent ? overdueRenewMs : sessionRenewMs, () => this.#tick());
+    const delayMs = isUrgent ? overdueRenewMs : alignedDelayMs(sessionRenewMs, clock);
+    this.#cancel = clock.schedule(delayMs, () => this.#tick());
     this.#renew().then(
       () => void (this.#isFailing = false),
       (error: unknown) => {

@@ -1,6 +1,6 @@
 import { statfsSync } from "node:fs";
 import type { RuntimeResources, RuntimeStorage } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
+import { sleepAligned, waitAtMost } from "@revoada/fabric/util";
 import {
   chooseVictim,
   type DiskUnit,
@@ -70,7 +70,7 @@ export class DiskManager {
     return retry(failure, this.#options, async () => {
       while (!this.#options.signal.aborted) {
         await step();
-        await sleep(pauseMs, this.#options);
+        await sleepAligned(pauseMs, this.#options);
       }
     });
   }

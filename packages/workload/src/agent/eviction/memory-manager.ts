@@ -1,9 +1,9 @@
 import { freemem, totalmem } from "node:os";
 import type { RuntimeResources } from "@revoada/fabric";
-import { waitAtMost } from "@revoada/fabric/util";
+import { sleepAligned, waitAtMost } from "@revoada/fabric/util";
 import { formatAmount } from "../../core/agent/eviction.ts";
 import { chooseMemoryVictim, memoryRequestOf } from "../../core/agent/memory-eviction.ts";
-import { retry, sleep, type TaskContext } from "../../helpers/retry.ts";
+import { retry, type TaskContext } from "../../helpers/retry.ts";
 import { evictablePods, evictPod } from "./evict-pod.ts";
 import { runtimeWaitMs } from "./pod-disk-usage.ts";
 import type { PodWorker } from "../pods/pod-worker.ts";
@@ -58,7 +58,7 @@ export class MemoryManager {
         this.#evictBelowBytes = isShort ? (this.#evictBelowBytes ?? availableBytes / 2) : this.#reserveBytes;
         this.#updatePressure(isShort);
         if (availableBytes < this.#evictBelowBytes) await this.#evictOne(this.#evictBelowBytes);
-        await sleep(pollMs, this.#options);
+        await sleepAligned(pollMs, this.#options);
       }
     });
   }

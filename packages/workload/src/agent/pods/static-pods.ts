@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Logger, ObjectCatalog, ResourceRef } from "@revoada/fabric";
 import { updateObject } from "@revoada/fabric/objects";
+import { sleepAligned } from "@revoada/fabric/util";
 import { isSingletonPod, isStaticUid, mirrorAnnotation, staticUidPrefix } from "../../contract/pod-marks.ts";
 import { pendingPod } from "../../core/controllers/new-pod.ts";
 import { faultOf } from "../../core/engine/check-object.ts";
@@ -8,7 +9,7 @@ import { withoutNulls } from "../../core/engine/shape.ts";
 import { WorkQueue } from "../../faces/work-queue.ts";
 import { canonicalText, isSame } from "../../helpers/canonical.ts";
 import { objectOf, refOf, valueOf } from "../../helpers/objects.ts";
-import { retry, sleep, type TaskContext } from "../../helpers/retry.ts";
+import { retry, type TaskContext } from "../../helpers/retry.ts";
 import { timestamp } from "../../helpers/time.ts";
 import type { Pod } from "../../types/pod.ts";
 import type { PodWorker } from "./pod-worker.ts";
@@ -59,7 +60,7 @@ export class StaticPods {
         applied = pods;
       });
       this.#loaded.resolve();
-      await sleep(pollMs, this.#options);
+      await sleepAligned(pollMs, this.#options);
     }
   }
 
