@@ -12,6 +12,8 @@ export class PodCounts {
   /** The node of each bound pod, by the pod's name. */
   readonly bound: Map<string, string> = new Map();
   readonly ready: Set<string> = new Set();
+  /** How many pods have been bound, including those that are gone. */
+  bindings = 0;
   #failure: unknown;
   #changedMs = 0;
 
@@ -36,6 +38,7 @@ export class PodCounts {
         const { name, deletionTimestamp, resourceVersion } = object.metadata;
         this.#changedMs = performance.now();
         version = resourceVersion;
+        if (object.spec.nodeName !== undefined && !this.bound.has(name)) this.bindings += 1;
         if (type === "DELETED") this.bound.delete(name);
         else if (object.spec.nodeName !== undefined) this.bound.set(name, object.spec.nodeName);
         if (type !== "DELETED" && deletionTimestamp === undefined && isPodReady(object)) this.ready.add(name);

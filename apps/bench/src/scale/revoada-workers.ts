@@ -141,15 +141,26 @@ async function* startWorker(index: number, settings: Settings): AsyncGenerator<v
   stack.use(agent);
 }
 
-export async function start(count: number, settings: Settings): Promise<void> {
-  // In step, because a busy master admits few nodes a second from one address.
-  const workers = Array.from({ length: count }, (_, index) => startWorker(index, settings));
-  const step = (): Promise<void> => inParallel(count, async (index) => void (await workers[index]?.next()));
+let starting: readonly AsyncGenerator<void>[] = [];
+
+/** In step, because a busy master admits few nodes a second from one address. */
+function step(): Promise<void> {
+  return inParallel(starting.length, async (index) => void (await starting[index]?.next()));
+}
+
+export async function admit(count: number, settings: Settings): Promise<void> {
+  starting = Array.from({ length: count }, (_, index) => startWorker(index, settings));
   await step();
+}
+
+export async function startGossip(members: number): Promise<void> {
   await step();
-  const isComplete = (one: Membership): boolean => one.view().members.size === count + settings.masters.length;
+  const isComplete = (one: Membership): boolean => one.view().members.size === members;
   for (const one of memberships) await until("gossip to spread", 120_000, async () => isComplete(one) || undefined);
-  await step();
+}
+
+export function startAgents(): Promise<void> {
+  return step();
 }
 
 export async function kill(name: string): Promise<void> {

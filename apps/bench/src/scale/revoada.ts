@@ -38,7 +38,10 @@ export async function startRevoada(count: number, stack: AsyncDisposableStack): 
   const workers = stack.use(new Worker<typeof Workers>(new URL("./revoada-workers.ts", import.meta.url)));
   const { version, members } = await fleet.founder.status();
   const masters = members.map(({ id, addresses }) => ({ id, addresses }));
-  await workers.call("start", count, { token, masters, version, directory, strategy });
+  // Each call has its own deadline.
+  await workers.call("admit", count, { token, masters, version, directory, strategy });
+  await workers.call("startGossip", masters.length + count);
+  await workers.call("startAgents");
   await fleet.whole({ alive: fleet.daemons.length + count });
   const holder = await until("a holder of the controllers", 60_000, async () => {
     const { duties } = await fleet.founder.status();

@@ -33,13 +33,21 @@ function total(members: readonly Member[], field: "cpuSeconds" | "residentBytes"
   return members.reduce((sum, member) => sum + member[field], 0);
 }
 
+async function rest(controlPlane: readonly Member[]): Promise<void> {
+  await until("the control plane to rest", 120_000, async () => {
+    const before = total(controlPlane, "cpuSeconds");
+    await pause(restMs);
+    const cores = (total(controlPlane, "cpuSeconds") - before) / (restMs / 1_000);
+    return cores < restingCores || undefined;
+  });
+}
+
 /** Without it, compiling would make a pod of the small cluster look expensive, and the growth small. */
 async function warmUp({ api }: Cluster, pods: PodCounts, count: number, shape: Shape): Promise<void> {
   const names = await shape(api, "warm", count);
   await pods.when("the warm-up", () => pods.ready.size === count * podsPerWorker);
   for (const name of names) await api.send("PATCH", `${deployments}/${name}`, { spec: { replicas: 0 } });
   await pods.when("the end of the warm-up", () => pods.bound.size === 0);
-  await pause(restMs);
 }
 
 async function fill(
@@ -49,19 +57,16 @@ async function fill(
   shape: Shape,
   say: Scope["say"],
 ): Promise<Result> {
+  await rest(controlPlane);
   const wanted = size * podsPerWorker;
   const [startMs, startCpu, workersCpu] = [performance.now(), total(controlPlane, "cpuSeconds"), workers.cpuSeconds];
+  const before = { bindings: pods.bindings, ready: pods.ready.size };
   await shape(api, "app", size);
-  const boundMs = await pods.when("the bindings", () => pods.bound.size === wanted);
+  const boundMs = await pods.when("the bindings", () => pods.bindings >= before.bindings + wanted);
   say(`${wanted} pods are bound after ${figure(boundMs - startMs)} ms`);
-  const readyMs = await pods.when("ready pods", () => pods.ready.size === wanted);
+  const readyMs = await pods.when("ready pods", () => pods.ready.size === before.ready + wanted);
   // Both write events late, which belong to the cost.
-  await until("the control plane to rest", 120_000, async () => {
-    const before = total(controlPlane, "cpuSeconds");
-    await pause(restMs);
-    const cores = (total(controlPlane, "cpuSeconds") - before) / (restMs / 1_000);
-    return cores < restingCores || undefined;
-  });
+  await rest(controlPlane);
   const cpuMs = 1_000 * (total(controlPlane, "cpuSeconds") - startCpu);
   return {
     "pods bound per second": (1_000 * wanted) / (boundMs - startMs),
@@ -89,34 +94,28 @@ async function takeOverMs(cluster: Cluster, pods: PodCounts): Promise<number> {
   return (await pods.when("the takeover", () => pods.ready.size > before)) - startMs;
 }
 
-async function failures(cluster: Cluster, pods: PodCounts): Promise<Result> {
-  const losses: number[] = [];
-  for (const index of [1, 2, 3]) losses.push(await replaceMs(cluster, pods, workerAt(index).name));
-  return {
-    "worker lost → its pods ready elsewhere, ms": median(losses),
-    "controllers killed → a new pod ready, ms": await takeOverMs(cluster, pods),
-  };
-}
-
-async function runShape(start: typeof startRevoada, size: number, shape: Shape, say: Scope["say"]): Promise<Result> {
+/** Both shapes share a cluster, because admitting hundreds of workers takes as long as starting their pods. */
+async function run(start: typeof startRevoada, size: number, say: Scope["say"]): Promise<Result> {
   await using stack = new AsyncDisposableStack();
   const cluster = await start(size, stack);
   say(`${size} workers have joined`);
   const pods = new PodCounts(cluster.api);
-  if (size <= largestWarmedUp) await warmUp(cluster, pods, size, shape);
-  const filled = await fill(cluster, pods, size, shape, say);
-  say(JSON.stringify(filled));
-  return shape === deploymentPerWorker ? { ...filled, ...(await failures(cluster, pods)) } : filled;
-}
-
-/** Each shape gets a new cluster. */
-async function run(start: typeof startRevoada, size: number, say: Scope["say"]): Promise<Result> {
-  const many = await runShape(start, size, deploymentPerWorker, say);
-  const one = await runShape(start, size, oneDeploymentWithService, say);
-  const rows = Object.entries(one).map(
-    ([heading, value]) => [`one Deployment with a Service: ${heading}`, value] as const,
-  );
-  return { ...many, ...Object.fromEntries(rows) };
+  if (size <= largestWarmedUp)
+    for (const shape of [oneDeploymentWithService, deploymentPerWorker]) await warmUp(cluster, pods, size, shape);
+  const many = await fill(cluster, pods, size, deploymentPerWorker, say);
+  say(JSON.stringify(many));
+  const losses: number[] = [];
+  for (const index of [1, 2, 3]) losses.push(await replaceMs(cluster, pods, workerAt(index).name));
+  const one = await fill(cluster, pods, size, oneDeploymentWithService, say);
+  say(JSON.stringify(one));
+  return {
+    ...many,
+    "worker lost → its pods ready elsewhere, ms": median(losses),
+    ...Object.fromEntries(
+      Object.entries(one).map(([heading, value]) => [`one Deployment with a Service: ${heading}`, value]),
+    ),
+    "controllers killed → a new pod ready, ms": await takeOverMs(cluster, pods),
+  };
 }
 
 async function measure(size: number, { etcd, say }: Scope): Promise<string> {
@@ -134,7 +133,7 @@ async function measure(size: number, { etcd, say }: Scope): Promise<string> {
   return markdownTable([words(heading), "Revoada", `Kubernetes ${versions[0] ?? ""}`, "ratio"], rows);
 }
 
-/** The section for one size. A quick run has a fifth of the workers. */
+/** The section for one size. A quick run has a third of the workers. */
 export function withWorkers(size: number): { measure(scope: Scope): Promise<string> } {
-  return { measure: (scope) => measure(scope.quick ? size / 5 : size, scope) };
+  return { measure: (scope) => measure(scope.quick ? size / 3 : size, scope) };
 }
