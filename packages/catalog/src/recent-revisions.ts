@@ -23,29 +23,37 @@ export function keyOf(event: CatalogEvent): Uint8Array {
   return event.type === "put" ? event.entry.key : event.key;
 }
 
+/** Each watcher that falls out of the cache reads all history by itself. So the limits hold for this many lagging watchers, and grow with more. */
+const watchersPerShare = 16;
+const maxShares = 16;
+
 /** A ring of the newest consecutive revisions, shared by all watchers and bounded in count and bytes. */
 export class RecentRevisions {
   readonly #ring: (RevisionEvents | undefined)[];
+  readonly #maxCount: number;
   readonly #maxBytes: number;
   #first = 0;
   #end = 0;
   #bytes = 0;
 
   constructor(limits: { readonly count: number; readonly bytes: number }) {
-    this.#ring = Array.from({ length: Math.max(1, limits.count) }, () => undefined);
+    this.#maxCount = Math.max(1, limits.count);
+    this.#ring = Array.from({ length: this.#maxCount * maxShares }, () => undefined);
     this.#maxBytes = limits.bytes;
   }
 
-  push(item: RevisionEvents): void {
+  /** `watchers` is the number of those that have revisions left to read. */
+  push(item: RevisionEvents, watchers: number): void {
+    const shares = Math.min(maxShares, Math.max(1, Math.ceil(watchers / watchersPerShare)));
     if (item.revision !== this.#end) {
       this.clear();
       this.#first = item.revision;
       this.#end = item.revision;
     }
-    this.dropBefore(item.revision + 1 - this.#ring.length);
+    this.dropBefore(item.revision + 1 - shares * this.#maxCount);
     this.#ring[this.#end++ % this.#ring.length] = item;
     for (const event of item.events) this.#bytes += sizeOf(event);
-    while (this.#bytes > this.#maxBytes) this.dropBefore(this.#first + 1);
+    while (this.#bytes > shares * this.#maxBytes) this.dropBefore(this.#first + 1);
   }
 
   at(revision: number): RevisionEvents | undefined {

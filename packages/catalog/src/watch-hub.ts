@@ -13,7 +13,7 @@ import { isWatched, type Scan, type WatchedRange, Watcher, watchesUnder, type Wa
 
 /** Limits of watches. Slow watchers read from the store, so they hold little memory. */
 export interface WatchLimits {
-  /** Revisions cached for all watchers together. Default: 1,024. */
+  /** Revisions cached for all watchers together. While hundreds lag, the cache is up to 16 times as large. Default: 1,024. */
   readonly recentRevisions?: number;
   /** Size of that cache. Default: 8 MiB. */
   readonly recentBytes?: number;
@@ -208,8 +208,10 @@ export class WatchHub implements WatchSource {
     }
     if (found.length > 0) ahead.push(this.#batchOf(found, range));
     const readBytes = ahead.reduce((sum, one) => sum + bytesOf(one), skippedBytes);
-    const batch = ahead.shift();
-    return batch === undefined ? { next, readBytes } : { batch, next: batch.revision + 1, ahead, readBytes };
+    const [batch, ...rest] = ahead.filter(({ events }) =>
+      events.some((event) => range.matchesEvent?.(event) !== false),
+    );
+    return batch === undefined ? { next, readBytes } : { batch, next: batch.revision + 1, ahead: rest, readBytes };
   }
 
   /** `items` belong to one revision. */
@@ -243,9 +245,11 @@ export class WatchHub implements WatchSource {
   #retain(revisions: readonly RevisionEvents[], span: KeySpan): void {
     let oldest = Number.POSITIVE_INFINITY;
     let oldestWithPrevious = oldest;
+    let lagging = 0;
     const known = new Map<string, number>();
     for (const watcher of this.#awake) {
       const next = watcher.skipUnrelated(revisions, span, known);
+      if (next <= this.#state.revision) lagging += 1;
       oldest = Math.min(oldest, next);
       if (watcher.needsPrevious) oldestWithPrevious = Math.min(oldestWithPrevious, next);
     }
@@ -253,7 +257,10 @@ export class WatchHub implements WatchSource {
     for (const item of revisions) {
       if (item.revision < oldest) continue;
       const omitsPrevious = item.revision < oldestWithPrevious;
-      this.#recent.push({ revision: item.revision, events: this.#complete(item, omitsPrevious), omitsPrevious });
+      this.#recent.push(
+        { revision: item.revision, events: this.#complete(item, omitsPrevious), omitsPrevious },
+        lagging,
+      );
     }
   }
 

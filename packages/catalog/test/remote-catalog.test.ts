@@ -313,3 +313,18 @@ test("a node that has lost its replica sends watchers on to another one", async 
   stale.close();
   await clock.run(third.shutdown());
 });
+
+test.for([{}, { previous: false }])("a watch with %j is sent previous values unless it declines them", async (hint) => {
+  await using cluster = await peers();
+  const { clock, remote, local } = cluster;
+  await write(local, put("a", "1"));
+  const { revision } = await write(local, put("a", "2"));
+  const watching = remote.watch({
+    start: text("a"),
+    fromRevision: revision,
+    signal: new AbortController().signal,
+    ...hint,
+  });
+  const { value } = await clock.run(watching[Symbol.asyncIterator]().next());
+  expect(value.events[0].previous?.version).toBe("previous" in hint ? undefined : 1);
+});

@@ -501,3 +501,28 @@ test("a watch that needs no previous values gets none, and a later watch of the 
   expect(previousOf(await nextOf(watch(catalog, { from: 2 })))).toEqual(text("old"));
   expect(previousOf(await brief)).toBeUndefined();
 });
+
+test("a watch that reads history skips the revisions that matchesEvent rejects", async () => {
+  using catalog = localCatalog();
+  for (const operation of [put("a", "1"), put("b", "1"), remove("a"), put("c", "1"), remove("b")])
+    await write(catalog, operation);
+  const request = { ...everything, fromRevision: 1 as Revision, signal: new AbortController().signal };
+  const watching = catalog.watch({ ...request, matchesEvent: ({ type }) => type === "delete" })[Symbol.asyncIterator]();
+  expect([tell(await nextOf(watching)), tell(await nextOf(watching))]).toEqual(["3 -a", "5 -b"]);
+});
+
+test.for([
+  { watchers: 2, revisions: 5, isShared: false },
+  { watchers: 40, revisions: 12, isShared: true },
+  { watchers: 400, revisions: 65, isShared: false },
+])(
+  "$watchers watchers that lag by $revisions revisions share a cache for 4: $isShared",
+  async ({ watchers, revisions, isShared }) => {
+    using catalog = localCatalog({ watch: { recentRevisions: 4 } });
+    const all = Array.from({ length: watchers }, () => watch(catalog));
+    for (let count = 0; count < revisions; count++) await write(catalog, put("a", String(count)));
+    const firsts = await Promise.all(all.slice(0, 2).map(nextOf));
+    expect(firsts.map(tell)).toEqual(["1 a=0", "1 a=0"]);
+    expect(new Set(firsts.map((batch) => batch.type === "events" && batch.events[0])).size === 1).toBe(isShared);
+  },
+);

@@ -101,8 +101,8 @@ export function entryOf(value: unknown): CatalogEntry {
   return entry;
 }
 
-function eventFields(event: CatalogEvent): readonly unknown[] {
-  const previous = event.previous === undefined ? null : entryFields(event.previous);
+function eventFields(event: CatalogEvent, hasPrevious: boolean): readonly unknown[] {
+  const previous = !hasPrevious || event.previous === undefined ? null : entryFields(event.previous);
   return event.type === "put" ? [entryFields(event.entry), previous] : [event.key, previous];
 }
 
@@ -124,10 +124,10 @@ function sizeOf(fields: readonly unknown[]): number {
 }
 
 /** A batch as items of a stream: lists of its entries or events, then `[kind, revision, reason]`, which completes it. */
-export function* batchItems(batch: WatchBatch): Generator<readonly unknown[], void, undefined> {
+export function* batchItems(batch: WatchBatch, hasPrevious = true): Generator<readonly unknown[], void, undefined> {
   const parts =
     batch.type === "events"
-      ? batch.events.map(eventFields)
+      ? batch.events.map((event) => eventFields(event, hasPrevious))
       : batch.type === "reset"
         ? batch.entries.map(entryFields)
         : [];

@@ -266,7 +266,15 @@ class AskedCatalog implements RemoteCatalog {
   }
 
   async *#watch(
-    { start, end, within, progressMs, resetEntries = true, signal: until }: Parameters<Catalog["watch"]>[0],
+    {
+      start,
+      end,
+      within,
+      progressMs,
+      resetEntries = true,
+      previous = true,
+      signal: until,
+    }: Parameters<Catalog["watch"]>[0],
     from: number | undefined,
   ): AsyncGenerator<WatchBatch, void, undefined> {
     const signal = AbortSignal.any([until, this.#life.signal]);
@@ -279,8 +287,8 @@ class AskedCatalog implements RemoteCatalog {
       }
       const parts = within?.map((part) => [part.start, part.end]) ?? null;
       const delayMs = progressMs === undefined ? null : Math.ceil(Math.min(progressMs, maxProgressMs));
-      // Older releases ignore up to three of the last fields.
-      return [start, end ?? null, next, resetEntries, parts, delayMs];
+      // Older releases ignore up to four of the last fields.
+      return [start, end ?? null, next, resetEntries, parts, delayMs, previous];
     };
     // The next replica resends a partly received batch.
     const onStart = (): void => void (reader = new BatchReader());

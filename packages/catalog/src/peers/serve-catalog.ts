@@ -179,7 +179,7 @@ function replicaIsGone(): CatalogNoReplicaError {
 
 async function* watchItems(
   catalog: Catalog,
-  [start, end, fromRevision, resetEntries, within, progressMs = null]: readonly unknown[],
+  [start, end, fromRevision, resetEntries, within, progressMs = null, previous]: readonly unknown[],
   signal: AbortSignal,
 ): AsyncGenerator<unknown, void, undefined> {
   const last = optional(end, bytesOf);
@@ -193,7 +193,8 @@ async function* watchItems(
     resetEntries: resetEntries !== false,
     signal,
   };
-  for await (const batch of catalog.watch(request)) yield* batchItems(batch);
+  // The catalog is asked for previous values in any case, because a restricted view decides by them.
+  for await (const batch of catalog.watch(request)) yield* batchItems(batch, previous !== false);
 }
 
 /** Yields the duty holders now and after each change, and `null` if only the revision changed. */
