@@ -195,7 +195,7 @@ function serviceWith(count: number) {
 
 test.each([
   [100, 0],
-  [250, 250],
+  [250, 1_000],
   [2_500, 1_000],
 ])("a Service with %i pods adds another to one slice, %i ms after its last write", (count, pauseMs) => {
   const { view, publish } = serviceWith(count);

@@ -15,8 +15,7 @@ import type { PodSummary } from "../../engine/pod-summaries.ts";
 
 /** Every node receives each write, so a Service that has more ready pods than this collects further ones for a while. */
 const maxUnpacedPods = 100;
-const pauseMsPerPod = 1;
-const maxPauseMs = 1_000;
+const pauseMs = 1_000;
 
 type ZoneOf = (node: string) => string | undefined;
 
@@ -138,7 +137,7 @@ export class Backends implements PodSummary {
   publish(objects: readonly KubernetesObject[], nowMs: number): void {
     const ready = this.#byName.values().reduce((count, { isReady }) => count + Number(isReady), 0);
     this.#published = new Set(objects);
-    this.#pauseEndMs = ready > maxUnpacedPods ? nowMs + Math.min(maxPauseMs, ready * pauseMsPerPod) : 0;
+    this.#pauseEndMs = ready > maxUnpacedPods ? nowMs + pauseMs : 0;
     this.#dueMs = Infinity;
   }
 }
