@@ -56,6 +56,8 @@ export const suites: Readonly<Record<string, Readonly<Record<string, Section>>>>
   scale: {
     ...table("scale-30", async () => (await import("./scale/suite.ts")).withWorkers(30)),
     ...table("scale-300", async () => (await import("./scale/suite.ts")).withWorkers(300)),
+    ...table("service-30", async () => (await import("./scale/suite.ts")).withService(30)),
+    ...table("service-300", async () => (await import("./scale/suite.ts")).withService(300)),
   },
   losses: table("losses", () => import("./losses.ts")),
   transport: {

@@ -94,37 +94,32 @@ async function takeOverMs(cluster: Cluster, pods: PodCounts): Promise<number> {
   return (await pods.when("the takeover", () => pods.ready.size > before)) - startMs;
 }
 
-/** Both shapes share a cluster, because admitting hundreds of workers takes as long as starting their pods. */
-async function run(start: typeof startRevoada, size: number, say: Scope["say"]): Promise<Result> {
+async function run(start: typeof startRevoada, size: number, shape: Shape, say: Scope["say"]): Promise<Result> {
   await using stack = new AsyncDisposableStack();
   const cluster = await start(size, stack);
   say(`${size} workers have joined`);
   const pods = new PodCounts(cluster.api);
-  if (size <= largestWarmedUp)
-    for (const shape of [oneDeploymentWithService, deploymentPerWorker]) await warmUp(cluster, pods, size, shape);
-  const many = await fill(cluster, pods, size, deploymentPerWorker, say);
-  say(JSON.stringify(many));
+  if (size <= largestWarmedUp) await warmUp(cluster, pods, size, shape);
+  const filled = await fill(cluster, pods, size, shape, say);
+  say(JSON.stringify(filled));
   const losses: number[] = [];
   for (const index of [1, 2, 3]) losses.push(await replaceMs(cluster, pods, workerAt(index).name));
-  const one = await fill(cluster, pods, size, oneDeploymentWithService, say);
-  say(JSON.stringify(one));
   return {
-    ...many,
+    ...filled,
     "worker lost → its pods ready elsewhere, ms": median(losses),
-    ...Object.fromEntries(
-      Object.entries(one).map(([heading, value]) => [`one Deployment with a Service: ${heading}`, value]),
-    ),
     "controllers killed → a new pod ready, ms": await takeOverMs(cluster, pods),
   };
 }
 
-async function measure(size: number, { etcd, say }: Scope): Promise<string> {
+async function measure(size: number, shape: Shape, { etcd, say }: Scope): Promise<string> {
   const versions = ["kube-apiserver", ...controllerPrograms].map(kubernetesVersion);
   const hasPeer = etcd !== undefined && !versions.includes(undefined);
   if (!hasPeer) say("NO etcd OR NO KUBERNETES SERVERS ON THE PATH: their column stays empty");
-  const ours = await run(startRevoada, size, (line) => say(`Revoada: ${line}`));
+  const ours = await run(startRevoada, size, shape, (line) => say(`Revoada: ${line}`));
   const theirs =
-    hasPeer && size <= largestWithPeer ? await run(startKubernetes, size, (line) => say(`Kubernetes: ${line}`)) : {};
+    hasPeer && size <= largestWithPeer
+      ? await run(startKubernetes, size, shape, (line) => say(`Kubernetes: ${line}`))
+      : {};
   const rows = Object.entries(ours).map(([heading, value]) => {
     const peer = theirs[heading] ?? Number.NaN;
     return [heading, ...[value, peer].map((one) => figure(one, one < 100 ? 1 : 0)), ratio(value / peer)];
@@ -133,7 +128,15 @@ async function measure(size: number, { etcd, say }: Scope): Promise<string> {
   return markdownTable([words(heading), "Revoada", `Kubernetes ${versions[0] ?? ""}`, "ratio"], rows);
 }
 
-/** The section for one size. A quick run has a third of the workers. */
-export function withWorkers(size: number): { measure(scope: Scope): Promise<string> } {
-  return { measure: (scope) => measure(scope.quick ? size / 3 : size, scope) };
+/** The section for one size and shape. A quick run has a third of the workers. */
+export function withWorkers(
+  size: number,
+  shape: Shape = deploymentPerWorker,
+): { measure(scope: Scope): Promise<string> } {
+  return { measure: (scope) => measure(scope.quick ? size / 3 : size, shape, scope) };
+}
+
+/** The same with all pods in one Deployment with a Service. */
+export function withService(size: number): ReturnType<typeof withWorkers> {
+  return withWorkers(size, oneDeploymentWithService);
 }
