@@ -328,3 +328,35 @@ test.for([{}, { previous: false }])("a watch with %j is sent previous values unl
   const { value } = await clock.run(watching[Symbol.asyncIterator]().next());
   expect(value.events[0].previous?.version).toBe("previous" in hint ? undefined : 1);
 });
+
+test("a large change is sent to many watches over several turns of the event loop", async () => {
+  await using cluster = await peers();
+  const { clock, local, network } = cluster;
+  const transport = network.transport("3".repeat(64) as NodeId);
+  await clock.run(transport.start());
+  const turns: (() => void)[] = [];
+  let nowMs = 0;
+  const serverClock = {
+    wallMs: () => clock.wallMs(),
+    schedule: clock.schedule.bind(clock),
+    monotonicMs: () => nowMs++,
+    nextTurn: (run: () => void) => void turns.push(run),
+  };
+  serveCatalog({ transport, catalog: local, clock: serverClock });
+  using remote = remoteCatalog({ transport: cluster.edgeTransport, replicas: () => [transport.localId], clock });
+  let delivered = 0;
+  for (let count = 0; count < 6; count++) {
+    const watching = remote.watch({ ...everything, fromRevision: 1 as Revision, signal: new AbortController().signal });
+    void watching[Symbol.asyncIterator]()
+      .next()
+      .then(() => delivered++);
+  }
+  await clock.advanceAsync(100);
+  await write(local, put("a", "x".repeat(600_000)));
+  for (const expected of [2, 4, 6]) {
+    await clock.advanceAsync(100);
+    expect(delivered).toBe(expected);
+    turns.shift()?.();
+  }
+  await clock.run(transport.shutdown());
+});

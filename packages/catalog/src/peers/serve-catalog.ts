@@ -14,6 +14,8 @@ import { systemClock } from "@revoada/fabric/node";
 import { waitAtMost, whenAborted } from "@revoada/fabric/util";
 import { decodeCanonical } from "../core/cbor.ts";
 import { CatalogNoReplicaError, CatalogProtocolError } from "../errors.ts";
+import { ReadPacer } from "../read-pacer.ts";
+import { sizeOf } from "../recent-revisions.ts";
 import {
   batchItems,
   bytesOf,
@@ -71,11 +73,13 @@ class CatalogServer {
   readonly #catalog: Catalog;
   readonly #options: ServeCatalogOptions;
   readonly #logger: Logger;
+  readonly #pacer: ReadPacer;
   readonly #streams = new Map<NodeId, number>();
 
   constructor(options: ServeCatalogOptions) {
     this.#options = options;
     this.#catalog = options.catalog;
+    this.#pacer = new ReadPacer(options.clock ?? systemClock());
     this.#logger = options.logger ?? silentLogger;
   }
 
@@ -143,7 +147,7 @@ class CatalogServer {
   }
 
   #items(catalog: Catalog, verb: string, parameters: readonly unknown[], signal: AbortSignal): AsyncIterable<unknown> {
-    if (verb === "watch") return watchItems(catalog, parameters, signal);
+    if (verb === "watch") return watchItems(catalog, parameters, this.#pacer, signal);
     if (verb === "snapshot") return inPieces(catalog.snapshot({ signal }));
     if (verb === "follow") return followItems(catalog, this.#options.clock ?? systemClock(), signal);
     throw new CatalogProtocolError(`unknown verb ${JSON.stringify(verb.slice(0, 40))}`);
@@ -180,6 +184,7 @@ function replicaIsGone(): CatalogNoReplicaError {
 async function* watchItems(
   catalog: Catalog,
   [start, end, fromRevision, resetEntries, within, progressMs = null, previous]: readonly unknown[],
+  pacer: ReadPacer,
   signal: AbortSignal,
 ): AsyncGenerator<unknown, void, undefined> {
   const last = optional(end, bytesOf);
@@ -194,7 +199,11 @@ async function* watchItems(
     signal,
   };
   // The catalog is asked for previous values in any case, because a restricted view decides by them.
-  for await (const batch of catalog.watch(request)) yield* batchItems(batch, previous !== false);
+  for await (const batch of catalog.watch(request)) {
+    // One large change wakes the watches of all nodes. Sending it to them in one turn would delay heartbeats.
+    if (batch.type === "events") await pacer.admit(batch.events.reduce((bytes, event) => bytes + sizeOf(event), 0));
+    yield* batchItems(batch, previous !== false);
+  }
 }
 
 /** Yields the duty holders now and after each change, and `null` if only the revision changed. */
