@@ -66,12 +66,13 @@ function etcdCalls(endpoint: string, tls: ClientFiles | undefined): Calls {
 /** Does not parse the pages, which would take the client longer than a server needs to send them. */
 async function listInPages(api: ApiClient, collection: string): Promise<void> {
   let token: string | undefined = "";
-  for (let listed = 0; listed < objects; listed += pageSize) {
-    if (token === undefined) throw new Error(`a list ended after at most ${listed} of ${objects} objects`);
+  let listed = 0;
+  for (; token !== undefined; listed += pageSize) {
     const response = await api.open("GET", `${collection}?limit=${pageSize}&continue=${encodeURIComponent(token)}`);
     const page = Buffer.concat((await response.toArray()) as Buffer[]);
     token = /"continue":"([^"]+)"/.exec(page.toString("latin1"))?.[1];
   }
+  if (listed < objects) throw new Error(`a list ended after at most ${listed} of ${objects} objects`);
 }
 
 function kubernetesCalls(kubeconfig: string): Calls {
