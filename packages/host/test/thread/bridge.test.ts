@@ -242,7 +242,8 @@ test("the abort of one read reaches neither a read beside it nor a later one", a
   const released = Promise.withResolvers<void>();
   vi.spyOn(node.catalog, "get").mockImplementation(async (_key, options) => {
     await Promise.race([released.promise, once(options!.signal!, "abort")]);
-    return void options?.signal?.throwIfAborted();
+    options?.signal?.throwIfAborted();
+    return undefined;
   });
   const stop = new AbortController();
   const [aborted, beside] = [read(stop.signal), read()];
