@@ -80,7 +80,9 @@ export async function ownVolumes(context: CoreContext): Promise<readonly LostVol
   const stored = storedOn(context, { consistency: "stale" });
   if (isTrusted(context, node.id)) return lostVolumes(stored, node.name);
   const voters = replicasOf(nodes.formation(), "voter");
-  for (const { id } of nodes.list().filter((one) => one.isAlive && voters.includes(one.id))) {
+  const alive = voters.filter((id) => nodes.list().some((one) => one.id === id && one.isAlive));
+  // A node that has just started has not heard from any voter yet.
+  for (const id of alive.length > 0 ? alive : voters.slice(0, 1)) {
     try {
       const answer = await transport.request(id, ownVolumesProtocol, new Uint8Array(), { timeoutMs: askTimeoutMs });
       return JSON.parse(Buffer.from(answer).toString()) as readonly LostVolume[];
