@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { V8Policy } from "../src/tuning/v8-tuning.ts";
 
-const [small, large] = [4 * 2 ** 20, 32 * 2 ** 20];
+const small = 4 * 2 ** 20;
+const large = 32 * 2 ** 20;
 
 test("a start keeps V8's defaults for 15 s, and the flags then stay the same however long it is quiet", () => {
   const policy = new V8Policy();

@@ -246,7 +246,8 @@ test("the abort of one read reaches neither a read beside it nor a later one", a
     return undefined;
   });
   const stop = new AbortController();
-  const [aborted, beside] = [read(stop.signal), read()];
+  const aborted = read(stop.signal);
+  const beside = read();
   stop.abort(new Error("gone"));
   await expect(aborted).rejects.toThrow("gone");
   released.resolve();
