@@ -157,6 +157,18 @@ test("a newly founded cluster has no dormant objects", async () => {
   expect((await cluster.list<Pod>("Pod")).length).toBe(1);
 });
 
+test("an object starts if it was applied, and controllers ran, before the founder marked the cluster as new", async () => {
+  await using cluster = new TestCluster(threeNodes);
+  await cluster.apply(deployment("early", 1));
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(100);
+  expect(await cluster.list<Pod>("Pod")).toEqual([]);
+  await foundWorkloads(cluster.keys);
+  await cluster.clock.advanceAsync(500);
+  expect(await cluster.list<Pod>("Pod")).toHaveLength(1);
+  expect(JSON.stringify(await cluster.get<Deployment>(refOfDeployment("early")))).not.toContain("dormant");
+});
+
 test("a pod that fits nowhere says why, and is placed once it fits", async () => {
   await using cluster = new TestCluster(threeNodes);
   await cluster.takeDuty();

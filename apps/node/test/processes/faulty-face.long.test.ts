@@ -36,8 +36,8 @@ async function scale(daemon: Daemon, replicas: number): Promise<void> {
   const metadata = { name: "web", namespace: "default" };
   const body = Buffer.from(JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }));
   await daemon.ask(({ face }) => face.apply({ format: "json", body }));
-  const pods = async () => (await revoada("get", "pods", "--data-dir", daemon.directory)).out.match(/1\/1 +Running/g);
-  await expect.poll(pods, patient).toHaveLength(replicas);
+  const pods = async () => (await revoada("get", "pods", "--data-dir", daemon.directory)).out;
+  await expect.poll(pods, patient).toMatch(new RegExp(`^NAME.*\\n(.* 1/1 +Running.*\\n){${replicas}}$`));
 }
 
 /** All that an election, a suspicion, a takeover or a moved pod would change. */

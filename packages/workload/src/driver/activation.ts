@@ -19,7 +19,7 @@ const batchSize = 200;
  * Objects stored up to revision `since` are dormant until they are applied again. 0 in a cluster founded with workload
  * support.
  */
-export interface Activation {
+interface Activation {
   readonly since: number;
   /** True once all dormant objects are marked. */
   readonly isDone: boolean;
@@ -27,6 +27,11 @@ export interface Activation {
 
 function parse(entry: CatalogEntry | undefined): Activation | undefined {
   return entry === undefined ? undefined : (JSON.parse(new TextDecoder().decode(entry.value)) as Activation);
+}
+
+/** False if the entry of {@link activationKey} says that the cluster was founded with workload support. */
+export function mayHaveDormant(entry: CatalogEntry | undefined): boolean {
+  return parse(entry)?.since !== 0;
 }
 
 /** Compare-and-swap. Returns false on conflict. */
@@ -51,7 +56,7 @@ async function writeActivation(
 export async function foundWorkloads(keys: PrivateCatalog): Promise<void> {
   for (;;) {
     const entry = await keys.get(activationKey, { consistency: "linearizable" });
-    if (parse(entry)?.since === 0) return;
+    if (!mayHaveDormant(entry)) return;
     const enforce = { type: "put", key: policyModeKey, value: encoder.encode("enforced") } as const;
     if (await writeActivation(keys, { since: 0, isDone: true }, entry?.modRevision ?? 0, enforce)) return;
   }
@@ -91,12 +96,12 @@ function isToBeMarked(source: CatalogObject, since: number): boolean {
  * Marks objects stored by a version without workload support as dormant, so that an upgrade starts nothing. Resumes
  * where an earlier holder of the duty stopped.
  */
-export async function activate(parts: ActivationParts): Promise<Activation> {
+export async function activate(parts: ActivationParts): Promise<void> {
   const { keys, objects } = parts;
   for (;;) {
     const entry = await keys.get(activationKey, { consistency: "linearizable" });
     const known = parse(entry);
-    if (known?.isDone === true) return known;
+    if (known?.isDone === true) return;
     if (known === undefined) {
       const { revision } = await objects.list({}, { limit: 1, count: false, consistency: "linearizable" });
       await writeActivation(keys, { since: revision, isDone: false }, 0);

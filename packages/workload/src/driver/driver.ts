@@ -18,7 +18,7 @@ import { Engine, type Staged } from "../core/engine/engine.ts";
 import { expiry, scheduling } from "../core/engine/triggers.ts";
 import { nameLetter } from "../helpers/canonical.ts";
 import { uuidOf } from "../helpers/uuid.ts";
-import { activate } from "./activation.ts";
+import { activate, activationKey, mayHaveDormant } from "./activation.ts";
 import { adoptRestoredKeys, readEpoch, writeEpoch, type Epoch } from "./epoch.ts";
 import { Inbox } from "./inbox.ts";
 import { InitialList } from "./initial-list.ts";
@@ -129,12 +129,14 @@ export class WorkloadDriver implements AsyncDisposable {
   async #read(inbox: Inbox): Promise<Omit<Session, "signal">> {
     const { catalog, logger, clock } = this.#context;
     const { codec } = this.#options;
-    const activation = await activate({ keys: this.#keys, objects: this.#objects, codec, catalog });
+    await activate({ keys: this.#keys, objects: this.#objects, codec, catalog });
     await this.#readEpoch();
     const state = new ClusterState();
     const engine = new Engine(state, this.#options.reviewer !== undefined);
-    const mirror = new Mirror(state, engine, logger, activation.since > 0);
     const sessions = await this.#keys.range(sessionRange, { consistency: "linearizable" });
+    // Read after the revision from which the watch starts, so that no change of it is missed.
+    const activation = await this.#keys.get(activationKey, { consistency: "linearizable" });
+    const mirror = new Mirror(state, engine, logger, mayHaveDormant(activation));
     const claims = await this.#keys.range({ ...claimRange, revision: sessions.revision });
     const patience = await this.#keys.range({ ...patienceRange, revision: sessions.revision });
     for (const entry of [...sessions.entries, ...claims.entries, ...patience.entries]) mirror.putKey(entry);

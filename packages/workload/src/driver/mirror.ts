@@ -9,6 +9,7 @@ import type {
   Revision,
 } from "@revoada/fabric";
 import { resourceKey } from "@revoada/fabric/objects";
+import { equalBytes } from "@revoada/fabric/util";
 import { parsePatience } from "../contract/patience.ts";
 import { type NodeSession, parseClaim, parseSession, subjectOfKey } from "../contract/session.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";
@@ -24,6 +25,7 @@ import { nodeVolumeTasks } from "../core/storage/attachment-tasks.ts";
 import { invalidObjectEvent } from "../faces/invalid-objects.ts";
 import { objectOf, refText, refTo } from "../helpers/objects.ts";
 import type { ObjectMeta } from "../types/meta.ts";
+import { activationKey, mayHaveDormant } from "./activation.ts";
 
 /** Objects of a terminating namespace that are loaded at a time. */
 const namespacePage = 200;
@@ -49,7 +51,8 @@ export class Mirror {
   readonly #state: ClusterState;
   readonly #engine: Engine;
   readonly #logger: Logger;
-  readonly #mayBeDormant: boolean;
+  #mayBeDormant: boolean;
+  #hasSeenDormant = false;
   /** The revisions of this driver's deletions that the watch has not delivered yet. */
   readonly #deleted = new Map<string, Revision>();
   /** Passive objects that may own an indexed object. */
@@ -152,6 +155,7 @@ export class Mirror {
     if (revision <= (known?.revision ?? 0) || revision <= (this.#deleted.get(text) ?? 0)) return;
     const read = readObject(source, this.#mayBeDormant);
     const { item } = read;
+    if (item.ignored === "dormant") this.#hasSeenDormant = true;
     if (known === undefined) this.#state.kinds.addStored(ref);
     const isComplete = item.object.metadata.uid !== undefined;
     if (isComplete) this.#state.overwritten.delete(text);
@@ -191,8 +195,15 @@ export class Mirror {
   }
 
   key(event: CatalogEvent): void {
-    if (event.type === "put") this.putKey(event.entry);
-    else this.#deleteKey(event.key, event.modRevision);
+    if (event.type === "delete") this.#deleteKey(event.key, event.modRevision);
+    else if (equalBytes(event.entry.key, activationKey)) this.#putActivation(event.entry);
+    else this.putKey(event.entry);
+  }
+
+  /** Controllers that start before the founder has marked its cluster as new take the first objects for dormant. Throws if they must be listed again. */
+  #putActivation(entry: CatalogEntry): void {
+    this.#mayBeDormant = mayHaveDormant(entry);
+    if (this.#hasSeenDormant && !this.#mayBeDormant) throw new Error("the cluster is new, so no object is dormant");
   }
 
   /** Applies a session, claim or patience key. */
