@@ -25,6 +25,14 @@ function fill(directory: string): void {
   spawnSync("dd", ["if=/dev/zero", ...output, "bs=1M", `count=${diskMebibytes}`]);
 }
 
+/** A full node drops history and shrinks its files, and may then have room again. So the disk is filled before each attempt. */
+function fillUntil(directory: string, text: string, ask: () => Promise<string>): Promise<true> {
+  return until(text, async () => {
+    fill(directory);
+    return (await ask()).includes(text) || undefined;
+  });
+}
+
 /** Undefined if there is no space. */
 function put(node: Daemon, name: string): Promise<true | undefined> {
   const data = randomBytes(valueBytes / 2).toString("hex");
@@ -130,14 +138,11 @@ describe.skipIf(!canRun)("small disks (needs root and kubectl)", { timeout: 300_
     await node.said(/the disk is full/);
     await untilSays("get pods", "kept");
     expect((await new Daemon(disk).ended()).err).toContain("is in use by process");
-    await until("a lasting refusal", async () => {
-      const isSettled = statfsSync(disk).bavail === 0 && (await healthOf(node)).out.includes("new data is refused");
-      fill(disk);
-      return isSettled || undefined;
-    });
-    expect(kubectl("create configmap new")).toContain("no space is left");
-    expect(await call("kv/put", pair)).toContain("database space exceeded");
-    expect(await call("maintenance/alarm", {})).toContain("NOSPACE");
+    const create = async () => kubectl(`create configmap new-${randomBytes(4).toString("hex")} -n kube-system`);
+    await fillUntil(disk, "new data is refused", async () => (await healthOf(node)).out);
+    await fillUntil(disk, "no space is left", create);
+    await fillUntil(disk, "database space exceeded", () => call("kv/put", pair));
+    await fillUntil(disk, "NOSPACE", () => call("maintenance/alarm", {}));
     expect(kubectl(`${quiet}?watch=1&timeoutSeconds=1&resourceVersion=${resourceVersion}`)).toBe("");
     const fromObject = `${quiet}?watch=1&timeoutSeconds=1&resourceVersion=${ownVersion}`;
     expect(kubectl(fromObject)).toContain("Expired");
