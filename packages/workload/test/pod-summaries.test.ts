@@ -1,5 +1,6 @@
 import { seededRandom } from "@revoada/fabric/memory";
 import {
+  type Endpoints,
   type EndpointSlice,
   type Job,
   type KubernetesObject,
@@ -235,4 +236,21 @@ test("while a Service grows and shrinks, each pod is in one of few slices, which
     expect(slices().length).toBeLessThanOrEqual(2 + names.length / 50);
     expect(recomputed(view, "endpoints", 0).writes).toEqual([]);
   }
+});
+
+test("above 1,000 pods, Endpoints are marked and keep the ready ones, and the slices have all", () => {
+  const { view, publish, slices } = serviceWith(1_100);
+  const summary = () => {
+    const { metadata, subsets } = [...view.index.ofKind<Endpoints>("Endpoints")][0]!.object;
+    const mark = metadata.annotations?.["endpoints.kubernetes.io/over-capacity"];
+    return [subsets?.[0]?.addresses?.length, subsets?.[0]?.notReadyAddresses?.length, mark];
+  };
+  expect(summary()).toEqual([1_000, undefined, "truncated"]);
+  expect(slices().flat()).toHaveLength(1_100);
+  for (let id = 100; id < 300; id++) put(view, pod(id, {}, readiness("False")));
+  publish(5_000);
+  expect(summary()).toEqual([900, 100, "truncated"]);
+  for (let id = 300; id < 400; id++) view.index.delete(refOf(pod(id)));
+  publish(10_000);
+  expect(summary()).toEqual([800, 200, undefined]);
 });

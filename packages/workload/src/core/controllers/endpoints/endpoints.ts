@@ -14,6 +14,7 @@ import { serviceLabel } from "../../engine/lookups.ts";
 import { type Moment, newIdentity, Plan } from "../plan.ts";
 import type { Backend, Backends } from "./backends.ts";
 import { type LaidOutSlice, layOut, type SliceContent, sliceName } from "./slice-layout.ts";
+import { endpointsOf, type Subset } from "./subsets.ts";
 
 const managerLabel = "endpointslice.kubernetes.io/managed-by";
 const manager = "endpointslice-controller.k8s.io";
@@ -29,20 +30,6 @@ export interface ServiceView {
   readonly areEndpointsValid: boolean;
   /** Slices of this service. */
   readonly slices: readonly EndpointSlice[];
-}
-
-type Subset = NonNullable<Endpoints["subsets"]>[number];
-
-function subsetOf(group: readonly Backend[]): Subset {
-  const addresses = group.filter(({ isReady }) => isReady).map(({ address }) => address);
-  const notReadyAddresses = group
-    .filter(({ isReady, endpoint }) => !isReady && endpoint.conditions?.terminating !== true)
-    .map(({ address }) => address);
-  return {
-    ...(addresses.length === 0 ? {} : { addresses }),
-    ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),
-    ports: group[0]?.ports ?? [],
-  };
 }
 
 /** Compares item by item, because most items are identical and need not be read. */
@@ -187,15 +174,11 @@ export function reconcileService(view: ServiceView, moment: Moment): Plan {
   const groups = backends.groups();
   const isHeadless = service.spec?.clusterIP === "None";
   const labels = { ...service.metadata.labels, ...(isHeadless && { "service.kubernetes.io/headless": "" }) };
-  const next: Endpoints = {
-    apiVersion: "v1",
-    kind: "Endpoints",
-    metadata: {
-      ...(endpoints?.metadata ?? metadataOf(service, service.metadata.name, moment)),
-      labels: { ...labels, "endpoints.kubernetes.io/managed-by": "endpoint-controller" },
-    },
-    subsets: groups.map(subsetOf),
+  const metadata = {
+    ...(endpoints?.metadata ?? metadataOf(service, service.metadata.name, moment)),
+    labels: { ...labels, "endpoints.kubernetes.io/managed-by": "endpoint-controller" },
   };
+  const next = endpointsOf(metadata, groups);
   const written = write(service, { before: endpoints, next }, view.areEndpointsValid ? isSameEndpoints : isSame, plan);
   const slices = writeSlices(view, layOutPods(view, groups), { ...labels, [managerLabel]: manager }, plan);
   backends.publish([written, ...slices], monotonicMs);
