@@ -1,5 +1,6 @@
 /** Hundreds of workers in one process. Each has the product's key, transport, gossip, remote catalog, session and agent, and runs nothing. */
 import { join } from "node:path";
+import { setFlagsFromString } from "node:v8";
 import { blake3Attestor, identityFromSeed } from "@revoada/attest-blake3";
 import { remoteCatalog } from "@revoada/catalog";
 import { joinCluster } from "@revoada/formation";
@@ -33,6 +34,9 @@ interface Settings {
   readonly strategy: FabricStrategy;
 }
 
+// Otherwise each 64 MiB of received buffers cause a full collection of the heap of all workers.
+if (process.versions.v8.startsWith("13.")) setFlagsFromString("--external-memory-accounted-in-global-limit");
+
 const [clock, random] = [systemClock(), systemRandom()];
 const network = memoryNetwork({ clock, random });
 const codec = storedObjectCodec(defaultFormats());
@@ -41,6 +45,9 @@ const memberships: Membership[] = [];
 
 /** The workers that notice a closed connection. Each signs a verdict, and hundreds of verdicts at once would stall the thread. */
 const witnesses = 10;
+
+/** One turn of this thread reads the windows of all workers, and all of them wait for handshakes from one address. */
+const limits = { streamWindowBytes: 262_144, dialTimeoutMs: 20_000, pingTimeoutMs: 20_000 };
 
 /** What the pod network of a node follows while every Service has EndpointSlices. */
 const networkKinds = [
@@ -95,7 +102,7 @@ async function* startWorker(index: number, settings: Settings): AsyncGenerator<v
   const attestor = credulous(blake3Attestor(identity));
   const token = attestor.decodeToken(settings.token);
   const transport = stack.use(
-    tlsTransport({ privateKey, listen: ["127.0.0.1:0"], admission: () => true, clock, random }),
+    tlsTransport({ privateKey, listen: ["127.0.0.1:0"], admission: () => true, limits, clock, random }),
   );
   const memory = stack.use(network.transport(identity.id));
   await Promise.all([transport.start(), memory.start()]);
@@ -130,7 +137,8 @@ async function* startWorker(index: number, settings: Settings): AsyncGenerator<v
   const catalog = stack.use(remoteCatalog({ transport, replicas: () => leaderFirst(token.voters) }));
   const objects = objectCatalog(catalog, codec);
   const { signal } = stack.adopt(new AbortController(), (controller) => controller.abort());
-  await new Informer({ objects, clock, signal, logger: silentLogger }, networkKinds).synced();
+  // It keeps nothing: a copy of all EndpointSlices for each worker would leave this thread little time beside collecting garbage.
+  await new Informer({ objects, clock, signal, logger: silentLogger }, networkKinds, undefined, () => false).synced();
   const agent = nodeAgent({
     ...{ objects, capacity },
     node: { id: identity.id, name, address: "127.0.0.1" },

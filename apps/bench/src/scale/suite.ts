@@ -103,7 +103,11 @@ async function run(start: typeof startRevoada, size: number, shape: Shape, say: 
   const filled = await fill(cluster, pods, size, shape, say);
   say(JSON.stringify(filled));
   const losses: number[] = [];
-  for (const index of [1, 2, 3]) losses.push(await replaceMs(cluster, pods, workerAt(index).name));
+  for (const index of [1, 2, 3]) {
+    losses.push(await replaceMs(cluster, pods, workerAt(index).name));
+    say(`the pods of a lost worker are ready after ${figure(losses.at(-1) ?? 0)} ms`);
+    await rest(cluster.controlPlane);
+  }
   return {
     ...filled,
     "worker lost → its pods ready elsewhere, ms": median(losses),
