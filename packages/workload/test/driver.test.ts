@@ -7,7 +7,7 @@ import {
   type Pod,
   type ReplicaSet,
 } from "@revoada/workload/objects";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { deployment, refOfDeployment, TestCluster } from "./support.ts";
 
 const threeNodes = [{ name: "one" }, { name: "two" }, { name: "three" }];
@@ -124,6 +124,21 @@ test("an object that is applied again stays the same object, with its pods", asy
   await cluster.until(async () => (await readyPods(cluster)).length === 3);
   const scaled = await cluster.get<Deployment>(refOfDeployment("web"));
   expect(scaled?.metadata.generation).toBe((before?.metadata.generation ?? 0) + 1);
+});
+
+test("a new pod that draws the name of a running one gets another, and replaces nothing", async () => {
+  await using cluster = new TestCluster(threeNodes);
+  await running(cluster, 0);
+  const float = vi.spyOn(cluster.random, "float");
+  const scaleWithSameSuffix = async (replicas: number) => {
+    for (let letter = 0; letter < 5; letter++) float.mockReturnValueOnce(0);
+    await cluster.apply(deployment("web", replicas));
+    await cluster.until(async () => (await readyPods(cluster)).length === replicas);
+    return (await readyPods(cluster)).map(({ metadata }) => `${metadata.name} ${metadata.uid}`);
+  };
+  const [first] = await scaleWithSameSuffix(1);
+  expect(first).toMatch(/-(\w)\1{4} /);
+  expect(await scaleWithSameSuffix(2)).toContain(first);
 });
 
 test("dormant objects start once they are applied again, even unchanged", async () => {

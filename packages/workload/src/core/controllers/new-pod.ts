@@ -1,5 +1,5 @@
 import { withDefaults } from "../../defaults/with-defaults.ts";
-import { controllerReference } from "../../helpers/objects.ts";
+import { controllerReference, refTo } from "../../helpers/objects.ts";
 import { qosClassOf } from "../../helpers/qos-class.ts";
 import type { KubernetesObject, ObjectMeta } from "../../types/meta.ts";
 import type { Pod, PodTemplateSpec } from "../../types/pod.ts";
@@ -14,6 +14,14 @@ export function pendingPod(pod: Pod): Pod {
   return { ...completed, metadata, spec, status: { phase: "Pending", qosClass: qosClassOf({ spec }) } };
 }
 
+/** A new pod would replace a running one of its name. Among 1,000 random suffixes, two are equal with a chance of 3 %. */
+function freeName(prefix: string, namespace: string | undefined, moment: Moment): string {
+  for (;;) {
+    const name = `${prefix}${moment.suffix()}`;
+    if (moment.dependents?.get(refTo({ apiVersion: "v1", kind: "Pod" }, name, namespace)) === undefined) return name;
+  }
+}
+
 /** A new pod controlled by `owner`, by default named after it with a random suffix. */
 export function podFromTemplate(
   template: PodTemplateSpec,
@@ -23,12 +31,12 @@ export function podFromTemplate(
 ): Pod {
   const { labels, annotations, finalizers } = template.metadata ?? {};
   const { name, namespace } = owner.metadata;
-  const generateName = `${name.slice(0, 57)}-`;
+  const { generateName = `${name.slice(0, 57)}-` } = metadata;
   return pendingPod({
     apiVersion: "v1",
     kind: "Pod",
     metadata: {
-      name: `${generateName}${moment.suffix()}`,
+      name: metadata.name ?? freeName(generateName, namespace, moment),
       generateName,
       ...newIdentity(moment, namespace),
       ...(labels === undefined ? {} : { labels }),

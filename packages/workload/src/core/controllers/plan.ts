@@ -37,8 +37,8 @@ export interface Moment {
   readonly maxWrites?: number;
   /** Finds the objects that admission reads. */
   readonly list?: ObjectLister;
-  /** Finds the pods that count towards their owner's limit. */
-  readonly dependents?: Pick<ObjectIndex, "countOwnedBy" | "ownedBy">;
+  /** Finds the pods that count towards their owner's limit, and the names that are taken. */
+  readonly dependents?: Pick<ObjectIndex, "get" | "countOwnedBy" | "ownedBy">;
   /** Absent if the cluster has no policies or webhooks. */
   readonly admission?: Admission | undefined;
 }

@@ -52,7 +52,6 @@ export function jobPod(job: Job, index: number | undefined, moment: Moment): Pod
   };
   return podFromTemplate({ ...template, spec }, job, moment, {
     generateName,
-    name: `${generateName}${moment.suffix()}`,
     labels: { ...template.metadata?.labels, ...mark },
     annotations: { ...template.metadata?.annotations, ...mark },
   });
