@@ -159,6 +159,11 @@ test("the status text shows each member's release, and an unfinished upgrade", (
   expect(text).toMatch(/VERSION.*\n.*aaaaaaaaaaaa.* 0\.4\.0 .*\n.*bbbbbbbbbbbb.* 0\.3\.0 /);
 });
 
+test("the status text of a node without a replica shows no number of resources", () => {
+  const text = renderStatus({ ...shown, resources: 0, uncounted: "no replica" }, (_style, content) => content);
+  expect(text).toMatch(/resources +not counted on a node with no replica/);
+});
+
 test("the status text shows the leader and restarting members", () => {
   const plain: Paint = (_style, content) => content;
   const text = renderStatus(shown, plain);

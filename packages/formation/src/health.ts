@@ -64,6 +64,8 @@ export interface ClusterHealth {
   /** The condition that a forming cluster waits for. Absent once there are enough nodes. */
   readonly awaits?: string;
   readonly resources: number;
+  /** Set if this node has no replica to count. `resources` is then what another node last reported, or 0. */
+  readonly uncounted?: "no replica" | "a stalled replica";
   readonly subscribers: number;
   /** How many nodes gossip has in each status. */
   readonly members: Readonly<Record<MemberStatus, number>>;
@@ -96,6 +98,7 @@ export interface HealthInput {
   readonly clusterId: string;
   readonly running: boolean;
   readonly face: Face;
+  readonly uncounted?: ClusterHealth["uncounted"] | undefined;
   readonly status: ConsensusStatus;
   readonly view: MembershipView;
   readonly formation: Formation;
@@ -249,6 +252,7 @@ export function describeHealth(input: HealthInput): ClusterHealth {
     ...(slowDisks.length === 0 ? {} : { slowDisks }),
     ...(condition === "forming" ? awaitedBy(input) : {}),
     resources: counts.resources,
+    ...(input.uncounted === undefined ? {} : { uncounted: input.uncounted }),
     subscribers: counts.subscribers,
     members: countBy(
       ["alive", "suspect", "dead", "left"],

@@ -401,6 +401,8 @@ export abstract class ClusterOperations {
       clusterId: running.origin.genesis.clusterId,
       running: true,
       face: running.face(),
+      ...(running.isStalled() && { uncounted: "a stalled replica" }),
+      ...(!running.holdsReplica() && { uncounted: "no replica" }),
       status: running.consensus.status(),
       view: running.membership.view(),
       formation: running.formationView.formation(),

@@ -5,14 +5,15 @@ import { formed } from "./doubles/cluster-kit.ts";
 /** Overrides part of the status of a node with the given role. */
 async function setUp(role: string, override: (status: ConsensusStatus) => object) {
   const { kit, nodes } = await formed("b", "c");
-  const node = nodes.map(({ cluster }) => cluster.running()).find(({ consensus }) => consensus.status().role === role)!;
+  const { cluster } = nodes.find((one) => one.cluster.running().consensus.status().role === role)!;
+  const node = cluster.running();
   const status = node.consensus.status.bind(node.consensus);
   const fault = vi.spyOn(node.consensus, "status").mockImplementation(() => ({ ...status(), ...override(status()) }));
   const isStalledAfter = async (ms: number) => {
     await kit.clock.advanceAsync(ms);
     return node.isStalled();
   };
-  return { node, fault, isStalledAfter };
+  return { cluster, node, fault, isStalledAfter };
 }
 
 test.each([
@@ -27,6 +28,13 @@ test.each([
   expect(await isStalledAfter(5_000)).toBe(true);
   behind.mockRestore();
   expect(await isStalledAfter(2_000)).toBe(false);
+});
+
+test("health says that a stalled replica has no count of resources", async () => {
+  const { cluster, isStalledAfter } = await setUp("follower", () => ({ appliedIndex: 1 }));
+  expect(cluster.health()).not.toHaveProperty("uncounted");
+  await isStalledAfter(6_000);
+  expect(cluster.health().uncounted).toBe("a stalled replica");
 });
 
 let applied = 0;

@@ -41,7 +41,7 @@ export interface MemberStatusLine {
 /** The fields of `status` that come from the core. Their names are stable. */
 export interface CoreStatus extends Pick<
   ClusterHealth,
-  "face" | "chain" | "condition" | "reason" | "mode" | "awaits" | "unadopted" | "resources"
+  "face" | "chain" | "condition" | "reason" | "mode" | "awaits" | "unadopted" | "resources" | "uncounted"
 > {
   readonly id: NodeId;
   readonly cluster: string;
@@ -195,6 +195,7 @@ export function describeStatus(cluster: ClusterMember, facts: NodeFacts): CoreSt
     unadopted: health.unadopted,
     ...(refusal === undefined ? {} : { refusal }),
     resources: health.resources,
+    ...(health.uncounted === undefined ? {} : { uncounted: health.uncounted }),
     uptimeMs: Math.round(facts.uptimeMs),
   };
 }

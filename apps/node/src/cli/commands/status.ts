@@ -36,6 +36,10 @@ function quorumOf({ quorum, quorumSinceMs }: { readonly quorum: boolean; readonl
   return quorum ? "quorum yes" : `quorum no, for ${formatSpan(quorumSinceMs)}`;
 }
 
+function resourcesOf({ resources, uncounted }: Pick<NodeStatus, "resources" | "uncounted">): string {
+  return uncounted === undefined ? String(resources) : `not counted on a node with ${uncounted}`;
+}
+
 /** `degraded, read-write: 1 of 3 voters is down and not replaced`. */
 function conditionText({ condition, mode, reason }: Pick<NodeStatus, "condition" | "mode" | "reason">): string {
   if (condition === "no-quorum") return "no quorum, writes fail";
@@ -217,7 +221,7 @@ export function renderStatus(status: NodeStatus, paint: Paint): string {
       ],
       ["duties", dutiesOf(status)],
       ...operatorFacts(status),
-      ["resources", String(status.resources)],
+      ["resources", resourcesOf(status)],
       ...status.faces.map((face) => ["face", faceText(face)] as const),
       ...(status.restarts ?? []).map((restart) => ["restarted", restartText(restart)] as const),
       ["runtimes", runtimesText(status.runtimes)],
@@ -308,7 +312,7 @@ function renderHealth(report: HealthReport, paint: Paint): string {
         "consensus",
         `${report.consensus.role} in term ${report.consensus.term}, ${quorumOf(report.consensus)}, storage ${report.consensus.storage}`,
       ],
-      ["resources", `${report.resources}, ${report.subscribers} subscribers`],
+      ["resources", `${resourcesOf(report)}, ${report.subscribers} subscribers`],
       ["chain", `height ${report.chain.height}, sealed ${report.chain.sealedHeight}`],
     ],
     paint,
