@@ -68,7 +68,7 @@ export function originsOf(
 }
 
 /** A node without containers joins the pod network for the sake of floating addresses. */
-export function hasPodNetwork({ config, hasPool }: Subject): boolean {
+function hasPodNetwork({ config, hasPool }: Subject): boolean {
   return usesPodNetwork(config) || (hasPool && config.podNetwork !== "off");
 }
 

@@ -2,7 +2,7 @@
 import type { Difference } from "./differences.ts";
 
 /** Matched against {@link Difference.where}. */
-export const knownDifferences: Readonly<Record<string, readonly RegExp[]>> = {
+const knownDifferences: Readonly<Record<string, readonly RegExp[]>> = {
   "it is built in here": [
     /^extra (Formation|RoleShift|CustomResourceDefinition \w+\.revoada\.dev|APIService v1\.revoada\.dev)/,
     /^extra (NodeMetrics|PodMetrics|StorageClass local-path$|IPAddress of-one$)/,
