@@ -4,7 +4,7 @@ import { EventWriter } from "../agent/event-writer.ts";
 import { faultOf } from "../core/engine/check-object.ts";
 import { isActiveKind } from "../contract/active-kinds.ts";
 import { withoutNulls } from "../core/engine/shape.ts";
-import { derivedUid } from "../driver/derived-uid.ts";
+import { derivedUid, uidOf } from "../driver/derived-uid.ts";
 import type { EventRecord } from "../events/event-record.ts";
 import { objectOf, refText } from "../helpers/objects.ts";
 import type { TaskContext } from "../helpers/retry.ts";
@@ -13,8 +13,7 @@ import type { KubernetesObject } from "../types/meta.ts";
 /** `kubectl describe` finds events by uid. */
 function shownUid(source: CatalogObject): string {
   try {
-    const { uid } = objectOf(source).metadata;
-    return typeof uid === "string" ? uid : derivedUid(source);
+    return uidOf(source);
   } catch {
     return derivedUid(source);
   }

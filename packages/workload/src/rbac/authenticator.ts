@@ -3,6 +3,7 @@ import type { Http2ServerRequest } from "node:http2";
 import { TLSSocket } from "node:tls";
 import type { ClusterAccess } from "@revoada/fabric";
 import { setBounded } from "@revoada/fabric/util";
+import { isDerivedUid } from "../driver/derived-uid.ts";
 import { mapAt, textAt } from "./fields.ts";
 import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./user.ts";
 
@@ -208,6 +209,10 @@ export class Authenticator {
   /** A token is valid only while the objects it is bound to exist. */
   async #exists(kind: "ServiceAccount" | "Pod" | "Secret", namespace: string, reference: unknown): Promise<boolean> {
     const found = await this.#find(kind, namespace, textAt(reference, "name"));
-    return found !== undefined && textAt(found, "metadata", "uid") === textAt(reference, "uid");
+    if (found === undefined) return false;
+    const uid = textAt(found, "metadata", "uid");
+    const wanted = textAt(reference, "uid");
+    // Releases up to 0.5 leave the uid out of a pod's token if the account was stored without one.
+    return uid === wanted || (kind === "ServiceAccount" && wanted === "" && isDerivedUid(uid));
   }
 }

@@ -1,4 +1,5 @@
 import type { CatalogObject, ServedFaceContext } from "@revoada/fabric";
+import { uidOf } from "../driver/derived-uid.ts";
 import { Informer, type InformerContext } from "../faces/informer.ts";
 import { isDecodable } from "../faces/invalid-objects.ts";
 import { Authenticator, type BoundObjectLookup } from "./authenticator.ts";
@@ -32,7 +33,8 @@ export async function openRbac(
   const find: BoundObjectLookup = async (kind, namespace, name) => {
     const ref = { kind, namespace, name };
     // The object of a new token may not have reached the replica yet.
-    return ((await objects.get(ref, { consistency: "stale", signal })) ?? (await objects.get(ref, { signal })))?.value;
+    const found = (await objects.get(ref, { consistency: "stale", signal })) ?? (await objects.get(ref, { signal }));
+    return found && { metadata: { uid: uidOf(found) } };
   };
   const authenticator = new Authenticator(access, find, () => clock.wallMs());
   const unsubscribe = access.onChange?.(() => authenticator.forget());
