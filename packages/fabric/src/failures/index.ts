@@ -5,7 +5,7 @@
  */
 export { isDefect } from "./defect.ts";
 export { FailureMonitor, type FailingTask } from "./failure-monitor.ts";
-export { ignore, unlessCode, unlessMissing } from "./handlers.ts";
+export { ignore, onIgnoredDefect, unlessCode, unlessMissing } from "./handlers.ts";
 export { Mutex } from "./mutex.ts";
 export { quietLogger } from "./quiet-logger.ts";
 export { TaskFailures, type TaskFailuresOptions } from "./task-failures.ts";

@@ -1,8 +1,16 @@
 /** The entry of a task thread: calls the exports of the module that `workerData` names. */
 import { parentPort, workerData } from "node:worker_threads";
+import { onIgnoredDefect } from "../failures/handlers.ts";
 
 /** The outcome of a task. Cloning drops an error's own fields, so they travel beside it. */
 export type TaskAnswer = { readonly result: unknown } | { readonly error: unknown; readonly fields: object };
+
+/** A defect that a task has ignored. */
+export type IgnoredDefect = { readonly reason: string; readonly error: Error; readonly fields: object };
+
+onIgnoredDefect((reason, error) =>
+  parentPort?.postMessage({ reason, error, fields: { ...(error as object) } } satisfies IgnoredDefect, []),
+);
 
 const tasks = (await import(workerData as string)) as Record<string, (...args: unknown[]) => unknown>;
 

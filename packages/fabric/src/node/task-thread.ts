@@ -1,7 +1,8 @@
 import { extname } from "node:path";
 import { Worker, type WorkerOptions } from "node:worker_threads";
 import { FabricError } from "../errors.ts";
-import type { TaskAnswer } from "./task-thread-main.ts";
+import { ignore } from "../failures/handlers.ts";
+import type { IgnoredDefect, TaskAnswer } from "./task-thread-main.ts";
 
 /** Options of a {@link TaskThread}. Keep a heap limit generous: V8 aborts the process if one large allocation crosses it. */
 export interface TaskThreadOptions extends Pick<WorkerOptions, "execArgv" | "resourceLimits"> {
@@ -79,7 +80,10 @@ export class TaskThread<Tasks extends Record<keyof Tasks, (...args: never[]) => 
       ...this.#options,
       workerData: this.#module.href,
     });
-    worker.on("message", (answer: TaskAnswer) => this.#worker === worker && this.#finish(answer));
+    worker.on("message", (message: TaskAnswer | IgnoredDefect) => {
+      if ("reason" in message) ignore(message.reason)(Object.assign(message.error, message.fields));
+      else if (this.#worker === worker) this.#finish(message);
+    });
     worker.on("error", (error) => this.#worker === worker && this.#abort(String(error)));
     worker.unref();
     return worker;

@@ -1,4 +1,5 @@
 import { threadId } from "node:worker_threads";
+import { ignore } from "@revoada/fabric/unstable/failures";
 
 export const identify = (label: string): readonly [string, number] => [label, threadId];
 
@@ -12,4 +13,8 @@ export function block(): void {
 
 export function allocate(): number {
   return Array.from({ length: 1_000 }, () => Array.from({ length: 20_000 }, () => 0)).length;
+}
+
+export function ignoreDefect(): Promise<string> {
+  return Promise.reject(new TypeError("no lamp")).catch(ignore("in a task", "done"));
 }

@@ -16,8 +16,13 @@ const yearSeconds = 365 * 24 * 3600;
 export async function requestedUser(request: KubeObject): Promise<FaceUser> {
   const { Pkcs10CertificateRequest } = await import("../access/x509.ts");
   const pem = Buffer.from(textAt(request, "spec", "request"), "base64").toString();
-  const { subjectName } = new Pkcs10CertificateRequest(pem);
-  return { name: subjectName.getField("CN")[0] ?? "", groups: subjectName.getField("O") };
+  try {
+    const { subjectName } = new Pkcs10CertificateRequest(pem);
+    return { name: subjectName.getField("CN")[0] ?? "", groups: subjectName.getField("O") };
+  } catch (error) {
+    // The parser throws a bare `TypeError` at malformed input, which would count as a defect.
+    throw new Error(messageOf(error), { cause: error });
+  }
 }
 
 function isWaiting(request: KubeObject): boolean {

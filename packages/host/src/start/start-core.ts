@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { type FabricError, type FabricFace, type FacePlugin, silentLogger } from "@revoada/fabric";
 import { nodeDisk } from "@revoada/fabric/node";
-import { FailureMonitor } from "@revoada/fabric/unstable/failures";
-import { ReleaseStack } from "@revoada/fabric/util";
+import { FailureMonitor, onIgnoredDefect } from "@revoada/fabric/unstable/failures";
+import { ReleaseStack, RepeatedLines } from "@revoada/fabric/util";
 import { ClusterClock } from "@revoada/fabric/unstable/time";
 import { type ClusterDeclaration, ClusterMember } from "@revoada/formation";
 import type { Recorder } from "../audit/call.ts";
@@ -69,6 +69,8 @@ export async function startCore(
       metrics.count("revoada_defects_total", 1, { task }),
     );
     const { logger } = failures;
+    // Without a logger, they stay warnings of the process.
+    if (config.logger !== undefined) taken.defer(logIgnoredDefects(new RepeatedLines({ logger, clock })));
     const disk = nodeDisk(directory);
     const admin = new AdminEndpoint(metrics);
     if (config.adminListen !== undefined) taken.use(await admin.open(config.adminListen));
@@ -90,6 +92,11 @@ export async function startCore(
     await taken.release();
     throw rootOf(error);
   }
+}
+
+/** Logs one line a minute for each reason. Returns the function that ends it. */
+function logIgnoredDefects(lines: RepeatedLines): () => void {
+  return onIgnoredDefect((reason, error) => lines.write("error", "ignored a defect", reason, { reason, error }));
 }
 
 async function run(

@@ -1,8 +1,10 @@
 /** The entry of a thread that runs tasks. */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import type { FacePlugin, FacePluginModule } from "@revoada/fabric";
+import { onIgnoredDefect } from "@revoada/fabric/unstable/failures";
 import { Channel } from "./channel.ts";
-import type { PluginSource, TaskPort, ThreadApi } from "./protocol.ts";
+import { toPortable } from "./portable.ts";
+import type { PluginSource, TaskPort, ThreadApi, ThreadOwnerApi } from "./protocol.ts";
 import { acceptTask } from "./remote-services.ts";
 import { runTask } from "./task.ts";
 
@@ -10,7 +12,7 @@ async function loadPlugin({ module, settings }: PluginSource): Promise<FacePlugi
   return ((await import(module)) as FacePluginModule).facePlugin(settings);
 }
 
-void new Channel<object, ThreadApi>(workerData as MessagePort, {
+const control = new Channel<ThreadOwnerApi, ThreadApi>(workerData as MessagePort, {
   ping: () => undefined,
   async preload([source, part]) {
     await (source === undefined ? import("@revoada/workload") : (await loadPlugin(source))[part]?.());
@@ -24,6 +26,8 @@ void new Channel<object, ThreadApi>(workerData as MessagePort, {
     setImmediate(() => session.disconnect());
   },
 });
+
+onIgnoredDefect((reason, error) => control.notify("ignoredDefect", [reason, toPortable(error)]));
 
 parentPort?.on("message", (port: TaskPort) =>
   acceptTask(port, async (task, services) => {

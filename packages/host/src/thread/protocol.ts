@@ -18,7 +18,7 @@ import type {
   WatchBatch,
 } from "@revoada/fabric";
 import type { OverviewCall } from "./forwarded-overview.ts";
-import type { PortableFields } from "./portable.ts";
+import type { Portable, PortableFields } from "./portable.ts";
 import type { Task, TaskServices } from "./task.ts";
 
 export type PluginSource = NonNullable<FacePlugin["source"]>;
@@ -47,6 +47,11 @@ export interface ThreadApi {
   collectGarbage(): Promise<void>;
   /** Imports a part of a face, or without one the built-in controllers. */
   preload(source: PluginSource | undefined, part: "serve" | "controller"): Promise<void>;
+}
+
+/** The calls of a thread as a whole to the node. */
+export interface ThreadOwnerApi {
+  ignoredDefect(reason: string, error: Portable): void;
 }
 
 /** The calls of the node to one task. */

@@ -5,7 +5,8 @@ import { ignore } from "@revoada/fabric/unstable/failures";
 import { onAbort, waitAtMost } from "@revoada/fabric/util";
 import { systemClock } from "@revoada/fabric/node";
 import { Channel } from "./channel.ts";
-import type { PluginSource, ThreadApi } from "./protocol.ts";
+import { fromPortable } from "./portable.ts";
+import type { PluginSource, ThreadApi, ThreadOwnerApi } from "./protocol.ts";
 import { serveTask, type TaskChannel } from "./serve-task.ts";
 import type { Task, TaskServices } from "./task.ts";
 import { type ThreadLimits, Watchdog, type WatchedThread } from "./watchdog.ts";
@@ -32,7 +33,7 @@ export class ThreadFailedError extends FabricError {
 /** One worker thread and its tasks, until it fails or is disposed of. */
 export class Thread implements AsyncDisposable {
   readonly #worker: Worker;
-  readonly #control: Channel<ThreadApi, object>;
+  readonly #control: Channel<ThreadApi, ThreadOwnerApi>;
   readonly #watchdog: Watchdog;
   /** For each task, what rejects its run. */
   readonly #tasks = new Map<TaskChannel, (error: unknown) => void>();
@@ -57,7 +58,11 @@ export class Thread implements AsyncDisposable {
     });
     this.#worker.on("error", (error) => this.#crash(error));
     this.#worker.on("exit", (code) => this.#fail(new ThreadFailedError("crash", `exited with code ${code}`)));
-    this.#control = new Channel(port1, {}, { onError: (error) => this.#crash(error) });
+    this.#control = new Channel<ThreadApi, ThreadOwnerApi>(
+      port1,
+      { ignoredDefect: ([reason, error]) => ignore(reason)(fromPortable(error)) },
+      { onError: (error) => this.#crash(error) },
+    );
     this.#watchdog = new Watchdog(this.#watched(), limits, systemClock());
   }
 

@@ -27,5 +27,10 @@ if (bugNumber !== undefined) {
 }
 
 const world = await simulator.load();
-process.on("message", (run: Run) => void Promise.resolve(world.run(run)).then((outcome) => process.send?.(outcome)));
+// Not before the bug is planted.
+const { failingOnIgnoredDefects } = await import("../defects.ts");
+process.on(
+  "message",
+  (run: Run) => void failingOnIgnoredDefects(() => world.run(run)).then((outcome) => process.send?.(outcome)),
+);
 process.send?.("ready");
