@@ -179,11 +179,15 @@ export async function connectNode(
   }
 }
 
-/** Distinguishes another user's daemon from one that is not running. */
-function whyUnreachable({ cause }: Error): string {
-  const code = cause instanceof Error ? (cause as NodeJS.ErrnoException).code : undefined;
-  const isDenied = code === "EACCES" || code === "EPERM";
-  return isDenied
+/** True if a connection failed because the daemon is another user's. */
+export function isAccessDenied(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const { code } = error as NodeJS.ErrnoException;
+  return code === "EACCES" || code === "EPERM" || isAccessDenied(error.cause);
+}
+
+function whyUnreachable(error: Error): string {
+  return isAccessDenied(error)
     ? "permission denied, the directory belongs to another user"
     : "is revoada up running? If it has exited, the end of its log says why";
 }

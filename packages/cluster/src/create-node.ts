@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { FabricError } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import type { HostedNode, NodeEnd, NodeLayers, NodeOptions } from "@revoada/host";
-import { refuseUnknown } from "@revoada/host/client";
+import { areVotersChanging, refuseUnknown } from "@revoada/host/client";
 import { declaredFace } from "./builtin-faces.ts";
 
 /** Options of {@link createNode}. */
@@ -105,8 +105,9 @@ async function awaitReady(node: () => HostedNode, ended: Promise<NodeEnd>, timeo
       if (performance.now() < untilMs) continue;
       throw new FabricError("NODE_NOT_READY", "the node is not ready: it is not running", { retryable: true });
     }
-    const { condition, awaits, faces, consensus } = node().status();
-    const isFormed = condition !== "forming" && condition !== "no-quorum" && !consensus.joint;
+    const status = node().status();
+    const { condition, awaits, faces } = status;
+    const isFormed = condition !== "forming" && condition !== "no-quorum" && !areVotersChanging(status);
     const face = faces.find(({ state }) => state === "failed") ?? faces.find(({ state }) => state === "starting");
     if (isFormed && face === undefined) return;
     const nowMs = performance.now();

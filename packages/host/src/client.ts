@@ -50,6 +50,7 @@ export {
 export type { FaceReport } from "./faces/face-host.ts";
 export { readBounded } from "./files.ts";
 export type { FormationLine, FormationReport, MemberStatusLine } from "./monitoring/status.ts";
+export { areVotersChanging } from "./monitoring/voters.ts";
 export type { UpgradeReport } from "./monitoring/upgrade.ts";
 export type { LastBackup, LostVolume, RemovalPlan, RemovalTarget } from "./services/removal/reports.ts";
 export type { NodeStatus } from "./services/released/types.ts";

@@ -51,6 +51,7 @@ import { tokenCommands } from "./commands/tokens.ts";
 import { uiCommand } from "./commands/ui.ts";
 import { upCommand } from "./commands/up.ts";
 import { volumeCommands } from "./commands/volume.ts";
+import { waitCommand } from "./commands/wait.ts";
 import { walCommands } from "./commands/wal.ts";
 import { whatIfCommand } from "./commands/what-if.ts";
 import { exitCodes } from "./exit-codes.ts";
@@ -91,6 +92,7 @@ export const commands: readonly CommandSpec[] = [
   statusCommand,
   uiCommand,
   healthCommand,
+  waitCommand,
   whatIfCommand,
   ...riskCommands,
   incidentsCommand,

@@ -14,7 +14,7 @@ export const helpGroups: ReadonlyMap<string, readonly string[]> = new Map([
   ["Data", ["backup", "snapshot", "volume", "image", "content"]],
   [
     "The cluster",
-    ["health", "what-if", "risk", "incidents", "notify", "node", "token", "formation", "strategy", "duty"],
+    ["health", "wait", "what-if", "risk", "incidents", "notify", "node", "token", "formation", "strategy", "duty"],
   ],
   ["This node", ["up", "config", "reload", "call", "service", "leave", "identity", "key"]],
   ["Security", ["https", "credential", "encryption", "audit", "chain", "operator"]],

@@ -14,6 +14,7 @@ export const singleCommands: ReadonlyMap<string, () => Promise<CommandSpec>> = n
   ["exec", async () => (await import("./commands/exec.ts")).execCommand],
   ["status", async () => (await import("./commands/status.ts")).statusCommand],
   ["health", async () => (await import("./commands/status.ts")).healthCommand],
+  ["wait", async () => (await import("./commands/wait.ts")).waitCommand],
 ]);
 
 async function loadUp(): Promise<CommandSpec> {

@@ -1,6 +1,6 @@
 import type { NodeStatus } from "@revoada/host/client";
 import { systemctl, unitName } from "../service/install.ts";
-import { connectService, whileServiceWorks } from "./readiness.ts";
+import { connectService, whileServiceWorks } from "./service-start.ts";
 import type { Step } from "./step.ts";
 import { waitFor } from "./waiting.ts";
 

@@ -14,7 +14,7 @@ import { readIfPresent } from "../service/system.ts";
 import { joinLine } from "./join-line.ts";
 import { planSetup, type SetupOrder, whyCannotSetUp } from "./plan.ts";
 import { missingPoolNote, noPoolNote, offerPool } from "./pool.ts";
-import { awaitService, whileServiceWorks } from "./readiness.ts";
+import { awaitService, whileServiceWorks } from "./service-start.ts";
 import type { Step } from "./step.ts";
 import { waitFor } from "./waiting.ts";
 

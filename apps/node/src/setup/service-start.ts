@@ -2,22 +2,14 @@ import { isFabricError } from "@revoada/fabric";
 import type { NodeStatus } from "@revoada/host/client";
 import { connectNode, type NodeClient } from "../client.ts";
 import { SetupUnfinishedError } from "../errors.ts";
+import { whyNodeNotReady } from "../readiness.ts";
 import { unitName } from "../service/install.ts";
 import { outputOf, unitProperty } from "../service/system.ts";
 import { isWorking, waitFor, type WaitOptions } from "./waiting.ts";
 
-/** Undefined once the node does all that it can: in a cluster that lacks machines, that is to wait for them. */
-function whyNotReady(status: NodeStatus): string | undefined {
-  const { condition, awaits, consensus, faces, runtimes } = status;
-  // Until it sees itself as a member, its count of the others is not current either.
-  if (["joining", "failed", "removed"].includes(status.state)) return `its state in the cluster is ${status.state}`;
-  if (condition === "forming" && awaits !== undefined) return undefined;
-  if (condition === "forming" || condition === "no-quorum") return `the cluster's condition is ${condition}`;
-  if (consensus.joint) return "the voters are changing";
-  if (status.role === "master" && status.duties.some(({ duty, nodes }) => duty === "workloads" && nodes.length === 0))
-    return "no master runs the controllers";
-  const part = [...faces, ...runtimes].find(({ state }) => state === "starting" || state === "failed");
-  return part && `${part.name}: ${part.error ?? "still starting"}`;
+/** A node of a cluster that lacks machines has done all that it can: it waits for them. */
+function awaitsOthers({ state, condition, awaits }: NodeStatus): boolean {
+  return (state === "active" || state === "standby") && condition === "forming" && awaits !== undefined;
 }
 
 function lastWords(): string {
@@ -48,7 +40,7 @@ export function awaitService(directory: string, options: WaitOptions): Promise<N
   const attempt = async (): Promise<NodeStatus> => {
     await using node = await connectService(directory, options.signal);
     const status = await node.status();
-    const reason = whyNotReady(status);
+    const reason = awaitsOthers(status) ? undefined : whyNodeNotReady(status);
     if (reason !== undefined) throw new Error(reason);
     return status;
   };
