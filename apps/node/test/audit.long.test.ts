@@ -7,7 +7,7 @@ import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";
-import { until } from "./processes/revoada.ts";
+import { until } from "./processes/waiting.ts";
 
 const releases: (() => void | Promise<void>)[] = [];
 let master: Desk;

@@ -6,7 +6,8 @@ import { connectNode } from "../src/client.ts";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode, type RunningNode } from "../src/daemon/daemon.ts";
 import { temporaryDirectory } from "./helpers.ts";
-import { revoada, until } from "./processes/revoada.ts";
+import { revoada } from "./processes/cli.ts";
+import { until } from "./processes/waiting.ts";
 
 const founding = { bootstrap: true, topology: "solo", strategy: "solo" } as const;
 

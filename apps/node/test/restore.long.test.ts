@@ -5,7 +5,7 @@ import { silentLogger } from "@revoada/fabric";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk } from "./desk.ts";
-import { until } from "./processes/revoada.ts";
+import { until } from "./processes/waiting.ts";
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 

@@ -10,7 +10,7 @@ import type { NodeConfig } from "../src/config/node-config.ts";
 import { type RunningNode, startNode } from "../src/daemon/daemon.ts";
 import { faceWatchers } from "./face-watchers.ts";
 import { temporaryDirectory } from "./helpers.ts";
-import { patientStrategy, revoada } from "./processes/revoada.ts";
+import { revoada } from "./processes/cli.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -184,9 +184,8 @@ test.skipIf(!hasRestic)("watchers are told of each restore of one backup onto a 
 });
 
 test("watchers are told of a recovery, and of a second one from another survivor", async () => {
-  const strategy = patientStrategy(temporaryDirectory(), "homelab");
   const directory = newDirectory();
-  const founder = await start(directory, { bootstrap: true, strategy, name: "founder" });
+  const founder = await start(directory, { bootstrap: true, strategy: "homelab", name: "founder" });
   const survivors = [newDirectory(), newDirectory()];
   const joining = { join: join(directory, "join-token"), faces: [] };
   const others = await Promise.all(survivors.map((one, at) => start(one, { ...joining, name: `survivor-${at}` })));

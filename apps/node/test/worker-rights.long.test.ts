@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { startNode } from "../src/daemon/daemon.ts";
 import { desk, type Desk, type Done } from "./desk.ts";
-import { until } from "./processes/revoada.ts";
 import { Stranger } from "./processes/stranger.ts";
+import { until } from "./processes/waiting.ts";
 
 const releases: (() => void | Promise<void>)[] = [];
 let master: Desk;

@@ -14,10 +14,9 @@ const idOf = (node: Node) => node.status().id;
 async function start(count: number) {
   const network = memoryNetwork({ clock: systemClock(), random: systemRandom() });
   const transport: NodeLayers["transport"] = ({ privateKey }) => network.transport(identityFromSeed(privateKey).id);
-  const base = prescribedHomelab();
   const cluster = await Cluster.builder()
     .facePureRaft("raw")
-    .strategy({ ...base, name: "patient", consensus: { ...base.consensus, electionTimeoutMs: 500 } })
+    .strategy(prescribedHomelab())
     .topology(cluster3mnw())
     .nodes(count)
     .nodeOptions({ layers: { transport } })

@@ -5,13 +5,13 @@ import { addressOf } from "./pod-watch.ts";
 
 const visitorCount = 4;
 const pauseMs = 10;
+const timeoutMs = 1_000;
 
 /** Clients that continuously send requests to ready pods, without retries. */
 export class Visitors {
   answered = 0;
   failed = 0;
   readonly #ready: () => readonly Pod[];
-  readonly #timeoutMs: number;
   /** When each pod answered for the first time, on the monotonic clock. */
   readonly #firstAnswers = new Map<string, number>();
   readonly #visiting: Promise<unknown>;
@@ -20,9 +20,8 @@ export class Visitors {
   #turn = 0;
 
   /** `ready`: the pods that may be sent requests at the moment. */
-  constructor(ready: () => readonly Pod[], timeoutMs = 1_000) {
+  constructor(ready: () => readonly Pod[]) {
     this.#ready = ready;
-    this.#timeoutMs = timeoutMs;
     this.#visiting = Promise.all(Array.from({ length: visitorCount }, () => this.#visit()));
   }
 
@@ -56,12 +55,12 @@ export class Visitors {
 
   #request(url: string): Promise<boolean> {
     return new Promise((resolve) => {
-      const request = get(url, { agent: this.#connections, timeout: this.#timeoutMs }, (response) => {
+      const request = get(url, { agent: this.#connections, timeout: timeoutMs }, (response) => {
         response.resume();
         response.once("end", () => resolve(response.statusCode === 200));
         response.once("error", () => resolve(false));
       });
-      request.once("timeout", () => request.destroy(new Error(`no answer within ${this.#timeoutMs} ms`)));
+      request.once("timeout", () => request.destroy(new Error(`no answer within ${timeoutMs} ms`)));
       request.once("error", () => resolve(false));
     });
   }

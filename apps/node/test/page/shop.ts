@@ -2,10 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { prescribedHomelab } from "@revoada/fabric";
 import { commands } from "../../src/cli/commands.ts";
 import { runCli } from "../../src/cli/run.ts";
-import { type Daemon, Fleet, stablePort, until } from "../../src/demo/fleet.ts";
+import { type Daemon, Fleet, stablePort } from "../../src/demo/fleet.ts";
 import { captureIo } from "../helpers.ts";
 import { program } from "../program.ts";
 
@@ -69,20 +68,15 @@ export class Shop implements AsyncDisposable {
   readonly fleet = new Fleet({
     directory: this.#directory,
     size: 5,
-    strategy: join(this.#directory, "strategy.json"),
     extraArguments: ["--processes", "own-user", "--containers", "off"],
     hostOf: (index) => ({ program, detached: false, extraArguments: index === 0 ? this.#faces : [] }),
   });
 
   async start(): Promise<void> {
-    const homelab = prescribedHomelab();
-    const strategy = { ...homelab, name: "patient", consensus: { ...homelab.consensus, electionTimeoutMs: 1000 } };
-    writeFileSync(join(this.#directory, "strategy.json"), JSON.stringify(strategy));
     this.#faces.push("--face", `ui?listen=127.0.0.1:${await stablePort()}`);
     await this.fleet.form();
-    await this.fleet.whole({ alive: 5 });
     // Each machine gets one pod of web, whichever is killed later.
-    await until("five ready nodes", 60_000, async () => (await this.run("get", "nodes")).match(/\bReady\b/g)?.[4]);
+    await this.run("wait", "--nodes", "5");
     await this.apply(files);
     await this.run("systemctl", "start", "mail");
   }
@@ -90,7 +84,7 @@ export class Shop implements AsyncDisposable {
   /** Runs a command on the founder, and returns its output. */
   async run(...words: readonly string[]): Promise<string> {
     const environment = { ...process.env, REVOADA_DATA_DIR: this.fleet.founder.directory };
-    const io = captureIo({ environment, signal: AbortSignal.timeout(30_000) });
+    const io = captureIo({ environment, signal: AbortSignal.timeout(90_000) });
     if ((await runCli(words, commands, io)) !== 0) throw new Error(`revoada ${words.join(" ")}: ${io.err()}`);
     return io.out().trim();
   }

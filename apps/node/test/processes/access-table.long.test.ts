@@ -3,8 +3,9 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { CallersCluster, master } from "./callers-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 
 vi.setConfig({ maxConcurrency: 3 });
 
@@ -148,11 +149,14 @@ const hasClients = ["kubectl", "curl", "supervisorctl", "busctl"].every(
 
 describe.skipIf(whyNoContainers() !== undefined || !hasClients)("on a running cluster", () => {
   let cluster: CallersCluster;
-  beforeAll(async () => {
-    cluster = new CallersCluster();
-    await cluster.start();
-  }, 240_000);
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  sharesCluster({
+    start: async () => {
+      cluster = new CallersCluster();
+      await cluster.start();
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   const cells = rows.flatMap(([listener = "", action = "", ...answers]) =>
     answers.map((answer, column) => ({ listener, action, caller: header[column + 2] ?? "", answer })),

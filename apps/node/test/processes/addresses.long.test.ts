@@ -4,10 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type AddressOrder, type AddressReport, toPlain } from "@revoada/host/client";
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { connectNode, type NodeClient } from "../../src/client.ts";
+import { describe, expect, test } from "vitest";
+import { type NodeClient } from "../../src/client.ts";
 import { program } from "../program.ts";
-import { loggedFaults } from "./logged-faults.ts";
+import { logsOn, nodeOn } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { untilReady } from "./test-node.ts";
 
 const names = ["a", "b", "c"] as const;
 type Name = (typeof names)[number] | "d";
@@ -18,7 +20,6 @@ const taken = "192.0.2.103";
 const front = "198.51.100.100";
 const frontWitness = "198.51.100.1";
 const addressOf = (name: Name) => `192.0.2.${11 + "abcd".indexOf(name)}`;
-const soon = <T>(look: () => T) => expect.poll(look, { timeout: 40_000, interval: 200 });
 
 /** `a` has containers and processes, `b` and the worker `d` only processes, and `c` no runtime. The desk is their switch, gateway and client. */
 let machines: Record<Name | "desk", Machine>;
@@ -29,9 +30,8 @@ const get = (address: string) => desk(`curl -sS -m 1 http://${address}/`);
 const revoada = (name: Name, ...words: string[]) =>
   machines[name].run(...program, ...words, "--data-dir", machines[name].dataDirectory);
 
-async function ask<T>(work: (node: NodeClient) => Promise<T>, name = [...running][0] as Name): Promise<T> {
-  await using node = await connectNode(machines[name].dataDirectory);
-  return await work(node);
+function ask<T>(work: (node: NodeClient) => Promise<T>, name = [...running][0] as Name): Promise<T> {
+  return nodeOn(machines[name]).ask(work);
 }
 const set = (order: AddressOrder) => ask((node) => node.control.call("address.set", toPlain(order)));
 const list = async (name?: Name) =>
@@ -66,20 +66,24 @@ const carriers = (address: string): Name[] =>
 /** Waits for a holder that all running nodes know, and that has recorded its witness. */
 async function holderOf(address: string): Promise<Name> {
   for (const name of running)
-    await soon(async () => {
-      const { holder, witnesses, problem } = (await lineOf(address, name)) ?? {};
-      return { isOnLink: holder === carriers(address).join(), witnesses, problem };
-    }).toEqual({ isOnLink: true, witnesses: ["192.0.2.1"] });
+    await expect
+      .poll(async () => {
+        const { holder, witnesses, problem } = (await lineOf(address, name)) ?? {};
+        return { isOnLink: holder === carriers(address).join(), witnesses, problem };
+      })
+      .toEqual({ isOnLink: true, witnesses: ["192.0.2.1"] });
   return carriers(address)[0] as Name;
 }
 
 async function untilMoved(address: string, from: Name): Promise<void> {
   let most = 0;
-  await soon(() => {
-    most = Math.max(most, carriers(address).length);
-    return carriers(address).filter((name) => name !== from);
-  }).toHaveLength(1);
-  expect(most).toBeLessThan(2);
+  await expect
+    .poll(() => {
+      most = Math.max(most, carriers(address).length);
+      return carriers(address).filter((name) => name !== from);
+    })
+    .toHaveLength(1);
+  expect(most, "two holders").toBeLessThan(2);
 }
 
 async function boot(name: Name): Promise<void> {
@@ -99,7 +103,7 @@ async function up(name: Name, ...flags: string[]): Promise<void> {
     ...["--containers", name === "a" ? machines.a.socket : "off", "--processes", name === "c" ? "off" : "own-user"],
     ...["--address-hook", join(directory, "hook"), "--resolv-conf", join(directory, "resolv.conf")],
   ]);
-  await soon(() => ask((node) => node.status(), name)).toBeDefined();
+  await nodeOn(machines[name]).status();
   running.add(name);
 }
 
@@ -112,24 +116,14 @@ async function kill(name: Name): Promise<void> {
   await machines[name].powerOff();
 }
 
-async function untilWhole(): Promise<void> {
-  for (const name of names) await soon(() => desk(`curl -ksS -m 1 https://${addressOf(name)}:6443/readyz`)).toBe("ok");
-  for (const name of names)
-    await soon(async () => (await ask((node) => node.status(), name)).members.map(({ replica }) => replica)).toEqual([
-      "voter",
-      "voter",
-      "voter",
-    ]);
-}
+const untilWhole = () => untilReady(...names.map((name) => nodeOn(machines[name])));
 
 /** Checks the certificate too. */
 const askApi = () => desk(`curl -sS -m 1 --cacert ${directory}/ca.pem https://${api}:6443/livez`);
 
-describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"))(
-  "floating addresses",
-  { timeout: 120_000 },
-  () => {
-    beforeAll(async () => {
+describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"))("floating addresses", () => {
+  sharesCluster({
+    start: async () => {
       directory = mkdtempSync(join(tmpdir(), "revoada-addresses-"));
       const machine = (name: string) => new Machine(join(directory, name));
       machines = { a: machine("a"), b: machine("b"), c: machine("c"), d: machine("d"), desk: machine("desk") };
@@ -140,187 +134,178 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       await desk(`ip link add hub address 02:00:00:00:00:01 up type bridge
       ip address add 192.0.2.1/24 dev hub; ip address add ${taken}/32 dev hub`);
       await Promise.all(names.map(boot));
-    }, 120_000);
-
-    test("three machines form a cluster", async () => {
-      await up("a", "--bootstrap");
-      await Promise.all(names.slice(1).map((name) => up(name, "--join", join(machines.a.dataDirectory, "join-token"))));
-      await untilWhole();
-    });
-
-    afterEach(async ({ task }) => {
-      if (task.result?.state !== "fail") return;
-      for (const name of running) {
-        const log = readFileSync(join(directory, name, "revoada.log"), "utf8")
-          .split("\n")
-          .slice(-25)
-          .join("\n");
-        process.stderr.write(`${name}: ${JSON.stringify(await list(name).catch(String))}\n${log}\n`);
-      }
-    });
-
-    afterAll(async () => {
+    },
+    logs: () => logsOn(machines),
+    stop: async () => {
       for (const machine of Object.values(machines)) await machine[Symbol.asyncDispose]();
-      const faults = loggedFaults(...Object.values(machines).map((one) => join(one.directory, "revoada.log")));
       rmSync(directory, { recursive: true, force: true });
-      expect(faults).toEqual([]);
-    });
+    },
+  });
 
-    test("a pool that overlaps a node is refused and changes nothing", async () => {
-      await expect(set({ pool: ["192.0.2.13-192.0.2.20"], loadBalancer: false })).rejects.toThrow(
-        "overlaps the node address 192.0.2.13",
-      );
-      expect(await list()).toMatchObject({ pool: [], loadBalancer: true });
-    });
+  test("three machines form a cluster", async () => {
+    await up("a", "--bootstrap");
+    await Promise.all(names.slice(1).map((name) => up(name, "--join", join(machines.a.dataDirectory, "join-token"))));
+    await untilWhole();
+  });
 
-    test("the API, a container and a process answer at addresses of the pool", async () => {
-      await revoada("a", "address", "set", "--pool", `${api}-${taken}`);
-      const page = "mkdir /www; echo -n container >/www/index.html; exec httpd -f -p 8080 -h /www";
-      await apply("Pod", "box", { containers: [{ name: "main", image: testImage, command: ["sh", "-c", page] }] });
-      await runEcho("echo", "b");
-      await expose("web", "box");
-      await expose("local", "echo", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
-      await expose("late", "echo", { loadBalancerIP: taken, loadBalancerSourceRanges: ["192.0.2.1/32"] });
-      const kubeconfig = await ask((node) => node.kubeconfig());
-      expect(/server: "?([^\s"]+)/.exec(kubeconfig)?.[1]).toBe(`https://${api}:6443`);
-      writeFileSync(join(directory, "ca.pem"), /authority-data: "?([^\s"]+)/.exec(kubeconfig)?.[1] ?? "", "base64");
-      await soon(askApi).toBe("ok");
-      await soon(() => get(web)).toBe("container");
-      await soon(() => get(local)).toBe("192.0.2.1");
-      expect(await holderOf(local)).toBe("b");
-      for (const name of names)
-        expect((await ask((node) => node.status(), name)).advertise).toEqual([`${addressOf(name)}:7400`]);
-    });
+  test("a pool that overlaps a node is refused and changes nothing", async () => {
+    await expect(set({ pool: ["192.0.2.13-192.0.2.20"], loadBalancer: false })).rejects.toThrow(
+      "overlaps the node address 192.0.2.13",
+    );
+    expect(await list()).toMatchObject({ pool: [], loadBalancer: true });
+  });
 
-    test("a Service that has no pod anywhere does not move the address that it shares", async () => {
-      await holderOf(api);
-      const moves = () => readFileSync(join(directory, "hook.log"), "utf8").split(api).length;
-      const before = moves();
-      await expose("early", "none", { loadBalancerIP: api, externalTrafficPolicy: "Local" });
-      await soon(async () => (await lineOf(api))?.problem).toContain("default/early has no ready pod");
-      await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "early" }));
-      await holderOf(api);
-      expect(moves()).toBe(before);
-    });
+  test("the API, a container and a process answer at addresses of the pool", async () => {
+    await revoada("a", "address", "set", "--pool", `${api}-${taken}`);
+    const page = "mkdir /www; echo -n container >/www/index.html; exec httpd -f -p 8080 -h /www";
+    await apply("Pod", "box", { containers: [{ name: "main", image: testImage, command: ["sh", "-c", page] }] });
+    await runEcho("echo", "b");
+    await expose("web", "box");
+    await expose("local", "echo", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
+    await expose("late", "echo", { loadBalancerIP: taken, loadBalancerSourceRanges: ["192.0.2.1/32"] });
+    const kubeconfig = await ask((node) => node.kubeconfig());
+    expect(/server: "?([^\s"]+)/.exec(kubeconfig)?.[1]).toBe(`https://${api}:6443`);
+    writeFileSync(join(directory, "ca.pem"), /authority-data: "?([^\s"]+)/.exec(kubeconfig)?.[1] ?? "", "base64");
+    await expect.poll(askApi).toBe("ok");
+    await expect.poll(() => get(web)).toBe("container");
+    await expect.poll(() => get(local)).toBe("192.0.2.1");
+    expect(await holderOf(local)).toBe("b");
+    for (const name of names)
+      expect((await ask((node) => node.status(), name)).advertise).toEqual([`${addressOf(name)}:7400`]);
+  });
 
-    test("an address that another host has is reported, and taken once it is free", async () => {
-      await soon(() => revoada("a", "address", "list")).toContain(`${taken} is in use by the host 02:00:00:00:00:01`);
-      expect(carriers(taken)).toEqual([]);
-      await desk(`ip address delete ${taken}/32 dev hub; ip address add 192.0.2.2/24 dev hub`);
-      await soon(() => get(taken)).toMatch(/^192/);
-      // 28 is a timeout, for which curl has several messages.
-      await expect(desk(`curl -sS -m 0.5 --interface 192.0.2.2 http://${taken}/`)).rejects.toThrow("curl: (28)");
-      await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "late" }));
-      await soon(() => carriers(taken)).toEqual([]);
-    });
+  test("a Service that has no pod anywhere does not move the address that it shares", async () => {
+    await holderOf(api);
+    const moves = () => readFileSync(join(directory, "hook.log"), "utf8").split(api).length;
+    const before = moves();
+    await expose("early", "none", { loadBalancerIP: api, externalTrafficPolicy: "Local" });
+    await expect.poll(async () => (await lineOf(api))?.problem).toContain("default/early has no ready pod");
+    await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "early" }));
+    await holderOf(api);
+    expect(moves()).toBe(before);
+  });
 
-    test("a clean restart refuses no connection, and an address that must stay with its pod does", async () => {
-      const holder = await holderOf(api);
-      const urls = `https://${api}:6443/livez http://${web}/ http://${local}/`;
-      await machines.desk.startService("visitor", [
-        "sh",
-        "-c",
-        `for i in $(seq 2000); do curl -ksS -m 3 ${urls}; sleep 0.05; done`,
-      ]);
-      for (const name of new Set([holder, "b"] as const)) {
-        await machines[name].signalService("revoada", "TERM");
-        await untilExited(name);
-        expect(carriers(api)).toEqual([expect.not.stringMatching(name)]);
-        expect(carriers(local)).toEqual(["b"]);
-        await up(name);
-        await untilWhole();
-      }
-      await machines.desk.signalService("visitor", "TERM");
-      const visits = readFileSync(join(directory, "desk", "visitor.log"), "utf8");
-      expect(visits).toContain("okcontainer192.0.2.1");
-      expect(visits.match(/curl: \(7\).*/g)).toBeNull();
-      expect(readFileSync(join(directory, "hook.log"), "utf8")).toMatch(
-        new RegExp(`${holder} release ${api} eth0.* acquire ${api} eth0`, "s"),
-      );
-    });
+  test("an address that another host has is reported, and taken once it is free", async () => {
+    await expect
+      .poll(() => revoada("a", "address", "list"))
+      .toContain(`${taken} is in use by the host 02:00:00:00:00:01`);
+    expect(carriers(taken)).toEqual([]);
+    await desk(`ip address delete ${taken}/32 dev hub; ip address add 192.0.2.2/24 dev hub`);
+    await expect.poll(() => get(taken)).toMatch(/^192/);
+    // 28 is a timeout, for which curl has several messages.
+    await expect(desk(`curl -sS -m 0.5 --interface 192.0.2.2 http://${taken}/`)).rejects.toThrow("curl: (28)");
+    await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name: "late" }));
+    await expect.poll(() => carriers(taken)).toEqual([]);
+  });
 
-    test("a holder that is cut off has let go before another takes over", async () => {
-      const holder = await holderOf(api);
-      // Its link keeps the carrier, and the desk still answers ARP on it.
-      await desk(`ip link set to-${holder} nomaster`);
-      await untilMoved(api, holder);
-      await desk(`ip link set to-${holder} master hub`);
-      await soon(askApi).toBe("ok");
+  test("a clean restart refuses no connection, and an address that must stay with its pod does", async () => {
+    const holder = await holderOf(api);
+    const urls = `https://${api}:6443/livez http://${web}/ http://${local}/`;
+    await machines.desk.startService("visitor", [
+      "sh",
+      "-c",
+      `for i in $(seq 2000); do curl -ksS -m 3 ${urls}; sleep 0.05; done`,
+    ]);
+    for (const name of new Set([holder, "b"] as const)) {
+      await machines[name].signalService("revoada", "TERM");
+      await untilExited(name);
+      // The next holder first asks the network whether the address is free.
+      expect(carriers(api)).not.toContain(name);
+      await untilMoved(api, name);
+      expect(carriers(local)).toEqual(["b"]);
+      await up(name);
       await untilWhole();
-    });
+    }
+    await machines.desk.signalService("visitor", "TERM");
+    const visits = readFileSync(join(directory, "desk", "visitor.log"), "utf8");
+    expect(visits).toContain("okcontainer192.0.2.1");
+    expect(visits.match(/curl: \(7\).*/g)).toBeNull();
+    expect(readFileSync(join(directory, "hook.log"), "utf8")).toMatch(
+      new RegExp(`${holder} release ${api} eth0.* acquire ${api} eth0`, "s"),
+    );
+  });
 
-    test("a holder that reaches the gateway but not the cluster gives way to the majority", async () => {
-      const holder = await holderOf(api);
-      const rules = "type filter hook input priority 0; tcp dport 7400 drop; tcp sport 7400 drop;";
-      await machines[holder].run("nft", `table ip cut { chain input { ${rules} }; }`);
-      await untilMoved(api, holder);
-      await machines[holder].run("nft", "delete table ip cut");
-      await untilWhole();
-    });
+  test("a holder that is cut off has let go before another takes over", async () => {
+    const holder = await holderOf(api);
+    // Its link keeps the carrier, and the desk still answers ARP on it.
+    await desk(`ip link set to-${holder} nomaster`);
+    await untilMoved(api, holder);
+    await desk(`ip link set to-${holder} master hub`);
+    await expect.poll(askApi).toBe("ok");
+    await untilWhole();
+  });
 
-    test("the address moves when its machine dies, and stays when the quorum is lost next", async () => {
-      await kill(await holderOf(api));
-      await soon(askApi).toBe("ok");
-      const holder = await holderOf(api);
-      await kill([...running].find((name) => name !== holder) as Name);
-      await soon(async () => (await lineOf(api))?.problem).toContain("without a quorum");
-      // For longer than any lifetime.
-      expect(await desk(`arping -b -c 5 -I hub ${api}`)).toContain("Received 5 response");
-      await Promise.all(names.filter((name) => name !== holder).map((name) => boot(name).then(() => up(name))));
-      await untilWhole();
-      expect(await holderOf(api)).toBe(holder);
-    });
+  test("a holder that reaches the gateway but not the cluster gives way to the majority", async () => {
+    const holder = await holderOf(api);
+    const rules = "type filter hook input priority 0; tcp dport 7400 drop; tcp sport 7400 drop;";
+    await machines[holder].run("nft", `table ip cut { chain input { ${rules} }; }`);
+    await untilMoved(api, holder);
+    await machines[holder].run("nft", "delete table ip cut");
+    await untilWhole();
+  });
 
-    test("a leave that is refused moves no address", async () => {
-      const holder = await holderOf(api);
-      await expect(ask((node) => node.leave(), holder)).rejects.toThrow("let another node join first");
-      expect(carriers(api)).toEqual([holder]);
-    });
+  test("the address moves when its machine dies, and stays when the quorum is lost next", async () => {
+    await kill(await holderOf(api));
+    await expect.poll(askApi).toBe("ok");
+    const holder = await holderOf(api);
+    await kill([...running].find((name) => name !== holder) as Name);
+    await expect.poll(async () => (await lineOf(api))?.problem).toContain("without a quorum");
+    // For longer than any lifetime.
+    expect(await desk(`arping -b -c 5 -I hub ${api}`)).toContain("Received 5 response");
+    await Promise.all(names.filter((name) => name !== holder).map((name) => boot(name).then(() => up(name))));
+    await untilWhole();
+    expect(await holderOf(api)).toBe(holder);
+  });
 
-    test("a worker holds the address that follows its pod, and keeps nothing when it leaves", async () => {
-      await boot("d");
-      await up("d", "--join", await ask((node) => node.createToken({ role: "worker" })));
-      await runEcho("edge", "d");
-      await expose("local", "edge", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
-      await soon(async () => (await lineOf(local))?.holder).toBe("d");
-      await soon(() => get(local)).toBe("192.0.2.1");
-      await ask((node) => node.leave(), "d");
-      await untilExited("d");
-      expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
-      expect(carriers(local)).not.toEqual([]);
-    });
+  test("a leave that is refused moves no address", async () => {
+    const holder = await holderOf(api);
+    await expect(ask((node) => node.leave(), holder)).rejects.toThrow("let another node join first");
+    expect(carriers(api)).toEqual([holder]);
+  });
 
-    test("a pool on a network that no node has fails health on every node", async () => {
-      running.delete("d");
-      for (const name of ["web", "local"])
-        await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name }));
-      await set({ pool: [front], witness: frontWitness });
-      for (const name of names)
-        await soon(() => healthOf(name)).toMatch(/^false no node can hold .*no link is in the subnet/);
-    });
+  test("a worker holds the address that follows its pod, and keeps nothing when it leaves", async () => {
+    await boot("d");
+    await up("d", "--join", await ask((node) => node.createToken({ role: "worker" })));
+    await runEcho("edge", "d");
+    await expose("local", "edge", { loadBalancerIP: local, externalTrafficPolicy: "Local" });
+    await expect.poll(async () => (await lineOf(local))?.holder).toBe("d");
+    await expect.poll(() => get(local)).toBe("192.0.2.1");
+    await ask((node) => node.leave(), "d");
+    await untilExited("d");
+    expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
+    expect(carriers(local)).not.toEqual([]);
+  });
 
-    test("on a second network, a dead witness moves no address, and a cut that keeps the carrier does", async () => {
-      await desk("ip link add front up type bridge");
-      for (const [at, name] of names.entries()) {
-        const cable = `ip link add front-${name} master front up type veth peer eth1 netns ${machines[name].pid}`;
-        execFileSync("nsenter", [`--target=${machines.desk.pid}`, "--net", ...cable.split(" ")]);
-        await machines[name].run("sh", "-ec", `ip link set eth1 up; ip address add 198.51.100.${11 + at}/24 dev eth1`);
-      }
-      const witness = (verb: string) => desk(`ip address ${verb} ${frontWitness}/24 dev front`);
-      await witness("add");
-      await soon(async () => (await lineOf(front))?.witnesses).toEqual([frontWitness]);
-      await soon(() => healthOf("a")).toBe("true");
-      const holder = carriers(front)[0] as Name;
+  test("a pool on a network that no node has fails health on every node", async () => {
+    running.delete("d");
+    for (const name of ["web", "local"])
+      await ask((node) => node.face.delete({ kind: "Service", namespace: "default", name }));
+    await set({ pool: [front], witness: frontWitness });
+    for (const name of names)
+      await expect.poll(() => healthOf(name)).toMatch(/^false no node can hold .*no link is in the subnet/);
+  });
 
-      await witness("delete");
-      await soon(() => healthOf("a")).toMatch(/^true .*the witness .* does not answer on eth1/);
-      expect(carriers(front)).toEqual([holder]);
-      await witness("add");
-      await soon(() => healthOf("a")).toBe("true");
+  test("on a second network, a dead witness moves no address, and a cut that keeps the carrier does", async () => {
+    await desk("ip link add front up type bridge");
+    for (const [at, name] of names.entries()) {
+      const cable = `ip link add front-${name} master front up type veth peer eth1 netns ${machines[name].pid}`;
+      execFileSync("nsenter", [`--target=${machines.desk.pid}`, "--net", ...cable.split(" ")]);
+      await machines[name].run("sh", "-ec", `ip link set eth1 up; ip address add 198.51.100.${11 + at}/24 dev eth1`);
+    }
+    const witness = (verb: string) => desk(`ip address ${verb} ${frontWitness}/24 dev front`);
+    await witness("add");
+    await expect.poll(async () => (await lineOf(front))?.witnesses).toEqual([frontWitness]);
+    await expect.poll(() => healthOf("a")).toBe("true");
+    const holder = carriers(front)[0] as Name;
 
-      await desk(`ip link set front-${holder} nomaster`);
-      await soon(() => desk(`curl -ksS -m 1 https://${front}:6443/livez`)).toBe("ok");
-      await soon(() => carriers(front)).not.toContain(holder);
-    });
-  },
-);
+    await witness("delete");
+    await expect.poll(() => healthOf("a")).toMatch(/^true .*the witness .* does not answer on eth1/);
+    expect(carriers(front)).toEqual([holder]);
+    await witness("add");
+    await expect.poll(() => healthOf("a")).toBe("true");
+
+    await desk(`ip link set front-${holder} nomaster`);
+    await expect.poll(() => desk(`curl -ksS -m 1 https://${front}:6443/livez`)).toBe("ok");
+    await expect.poll(() => carriers(front)).not.toContain(holder);
+  });
+});

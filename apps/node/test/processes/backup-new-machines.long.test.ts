@@ -3,10 +3,12 @@ import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { expect, test, vi } from "vitest";
-import { addresses, ContainerCluster, type NodeName, patienceMs } from "./container-cluster.ts";
+import { expect, test } from "vitest";
+import { addresses, ContainerCluster, type NodeName } from "./container-cluster.ts";
+import { workspace } from "./daemons.ts";
 import { canRunDatabase, postgres } from "./database-cluster.ts";
-import { revoada, workspace } from "./revoada.ts";
+import { watchLogs } from "./logs.ts";
+import { eventually } from "./waiting.ts";
 
 const hasPrograms = canRunDatabase && ["restic", "nomad"].every((name) => !spawnSync(name, ["--help"]).error);
 const obstacle = whyNoContainers() ?? (hasPrograms ? undefined : "needs PostgreSQL, kubectl, restic and nomad");
@@ -14,7 +16,6 @@ if (obstacle !== undefined) process.stderr.write(`SKIPPED: the restore on new ma
 
 const image = "revoada.internal/shop:1";
 const floating = "192.0.2.100";
-const eventually = { timeout: 60_000, interval: 500 };
 const job = `job "clerk" {
   group "g" {
     task "t" {
@@ -67,6 +68,7 @@ class Site extends ContainerCluster {
     super();
     this.#prefix = prefix;
     this.#folder = folder;
+    watchLogs(() => this.nodeLogs());
   }
 
   override up(name: NodeName, ...flags: readonly string[]): Promise<void> {
@@ -75,9 +77,7 @@ class Site extends ContainerCluster {
   }
 
   async run(line: string, node: NodeName = "a"): Promise<string> {
-    const finished = await revoada(...line.split(" "), "--data-dir", this[node].dataDirectory);
-    expect(finished.code, `${line}: ${finished.err}`).toBe(0);
-    return finished.out;
+    return (await this.node(node).run(line)).out;
   }
 
   kubectl(...words: readonly string[]): Promise<string> {
@@ -107,20 +107,20 @@ async function fillAndBackUp(folder: string, repository: string): Promise<number
   await old.run(`image import ${folder}/image.tar`);
   writeFileSync(join(folder, "job.hcl"), job);
   await old.run(`content add ${folder}/job.hcl`);
-  await expect.poll(() => old.run("kubeconfig"), eventually).toContain(floating);
+  await expect.poll(() => old.run("kubeconfig")).toContain(floating);
   writeFileSync(join(folder, "kubeconfig"), await old.run("kubeconfig"));
-  await expect.poll(() => old.kubectl("label", "node", "old-c", "disk=fast"), eventually).toContain("labeled");
+  await expect.poll(() => old.kubectl("label", "node", "old-c", "disk=fast")).toContain("labeled");
   await old.kubectl("create", "secret", "generic", "db", "--from-literal=password=example");
   await old.apply(database(), { apiVersion: "v1", kind: "Ledger", metadata: { name: "large" }, large });
   await old.a.run("sh", "-c", `cd ${old.a.dataDirectory}/faces/nomad; cp ca.pem bootstrap-token ${folder}`);
   await old.nomad("acl", "bootstrap", join(folder, "bootstrap-token"));
   await old.nomad("job", "run", "-detach", join(folder, "job.hcl"));
-  await expect.poll(() => old.sql("create table rows (id integer primary key)"), eventually).toBe("");
-  await expect.poll(() => old.nomad("job", "allocs", "clerk"), eventually).toMatch(/run +running/);
+  await expect.poll(() => old.sql("create table rows (id integer primary key)")).toBe("");
+  await expect.poll(() => old.nomad("job", "allocs", "clerk")).toMatch(/run +running/);
   const loop = "for id in 1..20000 loop insert into rows values (id); commit; perform pg_sleep(0.005); end loop";
   old.sql(`do $$ begin ${loop}; end $$`).catch(() => undefined);
   const count = async (): Promise<number> => Number(await old.sql("select count(*) from rows"));
-  await expect.poll(count, eventually).toBeGreaterThan(0);
+  await expect.poll(count).toBeGreaterThan(0);
   const acknowledged = await count();
   expect(await old.run(`backup create ${repository}`)).toMatch(/data-db-0 +old-c .* frozen for/);
   expect(await count()).toBeGreaterThan(acknowledged);
@@ -129,7 +129,6 @@ async function fillAndBackUp(folder: string, repository: string): Promise<number
 
 test.skipIf(obstacle !== undefined)(
   "one restore brings a destroyed cluster back on empty machines with other names, for its old credentials",
-  { timeout: 3 * patienceMs },
   async () => {
     const folder = workspace();
     writeFileSync(join(folder, "password"), "correct horse\n");
@@ -144,7 +143,7 @@ test.skipIf(obstacle !== undefined)(
     expect(await site.run(`backup configure ${local}`, "c")).toContain("new-c alone");
     expect(await site.run("backup list")).toBe("no backups\n");
     const isWhole = `select count(*) >= ${acknowledged}, count(*) = max(id) from rows`;
-    await expect.poll(() => site.sql(isWhole), eventually).toBe("t|t\n");
+    await expect.poll(() => site.sql(isWhole), { message: "lost write" }).toBe("t|t\n");
     expect(await site.kubectl("config", "view", "--minify")).toContain(floating);
     expect(await site.kubectl("exec", "db-0", "--", "/bin/sh", "-c", "echo $PASSWORD")).toBe("example\n");
     expect(await site.kubectl("get", "nodes", "-o", "name")).toBe("node/new-a\nnode/new-b\nnode/new-c\n");
@@ -152,12 +151,12 @@ test.skipIf(obstacle !== undefined)(
       const [id = "none"] = /^\w+(?=.* run +running)/m.exec(await site.nomad("job", "allocs", "clerk")) ?? [];
       return site.nomad("alloc", "exec", "-i=false", id, "echo", "here");
     };
-    await expect.poll(askClerk, eventually).toBe("here\n");
+    await expect.poll(askClerk).toBe("here\n");
     expect(await site.run("status")).toContain("NetworkPolicies are not enforced");
     await site.run(`content get job.hcl ${folder}/restored.hcl`, "c");
     expect(readFileSync(join(folder, "restored.hcl"), "utf8")).toBe(job);
     expect((await site.list<{ large: string }>("Ledger"))[0]?.large === large).toBe(true);
     expect(await site.run("credential list")).toContain("admin");
-    await vi.waitFor(() => site.run("health"), eventually);
+    await eventually(() => site.run("health"));
   },
 );

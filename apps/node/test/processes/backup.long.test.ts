@@ -3,14 +3,14 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { join } from "node:path";
 import type { BackupSummary } from "@revoada/backup";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { revoada } from "./cli.ts";
+import { solo } from "./daemons.ts";
 import { DatabaseCluster, type Machine } from "./database-cluster.ts";
-import { revoada } from "./revoada.ts";
+import { untilReady } from "./test-node.ts";
 
 const canRun = process.getuid?.() === 0 && spawnSync("restic", ["version"]).status === 0;
 if (!canRun) process.stderr.write("SKIPPED: backups need root and restic\n");
-vi.setConfig({ testTimeout: 240_000 });
 
-const eventually = { timeout: 45_000, interval: 200 };
 const password = "correct-horse-battery";
 const shell = (script: string, cwd: string): string => execFileSync("sh", ["-ec", script], { cwd, encoding: "utf8" });
 
@@ -39,7 +39,7 @@ class Site extends DatabaseCluster {
     rmSync(join(this.folder, "held"), { force: true });
     writeFileSync(join(this.folder, "hold"), words);
     const hold = async (): Promise<void> => {
-      await expect.poll(() => existsSync(join(this.folder, "held")), eventually).toBe(true);
+      await expect.poll(() => existsSync(join(this.folder, "held"))).toBe(true);
       await meanwhile();
       rmSync(join(this.folder, "hold"));
     };
@@ -70,7 +70,7 @@ class Site extends DatabaseCluster {
     ];
     writeFileSync(join(this.folder, "ticker.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     await master.run(`apply -f ${this.folder}/ticker.json`);
-    await expect.poll(async () => (await master.run("get pod ticker")).out, eventually).toContain("Running");
+    await expect.poll(async () => (await master.run("get pod ticker")).out).toContain("Running");
   }
 
   async node(name: string): Promise<Machine> {
@@ -85,7 +85,7 @@ async function volumeOf(master: Machine): Promise<string> {
 }
 
 const ticksIn = (volume: string): number => statSync(join(volume, "ticks")).size;
-const untilTicks = (volume: string) => expect.poll(() => ticksIn(volume), eventually).toBeGreaterThan(ticksIn(volume));
+const untilTicks = (volume: string) => expect.poll(() => ticksIn(volume)).toBeGreaterThan(ticksIn(volume));
 
 async function listed(master: Machine): Promise<readonly BackupSummary[]> {
   return JSON.parse((await master.run("backup list -o json")).out).backups;
@@ -100,9 +100,9 @@ async function threeMastersAndWorker(site: Site) {
   const b = await site.node("b");
   const c = await site.node("c");
   const worker = await site.node("w");
-  await a.up(...site.founding("homelab"));
+  await a.up("--bootstrap");
   await Promise.all([site.join(b, a), site.join(c, a)]);
-  await site.settled(a, b, c);
+  await untilReady(a, b, c);
   await worker.up("--join", JSON.parse((await a.run("token create --role worker -o json")).out).token);
   return { a, b, c, worker };
 }
@@ -123,7 +123,7 @@ test.skipIf(!canRun)(
     writeFileSync(join(site.folder, "bin/du"), `#!/bin/sh\necho ${2 ** 40}`, { mode: 0o755 });
     const whileFrozen = async (): Promise<void> => {
       const ticks = ticksIn(volume);
-      const { uptimeMs } = await worker.until(() => true);
+      const { uptimeMs } = await worker.status();
       expect((await b.run("backup create", 6)).err).toContain("a backup on a is running");
       await worker.until((status) => status.uptimeMs > uptimeMs + 6_500);
       expect(ticksIn(volume)).toBe(ticks);
@@ -158,13 +158,13 @@ test.skipIf(!canRun)(
     expect(await (await fetch(`http://${admin}/metrics`)).text()).toContain("revoada_backup_failed 1");
 
     await worker.up();
-    await site.settled(a, b, c, worker);
+    await untilReady(a, b, c, worker);
     rmSync(join(volume, "odd"), { recursive: true });
     await a.run("backup restore latest --claim data --replace");
-    expect(shell(describeOddFiles, await volumeOf(a))).toBe(files);
+    expect(shell(describeOddFiles, await volumeOf(a)), "lost write").toBe(files);
     await untilTicks(await volumeOf(a));
 
-    const before = (await b.until(() => true)).backup?.success?.id;
+    const before = (await b.status()).backup?.success?.id;
     await site.holding(
       "manifest.json",
       () => revoada("backup", "configure", "--schedule", "@every 1s", "--data-dir", b.directory),
@@ -181,8 +181,8 @@ test.skipIf(!canRun)(
 test.skipIf(!canRun)("a restore changes nothing until it has read all, and can be repeated", async () => {
   const site = new Site();
   const a = await site.node("a");
-  await a.up(...site.founding("solo"));
-  await site.settled(a);
+  await a.up(...solo);
+  await untilReady(a);
   const hooks = {
     "revoada.dev/backup-before": "cp /data/source /data/dump",
     "revoada.dev/backup-after": '["rm", "-f", "/data/dump"]',
@@ -192,7 +192,7 @@ test.skipIf(!canRun)("a restore changes nothing until it has read all, and can b
   const locks = () => readdirSync(join(site.folder, "repository/locks")).filter((name) => name.length === 64);
   const flags = ["--no-cache", "--repo=repository", "--password-file=password"];
   const other = spawn("restic", ["backup", "--stdin", ...flags], { cwd: site.folder });
-  await expect.poll(locks, eventually).toHaveLength(1);
+  await expect.poll(locks).toHaveLength(1);
   other.kill("SIGKILL");
   expect((await a.run("backup create", 1)).err).toMatch(/backup-before of pod default\/ticker failed.*No such file/);
   shell("head -c 3000000 /dev/urandom >source; chmod 644 source", volume);
@@ -222,11 +222,11 @@ test.skipIf(!canRun)("a restore changes nothing until it has read all, and can b
     () => a.daemon.kill(),
   );
   await a.up();
-  await site.settled(a);
+  await untilReady(a);
   expect(await volumeOf(a)).toBe(volume);
   expect((await a.run("backup restore latest --replace")).out).toContain(`stays in ${volume}`);
   const restored = await volumeOf(a);
-  expect(readFileSync(join(restored, "dump")).equals(readFileSync(join(volume, "source")))).toBe(true);
+  expect(readFileSync(join(restored, "dump")).equals(readFileSync(join(volume, "source"))), "lost write").toBe(true);
   await untilTicks(restored);
   expect(readdirSync(join(volume, ".."))).toHaveLength(2);
   expect((await a.run("credential list -o json")).out).toBe(credentials);

@@ -1,10 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { program } from "../program.ts";
-import { patientStrategy } from "./revoada.ts";
+import { logsOn } from "./container-cluster.ts";
+import type { Logs } from "./logs.ts";
 
 export const master = "192.0.2.1";
 const addresses = { master, worker: "192.0.2.2", standby: "192.0.2.3", outside: "192.0.2.4" };
@@ -13,7 +14,6 @@ const node = `${process.execPath} --conditions=@revoada/source`;
 /** Shell functions for every script. `kube` sends a placeholder for a missing token, or kubectl would ask for a password. */
 const functions = `
 revoada() { ${program.join(" ")} "$@"; }
-eventually() { for try in $(seq 120); do "$@" >/dev/null 2>&1 && return; sleep 0.5; done; "$@"; }
 kube() { kubectl --server https://${master}:6443 --insecure-skip-tls-verify --cache-dir "" --token "\${KUBE_TOKEN:-none}" "$@"; }
 nomad_api() { curl -fsSk -H "X-Nomad-Token: $NOMAD_TOKEN" "https://${master}:4646/v1/$1" -d "$2"; }
 secret_id() { sed 's/.*"SecretID": *"\\([^"]*\\)".*/\\1/'; }
@@ -90,6 +90,12 @@ export class CallersCluster implements AsyncDisposable {
     return made;
   }
 
+  /** Without the worker's refused writes, which are asked for here. */
+  nodeLogs(): Logs {
+    const logs = Object.entries(logsOn(this.#machines));
+    return Object.fromEntries(logs.map(([name, text]) => [name, text.replaceAll(/^.*refused a write.*\n/gm, "")]));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(Object.values(this.#machines).map((machine) => machine[Symbol.asyncDispose]()));
     rmSync(this.#directory, { recursive: true, force: true });
@@ -135,9 +141,9 @@ export class CallersCluster implements AsyncDisposable {
     this.#masterId = await this.#run(
       "master",
       `(umask 077; echo example >password)
-      ${program.join(" ")} up --bootstrap --strategy ${patientStrategy(this.#directory, "solo")} --name master --listen ${master}:7400 --processes on --containers off \\
-        --admin-listen 127.0.0.1:7401 --registry 127.0.0.1:5000 ${faces.map((face) => `--face '${face}'`).join(" ")} >~/log 2>&1 &
-      eventually curl -fsk https://${master}:6443/readyz
+      ${program.join(" ")} up --bootstrap --strategy solo --name master --listen ${master}:7400 --processes on --containers off \\
+        --admin-listen 127.0.0.1:7401 --registry 127.0.0.1:5000 ${faces.map((face) => `--face '${face}'`).join(" ")} >~/revoada.log 2>&1 &
+      revoada wait >&2
       revoada identity -o json | sed -n 's/.*"node": *"\\([^"]*\\)".*/\\1/p'`,
     );
   }
@@ -146,11 +152,9 @@ export class CallersCluster implements AsyncDisposable {
     const { token } = JSON.parse(await this.#run("master", `revoada token create ${limit} -o json`));
     await this.#run(
       name,
-      `${program.join(" ")} up --join ${token} --name ${name} --listen ${addresses[name]}:7400 --containers off ${flags} >~/log 2>&1 &
-      eventually test -S own/control.sock; eventually revoada get nodes`,
-    ).catch((cause) => {
-      throw new Error(readFileSync(join(this.#machines[name].directory, "log"), "utf8"), { cause });
-    });
+      `${program.join(" ")} up --join ${token} --name ${name} --listen ${addresses[name]}:7400 --containers off ${flags} >~/revoada.log 2>&1 &
+      revoada wait`,
+    );
   }
 
   /** The machine `outside` makes itself an administrator's tokens while it is a member. */
@@ -167,19 +171,20 @@ export class CallersCluster implements AsyncDisposable {
         "master",
         `exec 3>&1 >&2; umask 077
         revoada kubeconfig >kubeconfig
-        for namespace in other pods strict; do eventually kubectl create namespace $namespace; done
+        for namespace in other pods strict; do kubectl create namespace $namespace; done
         kubectl label namespace strict pod-security.kubernetes.io/enforce=baseline
         for namespace in default strict; do kubectl create rolebinding anna -n $namespace --clusterrole edit --user anna; done
         printf '[Service]\\nExecStart=/bin/sleep 900\\n' >web.service
         revoada apply -f web.service; revoada systemctl start web
-        eventually revoada apply -f ${this.#directory}/objects.yaml
-        eventually kubectl exec -n pods caller -- true
+        revoada apply -f ${this.#directory}/objects.yaml
+        kubectl wait -n pods pod/caller --for condition=Ready --timeout 90s
         NOMAD_TOKEN=$(cat node/faces/nomad/bootstrap-token)
         nomad_api acl/bootstrap "{\\"BootstrapSecret\\":\\"$NOMAD_TOKEN\\"}"
         for namespace in team other; do nomad_api namespace "{\\"Name\\":\\"$namespace\\"}"; done
         nomad_api acl/policy/team '{"Name":"team","Rules":"namespace \\"team\\" { policy = \\"write\\" }"}'
         echo "KUBE_TOKEN=$(revoada credential create --user admin --group system:masters); NOMAD_TOKEN=$NOMAD_TOKEN; REGISTRY_TOKEN=$(revoada image token)" >&3
         echo "KUBE_TOKEN=$(revoada credential create --user anna); NOMAD_TOKEN=$(nomad_api acl/token '{"Type":"client","Policies":["team"]}' | secret_id)" >&3
+        timeout 90 sh -c 'until kubectl get pods -A | grep -q web.*Running; do sleep 0.3; done'
         kubectl get pods -A --no-headers | awk '/web/ { print "-n", $1, $2 }' >&3`,
       )
     ).split("\n");

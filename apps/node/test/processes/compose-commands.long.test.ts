@@ -5,11 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildImage, Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { whyNoStandbyVolumes } from "@revoada/standby";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { stringify } from "yaml";
 import { program } from "../program.ts";
-import { loggedFaults } from "./logged-faults.ts";
-import { patientStrategy } from "./revoada.ts";
+import { logsOn } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 8 });
 
@@ -20,8 +21,6 @@ const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: revoada compose ${obstacle}\n`);
 
 const registry = "127.0.0.1:5000";
-const timeout = 600_000;
-const eventually = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: 120_000, interval: 500 });
 const job = (script: string, more: object = {}) => ({ image: testImage, command: ["sh", "-c", script], ...more });
 const server = (script = ":", more: object = {}) => job(`${script}; trap exit TERM; sleep 3600 & wait`, more);
 
@@ -54,34 +53,34 @@ function project(name: string) {
   return { start, sh, write, pods };
 }
 
-describe.skipIf(obstacle !== undefined)("revoada compose", { timeout, concurrent: true }, () => {
-  beforeAll(async () => {
-    machine = new Machine(mkdtempSync(join(tmpdir(), "revoada-compose-")));
-    const { directory, socket, dataDirectory } = machine;
-    await machine.powerOn();
-    const { sh } = project("bin");
-    writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${program.join(" ")} "$@"`, { mode: 0o755 });
-    await sh(`ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0
+describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true }, () => {
+  sharesCluster({
+    start: async () => {
+      machine = new Machine(mkdtempSync(join(tmpdir(), "revoada-compose-")));
+      const { directory, socket, dataDirectory } = machine;
+      await machine.powerOn();
+      const { sh } = project("bin");
+      writeFileSync(join(directory, "bin/revoada"), `#!/bin/sh\nexec ${program.join(" ")} "$@"`, { mode: 0o755 });
+      await sh(`ip link add eth0 up type veth peer other; ip link set other up; ip address add 192.0.2.11/24 dev eth0
       mkdir /run/containerd; ln -s ${socket} /run/containerd/containerd.sock`);
-    await machine.startContainerd();
-    const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
-    await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
-    const flags = `--bootstrap --topology solo --strategy ${patientStrategy(directory, "solo")} --name attic --listen 192.0.2.11:7400`;
-    await machine.startService("revoada", [
-      ...program,
-      "up",
-      ...flags.split(" "),
-      "--face=kubernetes",
-      `--data-dir=${dataDirectory}`,
-    ]);
-    await eventually(() => sh("revoada kubeconfig >~/admin; k get nodes -o yaml | grep -q 'name: cri'"));
-  }, timeout);
-
-  afterAll(async () => {
-    await machine[Symbol.asyncDispose]();
-    const faults = loggedFaults(join(machine.directory, "revoada.log"));
-    rmSync(machine.directory, { recursive: true });
-    expect(faults).toEqual([]);
+      await machine.startContainerd();
+      const registryProgram = join(import.meta.dirname, "programs/private-registry.ts");
+      await machine.startService("registry", [process.execPath, registryProgram, directory, "5000", "anna:secret"]);
+      const flags = "--bootstrap --topology solo --strategy solo --name attic --listen 192.0.2.11:7400";
+      await machine.startService("revoada", [
+        ...program,
+        "up",
+        ...flags.split(" "),
+        "--face=kubernetes",
+        `--data-dir=${dataDirectory}`,
+      ]);
+      await sh("revoada wait; revoada kubeconfig >~/admin");
+    },
+    logs: () => logsOn({ attic: machine }),
+    stop: async () => {
+      await machine[Symbol.asyncDispose]();
+      rmSync(machine.directory, { recursive: true });
+    },
   });
 
   test("an update restarts only what changed, keeps the settings, and changes nothing if an image is misspelt", async () => {
@@ -170,7 +169,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { timeout, concurrent
     expect(await sh("echo n | script -qec 'revoada compose down -v' /dev/null", 1)).toContain("Delete all data");
     await sh("revoada compose down; k delete configmap revoada-compose");
     expect(await sh("revoada compose up")).toContain("./data is not imported");
-    expect(await inside("cat /data/note")).toBe("new\n");
+    expect(await inside("cat /data/note"), "lost write").toBe("new\n");
     await sh("revoada compose down -v --yes");
     expect(await sh("k get pvc -o name; cat data/note")).toBe("old\n");
   });
@@ -213,7 +212,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { timeout, concurrent
     await sh("revoada compose -p board exec -T app sh -c 'echo saved >>/app.ini'");
     await sh(`${/revoada volume convert.*/.exec(output)?.[0]}; revoada compose up`);
     expect(await sh("echo 3 >app.ini; revoada compose up", 1)).toContain("--abandon ./app.ini");
-    expect(await read()).toBe("2\nsaved\n");
+    expect(await read(), "lost write").toBe("2\nsaved\n");
     await sh("revoada compose up --abandon ./app.ini");
     expect(await read()).toBe("3\n");
     const other = "mkdir board; cd board; echo 'services: { app: { image: other } }' >compose.yaml";

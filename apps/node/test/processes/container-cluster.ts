@@ -1,23 +1,30 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import type { FabricStrategy } from "@revoada/fabric";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
-import { connectNode, type NodeClient } from "../../src/client.ts";
+import { isPodReady, type Pod } from "@revoada/workload/objects";
+import { type NodeClient } from "../../src/client.ts";
 import { program } from "../program.ts";
-import { loggedFaults } from "./logged-faults.ts";
-import { patientStrategy, until } from "./revoada.ts";
+import type { Logs } from "./logs.ts";
+import { TestNode, untilReady } from "./test-node.ts";
+import { eventually } from "./waiting.ts";
 
 /** `a` and `b` share a subnet and route directly. `c` is behind the router and needs VXLAN. */
 export const addresses = { a: "192.0.2.11", b: "192.0.2.12", c: "198.51.100.13" };
 export const routerAddress = "192.0.2.1";
 export type NodeName = keyof typeof addresses;
-export const patienceMs = 120_000;
 
 const mainOf = (name: string) => ({ pod: { namespace: "default", name }, container: "main" });
+
+/** The daemon that runs on a machine as its service `revoada`. */
+export function nodeOn({ dataDirectory, directory }: Machine): TestNode {
+  return new TestNode(dataDirectory, join(directory, "revoada.log"));
+}
+
+export function logsOn(machines: Readonly<Record<string, Machine>>): Logs {
+  return Object.fromEntries(Object.entries(machines).map(([name, machine]) => [name, nodeOn(machine).log()]));
+}
 
 /** Three machines with containerd, and a router that also acts as the outside world. */
 export class ContainerCluster implements AsyncDisposable {
@@ -28,12 +35,11 @@ export class ContainerCluster implements AsyncDisposable {
   readonly c = new Machine(join(this.directory, "c"));
   /** The node that {@link start} joins with a worker token. It serves no face. */
   readonly #worker: NodeName | undefined;
-  readonly #sessions: FabricStrategy["sessions"];
+  #lastLogs: Logs | undefined;
   #boots = 0;
 
-  constructor(options: { readonly worker?: NodeName; readonly sessions?: FabricStrategy["sessions"] } = {}) {
+  constructor(options: { readonly worker?: NodeName } = {}) {
     this.#worker = options.worker;
-    this.#sessions = options.sessions;
   }
 
   /** Powers all machines on, without nodes. */
@@ -52,28 +58,15 @@ export class ContainerCluster implements AsyncDisposable {
   async start(...flags: readonly string[]): Promise<void> {
     await this.powerOn();
     // Two nodes that may vote are too few for three seats.
-    const strategy = patientStrategy(
-      this.directory,
-      this.#worker === undefined ? "homelab" : "solo",
-      {},
-      this.#sessions,
-    );
+    const strategy = this.#worker === undefined ? "homelab" : "solo";
     await this.up("a", "--bootstrap", "--strategy", strategy, ...flags);
     const joinNode = async (name: NodeName): Promise<void> => {
       if (name !== this.#worker) return this.up(name, "--join", join(this.a.dataDirectory, "join-token"), ...flags);
-      const create = () => this.ask("a", (node) => node.createToken({ role: "worker" })).catch(() => undefined);
-      await this.up(name, "--join", await until("a worker token", create, patienceMs));
+      await this.ready("a");
+      await this.up(name, "--join", await this.ask("a", (node) => node.createToken({ role: "worker" })));
     };
     await Promise.all([joinNode("b"), joinNode("c")]);
-    for (const name of ["a", "b", "c"] as const) await this.untilNetworkReady(name);
-    const schedulable = async () =>
-      (await this.list<Node>("Node")).filter(
-        ({ metadata, spec, status }) =>
-          (this.#worker !== undefined || "node-role.kubernetes.io/control-plane" in (metadata.labels ?? {})) &&
-          spec?.taints === undefined &&
-          status?.runtimeHandlers?.some(({ name }) => name === "cri") === true,
-      );
-    await until("three schedulable nodes", async () => (await schedulable())[2], patienceMs);
+    await this.ready("a", "b", "c");
   }
 
   async boot(name: NodeName): Promise<void> {
@@ -103,13 +96,7 @@ export class ContainerCluster implements AsyncDisposable {
       : ["--listen", `${name === "router" ? routerAddress : addresses[name]}:7400`];
     const place = ["--data-dir", this[name].dataDirectory, "--resolv-conf", join(this.directory, "resolv.conf")];
     await this[name].startService("revoada", [...program, "up", "--name", name, ...listen, ...place, ...flags]);
-    await until(
-      `${name} to answer`,
-      () => this.ask(name, (node) => node.status()).catch(() => undefined),
-      patienceMs,
-    ).catch((cause) => {
-      throw new Error(readFileSync(join(this[name].directory, "revoada.log"), "utf8"), { cause });
-    });
+    await this.node(name).status();
   }
 
   async down(name: NodeName): Promise<void> {
@@ -117,17 +104,21 @@ export class ContainerCluster implements AsyncDisposable {
     await this[name].run("sh", "-c", 'while [ -e "/proc/$(cat /run/revoada.pid)" ]; do sleep 0.1; done');
   }
 
-  async untilNetworkReady(name: NodeName): Promise<void> {
-    const find = async () =>
-      (await this.ask(name, (node) => node.status())).runtimes.find(
-        (one) => one.name === "services" && one.state === "running",
-      );
-    await until(`the network of ${name}`, () => find().catch(() => undefined), patienceMs);
+  node(name: NodeName | "router"): TestNode {
+    return nodeOn(this[name]);
   }
 
-  async ask<T>(name: NodeName | "router", work: (node: NodeClient) => Promise<T>): Promise<T> {
-    await using node = await connectNode(this[name].dataDirectory);
-    return await work(node);
+  ready(...names: readonly (NodeName | "router")[]): Promise<void> {
+    return untilReady(...names.map((name) => this.node(name)));
+  }
+
+  ask<T>(name: NodeName | "router", work: (node: NodeClient) => Promise<T>): Promise<T> {
+    return this.node(name).ask(work);
+  }
+
+  /** Also after the cluster was disposed of. */
+  nodeLogs(): Logs {
+    return this.#lastLogs ?? logsOn({ a: this.a, b: this.b, c: this.c, router: this.router });
   }
 
   revoada(name: NodeName | "router", verb: string, ...words: readonly string[]): Promise<string> {
@@ -146,18 +137,11 @@ export class ContainerCluster implements AsyncDisposable {
 
   /** Waits until the app has exactly `count` pods, all ready and accepted. */
   readyPods(app: string, count: number, accept: (pod: Pod) => boolean = () => true): Promise<Pod[]> {
-    const find = async () => {
+    return eventually(async () => {
       const pods = (await this.list<Pod>("Pod")).filter(({ metadata }) => metadata.labels?.["app"] === app);
-      return pods.length === count && pods.every((pod) => isPodReady(pod) && accept(pod)) ? pods : undefined;
-    };
-    return until(
-      `${count} ready pods of ${app}`,
-      () =>
-        sleep(200)
-          .then(find)
-          .catch(() => undefined),
-      patienceMs,
-    );
+      if (pods.length === count && pods.every((pod) => isPodReady(pod) && accept(pod))) return pods;
+      throw new Error(`${app} does not have ${count} ready pods: ${JSON.stringify(pods.map(({ status }) => status))}`);
+    });
   }
 
   async delete(kind: string, name: string, group?: string): Promise<void> {
@@ -200,8 +184,7 @@ export class ContainerCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const machines = [this.a, this.b, this.c, this.router];
     for (const machine of machines) await machine[Symbol.asyncDispose]();
-    const faults = loggedFaults(...machines.map(({ directory }) => join(directory, "revoada.log")));
+    this.#lastLogs = this.nodeLogs();
     rmSync(this.directory, { recursive: true, force: true });
-    if (faults.length > 0) throw new Error(faults.join("\n"));
   }
 }

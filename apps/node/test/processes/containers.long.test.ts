@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { PersistentVolume } from "@revoada/workload/conventions";
 import type { Event, Node, Pod, Service } from "@revoada/workload/objects";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";
-import { patientStrategy } from "./revoada.ts";
+import { describe, expect, test } from "vitest";
+import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 const obstacle = whyNoContainers();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: a cluster with containers ${obstacle}\n`);
@@ -54,12 +55,10 @@ const web = (version: string) => ({
 
 const api = ["--face", "kubernetes?listen=0.0.0.0:6443"];
 const leftovers = /revoada[0 .]|vxlan|veth|table|10\.244|containerd|netns/;
-const eventually = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 300 });
 const distinctLines = (text: string) => [...new Set(text.trim().split("\n"))].toSorted();
 const namesOf = (pods: readonly Pod[]) => pods.map((one) => one.metadata.name).toSorted();
 
-// The tests share one cluster and build on each other.
-describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout: 3 * patienceMs }, () => {
+describe.skipIf(obstacle !== undefined)("three nodes with containerd", () => {
   let cluster: ContainerCluster;
   let pods: Pod[];
   const fromOutside = async (url: string) =>
@@ -76,19 +75,22 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
       return visits.filter((line) => line.endsWith("failed"));
     });
 
-  beforeAll(async () => {
-    cluster = new ContainerCluster({ worker: "c" });
-    await cluster.start(...api);
-    await cluster.apply(web("1"), service("web"));
-    pods = await cluster.readyPods("web", 3);
-    await cluster.apply(
-      pod("solo", "a", {
-        containers: [container(server, { readinessProbe, ports: [{ containerPort: 8080, hostPort: 8081 }] })],
-      }),
-    );
-    await cluster.readyPods("solo", 1);
-  }, 3 * patienceMs);
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster({ worker: "c" });
+      await cluster.start(...api);
+      await cluster.apply(web("1"), service("web"));
+      pods = await cluster.readyPods("web", 3);
+      await cluster.apply(
+        pod("solo", "a", {
+          containers: [container(server, { readinessProbe, ports: [{ containerPort: 8080, hostPort: 8081 }] })],
+        }),
+      );
+      await cluster.readyPods("solo", 1);
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   test("status names the runtime that was found by its socket", async () => {
     expect(await cluster.revoada("b", "status")).toMatch(/cri \(containerd .*services \(nftables, pods in 10\.244\./);
@@ -213,7 +215,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     ] as const) {
       await cluster.apply(claim, pod(name, "c", spec));
       await cluster.readyPods(name, 1);
-      expect(await cluster.exec(name, "cat /data/log", "c")).toBe(log);
+      expect(await cluster.exec(name, "cat /data/log", "c"), "lost write").toBe(log);
       await cluster.delete("Pod", name);
     }
     const path = (await cluster.list<PersistentVolume>("PersistentVolume"))[0]?.spec?.local?.path ?? "";
@@ -267,7 +269,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     const since = await uptime();
     await cluster.down("a");
     await cluster.up("a", ...api);
-    await cluster.untilNetworkReady("a");
+    await cluster.ready("a");
     expect(await failuresSince(since)).toEqual([]);
     expect(namesOf(await cluster.readyPods("web", 3))).toEqual(namesOf(pods));
   });
@@ -318,7 +320,7 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     for (const name of ["revoada", "containerd"]) await cluster.a.signalService(name, "KILL");
     await cluster.up("a", ...api);
     await cluster.a.startContainerd();
-    await cluster.untilNetworkReady("a");
+    await cluster.ready("a");
     await cluster.readyPods("solo", 1, ({ status }) => status?.containerStatuses?.[0]?.restartCount === 0);
     await eventually(async () => expect(await cluster.footprint("a")).toEqual(before));
   });
@@ -362,16 +364,8 @@ describe.skipIf(obstacle !== undefined)("three nodes with containerd", { timeout
     rmSync(cluster.c.dataDirectory, { recursive: true });
     await cluster.boot("c");
     const before = await cluster.footprint("c");
-    await cluster.up(
-      "c",
-      "--bootstrap",
-      "--strategy",
-      patientStrategy(cluster.directory, "solo"),
-      "--processes",
-      "on",
-      ...flags,
-    );
-    await cluster.untilNetworkReady("c");
+    await cluster.up("c", "--bootstrap", "--strategy", "solo", "--processes", "on", ...flags);
+    await cluster.ready("c");
     expect(await cluster.revoada("c", "status")).toContain(
       "process, services (proxy for NodePorts only: no container runtime)",
     );

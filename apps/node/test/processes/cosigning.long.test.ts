@@ -1,7 +1,10 @@
 import { join } from "node:path";
+import { prescribedHomelab } from "@revoada/fabric";
 import type { NodeStatus } from "@revoada/host/client";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, strategyFile, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];
 
@@ -10,7 +13,9 @@ test("with operator signatures, the first shape waits for approval but a failove
   const place = (name: string): string => join(folder, name);
   const key = place("operator.key");
   expect((await revoada("operator", "create", key)).code).toBe(0);
-  const strategy = patientStrategy(folder, "homelab", { requireOperatorSignature: true });
+  const homelab = prescribedHomelab();
+  const attestation = { ...homelab.attestation, requireOperatorSignature: true };
+  const strategy = strategyFile(folder, { ...homelab, name: "cosigned", attestation });
   const asked = ["--strategy", strategy, "--operator-key", `${key}.pub`];
   const founder = new Daemon(place("a"), "--bootstrap", ...asked, ...listen);
   await founder.until(({ consensus }) => consensus.quorum);
@@ -25,7 +30,7 @@ test("with operator signatures, the first shape waits for approval but a failove
     ),
   );
   expect(shape.kind).toBe("form");
-  expect((await founder.until(() => true)).consensus.voters).toHaveLength(1);
+  expect((await founder.status()).consensus.voters).toHaveLength(1);
   const signed = await revoada("chain", "cosign", "--key", key, "--data-dir", founder.directory);
   expect(signed, signed.out).toMatchObject({ code: 0, err: "" });
   const isFormed = ({ mode, members, consensus }: NodeStatus): boolean =>
@@ -58,9 +63,7 @@ test("with operator signatures, the first shape waits for approval but a failove
   expect(await verify()).toContain("sealed by voters, awaiting an operator from height");
   const head = await revoada("chain", "cosign", "--key", key, "--head-only", "--data-dir", founder.directory);
   expect(head).toMatchObject({ code: 0, err: "" });
-  expect((await founder.until(() => true)).chain.operatorSignedHeight).toBeGreaterThanOrEqual(
-    replaced.chain.sealedHeight,
-  );
+  expect((await founder.status()).chain.operatorSignedHeight).toBeGreaterThanOrEqual(replaced.chain.sealedHeight);
   expect(await verify()).toMatch(/the chain verifies[^]*signed up to \d+/);
 
   const gone = await revoada("node", "remove", dead, "--key", key, "--data-dir", founder.directory);

@@ -9,17 +9,15 @@ import { expect, onTestFinished, test } from "vitest";
 // oxlint-disable-next-line import/no-unassigned-import
 import "reflect-metadata";
 import { Pkcs10CertificateRequestGenerator } from "@peculiar/x509";
-import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
 
 /** A process gets its token through a mount. */
 const canRun = process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;
-const withinMs = 90_000;
 
-async function cli(node: Daemon, line: string): Promise<string> {
-  const { code, out, err } = await revoada(...line.split(" "), "--data-dir", node.directory);
-  expect(code, err).toBe(0);
-  return out;
-}
+const cli = async (node: Daemon, line: string) => (await node.run(line)).out;
 
 function startKubectl(folder: string, line: string) {
   const child = spawn("kubectl", line.split(" "), { cwd: folder, env: { ...process.env, HOME: folder } });
@@ -29,13 +27,12 @@ function startKubectl(folder: string, line: string) {
 
 async function threeServers(folder: string) {
   const common = ["--listen", "127.0.0.1:0", "--face", "kubernetes?listen=127.0.0.1:0", "--processes", "own-user"];
-  const founding = ["--bootstrap", "--strategy", patientStrategy(folder, "homelab")];
+  const founding = ["--bootstrap"];
   const founder = new Daemon(join(folder, "0"), ...founding, ...common, "--face", "nomad?listen=127.0.0.1:0&tls=on");
-  await founder.until(({ consensus }) => consensus.quorum, withinMs);
+  await founder.until(({ consensus }) => consensus.quorum);
   const token = join(founder.directory, "join-token");
   const nodes = [founder, ...["1", "2"].map((name) => new Daemon(join(folder, name), "--join", token, ...common))];
-  for (const node of nodes)
-    await node.until(({ faces }) => faces.length > 0 && faces.every(({ state }) => state === "serving"), withinMs);
+  await untilReady(...nodes);
   const servers = await until("a kubeconfig with three servers", async () => {
     const kubeconfig = await cli(founder, "kubeconfig");
     writeFileSync(join(folder, "old"), kubeconfig);
@@ -97,7 +94,6 @@ async function linesOfController(node: Daemon): Promise<readonly Line[]> {
 
 test.skipIf(!canRun)(
   "no request fails while three nodes rotate both keys, and old credentials are refused afterwards",
-  { timeout: 300_000 },
   async () => {
     const folder = workspace();
     const { nodes, servers } = await threeServers(folder);
@@ -110,7 +106,7 @@ test.skipIf(!canRun)(
     await kubectl("--kubeconfig old certificate approve anna");
     const certificate = await until(
       "a certificate",
-      async () => (await kubectl("--kubeconfig old get csr anna -o jsonpath={.status.certificate}")) || undefined,
+      async () => await kubectl("--kubeconfig old get csr anna -o jsonpath={.status.certificate}"),
     );
     writeFileSync(join(folder, "anna.crt"), atob(certificate));
     writeFileSync(join(folder, "old.crt"), await cli(nodes[0], "credential authority"));
@@ -121,11 +117,7 @@ test.skipIf(!canRun)(
 
     const lines = () => linesOfController(nodes[0]);
     const untilRounds = (fits: (line: Line) => boolean) =>
-      until(
-        "requests of the controller",
-        async () => (await lines()).slice(-9).filter(fits).length === 9 || undefined,
-        withinMs,
-      );
+      until("requests of the controller", async () => (await lines()).slice(-9).filter(fits).length === 9);
     await untilRounds(() => true);
     const watch = startKubectl(folder, `--kubeconfig old -s ${servers[2]} get --raw /api/v1/configmaps?watch=true`);
     await once(watch.stdout, "data");
@@ -162,9 +154,8 @@ test.skipIf(!canRun)(
       /^revoked token \w+ of admin\n$/,
     );
     for (const server of servers)
-      await until(
-        "the revocation",
-        async () => (await read(`--kubeconfig new -s ${server}`)).includes("You must be logged in") || undefined,
+      await until("the revocation", async () =>
+        (await read(`--kubeconfig new -s ${server}`)).includes("You must be logged in"),
       );
   },
 );

@@ -1,7 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   DriverRefusal,
   LoopDriver,
@@ -12,12 +11,13 @@ import {
 } from "@revoada/csi/unstable/testing";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { isPodReady, type PersistentVolumeClaim, type Pod } from "@revoada/workload/objects";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { connectNode } from "../../src/client.ts";
 import { ContainerCluster, type NodeName } from "./container-cluster.ts";
-import { patientStrategy, until } from "./revoada.ts";
+import type { Logs } from "./logs.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { until } from "./waiting.ts";
 
-const withinMs = 45_000;
 const storage = "storage.k8s.io/v1";
 let cluster: ContainerCluster;
 let driver: LoopDriver;
@@ -41,7 +41,6 @@ const claimOf = (name: string, change?: object) => ({
 const claimed = (claimName: string) => ({ name: "data", persistentVolumeClaim: { claimName } });
 const atData = { name: "data", mountPath: "/data" };
 const exec = (pod: string, script: string) => cluster.exec(pod, script, "b");
-const logOfB = () => readFileSync(join(cluster.b.directory, "revoada.log"), "utf8");
 const mountsOf = (name: NodeName) => cluster[name].run("sh", "-c", "grep -E 'kubelet/|sub-paths' /proc/mounts; true");
 
 /** A pod on `b`, which has a worker's rights. */
@@ -57,34 +56,18 @@ function podOf(name: string, volumes: readonly object[], container: object, spec
   };
 }
 
-async function eventually(what: string, holds: () => Promise<boolean>): Promise<void> {
-  await until(
-    what,
-    async () =>
-      (await sleep(200)
-        .then(holds)
-        .catch(() => false)) || undefined,
-    withinMs,
-  ).catch(async (cause: unknown) => {
-    const events = (await cluster.list<{ type: string; message: string }>("Event")).filter(
-      ({ type }) => type === "Warning",
+async function logs(): Promise<Logs> {
+  const listed = (kind: string) =>
+    cluster.list(kind).then(
+      (all) => all.map((one) => JSON.stringify(one)),
+      (error) => [String(error)],
     );
-    const pods = (await cluster.list<Pod>("Pod")).map(({ metadata, status }) =>
-      JSON.stringify([
-        metadata.name,
-        metadata.annotations,
-        status?.conditions,
-        status?.containerStatuses?.[0]?.state ?? status,
-      ]),
-    );
-    const log = logOfB().slice(-2_500);
-    throw new Error(
-      [...events.map(({ message }) => message), ...pods, ...driver.calls.slice(-12), sidecars.lastError(), log]
-        .map(String)
-        .join("\n"),
-      { cause },
-    );
-  });
+  const calls = [...driver.calls, String(sidecars.lastError())];
+  return {
+    ...cluster.nodeLogs(),
+    driver: calls.join("\n"),
+    objects: [...(await listed("Event")), ...(await listed("Pod"))].join("\n"),
+  };
 }
 
 const find = async <Found extends { metadata: { name: string } }>(kind: string, name: string) =>
@@ -95,12 +78,12 @@ const stepsOf = (id: string) =>
   driver.calls.filter((call) => call.endsWith(id)).map((call) => call.replace(/Volume .*/, ""));
 
 async function ready(...names: readonly string[]): Promise<void> {
-  for (const name of names) await eventually(`pod ${name}`, async () => isPodReady(await find<Pod>("Pod", name)));
+  for (const name of names) await expect.poll(() => find<Pod>("Pod", name)).toSatisfy(isPodReady);
 }
 
 async function remove(...names: readonly string[]): Promise<void> {
   for (const name of names) await cluster.delete("Pod", name);
-  await eventually("the mounts to go", async () => (await mountsOf("b")) === "");
+  await until("the mounts to go", async () => (await mountsOf("b")) === "");
 }
 
 async function joinWorker(name: NodeName): Promise<void> {
@@ -109,32 +92,28 @@ async function joinWorker(name: NodeName): Promise<void> {
 }
 
 const skipped = whyNoContainers() ?? whyNoLoopDriver();
-const options = { skip: skipped !== undefined, timeout: 4 * withinMs };
+const options = { skip: skipped !== undefined };
 
-beforeAll(async () => {
-  if (skipped !== undefined) return;
-  cluster = new ContainerCluster();
-  driver = new LoopDriver(join(cluster.directory, "images"));
-  sidecars = runSidecars(driver, [() => connectNode(cluster.a.dataDirectory)]);
-  await cluster.powerOn();
-  for (const name of ["a", "b", "c"] as const)
-    await driver.serve({ name, root: rootOf(name), run: (...command) => cluster[name].run(...command) });
-  await cluster.up(
-    "a",
-    "--bootstrap",
-    "--strategy",
-    patientStrategy(cluster.directory, "solo"),
-    "--topology",
-    "solo",
-    ...flagsOf("a"),
-  );
-  await joinWorker("b");
-  await cluster.apply(...loopDriverObjects);
-}, options.timeout);
-
-afterAll(async () => {
-  for (const part of [sidecars, driver, cluster]) await part?.[Symbol.asyncDispose]();
-});
+if (skipped === undefined)
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      driver = new LoopDriver(join(cluster.directory, "images"));
+      sidecars = runSidecars(driver, [() => connectNode(cluster.a.dataDirectory)]);
+      await cluster.powerOn();
+      for (const name of ["a", "b", "c"] as const)
+        await driver.serve({ name, root: rootOf(name), run: (...command) => cluster[name].run(...command) });
+      await cluster.up("a", "--bootstrap", "--strategy", "solo", "--topology", "solo", ...flagsOf("a"));
+      await cluster.ready("a");
+      await joinWorker("b");
+      await cluster.ready("a", "b");
+      await cluster.apply(...loopDriverObjects);
+    },
+    logs,
+    stop: async () => {
+      for (const part of [sidecars, driver, cluster]) await part?.[Symbol.asyncDispose]();
+    },
+  });
 
 describe("volumes of a CSI driver", options, () => {
   test("a container and a process share a claim, which grows in use and is deleted in order", async () => {
@@ -161,11 +140,11 @@ describe("volumes of a CSI driver", options, () => {
     const claim = await findClaim("shared");
     const id = await volumeOf("shared");
     await cluster.apply({ ...claim, spec: { ...claim.spec, resources: { requests: { storage: "640Mi" } } } });
-    await eventually("the resize", async () => (await findClaim("shared")).status?.capacity?.["storage"] === "640Mi");
+    await until("the resize", async () => (await findClaim("shared")).status?.capacity?.["storage"] === "640Mi");
     expect(Number(await exec("plain", "df -m --output=size /data | tail -1"))).toBeGreaterThan(500);
     await remove("boxed", "plain");
     await cluster.delete("PersistentVolumeClaim", "shared");
-    await eventually("the deletion", async () => !existsSync(driver.imageOf(id)));
+    await until("the deletion", async () => !existsSync(driver.imageOf(id)));
     expect([...new Set(stepsOf(id))].join()).toBe(
       "b ControllerPublish,b NodeStage,b NodePublish,b NodeExpand,b NodeUnpublish,b NodeUnstage,b ControllerUnpublish,controller Delete",
     );
@@ -232,7 +211,7 @@ describe("volumes of a CSI driver", options, () => {
         }),
       );
     }
-    await eventually("the hung mounts", async () => (await mountsOf("b")).match(/^hung/gm)?.length === names.length);
+    await until("the hung mounts", async () => (await mountsOf("b")).match(/^hung/gm)?.length === names.length);
     await cluster.apply(
       claimOf("db"),
       podOf("free", [claimed("db")], { volumeMounts: [atData], securityContext: { readOnlyRootFilesystem: true } }),
@@ -275,11 +254,12 @@ async function runJob(name: string): Promise<void> {
   await cluster.revoada("a", "apply", "-f", file);
 }
 
-function jobHasLogged(name: string, node: NodeName, log: string): Promise<void> {
-  return eventually(`job ${name} on ${node}`, async () => {
+async function jobHasLogged(name: string, node: NodeName, log: string): Promise<void> {
+  const read = async () => {
     const pod = (await cluster.list<Pod>("Pod")).find(({ metadata }) => metadata.name.startsWith(`${name}-g-`));
-    return (await cluster.exec(pod?.metadata.name ?? "", "cat /data/synced", node)) === log;
-  });
+    return cluster.exec(pod?.metadata.name ?? "", "cat /data/synced", node);
+  };
+  await expect.poll(read, { message: "lost write" }).toBe(log);
 }
 
 describe("a node with a mounted volume", options, () => {
@@ -290,7 +270,7 @@ describe("a node with a mounted volume", options, () => {
     await ready("db");
     const id = await volumeOf("db");
     const before = stepsOf(id).length;
-    const answers = () => eventually("the pod's file", async () => (await exec("db", "cat /data/file")) === "first\n");
+    const answers = () => expect.poll(() => exec("db", "cat /data/file"), { message: "lost write" }).toBe("first\n");
     await cluster.down("b");
     await cluster.down("a");
     await cluster.up("b", ...flagsOf("b"));
@@ -320,13 +300,13 @@ describe("a node with a mounted volume", options, () => {
     await ready("next");
     await cluster.exec("next", "echo newer 1<>/data/file; sync /data/file");
     await cluster.delete("Pod", "next");
-    await eventually("the detach", async () => stepsOf(id).at(-1) === "a ControllerUnpublish");
+    await until("the detach", async () => stepsOf(id).at(-1) === "a ControllerUnpublish");
     await cluster.b.signalService("writer", "KILL");
     const before = stepsOf(id).length;
     await cluster.apply(db());
     await cluster.up("b", ...flagsOf("b"));
     await ready("db");
-    expect(await exec("db", "cat /data/file")).toBe("newer\n");
+    expect(await exec("db", "cat /data/file"), "lost write").toBe("newer\n");
     expect(stepsOf(id).slice(before).join()).toBe(
       "b NodeUnpublish,b NodeUnstage,b ControllerPublish,b NodeStage,b NodePublish",
     );
@@ -343,8 +323,8 @@ describe("a node with a mounted volume", options, () => {
       `mkdir ${point}; mount --bind ${rootOf("b")}/plugins/*/csi/*/*/globalmount ${point}`,
     );
     await cluster.delete("Pod", "scratch");
-    await eventually("the refusal", async () => logOfB().includes("a file system is mounted in it"));
-    expect(await exec("db", "cat /data/file")).toBe("newer\n");
+    await cluster.node("b").said(/a file system is mounted in it/);
+    expect(await exec("db", "cat /data/file"), "lost write").toBe("newer\n");
     await cluster.b.run("umount", point);
   });
 
@@ -354,8 +334,8 @@ describe("a node with a mounted volume", options, () => {
     await cluster.revoada("b", "reset", "--delete-volumes");
     expect(await mountsOf("b")).toBe("");
     expect(spawnSync("fsck.ext4", ["-fn", image]).status).toBe(0);
-    expect(String(spawnSync("debugfs", ["-R", "cat /file", image]).stdout)).toBe("newer\n");
-    expect(driver.violations).toEqual([]);
+    expect(String(spawnSync("debugfs", ["-R", "cat /file", image]).stdout), "lost write").toBe("newer\n");
+    expect(driver.violations, "two holders").toEqual([]);
   });
 });
 
@@ -363,7 +343,7 @@ describe("a Nomad job with a claim", options, () => {
   test("follows a CSI volume when its machine dies, and waits for a local one", async () => {
     await joinWorker("c");
     await cluster.apply(claimOf("moving"), claimOf("staying", { storageClassName: "local-path" }));
-    await eventually("the driver", async () => JSON.stringify((await find("CSINode", "c")) ?? {}).includes("nodeID"));
+    await until("the driver", async () => JSON.stringify((await find("CSINode", "c")) ?? {}).includes("nodeID"));
     for (const name of ["moving", "staying"]) await runJob(name);
     for (const name of ["moving", "staying"]) await jobHasLogged(name, "c", "c\n");
     await driver.cutPower("c");
@@ -380,7 +360,7 @@ describe("a Nomad job with a claim", options, () => {
     await jobHasLogged("leaving", "c", "c\n");
     await cluster.revoada("c", "leave");
     await jobHasLogged("leaving", "a", "c\na\n");
-    await eventually("the mounts to go", async () => (await mountsOf("c")) === "");
-    expect(driver.violations).toEqual([]);
+    await until("the mounts to go", async () => (await mountsOf("c")) === "");
+    expect(driver.violations, "two holders").toEqual([]);
   });
 });

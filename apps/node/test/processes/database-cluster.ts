@@ -1,13 +1,12 @@
 import { execFile, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished } from "vitest";
-import type { NodeStatus } from "@revoada/host/client";
+import { expect } from "vitest";
 import { stablePort } from "../../src/demo/ports.ts";
-import { Daemon } from "../../src/demo/process.ts";
-import { program } from "../program.ts";
-import { loggedFaults } from "./logged-faults.ts";
-import { patientStrategy, revoada, until, workspace, type Finished } from "./revoada.ts";
+import type { Finished } from "./cli.ts";
+import { LocalNode, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { deadlineMs, until } from "./waiting.ts";
 
 export const postgres: string | undefined = (
   existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : []
@@ -19,7 +18,6 @@ export const postgres: string | undefined = (
 export const canRunDatabase: boolean =
   postgres !== undefined && process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;
 
-const withinMs = 90_000;
 const nobody = 65_534;
 
 function database(node: string): object {
@@ -52,32 +50,19 @@ function database(node: string): object {
 }
 
 /** A node that runs processes and serves the Kubernetes API. It has no `--name` unless a test gives one. */
-export class Machine {
-  readonly daemon: Daemon;
-  readonly directory: string;
+export class Machine extends LocalNode {
   readonly #settings: string;
 
   constructor(directory: string, ports: readonly [number, number]) {
-    this.directory = directory;
-    this.daemon = new Daemon(directory, directory, { program: [...program], detached: false });
+    super(directory);
     this.#settings = `${directory}.json`;
     const faces = [{ package: "kubernetes", listen: `127.0.0.1:${ports[1]}` }];
     const settings = { listen: `127.0.0.1:${ports[0]}`, processes: "on", containers: "off", faces };
     writeFileSync(this.#settings, JSON.stringify(settings));
-    onTestFinished(async ({ task }) => {
-      if (task.result?.state === "fail") console.error(`log of ${directory}:\n${this.log().slice(-5_000)}`);
-      await this.daemon.kill();
-      await this.daemon.endPrograms();
-      expect(loggedFaults(this.daemon.logFile)).toEqual([]);
-    });
   }
 
   get name(): string {
     return readFileSync(join(this.directory, "name"), "utf8").trim();
-  }
-
-  log(): string {
-    return existsSync(this.daemon.logFile) ? readFileSync(this.daemon.logFile, "utf8") : "";
   }
 
   configure(change: object): void {
@@ -87,37 +72,19 @@ export class Machine {
   /** Starts the daemon and waits until it answers. */
   async up(...flags: readonly string[]): Promise<void> {
     this.daemon.start(["--config", this.#settings, ...flags]);
-    await this.until(() => true);
+    await this.status();
   }
 
   /** Starts a daemon that must exit by itself, and returns its exit code. */
   async refuses(...flags: readonly string[]): Promise<number | null> {
     this.daemon.start(["--config", this.#settings, ...flags]);
-    await until(`${this.directory} to exit`, async () => (this.daemon.isRunning() ? undefined : true), withinMs);
-    return this.daemon.exitCode;
+    return (await this.ended()).code;
   }
 
-  async stop(): Promise<void> {
-    await this.daemon.stop();
-    expect(this.daemon.exitCode).toBe(0);
-  }
-
-  until(fits: (status: NodeStatus) => boolean): Promise<NodeStatus> {
-    let last = "";
-    const look = async (): Promise<NodeStatus | undefined> => {
-      if (!this.daemon.isRunning()) throw new Error(`${this.directory} exited with ${this.daemon.exitCode}`);
-      const status = await this.daemon.status().catch(() => undefined);
-      last = JSON.stringify(status);
-      return status !== undefined && fits(status) ? status : undefined;
-    };
-    return until(() => `${this.directory} to reach a status; the last: ${last}`, look, withinMs);
-  }
-
-  /** Runs a command on this node, and checks its exit code. */
-  async run(command: string, code = 0): Promise<Finished> {
-    const finished = await revoada(...command.split(" "), "--data-dir", this.directory);
-    expect({ command, ...finished }, finished.err).toMatchObject({ code });
-    return finished;
+  override async stop(): Promise<Omit<Finished, "out">> {
+    const ended = await super.stop();
+    expect(ended.code).toBe(0);
+    return ended;
   }
 }
 
@@ -132,36 +99,20 @@ export class DatabaseCluster {
     return new Machine(join(this.folder, label, "data"), [await stablePort(), await stablePort()]);
   }
 
-  founding(strategy: "solo" | "homelab"): readonly string[] {
-    const topology = strategy === "solo" ? ["--topology", "solo"] : [];
-    return ["--bootstrap", ...topology, "--strategy", patientStrategy(this.folder, strategy)];
-  }
-
   async join(machine: Machine, through: Machine, ...flags: readonly string[]): Promise<void> {
     const { token } = JSON.parse((await through.run("token create -o json")).out) as { token: string };
     await machine.up("--join", token, ...flags);
   }
 
-  /** Waits until each machine is healthy and sees all the others as active. */
-  async settled(...machines: readonly Machine[]): Promise<void> {
-    for (const machine of machines) {
-      await machine.until(
-        ({ condition, members }) =>
-          condition === "healthy" &&
-          members.filter(({ state, status }) => state === "active" && status === "alive").length === machines.length,
-      );
-    }
-  }
-
   async login(machine: Machine): Promise<void> {
-    await machine.until(({ faces }) => faces[0]?.state === "serving");
+    await untilReady(machine);
     writeFileSync(join(this.folder, "kubeconfig"), (await machine.run("kubeconfig")).out);
   }
 
   kubectl(...words: readonly string[]): Promise<Finished> {
     const env = { PATH: process.env["PATH"], KUBECONFIG: join(this.folder, "kubeconfig"), HOME: this.folder };
     return new Promise((resolve) => {
-      execFile("kubectl", words, { env, timeout: withinMs }, (error, out, err) =>
+      execFile("kubectl", words, { env, timeout: deadlineMs }, (error, out, err) =>
         resolve({ code: error === null ? 0 : Number(error.code ?? 1), out: out.trim(), err }),
       );
     });
@@ -188,7 +139,7 @@ export class DatabaseCluster {
     const insert = `insert into rows values (${this.#rows}) on conflict do nothing`;
     const answer = await this.#query(`${insert}; select count(*), pg_postmaster_start_time() from rows`);
     const [count, startedAt = ""] = answer.split("|");
-    expect(Number(count)).toBe(this.#rows);
+    expect(Number(count), "lost write").toBe(this.#rows);
     if (process !== "either") expect(startedAt === this.#startedAt ? "undisturbed" : "restarted").toBe(process);
     this.#startedAt = startedAt;
   }
@@ -202,6 +153,6 @@ export class DatabaseCluster {
       last = { ...last, out: (await this.kubectl("describe", "pod", "db-0", "--request-timeout=5s")).out };
       return undefined;
     };
-    return until(() => `the database: ${last?.err}\n${last?.out}`, ask, withinMs);
+    return until(() => `the database: ${last?.err}\n${last?.out}`, ask);
   }
 }

@@ -4,15 +4,15 @@ import { appendFileSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readF
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { buildImage, Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { programInGuest } from "../program.ts";
 import { postgres } from "./database-cluster.ts";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
-import { patientStrategy } from "./revoada.ts";
+import { journalsOf } from "./journals.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../../docs/database.md"), "utf8");
 const blocks = new Map(Array.from(page.matchAll(/^```sh\n# (.*?)\n(.*?)^```$/gms), ([, place, text]) => [place, text]));
-const patiently = { timeout: 90_000, interval: 1000 };
 const restic = "/usr/bin/restic";
 
 const install = `
@@ -68,51 +68,44 @@ function onWorkstation(script: string): Promise<string> {
 
 const canRun = whyNoContainers() === undefined && postgres !== undefined && [debianRoot, restic].every(existsSync);
 
-describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, () => {
+describe.skipIf(!canRun)("a database on three machines", () => {
   let joinLine: string;
 
-  beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), "revoada-database-"));
-    const shared = join(folder, "shared");
-    mkdirSync(join(shared, "backups"), { recursive: true });
-    copyFileSync(restic, join(shared, "restic"));
-    buildPostgres(join(shared, "postgres.tar"), postgres!);
-    const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
-    const sandbox = /sandbox_image = "(.+)"/.exec(defaults)![1]!;
-    // Like the real one it ends at SIGTERM, or the reboot would wait for it.
-    buildImage(join(shared, "sandbox.tar"), {
-      name: sandbox,
-      config: { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] },
-    });
-    guests = ["a", "b", "c"].map((name) => new DebianGuest(name, join(folder, name), shared));
-    workstation = new Machine(join(folder, "workstation"));
-    await workstation.powerOn();
-    await onWorkstation(
-      "ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add 192.0.2.1/24 dev hub",
-    );
-    await Promise.all(
-      guests.map((guest) => boot(guest).then(() => guest.run(`${install}\n${block("on each machine")}`))),
-    );
-    const [first, ...others] = guests as [DebianGuest, ...DebianGuest[]];
-    const strategy = patientStrategy(shared, "homelab").replace(shared, "/mnt");
-    const founded = await first.run(`revoada init --pool 192.0.2.100-192.0.2.109 --strategy ${strategy}`);
-    joinLine = /^revoada join .*/m.exec(founded)![0];
-    for (const guest of others) await guest.run(joinLine);
-    await first.run("revoada kubeconfig >/mnt/kubeconfig");
-  }, 240_000);
-
-  beforeEach(({ onTestFailed }) =>
-    onTestFailed(async () => {
-      const report =
-        "journalctl -u revoada -o cat -n 20; revoada incidents; revoada describe pod db-0 | tail -n 15; revoada logs db-0";
-      for (const guest of guests) process.stderr.write(`${guest.name}:\n${await guest.run(report).catch(String)}\n`);
-    }),
-  );
-
-  afterAll(async () => {
-    for (const guest of guests) await guest.powerOff();
-    await workstation[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true, force: true });
+  sharesCluster({
+    start: async () => {
+      folder = mkdtempSync(join(tmpdir(), "revoada-database-"));
+      const shared = join(folder, "shared");
+      mkdirSync(join(shared, "backups"), { recursive: true });
+      copyFileSync(restic, join(shared, "restic"));
+      buildPostgres(join(shared, "postgres.tar"), postgres!);
+      const defaults = execFileSync("containerd", ["config", "default"], { encoding: "utf8" });
+      const sandbox = /sandbox_image = "(.+)"/.exec(defaults)![1]!;
+      // Like the real one it ends at SIGTERM, or the reboot would wait for it.
+      buildImage(join(shared, "sandbox.tar"), {
+        name: sandbox,
+        config: { Cmd: ["sh", "-c", "trap exit TERM; sleep 1000000 & wait"] },
+      });
+      guests = ["a", "b", "c"].map((name) => new DebianGuest(name, join(folder, name), shared));
+      workstation = new Machine(join(folder, "workstation"));
+      await workstation.powerOn();
+      await onWorkstation(
+        "ip link add hub address 02:00:00:00:00:01 up type bridge; ip address add 192.0.2.1/24 dev hub",
+      );
+      await Promise.all(
+        guests.map((guest) => boot(guest).then(() => guest.run(`${install}\n${block("on each machine")}`))),
+      );
+      const [first, ...others] = guests as [DebianGuest, ...DebianGuest[]];
+      const founded = await first.run("revoada init --pool 192.0.2.100-192.0.2.109");
+      joinLine = /^revoada join .*/m.exec(founded)![0];
+      for (const guest of others) await guest.run(joinLine);
+      await first.run("revoada wait --nodes 3; revoada kubeconfig >/mnt/kubeconfig");
+    },
+    logs: () => journalsOf(guests),
+    stop: async () => {
+      for (const guest of guests) await guest.powerOff();
+      await workstation[Symbol.asyncDispose]();
+      rmSync(folder, { recursive: true, force: true });
+    },
   });
 
   test("starts, and is backed up on schedule", async () => {
@@ -123,21 +116,21 @@ describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, (
     await other.run(block("on any machine"));
     // The quarter of an hour passes sooner, and only once.
     await other.run('revoada backup configure --schedule "@every 10s"');
-    await expect.poll(() => other.run("revoada backup list"), patiently).toContain("whole");
-    await expect.poll(() => other.run("revoada backup configure --schedule off"), patiently).toBeDefined();
-    await expect.poll(() => other.run("revoada status"), patiently).not.toContain("is running");
+    await expect.poll(() => other.run("revoada backup list")).toContain("whole");
+    await expect.poll(() => other.run("revoada backup configure --schedule off")).toBeDefined();
+    await expect.poll(() => other.run("revoada status")).not.toContain("is running");
     await other.run(block("after the first backup"));
   });
 
   test("shuts down cleanly at a reboot, and keeps all rows", async () => {
     await onWorkstation(block("on the workstation, before the reboot"));
     await home.run("systemctl reboot");
-    await expect.poll(() => home.isOff, patiently).toBe(true);
+    await expect.poll(() => home.isOff).toBe(true);
     await home.powerOff();
-    await expect.poll(() => other.run("revoada incidents"), patiently).toMatch(/repairing.*db waiting/);
+    await expect.poll(() => other.run("revoada incidents")).toMatch(/repairing.*db waiting/);
     await boot(home);
     const rows = () => onWorkstation(block("on the workstation, once the machine is up"));
-    await expect.poll(rows, patiently).toMatch(/before the backup\s+after the backup/);
+    await expect.poll(rows, { message: "lost write" }).toMatch(/before the backup\s+after the backup/);
     expect(await onWorkstation("kubectl logs db-0")).toContain("database system was shut down at");
   });
 
@@ -145,26 +138,24 @@ describe.skipIf(!canRun)("a database on three machines", { timeout: 180_000 }, (
     await home.run("ip link delete eth0");
     await home.powerOff();
     const advice = new RegExp(`needs you.*db waiting[^]*revoada node remove ${node} --gone`);
-    await expect.poll(() => other.run(block("on another machine")), patiently).toMatch(advice);
+    await expect.poll(() => other.run(block("on another machine"))).toMatch(advice);
     expect(await other.run(block("on that other machine").replace("NODE", node))).toMatch(
       /default\/data-db-0: last backup \w+ old[^]*was removed[^]*join another machine/,
     );
     const rows = () => onWorkstation(block("on the workstation, after the restore"));
-    await expect.poll(rows, patiently).toMatch(/before the backup\s+\(1 row\)/);
-    await expect.poll(() => other.run("revoada incidents"), patiently).toMatch(/db answering[^]*Join another machine/);
+    await expect.poll(rows, { message: "lost write" }).toMatch(/before the backup\s+\(1 row\)/);
+    await expect.poll(() => other.run("revoada incidents")).toMatch(/db answering[^]*Join another machine/);
   });
 
   test("does not start on the machine if that returns, which joins again after a reset", async () => {
     await boot(home);
-    await expect.poll(() => home.run("systemctl is-failed revoada"), patiently).toContain("failed");
+    await expect.poll(() => home.run("systemctl is-failed revoada")).toContain("failed");
     expect(await home.run("journalctl -u revoada -o cat -n 20")).toContain("was removed while it was dead");
     expect(await home.run("ctr --namespace k8s.io tasks list --quiet")).toBe("");
     await other.run("revoada token create >/mnt/token");
     await home.run(`revoada reset --data-dir /var/lib/revoada; ${joinLine.replace(/rvd1\S+/, "$$(cat /mnt/token)")}`);
-    await expect.poll(() => other.run("revoada formation"), patiently).toContain("removed permanently");
-    await expect
-      .poll(() => other.run("revoada health; revoada incidents"), patiently)
-      .not.toMatch(/needs you|repairing/);
+    await expect.poll(() => other.run("revoada formation")).toContain("removed permanently");
+    await expect.poll(() => other.run("revoada health; revoada incidents")).not.toMatch(/needs you|repairing/);
     expect(await onWorkstation(block("on the workstation, after the restore"))).toContain("(1 row)");
   });
 });

@@ -3,8 +3,10 @@ import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { revoada } from "./cli.ts";
+import { Daemon, workspace } from "./daemons.ts";
 import { Lan, whyNoNamespaces, type Host } from "./lan.ts";
-import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
+import { untilReady } from "./test-node.ts";
 
 /** One machine: a host in the network, a data directory with its key, and the daemon that runs on it. */
 interface Machine {
@@ -13,9 +15,6 @@ interface Machine {
   readonly id: string;
   address: string;
 }
-
-/** Five daemons that start at once take their time where the machine does other things too. */
-const patienceMs = 100_000;
 
 const why = whyNoNamespaces();
 if (why !== undefined) process.stderr.write(`skipped: nodes that find each other in namespaces: ${why}\n`);
@@ -65,7 +64,7 @@ class Site {
   start(more: (machine: Machine) => readonly string[]): void {
     const expected = [
       ...["--bootstrap-expect", "5", "--expect-peers", join(this.folder, "nodes")],
-      ...["--expect-secret", join(this.folder, "secret"), "--strategy", patientStrategy(this.folder, "homelab")],
+      ...["--expect-secret", join(this.folder, "secret")],
     ];
     for (const machine of this.machines) {
       const { directory, host, address } = machine;
@@ -101,10 +100,10 @@ class Site {
           mode === "read-write" &&
           members.length === 5 &&
           members.every(({ status, replica }) => status === "alive" && (replica === "voter" || replica === "learner")),
-        patienceMs,
       );
       clusters.add(cluster);
     }
+    await untilReady(...this.daemons);
     expect(clusters.size).toBe(1);
     return [...clusters].join();
   }
@@ -114,10 +113,9 @@ class Site {
    * fetched from a peer, and a restart forgets those.
    */
   async replicated(): Promise<void> {
-    const statuses = await Promise.all(this.daemons.map((daemon) => daemon.until(() => true)));
+    const statuses = await Promise.all(this.daemons.map((daemon) => daemon.status()));
     const committed = Math.max(...statuses.map(({ consensus }) => consensus.commitIndex));
-    for (const daemon of this.daemons)
-      await daemon.until(({ consensus }) => consensus.appliedIndex >= committed, patienceMs);
+    for (const daemon of this.daemons) await daemon.until(({ consensus }) => consensus.appliedIndex >= committed);
   }
 }
 
@@ -154,7 +152,7 @@ describe.skipIf(why !== undefined)("five nodes that were given no seeds", () => 
       return daemon.until(({ members }) => {
         const alive = members.filter(({ status }) => status === "alive").map(({ id }) => id);
         return alive.length === (side === "left" ? 3 : 2) && alive.every((id) => sideOf.get(id) === side);
-      }, patienceMs);
+      });
     });
     await Promise.all(sidesMet);
     site.lan.heal();

@@ -1,30 +1,15 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileStore } from "@revoada/catalog/file";
 import { resourceKey } from "@revoada/fabric/objects";
-import { Fleet, until, Writers } from "@revoada/node/unstable/fleet";
-import { expect, test } from "vitest";
-import { program } from "../program.ts";
-import { patientStrategy } from "./revoada.ts";
+import { Writers } from "@revoada/node/unstable/fleet";
+import { expect, onTestFinished, test } from "vitest";
+import { formedFleet, workspace } from "./daemons.ts";
+import { eventually } from "./waiting.ts";
 
 test("a replica that lost a key despite valid checksums is refilled, and the others keep their stores", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "revoada-divergence-"));
-  await using stack = new AsyncDisposableStack();
-  stack.defer(() => rm(directory, { recursive: true, force: true }));
-  const fleet = stack.use(
-    new Fleet({
-      directory,
-      program,
-      strategy: patientStrategy(directory, "homelab"),
-      size: 3,
-      topology: "quorum_3m",
-      extraArguments: ["--state-check-seconds", "2"],
-    }),
-  );
-  await fleet.form();
-  await fleet.whole({ alive: 3 });
+  const extraArguments = ["--state-check-seconds", "2"];
+  const fleet = await formedFleet({ directory: workspace(), size: 3, topology: "quorum_3m", extraArguments });
   const victim = fleet.founder;
   const ref = { kind: "Lamp", name: "hall" };
   await victim.ask(({ face }) => face.apply({ format: "json", body: Buffer.from(JSON.stringify(ref)) }));
@@ -37,9 +22,9 @@ test("a replica that lost a key despite valid checksums is refilled, and the oth
 
   const writers = new Writers(fleet.running());
   writers.start(2);
-  stack.defer(() => writers.stop());
+  onTestFinished(() => writers.stop());
   await fleet.restart(victim);
-  await until("the lost key", 60_000, () => victim.ask(({ face }) => face.get(ref)));
+  await eventually(() => victim.ask(({ face }) => face.get(ref)));
   const repaired = fleet.daemons.filter((daemon) => existsSync(join(daemon.directory, "store/data.mdb.damaged")));
   expect(repaired.map(({ name }) => name)).toEqual([victim.name]);
 });

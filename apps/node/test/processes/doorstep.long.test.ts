@@ -2,16 +2,17 @@ import { join } from "node:path";
 import { decodeCanonical } from "@revoada/attest-blake3";
 import type { JoinToken } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, solo, workspace } from "./daemons.ts";
 import { door, Stranger, turnedAway } from "./stranger.ts";
+import { untilReady } from "./test-node.ts";
 
 test("refused joins get the same answer, and the log records each reason", async () => {
   const folder = workspace();
   const listen = ["--listen", "127.0.0.1:0"];
-  const strategy = patientStrategy(folder, "solo");
-  const daemon = new Daemon(join(folder, "a"), "--bootstrap", "--topology", "solo", "--strategy", strategy, ...listen);
-  await daemon.until(({ mode }) => mode === "read-write");
-  const { id: member } = await daemon.until(() => true);
+  const daemon = new Daemon(join(folder, "a"), ...solo, ...listen);
+  await untilReady(daemon);
+  const { id: member } = await daemon.status();
   const make = async (options: { ttlMs?: number; uses?: number } = {}): Promise<JoinToken> =>
     new Stranger().attestor.decodeToken(await daemon.ask((node) => node.createToken(options)));
 
@@ -28,9 +29,10 @@ test("refused joins get the same answer, and the log records each reason", async
   eavesdropper.transport.setAddresses(member, good.addresses);
   const overheard = (await eavesdropper.transport.open(member, door)).channelBinding;
   const foreign = "c".repeat(64) as JoinToken["clusterId"];
-  const hash = async () => (await daemon.ask((node) => node.stateHash())).hash;
-  const rights = () => daemon.ask(async (node) => [(await node.formation()).nodes, await node.tokens()]);
-  const before = await rights();
+  // The admission and the removal above are followed by writes of the node's own: a seal, and the end of the stranger's Node.
+  await untilReady(daemon);
+  await expect.poll(async () => (await daemon.ask(({ face }) => face.list({ kind: "Node" }))).items).toHaveLength(1);
+  const before = await daemon.ask((node) => node.stateHash());
 
   interface Attack {
     readonly name: string;
@@ -54,15 +56,10 @@ test("refused joins get the same answer, and the log records each reason", async
     { name: "a removed key with its old token", reason: "the token is used up", token: used, by: removed },
   ];
   for (const { name, reason, token, words, by = new Stranger() } of attacks) {
-    // A new node makes a few writes of its own, so a refusal may have to be repeated to be seen alone.
-    await until(`the refusal of ${name} to write nothing`, async () => {
-      const unchanged = await hash();
-      expect([name, await by.ask(token, words)]).toEqual([name, turnedAway]);
-      return (await hash()) === unchanged || undefined;
-    });
+    expect([name, await by.ask(token, words)]).toEqual([name, turnedAway]);
     await daemon.said(new RegExp(`${by.id}[^\\n]*${reason}[^\\n]*join refused`));
   }
-  expect(await rights()).toEqual(before);
+  expect(await daemon.ask((node) => node.stateHash())).toEqual(before);
   // It was no accident: whoever may enter does.
   await new Stranger().ask(good);
   expect((await daemon.ask((node) => node.formation())).nodes).toHaveLength(2);

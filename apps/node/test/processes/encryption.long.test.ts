@@ -1,7 +1,10 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, soloNode, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
 
 const password = "correct-horse-battery";
 const ref = { kind: "Secret", namespace: "default", name: "db" };
@@ -25,63 +28,49 @@ function filesWithPassword(folder: string) {
     .filter((path) => readFileSync(path).includes(password));
 }
 
-async function solo(folder: string, name: string) {
-  const node = new Daemon(
-    join(folder, name),
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    ...(await stableListen()),
-  );
-  await node.until(({ mode }) => mode === "read-write");
-  return node;
-}
-
 const run = (node: Daemon, ...words: string[]) => revoada(...words, "--data-dir", node.directory);
 const holdsKeys = (node: Daemon) => existsSync(join(node.directory, "encryption.key"));
 
 test("a snapshot holds no plaintext, and another cluster reads its Secrets once the key file is imported", async () => {
   const folder = workspace();
-  const source = await solo(folder, "source");
-  const target = await solo(folder, "target");
+  const source = await soloNode(join(folder, "source"));
+  const target = await soloNode(join(folder, "target"));
   await writeSecret(source);
   expect((await run(source, "encryption", "rotate")).out).toMatch(/encrypted +1/);
   await run(source, "snapshot", "save", join(folder, "backup"));
   expect((await run(target, "snapshot", "restore", join(folder, "backup"))).code).toBe(0);
   await expect(readSecret(target)).rejects.toMatchObject({ code: "ACCESS_SECRET_UNREADABLE" });
-  expect((await run(target, "encryption", "import", join(folder, "solo.json"))).err).toContain("not a key file");
+  writeFileSync(join(folder, "other.json"), "{}");
+  expect((await run(target, "encryption", "import", join(folder, "other.json"))).err).toContain("not a key file");
   expect((await run(target, "encryption", "import", join(source.directory, "encryption.key"))).out).toMatch(
     /unreadable +0/,
   );
-  expect(await readSecret(target)).toContain(password);
+  expect(await readSecret(target), "lost write").toContain(password);
   await Promise.all([source.stop(), target.stop()]);
   expect(filesWithPassword(folder)).toEqual([]);
 });
 
 test("the only master reads its Secrets after its node key was rotated", async () => {
-  const node = await solo(workspace(), "data");
+  const node = await soloNode(join(workspace(), "data"));
   await writeSecret(node);
   await node.stop();
   expect(await run(node, "key", "rotate")).toMatchObject({ code: 0 });
   const restarted = new Daemon(node.directory);
-  await restarted.until(({ mode }) => mode === "read-write");
-  expect(await readSecret(restarted)).toContain(password);
+  await untilReady(restarted);
+  expect(await readSecret(restarted), "lost write").toContain(password);
 });
 
 test("a worker has no key until it replaces a killed master", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 4);
-  for (const node of nodes) await until("a write", () => writeSecret(node).catch(() => undefined));
-  await until("three key holders", async () => nodes.filter(holdsKeys).length === 3 || undefined);
+  for (const node of nodes) await writeSecret(node);
+  await until("three key holders", async () => nodes.filter(holdsKeys).length === 3);
   const worker = nodes.find((node) => !holdsKeys(node))!;
-  expect(await readSecret(worker)).toContain(password);
+  expect(await readSecret(worker), "lost write").toContain(password);
   const master = nodes.find(holdsKeys)!;
-  await master.until(({ consensus }) => consensus.voters.length === 3 && !consensus.joint);
   master.signal("SIGKILL");
-  await until("the worker to receive the keys", async () => holdsKeys(worker) || undefined);
-  expect(await readSecret(worker)).toContain(password);
+  await until("the worker to receive the keys", async () => holdsKeys(worker));
+  expect(await readSecret(worker), "lost write").toContain(password);
   await Promise.all(nodes.map((node) => node.stop()));
   expect(filesWithPassword(folder)).toEqual([]);
 });

@@ -2,11 +2,12 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stablePort } from "../../src/demo/ports.ts";
-import { Daemon, patientStrategy, revoada, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
 
 test("identically configured nodes found one cluster, and a wiped node does not found another", async () => {
   const folder = workspace();
-  const strategy = patientStrategy(folder, "homelab");
   const hosts: { readonly directory: string; readonly address: string; readonly id: string }[] = [];
   for (const name of ["a", "b", "c"]) {
     const directory = join(folder, name);
@@ -20,16 +21,14 @@ test("identically configured nodes found one cluster, and a wiped node does not 
   writeFileSync(secret, "a secret that only these three hold\n");
   const start = ({ directory, address }: (typeof hosts)[number], more: readonly string[] = []): Daemon => {
     const expected = ["--bootstrap-expect", "3", "--expect-peers", peers, "--expect-secret", secret];
-    return new Daemon(directory, ...expected, "--listen", address, "--strategy", strategy, ...more);
+    return new Daemon(directory, ...expected, "--listen", address, ...more);
   };
 
   const daemons = hosts.map((host) => start(host));
+  await untilReady(...daemons);
   const clusters = new Set<string>();
   for (const daemon of daemons) {
-    const { cluster, members } = await daemon.until(
-      ({ mode, members: all }) =>
-        mode === "read-write" && all.length === 3 && all.every(({ role }) => role === "master"),
-    );
+    const { cluster, members } = await daemon.status();
     clusters.add(cluster);
     expect(members.map(({ id }) => id).toSorted()).toEqual(hosts.map(({ id }) => id).toSorted());
   }

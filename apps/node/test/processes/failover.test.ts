@@ -1,10 +1,13 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, revoada, until, workspace, write, written } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, workspace, write, expectWritten } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
 
 function leaderAmong(nodes: readonly Daemon[]): Promise<Daemon> {
   return until("a leader that takes writes", async () => {
-    const statuses = await Promise.all(nodes.map((node) => node.until(() => true)));
+    const statuses = await Promise.all(nodes.map((node) => node.status()));
     return nodes[statuses.findIndex(({ consensus, mode }) => consensus.role === "leader" && mode === "read-write")];
   });
 }
@@ -21,14 +24,12 @@ test("a killed leader is replaced without a lost write, and learns of a restore 
   first.signal("SIGKILL");
   await first.ended();
   const second = await leaderAmong(nodes.filter((node) => node !== first));
-  await second.until(
-    ({ members }) => members.filter(({ replica, status }) => replica === "voter" && status === "alive").length === 3,
-  );
+  await untilReady(...nodes.filter((node) => node !== first));
   await write(second, "after");
-  expect(await written(second)).toEqual(["after", "before"]);
+  await expectWritten(second, ["after", "before"]);
 
   expect(await snapshot("restore", second)).toMatchObject({ code: 0 });
   const returned = new Daemon(first.directory);
-  await returned.until(({ mode, condition }) => mode === "read-write" && condition === "healthy");
-  for (const node of [second, returned]) expect(await written(node)).toEqual(["before"]);
+  await untilReady(returned);
+  for (const node of [second, returned]) await expectWritten(node, ["before"]);
 });

@@ -2,7 +2,9 @@ import { cpSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Revision } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, revoada, until, workspace, write, written } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, workspace, write, expectWritten } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 async function kill(node: Daemon): Promise<void> {
   node.signal("SIGKILL");
@@ -12,8 +14,6 @@ async function kill(node: Daemon): Promise<void> {
 test("a voter whose committed write the others lack sets it aside and follows, and health fails until the folder is moved", async () => {
   const folder = workspace();
   const [one, two, three] = (await formedCluster(folder, 3)) as [Daemon, Daemon, Daemon];
-  for (const node of [one, two, three])
-    await node.until(({ consensus }) => consensus.voters.length === 3 && !consensus.joint);
   await write(one, "first");
   await kill(three);
   await one.until(({ members }) => members.some(({ state }) => state === "failed"));
@@ -42,7 +42,7 @@ test("a voter whose committed write the others lack sets it aside and follows, a
   const back = new Daemon(one.directory);
   await back.said(/were set aside/);
   await back.until(({ consensus }) => consensus.quorum && consensus.storage === "ok");
-  expect(await written(back)).toEqual(["first", "other"]);
+  await expectWritten(back, ["first", "other"]);
   await back.said(/skipped revisions/);
   const forks = join(one.directory, "forks");
   expect(readdirSync(join(forks, readdirSync(forks)[0]!))).toEqual(["store", "wal"]);
@@ -51,7 +51,7 @@ test("a voter whose committed write the others lack sets it aside and follows, a
     for (const { directory } of [back, ...others]) {
       await until(`health to exit with ${code}`, async () => {
         const health = await revoada("health", "--data-dir", directory);
-        return (health.code === code && text.test(health.out)) || undefined;
+        return health.code === code && text.test(health.out);
       });
     }
   };

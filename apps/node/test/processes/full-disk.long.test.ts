@@ -5,7 +5,10 @@ import { join } from "node:path";
 import { isFabricError } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { stablePort } from "../../src/demo/ports.ts";
-import { Daemon, formedCluster, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, solo, stableListen, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { eventually, until } from "./waiting.ts";
 
 const canRun = process.getuid?.() === 0 && spawnSync("kubectl", ["version", "--client"]).status === 0;
 const diskMebibytes = 112;
@@ -29,7 +32,7 @@ function fill(directory: string): void {
 function fillUntil(directory: string, text: string, ask: () => Promise<string>): Promise<true> {
   return until(text, async () => {
     fill(directory);
-    return (await ask()).includes(text) || undefined;
+    return (await ask()).includes(text);
   });
 }
 
@@ -51,9 +54,9 @@ function put(node: Daemon, name: string): Promise<true | undefined> {
 const putSoon = (node: Daemon, name: string) => until(`room for ${name}`, () => put(node, name));
 const remove = (node: Daemon, name: string) => node.ask((client) => client.face.delete({ kind: "Load", name }));
 const healthOf = (node: Daemon) => revoada("health", "--data-dir", node.directory);
-const untilHealthy = (node: Daemon) => until("health", async () => (await healthOf(node)).code === 0 || undefined);
+const untilHealthy = (node: Daemon) => eventually(() => node.run("health"));
 const untilHealthSays = (node: Daemon, text: string) =>
-  until(text, async () => (await healthOf(node)).out.includes(text) || undefined);
+  expect.poll(async () => (await healthOf(node)).out).toContain(text);
 
 /** Adds resources until one is refused, deletes them all, and waits until their space is free. */
 async function overfill(node: Daemon, disk: string): Promise<void> {
@@ -65,7 +68,7 @@ async function overfill(node: Daemon, disk: string): Promise<void> {
 }
 
 /** A node on a small disk, with clients of its Kubernetes and etcd APIs. */
-async function soloNode() {
+async function nodeOnSmallDisk() {
   const folder = workspace();
   const disk = smallDisk(join(folder, "node"));
   const etcd = `127.0.0.1:${await stablePort()}`;
@@ -78,37 +81,25 @@ async function soloNode() {
     "own-user",
     ...faces.flatMap((face) => ["--face", face]),
   ];
-  const node = new Daemon(
-    disk,
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    ...flags,
-  );
-  await node.until(({ faces: served }) => served.filter(({ state }) => state === "serving").length === 2);
+  const node = new Daemon(disk, ...solo, ...flags);
+  await untilReady(node);
   const kubeconfig = join(folder, "kubeconfig");
   writeFileSync(kubeconfig, await node.ask((client) => client.kubeconfig()));
   const kubectl = (line: string): string => {
     const words = ["--kubeconfig", kubeconfig, "--cache-dir", folder, ...line.split(" ")];
     return spawnSync("kubectl", words, { encoding: "utf8", timeout: 60_000 }).output.join("");
   };
-  const untilSays = (line: string, text: string) =>
-    until(
-      () => `${text} in ${kubectl(line)}`,
-      async () => kubectl(line).includes(text) || undefined,
-    );
+  const untilSays = (line: string, text: string) => expect.poll(() => kubectl(line)).toContain(text);
   const call = async (path: string, body: object): Promise<string> =>
     (await fetch(`http://${etcd}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).text();
   return { node, folder, disk, flags, kubectl, untilSays, call };
 }
 
-describe.skipIf(!canRun)("small disks (needs root and kubectl)", { timeout: 300_000 }, () => {
+describe.skipIf(!canRun)("small disks (needs root and kubectl)", () => {
   test("one node outlives its history, its data and another program's file, and its pod keeps running", async () => {
-    const solo = await soloNode();
-    const { folder, disk, flags, kubectl, untilSays, call } = solo;
-    let { node } = solo;
+    const started = await nodeOnSmallDisk();
+    const { folder, disk, flags, kubectl, untilSays, call } = started;
+    let { node } = started;
     const pair = { key: "aw==", value: randomBytes(valueBytes).toString("base64") };
     for (const name of ["kept", "deleted"]) {
       const spec = { terminationGracePeriodSeconds: 1, containers: [{ name, command: ["sleep", "600"] }] };
@@ -126,7 +117,7 @@ describe.skipIf(!canRun)("small disks (needs root and kubectl)", { timeout: 300_
 
     for (let count = 0; count < valuesPerDisk; count++) {
       await putSoon(node, "one");
-      await until("room for a key", async () => (await call("kv/put", pair)).includes("revision") || undefined);
+      await until("room for a key", async () => (await call("kv/put", pair)).includes("revision"));
     }
     for (let round = 0; round < 2; round++) await overfill(node, disk);
 
@@ -152,7 +143,7 @@ describe.skipIf(!canRun)("small disks (needs root and kubectl)", { timeout: 300_
     await untilHealthy(node);
     await until(
       "the ballast",
-      async () => (statSync(join(disk, "ballast"), { throwIfNoEntry: false })?.size ?? 0) >= 2 ** 23 || undefined,
+      async () => (statSync(join(disk, "ballast"), { throwIfNoEntry: false })?.size ?? 0) >= 2 ** 23,
     );
     fill(disk);
     await node.said(/deleted the ballast/);

@@ -1,14 +1,15 @@
 /** What a home asks of a node, here of a restricted worker: devices for its pods, and its own names in cluster DNS. */
 import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { askPodResources, TestPlugin } from "@revoada/devices/unstable/testing";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { type Event, isPodReady, type Node, type Pod, type Service } from "@revoada/workload/objects";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { addresses, ContainerCluster, patienceMs, routerAddress } from "./container-cluster.ts";
-import { patientStrategy, until } from "./revoada.ts";
+import { isPodReady, type Node, type Pod, type Service } from "@revoada/workload/objects";
+import { describe, expect, test } from "vitest";
+import { addresses, ContainerCluster, routerAddress } from "./container-cluster.ts";
+import { solo } from "./daemons.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 const stick = "example.org/stick";
 let cluster: ContainerCluster;
@@ -22,25 +23,11 @@ const kubectl = (...words: readonly string[]) =>
 const find = async <Found extends { metadata: { name: string } }>(kind: string, name: string) =>
   (await cluster.list<Found>(kind)).find(({ metadata }) => metadata.name === name);
 
-async function eventually(what: string, holds: () => Promise<unknown>): Promise<void> {
-  const check = async () =>
-    (await sleep(100)
-      .then(holds)
-      .catch(() => false)) || undefined;
-  await until(what, check, patienceMs / 2).catch(async (cause: unknown) => {
-    const warnings = (await cluster.list<Event>("Event")).filter(({ type }) => type === "Warning");
-    const log = readFileSync(join(cluster.b.directory, "revoada.log"), "utf8").slice(-2_500);
-    throw new Error([what, ...warnings.map(({ message }) => message), log].join("\n"), { cause });
-  });
-}
-
-const ready = (name: string) => eventually(`pod ${name}`, async () => isPodReady((await find<Pod>("Pod", name))!));
+const ready = (name: string) => expect.poll(() => find<Pod>("Pod", name)).toSatisfy(isPodReady);
 const says = (name: string, text: string) =>
-  eventually(`${name} to say ${text}`, async () =>
-    JSON.stringify((await find<Pod>("Pod", name))?.status).includes(text),
-  );
+  expect.poll(async () => JSON.stringify((await find<Pod>("Pod", name))?.status)).toContain(text);
 const allocatable = (count: string) =>
-  eventually(`${count} sticks`, async () => (await find<Node>("Node", "b"))?.status?.allocatable?.[stick] === count);
+  expect.poll(async () => (await find<Node>("Node", "b"))?.status?.allocatable?.[stick]).toBe(count);
 
 function podOf(name: string, container: object, spec: object = {}): object {
   const containers = [{ name: "main", image: testImage, ...container }];
@@ -58,40 +45,38 @@ async function plugIn(): Promise<void> {
 }
 
 async function startPlugin(): Promise<void> {
-  await eventually("the plugin to register", () => plugin.start(kubeletDirectory()).then(() => true));
+  await eventually(() => plugin.start(kubeletDirectory()));
   await allocatable("1");
 }
 
 const skipped = whyNoContainers() ?? (spawnSync("kubectl", ["version", "--client"]).error && "needs kubectl");
-const options = { skip: skipped !== undefined, timeout: 2 * patienceMs };
+const options = { skip: skipped !== undefined };
 
-beforeAll(async () => {
-  if (skipped !== undefined) return;
-  cluster = new ContainerCluster();
-  const setup = (ids: readonly string[]) => ({
-    envs: { STICK: ids.join() },
-    devices: [{ hostPath: "/run/stick", containerPath: "/dev/zigbee", permissions: "rw" }],
-    mounts: [{ hostPath: "/run/firmware", containerPath: "/firmware", readOnly: true }],
-    annotations: { "example.org/hook": "on" },
+if (skipped === undefined)
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      const setup = (ids: readonly string[]) => ({
+        envs: { STICK: ids.join() },
+        devices: [{ hostPath: "/run/stick", containerPath: "/dev/zigbee", permissions: "rw" }],
+        mounts: [{ hostPath: "/run/firmware", containerPath: "/firmware", readOnly: true }],
+        annotations: { "example.org/hook": "on" },
+      });
+      plugin = new TestPlugin({ resource: stick, ids: ["only"], setup, preStartRequired: true });
+      await cluster.powerOn();
+      await cluster.up("a", ...solo, "--face", `kubernetes?listen=${addresses.a}:6443`);
+      await cluster.ready("a");
+      const { token } = JSON.parse(await cluster.revoada("a", "token", "create", "--role", "worker", "-o", "json"));
+      await cluster.up("b", "--join", token, "--processes", "on");
+      await cluster.ready("a", "b");
+      writeFileSync(join(cluster.directory, "kubeconfig"), await cluster.revoada("a", "kubeconfig"));
+      await plugIn();
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: async () => {
+      for (const part of [plugin, cluster]) await part?.[Symbol.asyncDispose]();
+    },
   });
-  plugin = new TestPlugin({ resource: stick, ids: ["only"], setup, preStartRequired: true });
-  await cluster.powerOn();
-  const solo = ["--strategy", patientStrategy(cluster.directory, "solo"), "--topology", "solo"];
-  await cluster.up("a", "--bootstrap", ...solo, "--face", `kubernetes?listen=${addresses.a}:6443`);
-  const { token } = JSON.parse(await cluster.revoada("a", "token", "create", "--role", "worker", "-o", "json"));
-  await cluster.up("b", "--join", token, "--processes", "on");
-  // `revoada kubeconfig` waits only 10 s for a face, which a busy machine can exceed.
-  await eventually(
-    "the API",
-    async () => (await cluster.ask("a", (node) => node.status())).faces[0]?.state === "serving",
-  );
-  writeFileSync(join(cluster.directory, "kubeconfig"), await cluster.revoada("a", "kubeconfig"));
-  await plugIn();
-}, options.timeout);
-
-afterAll(async () => {
-  for (const part of [plugin, cluster]) await part?.[Symbol.asyncDispose]();
-});
 
 describe("cluster DNS", options, () => {
   const custom = (data: object, name = "coredns-custom") => {
@@ -101,9 +86,7 @@ describe("cluster DNS", options, () => {
     return kubectl("apply", "-f", file);
   };
   const resolves = (query: string, address: string) =>
-    eventually(`${query} at ${address}`, async () =>
-      (await exec("client", `nslookup -type=a ${query}`)).includes(address),
-    );
+    expect.poll(() => exec("client", `nslookup -type=a ${query}`)).toContain(address);
 
   test("a running pod gets the operator's hosts, rewrites and stub domains, also at the Service kube-dns", async () => {
     await cluster.apply(podOf("client", {}));
@@ -190,7 +173,7 @@ describe("a device plugin", options, () => {
     await cluster.up("b", "--processes", "on");
     await says("second", `waiting for the device plugin of ${stick}`);
     await startPlugin();
-    await eventually("the device", async () => (await exec("second", useStick)) === "only v1 3\n");
+    await expect.poll(() => exec("second", useStick)).toBe("only v1 3\n");
     await cluster.delete("Pod", "second");
   });
 

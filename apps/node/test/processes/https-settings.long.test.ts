@@ -2,10 +2,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { HttpsReport } from "@revoada/https";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { ContainerCluster, patienceMs } from "./container-cluster.ts";
+import { describe, expect, test } from "vitest";
+import { ContainerCluster } from "./container-cluster.ts";
 import { externalAccount, Pebble, pebblePrograms } from "./pebble.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 import { pathOf } from "./traefik-image.ts";
+import { eventually } from "./waiting.ts";
 
 const missing = pebblePrograms.find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
@@ -17,17 +19,14 @@ const ingress = `{ apiVersion: networking.k8s.io/v1, kind: Ingress,
   spec: { rules: [{ host: shop.example.org }], tls: [{ hosts: [shop.example.org], secretName: web-tls }] } }`;
 
 // One machine with only loopback, and an authority that requires an external account.
-describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", { timeout: 2 * patienceMs }, () => {
+describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", () => {
   let cluster: ContainerCluster;
   let pebble: Pebble;
   const revoada = (verb: string, ...words: readonly string[]) => cluster.revoada("router", verb, ...words);
   const report = async () =>
     (await cluster.ask("router", ({ control }) => control.call("https.status", {}))) as unknown as HttpsReport;
   const becomes = (status: object) =>
-    vi.waitFor(async () => expect((await report()).certificates).toMatchObject([status]), {
-      timeout: patienceMs,
-      interval: 300,
-    });
+    eventually(async () => expect((await report()).certificates).toMatchObject([status]));
 
   function file(name: string, text: string): string {
     writeFileSync(join(cluster.directory, name), text, { mode: 0o700 });
@@ -39,15 +38,19 @@ describe.skipIf(obstacle !== undefined)("the settings of automatic HTTPS", { tim
     return revoada("https", "enable", ...pebble.flags, "--variables-file", file("env", all), ...flags);
   }
 
-  beforeAll(async () => {
-    cluster = new ContainerCluster();
-    file("resolv.conf", "nameserver 127.0.0.1\n");
-    await cluster.router.powerOn();
-    await cluster.up("router", "--bootstrap", "--topology=solo", "--strategy=solo", "--listen", "127.0.0.1:7400");
-    pebble = await Pebble.start(cluster.router, "127.0.0.1", "127.0.0.1", { requiresExternalAccount: true });
-    await revoada("apply", "-f", file("ingress.yaml", ingress));
-  }, patienceMs);
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      file("resolv.conf", "nameserver 127.0.0.1\n");
+      await cluster.router.powerOn();
+      await cluster.up("router", "--bootstrap", "--topology=solo", "--strategy=solo", "--listen", "127.0.0.1:7400");
+      await cluster.ready("router");
+      pebble = await Pebble.start(cluster.router, "127.0.0.1", "127.0.0.1", { requiresExternalAccount: true });
+      await revoada("apply", "-f", file("ingress.yaml", ingress));
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   test("settings that lego or the authority refuses change nothing", async () => {
     const withoutCa = pebble.flags.filter((flag) => !flag.startsWith("--ca-file"));

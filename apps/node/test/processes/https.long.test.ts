@@ -1,13 +1,15 @@
 import { X509Certificate } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defaultPodRange } from "@revoada/host/client";
 import { certificatesOf, type HttpsReport } from "@revoada/https";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";
+import { describe, expect, test } from "vitest";
+import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 import { buildTraefikImage, pathOf } from "./traefik-image.ts";
+import { eventually } from "./waiting.ts";
 
 const missing = ["traefik", "kubectl", ...pebblePrograms].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
@@ -21,10 +23,9 @@ const firewall = `table ip host { chain input { type filter hook input priority 
 const denyAll = `{ "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": { "name": "deny" },
   "spec": { "podSelector": {}, "policyTypes": ["Ingress", "Egress"] } }`;
 const readMarker = "kubectl --as anna -n kube-public get configmap revoada-https -o jsonpath={.data.challenge}";
-const eventually = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: patienceMs, interval: 500 });
 
 // The router is the operator's machine and the authority. `a` runs Traefik and never has lego.
-describe.skipIf(obstacle !== undefined)("automatic HTTPS", { timeout: 3 * patienceMs }, () => {
+describe.skipIf(obstacle !== undefined)("automatic HTTPS", () => {
   let cluster: ContainerCluster;
   let pebble: Pebble;
   const sh = (script: string) => cluster.router.run("sh", "-ec", `cd; export KUBECONFIG=kubeconfig; ${script}`);
@@ -75,34 +76,25 @@ describe.skipIf(obstacle !== undefined)("automatic HTTPS", { timeout: 3 * patien
     await renewal();
   }
 
-  beforeAll(async () => {
-    cluster = new ContainerCluster();
-    await cluster.start(...face);
-    const manifest = await cluster.revoada("a", "manifest", "traefik");
-    const archive = join(cluster.directory, "traefik.tar");
-    buildTraefikImage(archive, manifest);
-    await cluster.a.importImage(archive);
-    const write = (name: string, text: string) => writeFileSync(join(cluster.router.directory, name), text);
-    write("manifest", manifest.replace(/^( +- )--log\.nocolor.*$/m, `$&\n$1${redirect}`));
-    write("kubeconfig", await eventually(() => cluster.revoada("a", "kubeconfig")));
-    await eventually(() =>
-      sh(`grep -e ${redirect} manifest; kubectl apply -f manifest; echo '${denyAll}' | kubectl apply -f -`),
-    );
-    for (const machine of [cluster.a, cluster.b]) await machine.run("mount", "--bind", "/dev/null", pathOf("lego"));
-    for (const machine of [cluster.b, cluster.c]) await machine.run("nft", firewall);
-    pebble = await Pebble.start(cluster.router, routerAddress, "", { lifetimeSeconds });
-  }, 3 * patienceMs);
-  beforeEach(({ onTestFailed }) =>
-    onTestFailed(async () => {
-      const logs = [cluster.a, cluster.b, cluster.c].map(({ directory }) =>
-        readFileSync(join(directory, "revoada.log"), "utf8")
-          .match(/^.*"layer":"https".*$/gm)
-          ?.slice(-6),
-      );
-      console.error(logs, pebble.log.slice(-2_000), JSON.stringify(await report()));
-    }),
-  );
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      await cluster.start(...face);
+      const manifest = await cluster.revoada("a", "manifest", "traefik");
+      const archive = join(cluster.directory, "traefik.tar");
+      buildTraefikImage(archive, manifest);
+      await cluster.a.importImage(archive);
+      const write = (name: string, text: string) => writeFileSync(join(cluster.router.directory, name), text);
+      write("manifest", manifest.replace(/^( +- )--log\.nocolor.*$/m, `$&\n$1${redirect}`));
+      write("kubeconfig", await cluster.revoada("a", "kubeconfig"));
+      await sh(`grep -e ${redirect} manifest; kubectl apply -f manifest; echo '${denyAll}' | kubectl apply -f -`);
+      for (const machine of [cluster.a, cluster.b]) await machine.run("mount", "--bind", "/dev/null", pathOf("lego"));
+      for (const machine of [cluster.b, cluster.c]) await machine.run("nft", firewall);
+      pebble = await Pebble.start(cluster.router, routerAddress, "", { lifetimeSeconds });
+    },
+    logs: () => ({ ...cluster.nodeLogs(), pebble: pebble?.log ?? "" }),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   test("enable names a missing lego, and stays off", async () => {
     await expect(enable("a")).rejects.toThrow("lego is not installed on a. Run there: apt install lego");
@@ -156,10 +148,7 @@ describe.skipIf(obstacle !== undefined)("automatic HTTPS", { timeout: 3 * patien
   });
 
   test("DNS-01 renews through the loss of the issuer and of the authority", async () => {
-    await eventually(async () => {
-      const { members } = await cluster.ask("a", (node) => node.status());
-      expect(members.filter(({ role, replica }) => role === "master" && replica === "voter")).toHaveLength(3);
-    });
+    await cluster.ready("a", "b", "c");
     await cluster.b.powerOff();
     await installLego("c");
     await outage(86_400);

@@ -2,13 +2,13 @@ import type { IncidentVerdict } from "@revoada/attest-blake3";
 import type { Incident } from "@revoada/fabric";
 import { isPodReady, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
-import { patientStrategy, revoada, until, workspace } from "./revoada.ts";
+import { type Daemon } from "../../src/demo/fleet.ts";
+import { revoada } from "./cli.ts";
+import { formedFleet, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 type Line = Incident & { readonly summary: string; readonly proof: IncidentVerdict };
 
-const patiently = { timeout: 30_000, interval: 200 };
 const run = (daemon: Daemon, ...words: string[]) => revoada("incidents", ...words, "--data-dir", daemon.directory);
 const list = async (daemon: Daemon) => JSON.parse((await run(daemon, "--json")).out).incidents as Line[];
 
@@ -27,9 +27,7 @@ async function deploy(daemon: Daemon, name: string, placement: object): Promise<
 
 test("the loss of the leader's machine is told live, with observed times, and is read without a quorum after a restart", async () => {
   const directory = workspace();
-  const strategy = patientStrategy(directory, "homelab");
-  await using fleet = new Fleet({ directory, program, strategy, size: 4, extraArguments: ["--processes", "own-user"] });
-  await fleet.form();
+  const fleet = await formedFleet({ directory, size: 4, extraArguments: ["--processes", "own-user"] });
   const { daemon: victim, status } = await fleet.whole({ alive: 4 });
   const heir = fleet.byId(status.members.find(({ replica }) => replica !== "voter")!.id);
   const preference = { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [victim.name] }] };
@@ -42,7 +40,7 @@ test("the loss of the leader's machine is told live, with observed times, and is
   const killedMs = Date.now();
   const web = { namespace: "default", name: "web", state: "answering" };
   await expect
-    .poll(() => list(heir), patiently)
+    .poll(() => list(heir))
     .toMatchObject([
       {
         ...{ state: "repairing", cause: "closed", proof: { state: "verified" } },
@@ -64,14 +62,12 @@ test("the loss of the leader's machine is told live, with observed times, and is
 
   await fleet.restart(victim);
   const over = { state: "over", proof: { state: "verified" }, summary: expect.stringContaining(`${victim.name} back`) };
-  await expect.poll(() => list(heir), patiently).toMatchObject([over]);
-  await expect
-    .poll(async () => (await run(heir, id)).out, patiently)
-    .toMatch(/at its end +would not survive the loss of/);
+  await expect.poll(() => list(heir)).toMatchObject([over]);
+  await expect.poll(async () => (await run(heir, id)).out).toMatch(/at its end +would not survive the loss of/);
   const told = await list(heir);
-  for (const daemon of fleet.daemons) await expect.poll(() => list(daemon), patiently).toEqual(told);
+  for (const daemon of fleet.daemons) await expect.poll(() => list(daemon)).toEqual(told);
 
   await fleet.stopAll();
   await fleet.restart(heir);
   expect(await list(heir)).toEqual(told);
-}, 180_000);
+});

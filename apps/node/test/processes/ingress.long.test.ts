@@ -1,9 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { addresses, ContainerCluster, patienceMs, routerAddress } from "./container-cluster.ts";
+import { beforeAll, describe, expect, test } from "vitest";
+import { addresses, ContainerCluster, routerAddress } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 import { buildTraefikImage, pathOf } from "./traefik-image.ts";
+import { eventually } from "./waiting.ts";
 
 const missing = ["traefik", "kubectl", "arping", "curl", "openssl"].find((program) => pathOf(program) === "");
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
@@ -28,10 +30,9 @@ metadata: { name: echo, labels: { kubernetes.io/service-name: echo } }
 addressType: IPv4
 ports: [{ name: "", port: 8080 }]
 endpoints: [{ addresses: [${routerAddress}] }, { addresses: [${addresses.c}] }]`;
-const eventually = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 300 });
 
 // The router is the operator's machine and the visitor. The pool has one address, so the API and Traefik lose the same holder.
-describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", { timeout: 2 * patienceMs }, () => {
+describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", () => {
   let cluster: ContainerCluster;
   const shell = (script: string | undefined) => ["sh", "-ec", `cd; export KUBECONFIG=kubeconfig; ${script}`];
   const sh = (script: string | undefined) => cluster.router.run(...shell(script));
@@ -52,26 +53,29 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", { t
       -subj /CN=shop -addext subjectAltName=DNS:shop.example.org
       ${blockWith("create secret tls")}`);
 
-  beforeAll(async () => {
-    cluster = new ContainerCluster();
-    await cluster.start("--face", "kubernetes?listen=0.0.0.0:6443");
-    await cluster.revoada("a", "address", "set", "--pool", address);
-    const manifest = await cluster.revoada("a", "manifest", "traefik");
-    const archive = join(cluster.directory, "traefik.tar");
-    buildTraefikImage(archive, manifest);
-    // `c` is in another subnet and cannot hold the address.
-    await Promise.all([cluster.a, cluster.b].map((machine) => machine.importImage(archive)));
-    const write = (name: string, text: string) => writeFileSync(join(cluster.router.directory, name), text);
-    write("manifest", manifest);
-    write("echo", echo);
-    write("server", server);
-    await eventually(async () => {
-      write("kubeconfig", await cluster.revoada("a", "kubeconfig"));
-      expect(await sh("kubectl config view --minify")).toContain(address);
-      await sh("kubectl get nodes --request-timeout 10s");
-    });
-  }, 3 * patienceMs);
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      await cluster.start("--face", "kubernetes?listen=0.0.0.0:6443");
+      await cluster.revoada("a", "address", "set", "--pool", address);
+      const manifest = await cluster.revoada("a", "manifest", "traefik");
+      const archive = join(cluster.directory, "traefik.tar");
+      buildTraefikImage(archive, manifest);
+      // `c` is in another subnet and cannot hold the address.
+      await Promise.all([cluster.a, cluster.b].map((machine) => machine.importImage(archive)));
+      const write = (name: string, text: string) => writeFileSync(join(cluster.router.directory, name), text);
+      write("manifest", manifest);
+      write("echo", echo);
+      write("server", server);
+      await eventually(async () => {
+        write("kubeconfig", await cluster.revoada("a", "kubeconfig"));
+        expect(await sh("kubectl config view --minify")).toContain(address);
+        await sh("kubectl get nodes --request-timeout 10s");
+      });
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   test("an Ingress is served with the certificate of its Secret, and its pods learn the visitor's address", async () => {
     expect(await sh("kubectl apply -f manifest 2>&1")).not.toContain("Warning");
@@ -110,7 +114,7 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", { t
   });
 
   describe("during an upload that takes more than a minute", () => {
-    beforeAll(() => startUpload("slow", "for i in $(seq 63); do printf x; sleep 1; done"), patienceMs);
+    beforeAll(() => startUpload("slow", "for i in $(seq 63); do printf x; sleep 1; done"));
 
     test("a WebSocket carries bytes both ways", async () => {
       const client = `const headers = { host: "echo.example.org", connection: "Upgrade", upgrade: "websocket" };
@@ -147,7 +151,7 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", { t
     });
 
     test("the upload arrives whole", async () => {
-      await vi.waitFor(() => expect(logOf("slow")).not.toBe(""), { timeout: patienceMs, interval: 300 });
+      await eventually(() => expect(logOf("slow")).not.toBe(""));
       expect(logOf("slow")).toBe(`/slow ${"x".repeat(63)}`);
     });
   });
@@ -161,7 +165,7 @@ describe.skipIf(obstacle !== undefined)("Traefik behind a floating address", { t
     // Without the image, `c` would hold up the update.
     await sh(`kubectl label node a b edge=yes
       kubectl -n traefik patch daemonset traefik -p '{"spec":{"template":{"spec":{"nodeSelector":{"edge":"yes"}}}}}'`);
-    await vi.waitFor(() => expect(logOf("spanning")).not.toBe(""), { timeout: patienceMs, interval: 300 });
+    await eventually(() => expect(logOf("spanning")).not.toBe(""));
     expect(logOf("spanning")).toBe("/spanning ab");
     await sh("kubectl -n traefik rollout status daemonset traefik");
   });

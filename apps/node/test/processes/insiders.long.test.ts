@@ -6,8 +6,10 @@ import { seededRandom } from "@revoada/fabric/memory";
 import { gossipProtocol } from "@revoada/membership-gossip";
 import { decodeFrame, encodeFrame, GossipCore, limits, type Now } from "@revoada/membership-gossip/unstable/core";
 import { expect, test } from "vitest";
-import { type Daemon, formedCluster, revoada, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { type Daemon, formedCluster, workspace } from "./daemons.ts";
 import { Stranger, turnedAway } from "./stranger.ts";
+import { until } from "./waiting.ts";
 
 const random = seededRandom("insiders");
 
@@ -17,7 +19,7 @@ function now(): Now {
 
 /** What a node counts, by name and labels as its metrics page has them. */
 async function counts(node: Daemon): Promise<(name: string) => number> {
-  const { admin } = await node.until(() => true);
+  const { admin } = await node.status();
   const lines = (await (await fetch(`http://${admin}/metrics`)).text()).split("\n");
   return (name) => Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length + 1) ?? 0);
 }
@@ -125,7 +127,7 @@ interface Scene {
 async function setTheScene(): Promise<Scene> {
   const nodes = await formedCluster(workspace(), 3);
   const [target] = nodes as readonly [Daemon, Daemon, Daemon];
-  const states = await Promise.all(nodes.map((node) => node.until(() => true)));
+  const states = await Promise.all(nodes.map((node) => node.status()));
   const insider = new Insider();
   insider.cluster = states[0]?.cluster as ClusterId;
   const made = await target.ask((node) => node.createToken({ uses: 1, role: "worker", label: "stolen later" }));

@@ -1,34 +1,37 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, joinAll, patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, joinAll, solo, stableListen, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
 
 test("nodes that join with a token get roles and serve all resources, and one can leave", async () => {
   const folder = workspace();
   const directory = (name: string): string => join(folder, name);
-  const strategy = patientStrategy(folder, "homelab");
-  const founder = new Daemon(directory("a"), "--bootstrap", "--strategy", strategy, ...(await stableListen()));
+  const manifest = join(folder, "settings.yaml");
+  const body = Buffer.from("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {x: 'y'}\n");
+  writeFileSync(manifest, body);
+  const founder = new Daemon(directory("a"), "--bootstrap", ...(await stableListen()));
   await founder.until(({ consensus }) => consensus.quorum);
   // Until the first shape stands, nothing is written.
-  const early = await revoada("apply", "-f", strategy, "--data-dir", directory("a"));
-  expect(early.code).not.toBe(0);
+  const early = await revoada("apply", "-f", manifest, "--data-dir", directory("a"));
+  expect(early).toMatchObject({ code: 5, err: expect.stringContaining("still forming") });
   const token = join(directory("a"), "join-token");
   const others = await joinAll(["b", "c", "d"].map(directory), token);
   const nodes = [founder, ...others];
-  const isWhole = (members: readonly { readonly state: string; readonly status: string }[]): boolean =>
-    members.length === 4 && members.every(({ state, status }) => state === "active" && status === "alive");
-  for (const node of nodes) await node.until(({ members, mode }) => mode === "read-write" && isWhole(members));
-  const { members, cluster } = await founder.until(() => true);
+  await founder.until(({ members }) => members.filter(({ state }) => state === "active").length === 4);
+  await untilReady(...nodes);
+  const { members, cluster } = await founder.status();
   expect(members.filter(({ role }) => role === "master")).toHaveLength(3);
   const worker = members.find(({ role }) => role === "worker");
 
-  const body = Buffer.from("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {x: 'y'}\n");
   await founder.ask((node) => node.face.apply({ format: "yaml", body }));
   for (const node of nodes) {
     const found = await node.ask((client) => client.face.get({ kind: "ConfigMap", name: "a" }, { format: "json" }));
     expect(JSON.parse(Buffer.from(found.body).toString("utf8"))).toMatchObject({ data: { x: "y" } });
   }
 
-  const statuses = await Promise.all(nodes.map((node) => node.until(() => true)));
+  const statuses = await Promise.all(nodes.map((node) => node.status()));
   const leaving = nodes[statuses.findIndex(({ id }) => id === worker?.id)];
   if (leaving === undefined || leaving === founder) throw new Error("the founder became a worker");
   const left = await revoada("leave", "--data-dir", leaving.directory);
@@ -39,15 +42,7 @@ test("nodes that join with a token get roles and serve all resources, and one ca
   expect([back.code, back.err.split(":")[0]]).toEqual([1, "error NODE_LEFT"]);
 
   // A directory that is of another cluster than the token is left as it is.
-  const stranger = new Daemon(
-    directory("e"),
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    ...(await stableListen()),
-  );
+  const stranger = new Daemon(directory("e"), ...solo, ...(await stableListen()));
   await stranger.until(({ consensus }) => consensus.quorum);
   await stranger.stop();
   const foreign = await new Daemon(directory("e"), "--join", token).ended();

@@ -2,13 +2,13 @@ import { execFile, spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { processDirectory } from "@revoada/host";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { stablePort } from "../../src/demo/ports.ts";
-import { processRuntime } from "@revoada/workload/agent";
 import { PodWatch } from "../../src/demo/pod-watch.ts";
+import { stablePort } from "../../src/demo/ports.ts";
 import { Visitors } from "../../src/demo/visitors.ts";
-import { Daemon, patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, soloNode, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
 
 const program = `
 const server = require("node:http").createServer((request, response) => response.end(process.pid + " " + process.env.GREETING));
@@ -33,7 +33,7 @@ const deployment = {
             env: [{ name: "GREETING", value: "hello" }],
             ports: [{ containerPort: 8080 }],
             // Callers hear of its end before it ends.
-            lifecycle: { preStop: { sleep: { seconds: 4 } } },
+            lifecycle: { preStop: { sleep: { seconds: 1 } } },
             readinessProbe: { httpGet: { path: "/", port: 8080 }, periodSeconds: 1 },
           },
         ],
@@ -46,18 +46,9 @@ const deployment = {
 async function start() {
   const folder = workspace();
   const directory = join(folder, "data");
-  const strategy = patientStrategy(folder, "solo");
   const face = `kubernetes?listen=127.0.0.1:${await stablePort()}`;
   const settings = ["--name", "n1", "--processes", "own-user", "--face", face];
-  const founding = ["--bootstrap", "--topology", "solo", "--strategy", strategy, ...(await stableListen())];
-  const daemon = new Daemon(directory, ...founding, ...settings);
-  onTestFinished(async () => {
-    daemon.signal("SIGKILL");
-    await daemon.ended();
-    await (await processRuntime({ directory: processDirectory(directory), address: "127.0.0.1" })).kill();
-  });
-  // `revoada kubeconfig` waits only 10 s for a face, which a busy machine can exceed.
-  await daemon.until(({ faces }) => faces.some(({ endpoints }) => endpoints.length > 0));
+  const daemon = await soloNode(directory, ...settings);
   const kubeconfig = join(folder, "kubeconfig");
   const { out } = await revoada("kubeconfig", "--data-dir", directory);
   writeFileSync(kubeconfig, out);
@@ -96,12 +87,12 @@ describe.skipIf(!hasKubectl)("an unmodified kubectl", () => {
     await daemon.stop();
     process.kill(Number.parseInt(before, 10), 0);
     const second = again();
-    await second.until(({ faces: [face] }) => face?.state === "serving");
+    await untilReady(second);
     expect(await kubectl("exec", "deployment/web", "--", "sh", "-c", "echo $GREETING")).toBe("hello");
     process.kill(Number.parseInt(before, 10), 0);
 
     const pods = new PodWatch({ running: () => [second] }, "default");
-    const visitors = new Visitors(() => pods.ready("web"), 10_000);
+    const visitors = new Visitors(() => pods.ready("web"));
     await kubectl("set", "env", "deployment/web", "GREETING=goodbye");
     await kubectl("rollout", "status", "deployment/web", "--timeout=60s");
     await visitors.stop();
@@ -109,12 +100,7 @@ describe.skipIf(!hasKubectl)("an unmodified kubectl", () => {
     expect(visitors.answered).toBeGreaterThan(0);
     expect(visitors.failed).toBe(0);
     // kubectl can choose an old pod that is still stopping.
-    await expect
-      .poll(() => kubectl("exec", "deployment/web", "--", "sh", "-c", "echo $GREETING"), {
-        timeout: 60_000,
-        interval: 500,
-      })
-      .toBe("goodbye");
+    await expect.poll(() => kubectl("exec", "deployment/web", "--", "sh", "-c", "echo $GREETING")).toBe("goodbye");
     await kubectl("delete", "deployment", "web");
     await kubectl("wait", "--for=delete", "pod", "--selector=app.kubernetes.io/name=web", "--timeout=60s");
     expect(() => process.kill(Number.parseInt(before, 10), 0)).toThrow("ESRCH");

@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Node } from "@revoada/workload/objects";
 import { expect, onTestFinished, test } from "vitest";
-import { Daemon, patientStrategy, revoada, until, workspace } from "./revoada.ts";
+import { Daemon, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 const rbac = "rbac.authorization.k8s.io";
 const rolesOfAnna = Buffer.from(`
@@ -27,18 +28,14 @@ test("a master and a worker authorize as kubelet does, wait for a taken port, an
     "master",
     ...`--bootstrap --face kubernetes?listen=127.0.0.1:0 --metrics-listen 127.0.0.1:${taken}`.split(" "),
     "--strategy",
-    patientStrategy(folder, "solo"),
+    "solo",
   );
   await master.until(
     ({ faces, runtimes }) =>
       faces[0]?.state === "serving" && runtimes.some(({ error }) => error?.includes("EADDRINUSE")),
   );
   squatter.close();
-  const run = async (line: string): Promise<string> => {
-    const { code, out, err } = await revoada(...line.split(" "), "--data-dir", master.directory);
-    if (code !== 0) throw new Error(err);
-    return out.trim();
-  };
+  const run = async (line: string) => (await master.run(line)).out.trim();
   start("worker", "--join", await run("token create --role worker"));
   const portOf = (name: string) =>
     until(`the port of ${name}`, async () => {

@@ -4,15 +4,14 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { CoreV1Api, CustomObjectsApi, KubeConfig, makeInformer } from "@kubernetes/client-node";
 import { systemRandom } from "@revoada/fabric/node";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Authority, createAuthority, createRequest } from "@revoada/access/certificates";
-import { Daemon, patientStrategy, until, workspace } from "./revoada.ts";
+import { Daemon, formedCluster, solo, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { deadlineMs, until } from "./waiting.ts";
 
 const serving = ["--listen", "127.0.0.1:0", "--face", "kubernetes?listen=127.0.0.1:0"];
 const namespace = "default";
-const patience = { timeout: 90_000, interval: 500 };
-
-vi.setConfig({ testTimeout: 300_000 });
 
 function isMissing(program: string) {
   const missing = spawnSync(program, ["--help"]).error !== undefined;
@@ -21,28 +20,18 @@ function isMissing(program: string) {
 }
 
 async function kubeconfigOf(node: Daemon) {
-  await node.until(({ faces }) => faces[0]?.state === "serving", patience.timeout);
+  await untilReady(node);
   return node.ask((client) => client.kubeconfig());
 }
 
-async function solo() {
+async function soloWithKubectl() {
   const folder = workspace();
-  const node = new Daemon(
-    join(folder, "data"),
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    "--processes",
-    "own-user",
-    ...serving,
-  );
+  const node = new Daemon(join(folder, "data"), ...solo, "--processes", "own-user", ...serving);
   const env = { ...process.env, HOME: folder, KUBECONFIG: join(folder, "kubeconfig") };
   writeFileSync(env.KUBECONFIG, await kubeconfigOf(node), { mode: 0o600 });
   const run = async (line: string) => {
     const [program, ...words] = line.split(" ");
-    return (await promisify(execFile)(program!, words, { env, cwd: folder, timeout: patience.timeout })).stdout.trim();
+    return (await promisify(execFile)(program!, words, { env, cwd: folder, timeout: deadlineMs })).stdout.trim();
   };
   const apply = (...items: object[]) => {
     writeFileSync(join(folder, "list.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
@@ -64,27 +53,13 @@ function deployment(name: string, container: object) {
 
 test("client-node informers see every write once and in order while the leader is killed", async () => {
   const folder = workspace();
-  const founder = new Daemon(
-    join(folder, "0"),
-    "--bootstrap",
-    "--strategy",
-    patientStrategy(folder, "homelab"),
-    ...serving,
-  );
-  await founder.until(({ consensus }) => consensus.quorum, patience.timeout);
-  const nodes = [
-    founder,
-    ...["1", "2", "3"].map(
-      (name) => new Daemon(join(folder, name), "--join", join(founder.directory, "join-token"), ...serving),
-    ),
-  ];
+  const nodes = await formedCluster(folder, 4, ...serving);
   const configs = nodes.map(() => new KubeConfig());
   for (const [index, node] of nodes.entries()) configs[index]!.loadFromString(await kubeconfigOf(node));
   const leader = await until("a leader", async () => {
-    const roles = await Promise.all(nodes.map(async (node) => (await node.until(() => true)).consensus.role));
+    const roles = await Promise.all(nodes.map(async (node) => (await node.status()).consensus.role));
     return roles.includes("leader") ? roles.indexOf("leader") : undefined;
   });
-  await nodes[leader]!.until(({ consensus }) => consensus.voters.length === 3 && !consensus.joint);
   const survivor = configs[(leader + 1) % nodes.length]!;
   const seen = await Promise.all(
     configs.map(async (config) => {
@@ -114,18 +89,18 @@ test("client-node informers see every write once and in order while the leader i
         .catch((error: { code: number }) => error.code === 409 || undefined),
     );
   }
-  await expect.poll(() => seen, patience).toEqual(nodes.map(() => written));
+  await expect.poll(() => seen, { message: "lost write" }).toEqual(nodes.map(() => written));
   const shifts = () =>
     survivor
       .makeApiClient(CustomObjectsApi)
       .listClusterCustomObject({ group: "revoada.dev", version: "v1", plural: "roleshifts" });
-  await expect.poll(async () => JSON.stringify(await shifts()), patience).toContain('"verb":"evict"');
+  await expect.poll(async () => JSON.stringify(await shifts())).toContain('"verb":"evict"');
 });
 
 test.skipIf(isMissing("helm") || isMissing("kubectl"))(
   "helm installs, upgrades, rolls back and uninstalls a release with a hook",
   async () => {
-    const { folder, run } = await solo();
+    const { folder, run } = await soloWithKubectl();
     mkdirSync(join(folder, "chart/templates"), { recursive: true });
     const write = (path: string, content: object) =>
       writeFileSync(join(folder, "chart", path), JSON.stringify(content, undefined, 1));
@@ -152,9 +127,9 @@ test.skipIf(isMissing("helm") || isMissing("kubectl"))(
     const logs = () => run("kubectl logs deployment/web");
     await run("helm install web ./chart --set word=one --wait");
     await run("helm upgrade web ./chart --set word=two --wait");
-    await expect.poll(logs, patience).toBe("two two");
+    await expect.poll(logs).toBe("two two");
     await run("helm rollback web 1 --wait");
-    await expect.poll(logs, patience).toBe("one one");
+    await expect.poll(logs).toBe("one one");
     await run("helm uninstall web --wait");
     expect(await run("kubectl get deployments,secrets -o name")).toBe("");
   },
@@ -163,7 +138,7 @@ test.skipIf(isMissing("helm") || isMissing("kubectl"))(
 test.skipIf(isMissing("kubectl"))(
   "a webhook in a pod mutates a Deployment's pods, and an autoscaler scales them by memory",
   async () => {
-    const { run, apply } = await solo();
+    const { run, apply } = await soloWithKubectl();
     const authority = await Authority.open(await createAuthority("hooks", Date.now(), systemRandom()), systemRandom());
     const { privateKey: key, request } = await createRequest();
     const cert = await authority.signServer(request, ["hook.default.svc"], { nowMs: Date.now(), ttlMs: 3_600_000 });
@@ -215,7 +190,7 @@ test.skipIf(isMissing("kubectl"))(
 );
 
 test.skipIf(isMissing("kubectl"))("a pod calls the API with its token, which ends with the pod", async () => {
-  const { run, apply } = await solo();
+  const { run, apply } = await soloWithKubectl();
   const server = await run("kubectl config view -o jsonpath={.clusters[0].cluster.server}");
   const script = `cd /var/run/secrets/kubernetes.io/serviceaccount; cat token; echo
     kubectl --server ${server} --certificate-authority ca.crt --token "\`cat token\`" --cache-dir= auth whoami`;
@@ -224,7 +199,7 @@ test.skipIf(isMissing("kubectl"))("a pod calls the API with its token, which end
   ];
   const spec = { automountServiceAccountToken: true, restartPolicy: "Never", containers };
   await apply({ apiVersion: "v1", kind: "Pod", metadata: { name: "client" }, spec });
-  await expect.poll(() => run("kubectl logs client"), patience).toContain("system:serviceaccount:default:default");
+  await expect.poll(() => run("kubectl logs client")).toContain("system:serviceaccount:default:default");
   const [token] = (await run("kubectl logs client")).split("\n");
   await run("kubectl delete pod client");
   await expect(run(`kubectl --token ${token} auth whoami`)).rejects.toThrow("Unauthorized");

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { answerDifferences, type Difference, objectDifferences } from "./comparison/differences.ts";
 import { isKnown } from "./comparison/known-differences.ts";
 import { missingRequiredFields } from "./comparison/required-fields.ts";
@@ -21,6 +21,8 @@ import {
   resourcesOf,
   updateProbes,
 } from "./comparison/survey.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 /** Debian's, which has its packages. */
 const python = "/usr/bin/python3";
@@ -31,15 +33,12 @@ const missing =
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the comparison with Kubernetes ${obstacle}\n`);
 
-const timeoutMs = 400_000;
-const eventually = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 180_000, interval: 1_000 });
 const unexplained = (differences: readonly Difference[]) =>
   differences
     .filter((difference) => !isKnown(difference))
     .map(({ where, ours, theirs }) => `${where}: ours ${JSON.stringify(ours)}, theirs ${JSON.stringify(theirs)}`);
 
-// The tests share both clusters, and each builds on the one before.
-describe.skipIf(obstacle !== undefined)("beside Kubernetes", { timeout: timeoutMs }, () => {
+describe.skipIf(obstacle !== undefined)("beside Kubernetes", () => {
   let directory: string;
   let ours: Side;
   let theirs: Side;
@@ -63,22 +62,24 @@ describe.skipIf(obstacle !== undefined)("beside Kubernetes", { timeout: timeoutM
     });
   }
 
-  beforeAll(async () => {
-    directory = mkdtempSync(join(tmpdir(), "revoada-compare-"));
-    ours = new Ours(join(directory, "ours"));
-    theirs = new Theirs(join(directory, "theirs"));
-    await onBoth(async (side) => {
-      await side.start();
-      await create(side, "/api/v1/namespaces", { metadata: { name: namespace } });
-      const account = `/api/v1/namespaces/${namespace}/serviceaccounts/default`;
-      await eventually(async () => expect((await side.call(account)).status).toBe(200));
-    });
-    resources = await resourcesOf(ours);
-  }, timeoutMs);
-
-  afterAll(async () => {
-    await onBoth((side) => side[Symbol.asyncDispose]());
-    rmSync(directory, { recursive: true, force: true });
+  sharesCluster({
+    start: async () => {
+      directory = mkdtempSync(join(tmpdir(), "revoada-compare-"));
+      ours = new Ours(join(directory, "ours"));
+      theirs = new Theirs(join(directory, "theirs"));
+      await onBoth(async (side) => {
+        await side.start();
+        await create(side, "/api/v1/namespaces", { metadata: { name: namespace } });
+        const account = `/api/v1/namespaces/${namespace}/serviceaccounts/default`;
+        await eventually(async () => expect((await side.call(account)).status).toBe(200));
+      });
+      resources = await resourcesOf(ours);
+    },
+    logs: () => ({ ...theirs.logs(), ...ours.logs() }),
+    stop: async () => {
+      await onBoth((side) => side[Symbol.asyncDispose]());
+      rmSync(directory, { recursive: true, force: true });
+    },
   });
 
   test("an object with a missing or invalid field is refused by both or by neither", async () => {

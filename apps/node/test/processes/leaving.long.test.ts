@@ -1,6 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, revoada, until, workspace, write, written } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, workspace, write, expectWritten } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 const listen = ["--listen", "127.0.0.1:0"];
 
@@ -8,7 +10,7 @@ test("a leader that leaves transfers its seat without interrupting writes", asyn
   const folder = workspace();
   const nodes = await formedCluster(folder, 4);
   const states = await until("a leader", async () => {
-    const all = await Promise.all(nodes.map((node) => node.until(() => true)));
+    const all = await Promise.all(nodes.map((node) => node.status()));
     return all.some(({ id, consensus }) => consensus.leader === id) ? all : undefined;
   });
   const at = states.findIndex(({ id, consensus }) => consensus.leader === id);
@@ -39,7 +41,7 @@ test("a leader that leaves transfers its seat without interrupting writes", asyn
     expect(consensus.voters).toHaveLength(3);
     expect(consensus.voters).not.toContain(gone);
     expect(members.filter(({ role }) => role === "master")).toHaveLength(3);
-    expect(await written(node)).toEqual(acknowledged);
+    await expectWritten(node, acknowledged);
   }
   // Three seats and three nodes: whoever of them wanted to leave now would take a vote along.
   const last = await revoada("leave", "--data-dir", (staying[0] as Daemon).directory, "--timeout", "30s");

@@ -1,13 +1,14 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, stableListen, workspace } from "./revoada.ts";
+import { Daemon, solo, stableListen, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
 
 test("--load-balancer off is stored for the cluster, and outlasts a start without the flag", async () => {
   const folder = workspace();
-  const founding = ["--bootstrap", "--topology", "solo", "--strategy", patientStrategy(folder, "solo")];
+  const founding = [...solo];
   for (const flags of [[...founding, ...(await stableListen()), "--load-balancer", "off"], []]) {
     const node = new Daemon(join(folder, "data"), ...flags);
-    await node.until(({ mode }) => mode === "read-write");
+    await untilReady(node);
     await expect
       .poll(() => node.ask(({ control }) => control.call("address.list", {})))
       .toMatchObject({ loadBalancer: false });

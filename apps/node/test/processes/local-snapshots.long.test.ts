@@ -1,7 +1,11 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { prescribedSolo } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, stableListen, strategyFile, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
 
 const manifest = `
 {apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: sesame}}
@@ -20,26 +24,20 @@ spec:
 `;
 
 async function found(folder: string, name: string) {
-  const file = patientStrategy(folder, "solo");
-  const strategy = JSON.parse(readFileSync(file, "utf8"));
-  strategy.consensus.snapshotIntervalEntries = 100;
-  writeFileSync(file, JSON.stringify(strategy));
+  const base = prescribedSolo();
+  const file = strategyFile(folder, { ...base, consensus: { ...base.consensus, snapshotIntervalEntries: 100 } });
   const flags = `--bootstrap --topology solo --name ${name} --processes own-user --snapshot-seconds 1`.split(" ");
   const node = new Daemon(join(folder, name), ...flags, "--strategy", file, ...(await stableListen()));
-  await node.until(({ mode }) => mode === "read-write");
+  await untilReady(node);
   return node;
 }
 
-async function run(node: Daemon, ...words: string[]) {
-  const { code, out, err } = await revoada(...words, "--data-dir", node.directory);
-  expect(code, err).toBe(0);
-  return out;
-}
+const run = async (node: Daemon, ...words: string[]) => (await node.run(words)).out;
 
 const started = (node: Daemon, count: number) =>
   until(`start ${count} of the pod`, async () => {
     const { out } = await revoada("logs", "db", "--data-dir", node.directory);
-    return out.includes(`${count} /mnt/starts`) || undefined;
+    return out.includes(`${count} /mnt/starts`);
   });
 
 test.skipIf(process.getuid?.() !== 0)(
@@ -54,24 +52,20 @@ test.skipIf(process.getuid?.() !== 0)(
     let count = 0;
     let written = 0;
     await node.ask((client) =>
-      until(
-        "the log to be compacted",
-        async () => {
-          for (let step = 0; step < 5; step++) {
-            const body = Buffer.from(
-              `{apiVersion: v1, kind: ConfigMap, metadata: {name: last, namespace: default}, data: {count: "${++count}"}}`,
-            );
-            written = (await client.face.apply({ format: "yaml", body }))[0]!.revision;
-          }
-          // The first snapshot of the log compacts nothing, and a snapshot is counted before its compaction.
-          const metrics = await (await fetch(`http://${(await client.status()).admin}/metrics`)).text();
-          return /^revoada_raft_snapshots_total\S* [3-9]/m.test(metrics) || undefined;
-        },
-        90_000,
-      ),
+      until("the log to be compacted", async () => {
+        for (let step = 0; step < 5; step++) {
+          const body = Buffer.from(
+            `{apiVersion: v1, kind: ConfigMap, metadata: {name: last, namespace: default}, data: {count: "${++count}"}}`,
+          );
+          written = (await client.face.apply({ format: "yaml", body }))[0]!.revision;
+        }
+        // The first snapshot of the log compacts nothing, and a snapshot is counted before its compaction.
+        const metrics = await (await fetch(`http://${(await client.status()).admin}/metrics`)).text();
+        return /^revoada_raft_snapshots_total\S* [3-9]/m.test(metrics) || undefined;
+      }),
     );
     const latest = async () => JSON.parse(await run(node, "snapshot", "list", "-o", "json")).snapshots[0];
-    await until("a snapshot of the last write", async () => (await latest())?.revision >= written || undefined);
+    await until("a snapshot of the last write", async () => (await latest())?.revision >= written);
     await node.stop();
     const { path } = await latest();
     const store = join(node.directory, "store/data.mdb");
@@ -90,8 +84,7 @@ test.skipIf(process.getuid?.() !== 0)(
       { name: "notes", state: "present" },
       { name: "default/data", state: "present" },
     ]);
-    expect(await run(again, "get", "configmap", "last", "-o", "json")).toContain(`"${count}"`);
+    expect(await run(again, "get", "configmap", "last", "-o", "json"), "lost write").toContain(`"${count}"`);
     await started(again, 2);
   },
-  180_000,
 );

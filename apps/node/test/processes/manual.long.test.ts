@@ -28,9 +28,10 @@ const programs = {
     directory=$(echo "$*" | sed -n 's/.*--data-dir \\([^ ]*\\).*/\\1/p')
     ${program.join(" ")} "$@" >>daemon.log 2>&1 &
     eventually test -S "\${directory:-revoada-data}/control.sock"
-    case "$*" in *"--topology solo"*) ready=read-write;; *) ready=quorum;; esac
-    eventually sh -c "revoada status --data-dir \${directory:-revoada-data} -o json | grep -q $ready"
-    case "$*" in *--face*) eventually grep -q 'serving a face' daemon.log;; esac`,
+    case "$*" in
+      *"--strategy solo"* | *--join*) revoada wait --data-dir "\${directory:-revoada-data}" --timeout 90s >&2;;
+      *) eventually sh -c "revoada status --data-dir \${directory:-revoada-data} -o json | grep -q quorum";;
+    esac`,
   eventually: `
     for try in $(seq 150); do "$@" >last 2>&1 && exec cat last; sleep 0.2; done
     tail last daemon.log >&2; exit 1`,

@@ -1,14 +1,15 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { Event, Pod, Service } from "@revoada/workload/objects";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";
+import { describe, expect, test } from "vitest";
+import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
 import { arpRequest, sctpInit, type Station, tagged, textOf, udp, vxlan } from "./policies/frames.ts";
 import { allows, generatePolicies, type ModelPod, networkPolicy } from "./policies/model.ts";
 import { Probe } from "./policies/probe.ts";
-import { patientStrategy } from "./revoada.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 const missing = ["arping", "socat", "wg", "wireguard-go"].find((name) => spawnSync("which", [name]).status !== 0);
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
@@ -29,7 +30,6 @@ let stored: any[] = [];
 let rounds = 0;
 const pods: TestPod[] = [];
 
-const eventually = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 30_000, interval: 100 });
 const at = (id: `${keyof typeof namespaces}/${NodeName}`) => pods.find((one) => one.id === id) as TestPod;
 const tcp = ({ address }: { readonly address: string }, port = 80) => `TCP ${address} ${port}`;
 const inNamespace = (name: string) => ({ namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } } });
@@ -100,8 +100,8 @@ function expectModel(): Promise<void> {
 /** `a` is the only voter, `b` has full rights, and `c` has joined with a worker token. */
 async function startCluster(): Promise<void> {
   await cluster.powerOn();
-  await cluster.up("a", "--bootstrap", "--strategy", patientStrategy(cluster.directory, "solo"));
-  await cluster.untilNetworkReady("a");
+  await cluster.up("a", "--bootstrap", "--strategy", "solo");
+  await cluster.ready("a");
   for (const [name, role] of [
     ["b", "master"],
     ["c", "worker"],
@@ -109,8 +109,8 @@ async function startCluster(): Promise<void> {
     const { token }: any = await cluster.ask("a", (node) => node.control.call("token.create", { role }));
     writeFileSync(join(cluster.directory, "token"), token);
     await cluster.up(name, "--join", join(cluster.directory, "token"));
-    await cluster.untilNetworkReady(name);
   }
+  await cluster.ready("a", "b", "c");
   outside = new Probe(cluster.router);
 }
 
@@ -188,14 +188,16 @@ async function firstConnections(name: string): Promise<string[]> {
   return (await cluster.exec(name, "sort /notes/reached", "c")).split("\n").filter(Boolean);
 }
 
-// The tests share one cluster and build on each other.
-describe.skipIf(obstacle !== undefined)("NetworkPolicies on three nodes", { timeout: patienceMs }, () => {
-  beforeAll(async () => {
-    cluster = new ContainerCluster();
-    await startCluster();
-    await startPods();
-  }, 3 * patienceMs);
-  afterAll(() => cluster[Symbol.asyncDispose](), patienceMs);
+describe.skipIf(obstacle !== undefined)("NetworkPolicies on three nodes", () => {
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      await startCluster();
+      await startPods();
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   test("without policies there are no rules, and the comparison with a model that has some fails", async () => {
     await expectModel();
@@ -357,9 +359,7 @@ describe.skipIf(obstacle !== undefined)("NetworkPolicies on three nodes", { time
     for (const name of ["b", "c"] as const) await cluster[name].run("nft", "flush", "ruleset");
     await expectModel();
     expect(await statusOf("b")).toMatchObject({ mode: "unknown" });
-    await eventually(async () =>
-      expect(readFileSync(join(cluster.c.directory, "revoada.log"), "utf8")).toContain("restored the rules"),
-    );
+    await cluster.node("c").said(/restored the rules/);
   });
 
   test("the model holds under WireGuard", async () => {

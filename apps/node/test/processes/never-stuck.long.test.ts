@@ -1,16 +1,16 @@
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { isFabricError } from "@revoada/fabric";
+import { isFabricError, prescribedHomelab } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { formedCluster, patientStrategy, revoada, until, workspace, write, type Daemon } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { type Daemon, formedCluster, strategyFile, workspace, write } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
-/** Five voters, as patient as those of the other tests. */
 function fiveVoters(folder: string): string {
-  const base = JSON.parse(readFileSync(patientStrategy(folder, "homelab"), "utf8"));
-  const path = join(folder, "five.json");
-  const consensus = { ...base.consensus, quorumSize: 5 };
-  writeFileSync(path, JSON.stringify({ ...base, name: "five", consensus }));
-  return path;
+  const { consensus, ...homelab } = prescribedHomelab();
+  return strategyFile(folder, {
+    ...homelab,
+    name: "five",
+    consensus: { ...consensus, protocol: "raft", quorumSize: 5 },
+  });
 }
 
 async function codeOf(work: Promise<unknown>): Promise<string> {
@@ -26,7 +26,7 @@ async function codeOf(work: Promise<unknown>): Promise<string> {
 test("a cluster survives a quarantine and a switch to five voters, then fails writes without a quorum", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 5);
-  const statuses = await Promise.all(nodes.map((node) => node.until(() => true)));
+  const statuses = await Promise.all(nodes.map((node) => node.status()));
   const [founder] = nodes as readonly [Daemon, ...Daemon[]];
   const ask = (...words: readonly string[]) => revoada(...words, "--data-dir", founder.directory);
   const place = async (id: string) => {

@@ -4,15 +4,16 @@ import { mkdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { Node, Pod } from "@revoada/workload/objects";
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
-import { ContainerCluster, type NodeName, patienceMs } from "./container-cluster.ts";
+import { beforeEach, describe, expect, test } from "vitest";
+import { ContainerCluster, type NodeName } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 const obstacle = whyNoContainers();
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: nodes with full disks ${obstacle}\n`);
 
 const names = ["a", "b", "c"] as const;
 const idle = "trap exit TERM; sleep 3600 & wait";
-const eventually = <T>(check: () => T) => vi.waitFor(check, { timeout: 90_000, interval: 300 });
 const metadata = (name: string) => ({ name, namespace: "default", labels: { app: name } });
 const spec = (script: string, more = {}) => ({
   containers: [
@@ -43,7 +44,7 @@ const replicas = (app: string, kind = "Deployment") => ({
   },
 });
 
-describe.skipIf(obstacle !== undefined)("three nodes with small disks", { timeout: 3 * patienceMs }, () => {
+describe.skipIf(obstacle !== undefined)("three nodes with small disks", () => {
   let cluster: ContainerCluster;
   let bystanders: Pod[];
   const statusOf = async (name: string) =>
@@ -57,25 +58,27 @@ describe.skipIf(obstacle !== undefined)("three nodes with small disks", { timeou
     return bavail / blocks;
   };
 
-  beforeAll(async () => {
-    // Filling three disks in memory at once stalls a busy machine, and the bystanders stop after 70 % of this time.
-    cluster = new ContainerCluster({ sessions: { ttlMs: 30_000 } });
-    for (const name of names) {
-      execFileSync("mount", ["-t", "tmpfs", "-o", "size=300m", "disk", cluster[name].directory]);
-      mkdirSync(cluster[name].cniDirectory);
-    }
-    await cluster.start();
-    await cluster.apply(replicas("bystander", "StatefulSet"));
-    bystanders = await cluster.readyPods("bystander", 3);
-  }, 3 * patienceMs);
-  afterAll(async () => {
-    for (const name of names) {
-      await cluster[name][Symbol.asyncDispose]();
-      execFileSync("umount", ["--lazy", cluster[name].directory]);
-    }
-    await cluster[Symbol.asyncDispose]();
-  }, patienceMs);
-  beforeEach(() => eventually(async () => expect(await taints()).toEqual([])), patienceMs);
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      for (const name of names) {
+        execFileSync("mount", ["-t", "tmpfs", "-o", "size=300m", "disk", cluster[name].directory]);
+        mkdirSync(cluster[name].cniDirectory);
+      }
+      await cluster.start();
+      await cluster.apply(replicas("bystander", "StatefulSet"));
+      bystanders = await cluster.readyPods("bystander", 3);
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: async () => {
+      for (const name of names) {
+        await cluster[name][Symbol.asyncDispose]();
+        execFileSync("umount", ["--lazy", cluster[name].directory]);
+      }
+      await cluster[Symbol.asyncDispose]();
+    },
+  });
+  beforeEach(() => eventually(async () => expect(await taints()).toEqual([])));
 
   test("a container whose writable layer exceeds its limit is evicted", async () => {
     const resources = { limits: { "ephemeral-storage": "1Mi" } };

@@ -3,7 +3,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { expect, test } from "vitest";
-import { addresses, ContainerCluster, patienceMs } from "./container-cluster.ts";
+import { addresses, ContainerCluster } from "./container-cluster.ts";
+import { solo } from "./daemons.ts";
+import { watchLogs } from "./logs.ts";
 
 const obstacle = whyNoContainers() ?? (spawnSync("nomad", ["-help"]).error && "needs the nomad command");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the docker driver of the Nomad face ${obstacle}\n`);
@@ -50,27 +52,15 @@ job "web" {
 
 test.skipIf(obstacle !== undefined)(
   "the nomad command runs and updates a container, over TLS and with a token",
-  { timeout: 3 * patienceMs },
   async () => {
     await using cluster = new ContainerCluster();
+    watchLogs(() => cluster.nodeLogs());
     await cluster.router.powerOn();
     await cluster.router.run("ip", "link", "add", "hub", "up", "type", "bridge");
     await cluster.boot("a");
     writeFileSync(join(cluster.directory, "resolv.conf"), "");
-    await cluster.up(
-      "a",
-      "--bootstrap",
-      "--topology",
-      "solo",
-      "--strategy",
-      "solo",
-      "--face",
-      "nomad?listen=0.0.0.0:4646",
-    );
-    await cluster.untilNetworkReady("a");
-    await expect
-      .poll(() => cluster.ask("a", async (node) => (await node.status()).faces[0]?.state), { timeout: patienceMs })
-      .toBe("serving");
+    await cluster.up("a", ...solo, "--face", "nomad?listen=0.0.0.0:4646");
+    await cluster.ready("a");
 
     const face = join(cluster.a.dataDirectory, "faces/nomad");
     const file = join(cluster.directory, "web.nomad.hcl");

@@ -1,13 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
-import { patientStrategy } from "./revoada.ts";
-
-const withinMs = 120_000;
-const patiently = { timeout: withinMs, interval: 200 };
+import { expect, test } from "vitest";
+import { type Daemon } from "../../src/demo/fleet.ts";
+import { formedFleet, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 function web(version: string) {
   const task = {
@@ -29,9 +23,7 @@ function web(version: string) {
   };
 }
 
-function urlOf(daemon: Daemon) {
-  return until("the Nomad API", withinMs, async () => (await daemon.status()).faces?.[0]?.endpoints[0]);
-}
+const urlOf = async (daemon: Daemon) => (await daemon.status()).faces[0]?.endpoints[0];
 
 async function call(url: string, path: string, body?: object): Promise<any> {
   const response = await fetch(`${url}/v1/${path}`, body && { method: "PUT", body: JSON.stringify(body) });
@@ -56,64 +48,53 @@ async function follow(urls: readonly string[], events: any[]) {
   }
 }
 
-test(
-  "a client of the event stream misses nothing when the leader's machine dies during a canary update",
-  { timeout: 600_000 },
-  async () => {
-    const directory = mkdtempSync(join(tmpdir(), "nomad-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    await using fleet = new Fleet({
-      directory,
-      program,
-      size: 3,
-      strategy: patientStrategy(directory, "homelab"),
-      extraArguments: ["--processes", "own-user", "--face", "nomad?listen=127.0.0.1:0&acl=off"],
-    });
-    await fleet.form();
-    const { daemon: leader } = await fleet.whole({ alive: 3, withinMs });
-    const [doomed = "", url = "", witness = ""] = await Promise.all(
-      [leader, ...fleet.daemons.filter((one) => one !== leader)].map(urlOf),
-    );
-    const moved: any[] = [];
-    const undisturbed: any[] = [];
-    void follow([doomed, url], moved);
-    void follow([witness], undisturbed);
-    const latest = (topic: string) => [
-      ...new Map(
-        moved.filter(({ Topic }) => Topic === topic).map(({ Key, Payload }) => [Key, Payload[topic]]),
-      ).values(),
-    ];
-    const seen = (topic: string, matches: (one: any) => boolean) =>
-      until(`an event of the topic ${topic}`, withinMs, async () => latest(topic).find(matches));
+test("a client of the event stream misses nothing when the leader's machine dies during a canary update", async () => {
+  const fleet = await formedFleet({
+    directory: workspace(),
+    size: 3,
+    extraArguments: ["--processes", "own-user", "--face", "nomad?listen=127.0.0.1:0&acl=off"],
+  });
+  const { daemon: leader } = await fleet.leader();
+  const [doomed = "", url = "", witness = ""] = await Promise.all(
+    [leader, ...fleet.daemons.filter((one) => one !== leader)].map(urlOf),
+  );
+  const moved: any[] = [];
+  const undisturbed: any[] = [];
+  void follow([doomed, url], moved);
+  void follow([witness], undisturbed);
+  const latest = (topic: string) => [
+    ...new Map(moved.filter(({ Topic }) => Topic === topic).map(({ Key, Payload }) => [Key, Payload[topic]])).values(),
+  ];
+  const seen = (topic: string, matches: (one: any) => boolean) =>
+    until(`an event of the topic ${topic}`, () => latest(topic).find(matches));
 
-    await seen("Node", () => latest("Node").filter(({ Status }) => Status === "ready").length === 3);
-    await call(url, "var/nomad/jobs/web", { Items: { word: "hello" } });
-    await call(url, "jobs", { Job: web("one") });
-    await seen("Deployment", ({ Status }) => Status === "successful");
-    await call(url, "jobs", { Job: web("two") });
-    const { ID } = await seen(
-      "Deployment",
-      ({ JobVersion, TaskGroups }) => JobVersion === 1 && TaskGroups.g.HealthyAllocs === 1,
-    );
-    await call(url, `deployment/promote/${ID}`, { DeploymentID: ID, All: true });
-    const { Members } = await call(url, "agent/members");
-    const { Addr, Port } = Members.find(({ Name }: any) => Name.startsWith(`${leader.name}.`));
-    await leader.cutPower();
-    const { ModifyIndex: end } = await seen("Deployment", (one) => one.ID === ID && one.Status === "successful");
+  await seen("Node", () => latest("Node").filter(({ Status }) => Status === "ready").length === 3);
+  await call(url, "var/nomad/jobs/web", { Items: { word: "hello" } });
+  await call(url, "jobs", { Job: web("one") });
+  await seen("Deployment", ({ Status }) => Status === "successful");
+  await call(url, "jobs", { Job: web("two") });
+  const { ID } = await seen(
+    "Deployment",
+    ({ JobVersion, TaskGroups }) => JobVersion === 1 && TaskGroups.g.HealthyAllocs === 1,
+  );
+  await call(url, `deployment/promote/${ID}`, { DeploymentID: ID, All: true });
+  const { Members } = await call(url, "agent/members");
+  const { Addr, Port } = Members.find(({ Name }: any) => Name.startsWith(`${leader.name}.`));
+  await leader.cutPower();
+  const { ModifyIndex: end } = await seen("Deployment", (one) => one.ID === ID && one.Status === "successful");
 
-    await expect.poll(() => call(url, "status/leader"), patiently).not.toBe(`${Addr}:${Port}`);
-    const down = await seen("Node", ({ Status }) => Status === "down");
-    const running = () => latest("Allocation").filter(({ ClientStatus }) => ClientStatus === "running");
-    await seen(
-      "Allocation",
-      () => running().length === 3 && running().every((one) => one.NodeID !== down.ID && one.JobVersion === 1),
-    );
-    await until("the other stream", withinMs, async () => undisturbed.find(({ Index }) => Index >= end));
-    expect(moved.filter(({ Index }) => Index <= end)).toEqual(undisturbed.filter(({ Index }) => Index <= end));
-    expect(moved.map(({ Type }) => Type)).toContain("DeploymentPromotion");
-    for (const allocation of running()) {
-      const log = () => fetch(`${url}/v1/client/fs/logs/${allocation.ID}?task=t&type=stdout&plain=true`);
-      await expect.poll(async () => (await log()).text(), patiently).toBe("hello two\n");
-    }
-  },
-);
+  await expect.poll(() => call(url, "status/leader")).not.toBe(`${Addr}:${Port}`);
+  const down = await seen("Node", ({ Status }) => Status === "down");
+  const running = () => latest("Allocation").filter(({ ClientStatus }) => ClientStatus === "running");
+  await seen(
+    "Allocation",
+    () => running().length === 3 && running().every((one) => one.NodeID !== down.ID && one.JobVersion === 1),
+  );
+  await until("the other stream", () => undisturbed.find(({ Index }) => Index >= end));
+  expect(moved.filter(({ Index }) => Index <= end)).toEqual(undisturbed.filter(({ Index }) => Index <= end));
+  expect(moved.map(({ Type }) => Type)).toContain("DeploymentPromotion");
+  for (const allocation of running()) {
+    const log = () => fetch(`${url}/v1/client/fs/logs/${allocation.ID}?task=t&type=stdout&plain=true`);
+    await expect.poll(async () => (await log()).text()).toBe("hello two\n");
+  }
+});

@@ -3,15 +3,16 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TargetLine } from "@revoada/notify";
 import { expect, test } from "vitest";
-import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
+import type { Daemon, Fleet } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";
+import { revoada } from "./cli.ts";
+import { formedFleet, workspace } from "./daemons.ts";
 import { debianRoot } from "./debian-guest.ts";
 import { hasMailServer, httpReceiver, mailServer } from "./receivers.ts";
-import { patientStrategy, revoada, workspace } from "./revoada.ts";
+import { untilReady } from "./test-node.ts";
 
 const previousMain = join(debianRoot, "opt/previous/apps/node/src/main.ts");
 const secret = "s3cret-of-a-target";
-const patiently = { timeout: 90_000, interval: 200 };
 
 async function run(daemon: Daemon, ...words: string[]) {
   const result = await revoada(...words, "--data-dir", daemon.directory);
@@ -50,7 +51,7 @@ async function tryMailServers(daemon: Daemon, { ports, mails }: Awaited<ReturnTy
     await must(daemon, "notify", "remove", "smtp");
   }
   const mail = { to: ["me@example.org"], subject: "Revoada: test message" };
-  await expect.poll(() => mails, patiently).toMatchObject([mail, mail]);
+  await expect.poll(() => mails).toMatchObject([mail, mail]);
   mails.length = 0;
 }
 
@@ -60,19 +61,19 @@ async function upgradeWithTargets(fleet: Fleet, smtp: Awaited<ReturnType<typeof 
     await daemon.stop();
     Object.assign(daemon.host, { program });
     await fleet.restart(daemon);
-    await fleet.whole({ alive: 3 });
+    await untilReady(...fleet.daemons);
   };
-  const { daemon: leader } = await fleet.whole({ alive: 3 });
+  const { daemon: leader } = await fleet.leader();
   const [first, second] = fleet.daemons.filter((one) => one !== leader) as [Daemon, Daemon];
   await upgrade(first);
-  await expect.poll(() => queued(first), patiently).toEqual([]);
+  await expect.poll(() => queued(first)).toEqual([]);
   await tryMailServers(first, smtp);
   const [ntfy, webhook, heartbeat] = await Promise.all([httpReceiver(), httpReceiver(), httpReceiver()]);
   await add(first, "smtp", `smtp://me:${secret}@127.0.0.1:${smtp.ports.starttls}`, "--to", "me@example.org");
   await add(first, "ntfy", `${ntfy.url}/${secret}`);
   await add(first, "webhook", `${webhook.url}/hooks/${secret}`);
   await add(first, "heartbeat", `${heartbeat.url}/${secret}`);
-  await expect.poll(() => heartbeat.bodies, patiently).not.toEqual([]);
+  await expect.poll(() => heartbeat.bodies).not.toEqual([]);
   await must(first, "notify", "remove", "heartbeat");
   await must(first, "encryption", "rotate");
   await upgrade(second);
@@ -90,17 +91,15 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
   async () => {
     const directory = workspace();
     const smtp = await mailServer(workspace(), secret);
-    await using fleet = new Fleet({
+    const fleet = await formedFleet({
       directory,
       size: 3,
-      strategy: patientStrategy(directory, "homelab"),
       program: [process.execPath, "--conditions=@revoada/source", previousMain],
       hostOf: () => ({ environment: { SSL_CERT_FILE: smtp.certificate } }),
     });
-    await fleet.form();
     const { webhook, titles } = await upgradeWithTargets(fleet, smtp);
     const expectTitles = (ofOthers: string[], ofWebhook: string[]) =>
-      expect.poll(titles, patiently).toEqual({ smtp: ofOthers, ntfy: ofOthers, webhook: ofWebhook });
+      expect.poll(titles).toEqual({ smtp: ofOthers, ntfy: ofOthers, webhook: ofWebhook });
 
     webhook.close();
     const { daemon: victim } = await fleet.leader();
@@ -111,8 +110,8 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
     const { daemon: sender } = await fleet.leader();
     const survivor = fleet.running().find((one) => one !== sender)!;
     const health = async () => (await run(survivor, "health")).out;
-    await expect.poll(health, patiently).toContain("cannot notify webhook: connect ECONNREFUSED");
-    await expect.poll(() => queued(survivor), patiently).toEqual([0, 0, 1]);
+    await expect.poll(health).toContain("cannot notify webhook: connect ECONNREFUSED");
+    await expect.poll(() => queued(survivor)).toEqual([0, 0, 1]);
     const snapshot = join(directory, "snapshot");
     await must(survivor, "snapshot", "save", snapshot);
 
@@ -120,7 +119,7 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
     const noQuorum = `quorum lost, as seen from ${survivor.name}`;
     await expectTitles([lost, noQuorum], []);
     const outage = () => JSON.parse(readFileSync(join(survivor.directory, "notify/outage.json"), "utf8"));
-    await expect.poll(() => outage().delivered, patiently).toHaveLength(2);
+    await expect.poll(() => outage().delivered).toHaveLength(2);
     await survivor.cutPower();
     await webhook.open();
     await fleet.restart(survivor);
@@ -133,7 +132,7 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
     await fleet.restart(victim);
     ends.push(`${victim.name} is back`);
     await expectEnds();
-    await expect.poll(health, patiently).not.toContain("cannot notify");
+    await expect.poll(health).not.toContain("cannot notify");
 
     await must(survivor, "snapshot", "restore", snapshot);
     expect(await queued(survivor)).toEqual([0, 0, 0]);
@@ -147,5 +146,4 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
       stdout: "",
     });
   },
-  420_000,
 );

@@ -1,13 +1,14 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { logsOn } from "./container-cluster.ts";
+import { watchLogs } from "./logs.ts";
 
 const app = join(import.meta.dirname, "../..");
 const packages = join(app, "../../packages");
-const patienceMs = 90_000;
 const version = spawnSync("oldest-node", ["--version"], { encoding: "utf8" });
 const obstacle = whyNoContainers() ?? (version.error && "needs the command oldest-node, which .ci/install provides");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: the test on the oldest Node ${obstacle}\n`);
@@ -70,7 +71,7 @@ describe.skipIf(obstacle !== undefined)("the compiled packages on the oldest Nod
     execFileSync(process.execPath, [join(app, "../../node_modules/typescript/bin/tsc"), "-b", ...projects], {
       stdio: "inherit",
     });
-  }, 300_000);
+  });
 
   test("that Node is the first that every package admits", () => {
     const oldest = `>=${version.stdout.trim().replace(/^v(\d+\.\d+)\.0$/, "$1")}`;
@@ -89,11 +90,8 @@ describe.skipIf(obstacle !== undefined)("the compiled packages on the oldest Nod
   test("a node runs a container, a process with a volume, a Nomad template, a unit and a supervisor program", async () => {
     const directory = mkdtempSync(join(tmpdir(), "revoada-oldest-"));
     await using machine = new Machine(directory);
-    onTestFinished(({ task }) => {
-      const log = join(directory, "revoada.log");
-      if (task.result?.state === "fail" && existsSync(log)) console.error(readFileSync(log, "utf8").slice(-6_000));
-      rmSync(directory, { recursive: true, force: true });
-    });
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    watchLogs(() => logsOn({ node: machine }));
     await machine.powerOn();
     await machine.run("sh", "-ec", "ip link add eth0 up type bridge; ip address add 192.0.2.1/24 dev eth0");
     await machine.startContainerd();
@@ -109,9 +107,7 @@ describe.skipIf(obstacle !== undefined)("the compiled packages on the oldest Nod
       machine.socket,
       ...faces,
     ]);
-    await expect
-      .poll(() => machine.run(...revoada, "health"), { timeout: patienceMs, interval: 500 })
-      .toContain("healthy");
+    await machine.run(...revoada, "wait");
 
     const out = join(directory, "out");
     mkdirSync(out);
@@ -119,13 +115,9 @@ describe.skipIf(obstacle !== undefined)("the compiled packages on the oldest Nod
       writeFileSync(join(directory, name), text);
       await machine.run(...revoada, "apply", "-f", join(directory, name));
     }
-    const status = async () => JSON.parse(await machine.run(...revoada, "status", "-o", "json"));
-    await expect
-      .poll(async () => (await status()).faces, { timeout: patienceMs, interval: 500 })
-      .toContainEqual(expect.objectContaining({ name: "systemd", state: "serving" }));
     await machine.run(...revoada, "systemctl", "start", "unit");
     await expect
-      .poll(() => readdirSync(out).toSorted(), { timeout: patienceMs })
+      .poll(() => readdirSync(out).toSorted())
       .toEqual(["container", "process", "program", "template", "unit"]);
   });
 });

@@ -1,8 +1,8 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { workspace } from "./daemons.ts";
 import { whyNoNamespaces } from "./lan.ts";
-import { workspace } from "./revoada.ts";
 
 const obstacle = whyNoNamespaces() ?? (spawnSync("nft", ["--version"]).status === 0 ? undefined : "nft is missing");
 if (obstacle !== undefined) process.stderr.write(`SKIPPED: outages of the whole network: ${obstacle}\n`);
@@ -11,7 +11,6 @@ const program = new URL("programs/outage.ts", import.meta.url).pathname;
 
 test.skipIf(obstacle !== undefined)(
   "after an outage of the whole network, all nodes renew their leases before TCP would retransmit, and none is evicted",
-  { timeout: 180_000 },
   async () => {
     const node = [process.execPath, "--conditions=@revoada/source", program, workspace(), "3200", "9000"];
     const words = ["-n", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", ...node];

@@ -3,11 +3,12 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { version } from "@revoada/host/client";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 
-const patiently = { timeout: 60_000, interval: 250 };
 const install = "dpkg --install /mnt/revoada_*.deb";
 const asNobody = "setpriv --reuid 65534 --regid 65534 --clear-groups";
 const releases = "ls -d /usr/lib/revoada/releases/*";
@@ -63,25 +64,27 @@ async function runPod(name: string): Promise<void> {
   const spec = { terminationGracePeriodSeconds: 1, containers: [container], volumes };
   writeFileSync(shared("pod.json"), JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name }, spec }));
   await guest.run("mkdir -p /srv/notes; echo hello >/srv/notes/note; revoada apply -f /mnt/pod.json");
-  await expect.poll(() => guest.run(`revoada logs ${name}`), patiently).toBe("hello\n");
+  await expect.poll(() => guest.run(`revoada logs ${name}`)).toBe("hello\n");
 }
 
 describe.skipIf(process.getuid?.() !== 0 || !existsSync(debianRoot))("the packages", () => {
-  beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), "revoada-package-test-"));
-    for (const [name, text] of Object.entries(plugin)) {
-      mkdirSync(dirname(shared(`probe/${name}`)), { recursive: true });
-      writeFileSync(shared(`probe/${name}`), text);
-    }
-    writeFileSync(shared("revoada.yaml"), settings);
-    await copyPackages(shared(""));
-    guest = new DebianGuest("a", join(folder, "a"), shared(""));
-    await guest.powerOn(() => Promise.resolve());
-  }, 240_000);
-
-  afterAll(async () => {
-    await guest.powerOff();
-    rmSync(folder, { recursive: true, force: true });
+  sharesCluster({
+    start: async () => {
+      folder = mkdtempSync(join(tmpdir(), "revoada-package-test-"));
+      for (const [name, text] of Object.entries(plugin)) {
+        mkdirSync(dirname(shared(`probe/${name}`)), { recursive: true });
+        writeFileSync(shared(`probe/${name}`), text);
+      }
+      writeFileSync(shared("revoada.yaml"), settings);
+      await copyPackages(shared(""));
+      guest = new DebianGuest("a", join(folder, "a"), shared(""));
+      await guest.powerOn(() => Promise.resolve());
+    },
+    logs: () => journalsOf([guest]),
+    stop: async () => {
+      await guest.powerOff();
+      rmSync(folder, { recursive: true, force: true });
+    },
   });
 
   test("match their checksums, and the archive runs through a link, from a path with a space", async () => {
@@ -126,8 +129,8 @@ describe.skipIf(process.getuid?.() !== 0 || !existsSync(debianRoot))("the packag
   test("a plugin in npm's global folder shares the program's classes, and traces name source files", async () => {
     await guest.run(`mkdir -p /usr/local/lib/node_modules/@example; cp -r /mnt/probe /usr/local/lib/node_modules/@example
       cp /mnt/revoada.yaml /etc; revoada service install`);
-    await expect.poll(() => guest.run("revoada status"), patiently).toMatch(/^face +none/m);
-    await expect.poll(() => existsSync(shared("probe.json")), patiently).toBe(true);
+    await expect.poll(() => guest.run("revoada status")).toMatch(/^face +none/m);
+    await expect.poll(() => existsSync(shared("probe.json"))).toBe(true);
     const seen = JSON.parse(readFileSync(shared("probe.json"), "utf8"));
     expect(seen).toMatchObject({ isMainThread: false, isShared: true, inTask: "function" });
     const [, file = "", line] = /^InvalidValueError: .*\n +at .*\((packages\/.+):(\d+)\)/.exec(seen.stack) ?? [];

@@ -9,10 +9,13 @@ import { systemClock, systemRandom } from "@revoada/fabric/node";
 import { loginLink, servedFace } from "@revoada/face-ui";
 import { defaultFormats } from "@revoada/format";
 import type { Browser, Locator, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { chromiumPath, launchBrowser } from "../page/browser.ts";
 import { deployment, manifest, nomadJob, Shop } from "../page/shop.ts";
-import { Daemon, revoada, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, logsOf, solo, workspace } from "./daemons.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { untilReady } from "./test-node.ts";
 
 const markup = "<img id=injected src=/injected>";
 const rbac = { apiVersion: "rbac.authorization.k8s.io/v1", metadata: { namespace: "team", name: "reader" } };
@@ -60,13 +63,16 @@ const row = (page: Page, name: string): Locator =>
   page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
 
 describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemons", () => {
-  beforeAll(async () => {
-    browser = await launchBrowser();
-    shop = new Shop();
-    await shop.start();
-    await shop.apply({ "team.yaml": team });
+  sharesCluster({
+    start: async () => {
+      browser = await launchBrowser();
+      shop = new Shop();
+      await shop.start();
+      await shop.apply({ "team.yaml": team });
+    },
+    logs: () => logsOf(shop.fleet),
+    stop: () => Promise.all([browser.close(), shop[Symbol.asyncDispose]()]),
   });
-  afterAll(() => Promise.all([browser.close(), shop[Symbol.asyncDispose]()]));
 
   test("a link leaves the address bar, and the page works by keyboard and fits a phone", async () => {
     const page = await visit(await shop.run("ui"));
@@ -243,24 +249,15 @@ describe.skipIf(![chromiumPath, "/bin/systemctl"].every(existsSync))("five daemo
 
 test("revoada ui says how to turn the page on, which then gets and keeps a certificate of the cluster", async () => {
   const directory = join(workspace(), "node");
-  const without = new Daemon(
-    directory,
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    "solo",
-    "--listen",
-    "127.0.0.1:0",
-  );
-  await without.until(({ mode }) => mode === "read-write");
+  const without = new Daemon(directory, ...solo, "--listen", "127.0.0.1:0");
+  await untilReady(without);
   expect(await revoada("ui", "--data-dir", directory)).toMatchObject({
     code: 1,
     err: expect.stringContaining("--face ui"),
   });
   await without.stop();
   const serving = new Daemon(directory, "--face", "ui?listen=127.0.0.1:0&tls=on");
-  await serving.until(() => true);
+  await serving.status();
   const { out: link } = await revoada("ui", "--data-dir", directory);
   const { out: ca } = await revoada("credential", "authority", "--data-dir", directory);
   const statusOf = async (url: string): Promise<number | undefined> =>

@@ -3,11 +3,11 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { inspectWal } from "@revoada/consensus-raft";
 import { nodeDisk } from "@revoada/fabric/node";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { solo } from "./daemons.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
-
-const timeout = 400_000;
-const untilHealthy = (machine: Machine) => vi.waitFor(() => machine.run("health"), { timeout: 60_000, interval: 500 });
+import { untilReady } from "./test-node.ts";
+import { eventually } from "./waiting.ts";
 
 /** Names the procedure in a failure, and prints how long it took. */
 async function step(name: string, work: () => Promise<void>): Promise<void> {
@@ -71,7 +71,7 @@ async function oneNode() {
   const cluster = new DatabaseCluster();
   const whileFull = smallDisk(cluster, "a");
   const a = await cluster.machine("a");
-  await a.up(...cluster.founding("solo"));
+  await a.up(...solo);
   await cluster.login(a);
   await cluster.startDatabase(a.name);
   await cluster.run(`label node ${a.name} disk=fast`);
@@ -85,16 +85,16 @@ async function threeNodes() {
   const a = await cluster.machine("a");
   const b = await cluster.machine("b");
   const c = await cluster.machine("c");
-  await a.up(...cluster.founding("homelab"));
+  await a.up("--bootstrap");
   await Promise.all([b, c].map((machine) => cluster.join(machine, a)));
-  await cluster.settled(a, b, c);
+  await untilReady(a, b, c);
   await cluster.login(a);
   await cluster.startDatabase(b.name);
   await cluster.run(`label node ${b.name} disk=fast`);
   return { cluster, a, b, c, name: b.name, whileFull };
 }
 
-describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable", { timeout }, () => {
+describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable", () => {
   test("through the maintenance of a single node", async () => {
     const { cluster, a, name } = await oneNode();
     await step("restart and reload", async () => {
@@ -124,7 +124,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await expectLabel(cluster, name);
     });
     await step("backup and restore", () => backUpAndRestore(cluster, a));
-    await untilHealthy(a);
+    await eventually(() => a.run("health"));
   });
 
   test("through the failures of a single node", async () => {
@@ -154,21 +154,21 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
     });
     await step("full disk", async () => {
       await whileFull(async () => void (await a.until(({ condition }) => condition !== "healthy")));
-      await cluster.settled(a);
+      await untilReady(a);
       await cluster.expectDatabase("either");
     });
     await step("a new cluster from the snapshot", async () => {
       await a.stop();
       await a.run("reset");
-      await a.up(...cluster.founding("solo"));
-      await a.until(({ mode }) => mode === "read-write");
+      await a.up(...solo);
+      await untilReady(a);
       const keys = readdirSync(a.directory).find((file) => file.startsWith("encryption.key.before-reset")) ?? "";
       await a.run(`encryption import ${join(a.directory, keys)}`);
       await a.run(`snapshot restore ${backup}`);
       await cluster.login(a);
       await cluster.expectDatabase("restarted");
     });
-    await untilHealthy(a);
+    await eventually(() => a.run("health"));
   });
 
   test("through the maintenance of three nodes", async () => {
@@ -177,14 +177,14 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       for (const machine of [a, b, c]) {
         await machine.stop();
         await machine.up();
-        await cluster.settled(a, b, c);
+        await untilReady(a, b, c);
       }
       await cluster.expectDatabase("undisturbed");
     });
     await step("key rotation", async () => {
       for (const machine of [a, b]) {
         await machine.run("key rotate");
-        await cluster.settled(a, b, c);
+        await untilReady(a, b, c);
       }
       await cluster.expectDatabase("undisturbed");
       await expectLabel(cluster, name);
@@ -196,7 +196,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await cluster.run(`delete node ${name}`, 1);
       await a.run(`formation propose drain ${name}`, 1);
       await cluster.join(d, a);
-      await cluster.settled(a, b, c, d);
+      await untilReady(a, b, c, d);
     });
     await step("shifts", async () => {
       for (const verb of ["cordon", "drain", "quarantine"]) {
@@ -204,7 +204,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         if (verb !== "cordon") await b.until(({ state, role }) => state !== "demoting" && role !== "master");
         await cluster.expectDatabase("undisturbed");
         await a.run(`formation propose restore ${name}`);
-        await cluster.settled(a, b, c, d);
+        await untilReady(a, b, c, d);
       }
     });
     const ways = {
@@ -221,12 +221,12 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         await b.run("reset");
         await cluster.join(b, a);
         await cluster.expectDatabase("restarted");
-        await cluster.settled(a, b, c, d);
+        await untilReady(a, b, c, d);
       });
     }
     // Last, because no singleton starts for up to two minutes after a restore that follows a restart.
     await step("backup and restore", () => backUpAndRestore(cluster, c));
-    await untilHealthy(a);
+    await eventually(() => a.run("health"));
   });
 
   test("through the failures of three nodes", async () => {
@@ -241,17 +241,17 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
     });
     for (const [damage, inflict] of Object.entries({ "damaged store": damageStore, "corrupt log": corruptLog })) {
       await step(damage, async () => {
-        await cluster.settled(a, b, c);
+        await untilReady(a, b, c);
         await b.stop();
         await inflict(b);
         await b.up();
-        await cluster.settled(a, b, c);
+        await untilReady(a, b, c);
         await cluster.expectDatabase("undisturbed");
       });
     }
     await step("full disk", async () => {
       await whileFull(async () => void (await b.until(({ condition }) => condition !== "healthy")));
-      await cluster.settled(a, b, c);
+      await untilReady(a, b, c);
       await cluster.expectDatabase("either");
     });
     const next = await cluster.machine("next");
@@ -264,7 +264,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       for (const machine of [a, b])
         await machine.until(({ members }) => members.some((one) => one.id === id && one.status !== "alive"));
       await cluster.join(next, a, "--name", dead);
-      await cluster.settled(a, b, next);
+      await untilReady(a, b, next);
       expect(await c.refuses()).toBe(2);
       await a.run(`node remove ${id}`);
       expect((await cluster.run("get nodes -o name")).out.split("\n")).toHaveLength(3);
@@ -279,10 +279,10 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await a.up();
       for (const machine of [b, next]) await machine.run("reset");
       await Promise.all([b, next].map((machine) => cluster.join(machine, a)));
-      await cluster.settled(a, b, next);
+      await untilReady(a, b, next);
       await cluster.expectDatabase("restarted");
       expect(b.name).toBe(name);
     });
-    await untilHealthy(a);
+    await eventually(() => a.run("health"));
   });
 });

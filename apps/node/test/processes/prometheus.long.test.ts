@@ -3,17 +3,16 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { program } from "../program.ts";
-import { addresses, ContainerCluster, patienceMs } from "./container-cluster.ts";
-import { patientStrategy, until } from "./revoada.ts";
+import { addresses, ContainerCluster } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
 
 const app = join(import.meta.dirname, "../..");
 const rules = join(app, "src/prometheus/alerts.yaml");
 const api = `${addresses.a}:6443`;
 const ofA = ["--face", "kubernetes?listen=0.0.0.0:6443", "--processes", "on"];
 const directPaths = ["/metrics", "/metrics/cadvisor", "/metrics/resource", "/metrics/probes", "/metrics/slis"];
-const patiently = { timeout: patienceMs / 2, interval: 500 };
 const outputOf = (script: string): string => spawnSync("sh", ["-c", script], { encoding: "utf8" }).stdout;
 /** Debian 12 builds it without discovery for Kubernetes. */
 const prometheus =
@@ -73,7 +72,7 @@ function cgroupSeconds(group: string): number {
   return Number(/usage_usec (\d+)/.exec(readFileSync(`/sys/fs/cgroup${group}/cpu.stat`, "utf8"))?.[1]) / 1e6;
 }
 
-describe.skipIf(isMissing)("Prometheus", { timeout: 2 * patienceMs }, () => {
+describe.skipIf(isMissing)("Prometheus", () => {
   let cluster: ContainerCluster;
   const file = (name: string, content: string): string => (
     writeFileSync(join(cluster.directory, name), content),
@@ -98,65 +97,63 @@ describe.skipIf(isMissing)("Prometheus", { timeout: 2 * patienceMs }, () => {
   };
   const up = (count: number) => Array.from({ length: count }, () => "up");
 
-  beforeAll(async () => {
-    cluster = new ContainerCluster();
-    await cluster.powerOn();
-    await cluster.up("a", "--bootstrap", "--strategy", patientStrategy(cluster.directory, "homelab"), ...ofA);
-    await Promise.all(
-      (["b", "c"] as const).map((name) =>
-        cluster.up(name, "--containers", "off", "--join", join(cluster.a.dataDirectory, "join-token")),
-      ),
-    );
-    const isServing = async () => {
-      const { mode, faces } = await cluster.ask("a", (node) => node.status());
-      return (mode === "read-write" && faces[0]?.state === "serving") || undefined;
-    };
-    await until("the cluster to form and serve the API", isServing, patienceMs);
-    const token = (await cluster.revoada("a", "token", "create", "--role", "worker")).trim();
-    const worker = `up --name w --listen ${addresses.b}:7401 --containers off --join ${token} --data-dir`;
-    await cluster.b.startService("w", [...program, ...worker.split(" "), join(cluster.directory, "w")]);
-    file("kubeconfig", await cluster.revoada("a", "kubeconfig"));
-    await kubectl("create serviceaccount prometheus");
-    await kubectl(
-      "create clusterrole scrape --verb get --resource nodes/metrics,nodes/proxy --non-resource-url /metrics,/metrics/slis",
-    );
-    await kubectl("create clusterrole discover --verb list,watch --resource nodes,services,endpoints,pods");
-    for (const role of ["scrape", "discover"])
-      await kubectl(`create clusterrolebinding ${role} --clusterrole ${role} --serviceaccount default:prometheus`);
-    const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
-    await cluster.apply(
-      {
-        apiVersion: "v1",
-        kind: "PersistentVolumeClaim",
-        metadata: { name: "data", namespace: "default" },
-        spec: claim,
-      },
-      busyPod("container", testImage),
-      busyPod("process"),
-    );
-    const ca = file("ca.crt", await cluster.revoada("a", "credential", "authority"));
-    const config = file(
-      "prometheus.yml",
-      JSON.stringify(configuration(ca, (await kubectl("create token prometheus")).trim())),
-    );
-    await cluster.router.startService("prometheus", [
-      prometheus,
-      `--config.file=${config}`,
-      "--storage.tsdb.path=/run/tsdb",
-      "--web.listen-address=127.0.0.1:9090",
-    ]);
-    await cluster.readyPods("busy", 2);
-  }, 3 * patienceMs);
-
-  afterAll(async () => {
-    await using ending = cluster;
-    // The cgroups of processes would outlast the machine.
-    await ending.a.signalService("revoada", "KILL");
-    await ending.revoada("a", "reset", "--grace-period", "1s");
-  }, patienceMs);
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      await cluster.powerOn();
+      await cluster.up("a", "--bootstrap", ...ofA);
+      await Promise.all(
+        (["b", "c"] as const).map((name) =>
+          cluster.up(name, "--containers", "off", "--join", join(cluster.a.dataDirectory, "join-token")),
+        ),
+      );
+      await cluster.ready("a", "b", "c");
+      const token = (await cluster.revoada("a", "token", "create", "--role", "worker")).trim();
+      const worker = `up --name w --listen ${addresses.b}:7401 --containers off --join ${token} --data-dir`;
+      await cluster.b.startService("w", [...program, ...worker.split(" "), join(cluster.directory, "w")]);
+      file("kubeconfig", await cluster.revoada("a", "kubeconfig"));
+      await kubectl("create serviceaccount prometheus");
+      await kubectl(
+        "create clusterrole scrape --verb get --resource nodes/metrics,nodes/proxy --non-resource-url /metrics,/metrics/slis",
+      );
+      await kubectl("create clusterrole discover --verb list,watch --resource nodes,services,endpoints,pods");
+      for (const role of ["scrape", "discover"])
+        await kubectl(`create clusterrolebinding ${role} --clusterrole ${role} --serviceaccount default:prometheus`);
+      const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } };
+      await cluster.apply(
+        {
+          apiVersion: "v1",
+          kind: "PersistentVolumeClaim",
+          metadata: { name: "data", namespace: "default" },
+          spec: claim,
+        },
+        busyPod("container", testImage),
+        busyPod("process"),
+      );
+      const ca = file("ca.crt", await cluster.revoada("a", "credential", "authority"));
+      const config = file(
+        "prometheus.yml",
+        JSON.stringify(configuration(ca, (await kubectl("create token prometheus")).trim())),
+      );
+      await cluster.router.startService("prometheus", [
+        prometheus,
+        `--config.file=${config}`,
+        "--storage.tsdb.path=/run/tsdb",
+        "--web.listen-address=127.0.0.1:9090",
+      ]);
+      await cluster.readyPods("busy", 2);
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: async () => {
+      await using ending = cluster;
+      // The cgroups of processes would outlast the machine.
+      await ending.a.signalService("revoada", "KILL");
+      await ending.revoada("a", "reset", "--grace-period", "1s");
+    },
+  });
 
   test("has all targets up, on kubelet's port where that is free, and evaluates all rules", async () => {
-    await expect.poll(() => health(/./), patiently).toEqual(up(2 + 4 * 7));
+    await expect.poll(() => health(/./)).toEqual(up(2 + 4 * 7));
     const ports = await kubectl("get nodes -o jsonpath={..kubeletEndpoint.Port}");
     expect(ports.split(" ").filter((port) => port === "10250")).toHaveLength(3);
     const groups: { rules: { health: string }[] }[] = (await ask("rules")).groups;
@@ -181,7 +178,7 @@ describe.skipIf(isMissing)("Prometheus", { timeout: 2 * patienceMs }, () => {
     [1, 'kubelet_running_pods{job="direct/metrics"} == 2 == kubelet_pod_start_duration_seconds_count'],
     [1, 'apiserver_request_sli_duration_seconds_bucket{verb="POST",resource="clusterroles",le=~"30(.0)?"} == 2'],
   ] as const)("finds %i series for %s", async ([count, text]) => {
-    await expect.poll(() => query(text.replace("$", 'job="direct/metrics/cadvisor"')), patiently).toHaveLength(count);
+    await expect.poll(() => query(text.replace("$", 'job="direct/metrics/cadvisor"'))).toHaveLength(count);
   });
 
   test.concurrent.for(["container", "process"])(
@@ -199,7 +196,7 @@ describe.skipIf(isMissing)("Prometheus", { timeout: 2 * patienceMs }, () => {
         const [rate] = await query(`rate(${series}[${windowMs}ms])`);
         return Math.abs((Number(rate?.value[1]) * windowMs) / 1000 / spent - 1);
       };
-      await context.expect.poll(deviation, patiently).toBeLessThan(0.1);
+      await context.expect.poll(deviation).toBeLessThan(0.1);
     },
   );
 
@@ -213,13 +210,13 @@ describe.skipIf(isMissing)("Prometheus", { timeout: 2 * patienceMs }, () => {
 
   test("keeps its targets without a quorum, also on a node that restarts then", async () => {
     await Promise.all([cluster.b, cluster.c].map((machine) => machine.signalService("revoada", "KILL")));
-    await expect.poll(() => query('ALERTS{alertname="RevoadaNoQuorum",instance="a"}'), patiently).toHaveLength(2);
+    await expect.poll(() => query('ALERTS{alertname="RevoadaNoQuorum",instance="a"}')).toHaveLength(2);
     const lostMs = Date.now();
-    await expect.poll(() => health(/^api| [aw]$/, lostMs), patiently).toEqual(up(2 + 2 * 7));
+    await expect.poll(() => health(/^api| [aw]$/, lostMs)).toEqual(up(2 + 2 * 7));
     await cluster.a.signalService("revoada", "KILL");
     await cluster.up("a", ...ofA);
     const restartedMs = Date.now();
-    await expect.poll(() => health(/^direct.* [aw]$/, restartedMs), patiently).toEqual(up(2 * 5));
-    await expect.poll(() => query('container_last_seen{container="main"}'), patiently).toHaveLength(2);
+    await expect.poll(() => health(/^direct.* [aw]$/, restartedMs)).toEqual(up(2 * 5));
+    await expect.poll(() => query('container_last_seen{container="main"}')).toHaveLength(2);
   });
 });

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Revision } from "@revoada/fabric";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, joinAll, revoada, workspace, write, written } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, joinAll, workspace, write, expectWritten } from "./daemons.ts";
 
 /** The chain verifies, and says what it rests on. */
 async function expectNamed(node: Daemon, file: string, cluster: string): Promise<void> {
@@ -17,7 +18,7 @@ async function expectNamed(node: Daemon, file: string, cluster: string): Promise
 /** Standbys become learners only after the cluster has formed. A recovery needs a log that records this. */
 async function untilReplicated(standbys: readonly Daemon[], voters: readonly Daemon[]): Promise<void> {
   for (const node of standbys) await node.until(({ replica }) => replica === "learner");
-  const states = await Promise.all(voters.map((node) => node.until(() => true)));
+  const states = await Promise.all(voters.map((node) => node.status()));
   const commitIndex = Math.max(...states.map(({ consensus }) => consensus.commitIndex));
   for (const node of standbys) await node.until(({ consensus }) => consensus.appliedIndex >= commitIndex);
 }
@@ -51,7 +52,7 @@ async function expectRefusal(survivor: Daemon, voters: readonly Daemon[]): Promi
 test("after three of five nodes are lost, one recovers and the other rejoins", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 5);
-  const states = await Promise.all(nodes.map((node) => node.until(() => true)));
+  const states = await Promise.all(nodes.map((node) => node.status()));
   const { cluster } = states[0] ?? { cluster: "" };
   const lost = nodes.filter((_node, at) => states[at]?.replica === "voter");
   const survivors = nodes.filter((node) => !lost.includes(node));
@@ -81,7 +82,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   expect(consensus.voters).toEqual([self]);
   await expectAudited(survivor);
   await write(alone, "after");
-  expect(await written(alone)).toEqual(["after", "before"]);
+  await expectWritten(alone, ["after", "before"]);
   await expectReset(alone, revision + 100);
 
   // The other one is nobody here any more, and enters as a new node, with a token that names what happened.
@@ -94,7 +95,7 @@ test("after three of five nodes are lost, one recovers and the other rejoins", a
   for (const node of [alone, ...newcomers])
     await node.until(({ condition, consensus: { voters } }) => condition === "healthy" && voters.length === 3);
   await write(newcomers[0] as Daemon, "together");
-  expect(await written(newcomers[1] as Daemon)).toEqual(["after", "before", "together"]);
+  await expectWritten(newcomers[1] as Daemon, ["after", "before", "together"]);
 
   await expectNamed(newcomers[0] as Daemon, join(folder, "recovered.chain"), cluster);
   const { tombstones } = await alone.ask((node) => node.formation());

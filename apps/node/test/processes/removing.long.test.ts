@@ -1,18 +1,14 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, joinAll, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 test("a removed master is replaced and cannot rejoin", async () => {
   const folder = workspace();
-  const directory = (name: string): string => join(folder, name);
-  const strategy = patientStrategy(folder, "homelab");
-  const founder = new Daemon(directory("a"), "--bootstrap", "--strategy", strategy, ...(await stableListen()));
-  await founder.until(({ consensus }) => consensus.quorum);
-  const token = join(directory("a"), "join-token");
-  const others = await joinAll(["b", "c", "d"].map(directory), token);
-  for (const node of [founder, ...others])
-    await node.until(({ members, mode }) => mode === "read-write" && members.every(({ state }) => state === "active"));
-  const statuses = await Promise.all(others.map((node) => node.until(({ members }) => members.length === 4)));
+  const [founder, ...others] = (await formedCluster(folder, 4)) as [Daemon, ...Daemon[]];
+  const token = join(founder.directory, "join-token");
+  const statuses = await Promise.all(others.map((node) => node.status()));
   const at = statuses.findIndex(({ role, consensus, id }) => role === "master" && consensus.leader !== id);
   const victim = others[at];
   const gone = statuses[at]?.id ?? "";

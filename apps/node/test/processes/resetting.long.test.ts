@@ -1,7 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, revoada, stableListen, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, solo, stableListen, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
 
 function isRunning(pid: number): boolean {
   try {
@@ -13,19 +16,12 @@ function isRunning(pid: number): boolean {
 
 test("a singleton runs through a key rotation, and ends with a removal or a reset", async () => {
   const folder = workspace();
-  const founding = [
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    ...(await stableListen()),
-  ];
+  const founding = [...solo, ...(await stableListen())];
   const master = new Daemon(join(folder, "master"), ...founding, "--name", "master", "--processes", "own-user");
-  await master.until(({ mode }) => mode === "read-write");
+  await untilReady(master);
   const joining = ["--join", join(master.directory, "join-token"), ...(await stableListen())];
   const worker = new Daemon(join(folder, "worker"), ...joining, "--name", "worker", "--processes", "own-user");
-  await worker.until(() => true);
+  await worker.status();
   const starts = (node: string): readonly number[] =>
     existsSync(join(folder, `${node}.pids`))
       ? readFileSync(join(folder, `${node}.pids`), "utf8")

@@ -1,15 +1,17 @@
 import { join } from "node:path";
 import { loadOrCreateIdentity } from "@revoada/attest-blake3";
 import { expect, test } from "vitest";
-import { Daemon, formedCluster, revoada, until, workspace, write } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, formedCluster, workspace, write } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 test("key rotation of masters completes despite crashes", async () => {
   const folder = workspace();
   const nodes = await formedCluster(folder, 4);
   const [founder] = nodes as [Daemon];
-  const status = await founder.until(() => true);
+  const status = await founder.status();
   const states = await until("a leader", async () => {
-    const all = await Promise.all(nodes.map((node) => node.until(() => true)));
+    const all = await Promise.all(nodes.map((node) => node.status()));
     return all.some(({ id, consensus }) => consensus.leader === id) ? all : undefined;
   });
   const leads = states.findIndex(({ id, consensus }) => consensus.leader === id);

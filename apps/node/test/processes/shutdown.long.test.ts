@@ -7,8 +7,9 @@ import { buildImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testi
 import { describe, test } from "vitest";
 import { programInGuest } from "../program.ts";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { journalsOf } from "./journals.ts";
+import { judgeLogs } from "./logs.ts";
 
-const patiently = { timeout: 90_000, interval: 200 };
 const image = "docker.io/library/busybox:1.37";
 /** Programs need longer to end than the service may take by its unit file. */
 const serviceStopSeconds = 5;
@@ -107,7 +108,7 @@ END
   mkdir -p /var/lib/revoada/manifests
   cp /mnt/static.service /var/lib/revoada/manifests
   for file in /mnt/apply/*; do revoada apply -f $file; done
-  until revoada systemctl start unit; do sleep 0.5; done`;
+  revoada systemctl start unit`;
 
 /** Takes away what the daemon has told systemd, so that the next one finds running containers as after an upgrade. */
 const upgrade = `
@@ -139,38 +140,37 @@ function boot(guest: DebianGuest): Promise<void> {
 }
 
 describe.skipIf(whyNoContainers() !== undefined || !existsSync(debianRoot))("a shutdown", () => {
-  test.concurrent.for([
+  test.for([
     { driver: "systemd", command: "systemctl reboot" },
     { driver: "cgroupfs", command: "systemctl mask --now systemd-logind; systemctl poweroff" },
   ])(
     "under the $driver driver gives every program its hook, signal and time, and the boot starts it again",
-    { timeout: 300_000 },
     async ({ driver, command }, { expect, onTestFinished }) => {
       const folder = mkdtempSync(join(tmpdir(), "revoada-shutdown-"));
       const shared = join(folder, "shared");
       const guest = new DebianGuest("a", join(folder, "a"), shared);
       onTestFinished(async ({ task }) => {
-        if (task.result?.state === "fail")
-          process.stderr.write(await guest.run("journalctl -u revoada -o cat -n 50").catch(String));
+        const journals = await journalsOf([guest]);
         await guest.powerOff();
         rmSync(folder, { recursive: true, force: true });
+        judgeLogs(journals, task.result?.state === "fail");
       });
       const logOf = (name: string) => readFileSync(join(shared, "logs", name), "utf8");
       const logs = () => byProgram((name) => logOf(name).trim().replaceAll("\n", " "));
       share(shared);
       await boot(guest);
       await guest.run(setUp(driver));
-      await expect.poll(logs, patiently).toEqual(byProgram(() => "started"));
+      await expect.poll(logs).toEqual(byProgram(() => "started"));
       expect((await guest.run("systemctl --type scope")).includes("cri-containerd")).toBe(driver === "systemd");
       await guest.run(driver === "systemd" ? upgrade : hang);
 
       await guest.run(command);
-      await expect.poll(() => guest.isOff, patiently).toBe(true);
+      await expect.poll(() => guest.isOff).toBe(true);
       expect(logs()).toEqual(byProgram((_, stop) => `started ${stop}`));
 
       await guest.powerOff();
       await boot(guest);
-      await expect.poll(logs, patiently).toEqual(byProgram((_, stop) => `started ${stop} started`));
+      await expect.poll(logs).toEqual(byProgram((_, stop) => `started ${stop} started`));
     },
   );
 });

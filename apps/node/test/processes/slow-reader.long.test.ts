@@ -3,16 +3,15 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { Daemon, spawnRevoada, workspace } from "./revoada.ts";
+import { spawnRevoada } from "./cli.ts";
+import { soloNode, workspace } from "./daemons.ts";
 
 /** Longer than a finished command waits for leaked handles. */
 const stallMs = 2_500;
 
 test("output that fills its pipe waits for a slow reader, unless the command is interrupted", async () => {
   const directory = join(workspace(), "node");
-  const solo = ["--topology", "solo", "--strategy", "solo"];
-  const node = new Daemon(directory, "--bootstrap", ...solo, "--listen", "127.0.0.1:0");
-  await node.until(({ mode }) => mode === "read-write");
+  const node = await soloNode(directory);
   const resource = { kind: "Lamp", name: "hall", text: "x".repeat(900_000) };
   await node.ask(({ face }) => face.apply({ format: "json", body: Buffer.from(JSON.stringify(resource)) }));
 

@@ -3,7 +3,9 @@ import { stat } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { Daemon, patientStrategy, revoada, revoadaInto, stableListen, workspace } from "./revoada.ts";
+import { revoada, revoadaInto } from "./cli.ts";
+import { Daemon, solo, stableListen, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
 
 const manifest = `apiVersion: v1
 kind: ConfigMap
@@ -22,24 +24,14 @@ spec:
   replicas: 3
 `;
 
-async function solo(folder: string): Promise<readonly string[]> {
-  return [
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    ...(await stableListen()),
-  ];
-}
-
 describe("a node of its own", () => {
   test("keeps its resources and chain across a stop and a kill", async () => {
     const folder = workspace();
     const directory = join(folder, "data");
     const at = ["--data-dir", directory];
-    const first = new Daemon(directory, ...(await solo(folder)));
-    const status = await first.until(({ condition, mode }) => condition === "healthy" && mode === "read-write");
+    const first = new Daemon(directory, ...solo, ...(await stableListen()));
+    await untilReady(first);
+    const status = await first.status();
     expect(status).toMatchObject({
       role: "master",
       replica: "voter",
@@ -87,7 +79,7 @@ describe("a node of its own", () => {
     const listed = JSON.parse((await revoada("list", "deployments", "-n", "shop", "-o", "json", ...at)).out) as {
       readonly items: readonly unknown[];
     };
-    expect(listed.items).toMatchObject([{ ref: { kind: "Deployment", name: "web", namespace: "shop" } }]);
+    expect(listed.items, "lost write").toMatchObject([{ ref: { kind: "Deployment", name: "web", namespace: "shop" } }]);
     expect((await revoada("get", "ConfigMap", "settings", "-n", "shop", ...at)).code).toBe(4);
     expect((await third.stop()).code).toBe(0);
   });
@@ -95,7 +87,7 @@ describe("a node of its own", () => {
   test("refuses a locked directory or a port in use with a one-line error", async () => {
     const folder = workspace();
     const directory = join(folder, "data");
-    const first = new Daemon(directory, ...(await solo(folder)));
+    const first = new Daemon(directory, ...solo, ...(await stableListen()));
     await first.until(({ consensus }) => consensus.quorum);
     const second = await new Daemon(directory).ended();
     expect(second.code).toBe(1);
@@ -108,7 +100,13 @@ describe("a node of its own", () => {
     onTestFinished(() => void taken.close());
     const port = (taken.address() as AddressInfo).port;
     const other = join(folder, "other");
-    const refused = await new Daemon(other, ...(await solo(folder)), "--listen", `127.0.0.1:${port}`).ended();
+    const refused = await new Daemon(
+      other,
+      ...solo,
+      ...(await stableListen()),
+      "--listen",
+      `127.0.0.1:${port}`,
+    ).ended();
     expect(refused.code).toBe(1);
     expect(refused.err).toBe(`error TRANSPORT_ADDRESS_IN_USE: address 127.0.0.1:${port} is in use by another socket\n`);
     // Nothing half done: there is no cluster in the directory.

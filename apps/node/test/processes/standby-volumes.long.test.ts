@@ -6,10 +6,11 @@ import type { VolumeLine } from "@revoada/host/client";
 import { unmountPools, whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
+import { revoada } from "./cli.ts";
+import { solo } from "./daemons.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
-import { revoada } from "./revoada.ts";
+import { untilReady } from "./test-node.ts";
 
-const patiently = { timeout: 90_000, interval: 500 };
 const hasRestic = spawnSync("restic", ["version"]).status === 0;
 const canRun = canRunDatabase && hasRestic && (await whyNoStandbyVolumes()) === undefined;
 
@@ -64,13 +65,13 @@ async function start() {
   const a = await cluster.machine("a");
   const b = await cluster.machine("b");
   const c = await cluster.machine("c");
-  await a.up(...cluster.founding("solo"), "--name", "a");
-  await a.until(({ consensus }) => consensus.quorum);
+  await a.up(...solo, "--name", "a");
+  await untilReady(a);
   const { token } = JSON.parse((await a.run("token create --role worker -o json")).out);
   for (const worker of [b, c]) worker.configure({ faces: [] });
   await Promise.all([b.up("--join", token, "--name", "b"), c.up("--join", token, "--name", "c")]);
   await cluster.login(a);
-  await expect.poll(async () => (await cluster.run("get nodes")).out.match(/ Ready /g), patiently).toHaveLength(3);
+  await untilReady(a, b, c);
   const apply = (object: object, code = 0) => {
     writeFileSync(join(folder, "object.json"), JSON.stringify(object));
     return cluster.run(`apply -f ${folder}/object.json`, code);
@@ -87,13 +88,13 @@ async function start() {
     line,
     health: async () => (await revoada("health", "--data-dir", a.directory)).out,
     expectNotes: (notes: string) =>
-      expect.poll(async () => (await inPod("xargs </data/notes")).out, patiently).toBe(notes),
+      expect.poll(async () => (await inPod("xargs </data/notes")).out, { message: "lost write" }).toBe(notes),
     expectCopy: (node: string, standby: unknown) =>
-      expect.poll(line, patiently).toMatchObject({ node, copies: [{ node: standby, ageMs: expect.any(Number) }] }),
+      expect.poll(line).toMatchObject({ node, copies: [{ node: standby, ageMs: expect.any(Number) }] }),
   };
 }
 
-describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
+describe.skipIf(!canRun)("a standby volume", () => {
   test("warns when it is full, loses nothing in planned moves, and waits for consent to a loss", async () => {
     const { cluster, a, b, c, apply, inPod, line, health, expectNotes, expectCopy } = await start();
     const misspelt = { ...storageClass, metadata: { name: "bad" }, parameters: { maxloss: "1m" } };
@@ -105,10 +106,10 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
     expect(poolsOn(b)).toEqual([]);
 
     expect(await inPod("head -c 40M /dev/zero >/data/big")).toMatchObject({ code: 0 });
-    await expect.poll(health, patiently).toContain("its files exceed its size");
+    await expect.poll(health).toContain("its files exceed its size");
     await cluster.run('patch pvc data-db-0 --patch {"spec":{"resources":{"requests":{"storage":"128Mi"}}}}');
-    await expect.poll(async () => (await cluster.run("get pvc")).out, patiently).toContain("128Mi");
-    await expect.poll(health, patiently).not.toMatch(/overfull|% full/);
+    await expect.poll(async () => (await cluster.run("get pvc")).out).toContain("128Mi");
+    await expect.poll(health).not.toMatch(/overfull|% full/);
     await inPod("rm /data/big");
 
     expect((await c.run("leave --yes", 1)).err).toContain("only this node has the newest writes");
@@ -116,7 +117,7 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
     expect((await a.run("volume move data-db-0 --to b")).out).toContain("moved from c to b");
     await expectNotes("start c stop c start b");
     await expectCopy("b", "a");
-    await expect.poll(() => poolsOn(c), patiently).toEqual([]);
+    await expect.poll(() => poolsOn(c)).toEqual([]);
 
     writeFileSync(join(cluster.folder, "system-state"), "stopping");
     await b.stop();
@@ -125,40 +126,38 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
     await b.up();
     await expectCopy("a", "b");
     // The copy is listed even while b is away. A pod that cannot go there gets a new copy on c.
-    await expect.poll(async () => (await cluster.run("get node b")).out, patiently).toContain(" Ready ");
+    await untilReady(a, b, c);
     await cluster.run("drain a");
     const planned = "start c stop c start b stop b start a stop a";
     await expectNotes(`${planned} start b`);
     await cluster.run("uncordon a");
     expect(await line()).toMatchObject({ setAside: [] });
 
-    await expect
-      .poll(async () => (await cluster.run("get pod db-0 -o yaml")).out, patiently)
-      .not.toContain("unlimited");
+    await expect.poll(async () => (await cluster.run("get pod db-0 -o yaml")).out).not.toContain("unlimited");
     await inPod("echo only b has this >/data/late");
     await b.daemon.kill();
     await b.daemon.endPrograms();
     const command = "volume failover default/data-db-0 --accept-loss";
-    await expect.poll(async () => (await cluster.kubectl("describe", "pod", "db-0")).out, patiently).toContain(command);
-    await expect.poll(async () => (await a.run("incidents --json")).out, patiently).toContain(command);
+    await expect.poll(async () => (await cluster.kubectl("describe", "pod", "db-0")).out).toContain(command);
+    await expect.poll(async () => (await a.run("incidents --json")).out).toContain(command);
     const removal = (await a.run("node remove b --gone --dry-run")).out;
     expect(removal).toContain(command);
     expect(removal).not.toContain("are lost with");
     expect((await a.run("volume failover data-db-0", 1)).err).toMatch(/lacks up to \d+ s of writes/);
     expect((await a.run(command)).out).toMatch(/is on node a; up to \d+ s of writes were lost/);
     await expect
-      .poll(async () => (await inPod("ls /data; tail -n 1 /data/notes")).out, patiently)
+      .poll(async () => (await inPod("ls /data; tail -n 1 /data/notes")).out, { message: "lost write" })
       .toBe("notes\nstart a");
-    await expect.poll(async () => (await a.run("incidents")).out, patiently).toMatch(/up to \d+ s of writes lost/);
+    await expect.poll(async () => (await a.run("incidents")).out).toMatch(/up to \d+ s of writes lost/);
 
     await b.up();
-    await expect.poll(health, patiently).toContain("node b has set aside writes");
+    await expect.poll(health).toContain("node b has set aside writes");
     // The list leaves out what a node does not report within 3 s.
     const late = async () => readFileSync(`${(await line())?.setAside?.[0]?.path}/late`, "utf8");
-    await expect.poll(late, patiently).toBe("only b has this\n");
+    await expect.poll(late, { message: "lost write" }).toBe("only b has this\n");
     expect((await a.run("volume discard data-db-0")).out).toMatch(/deleted .*set-aside-\d+ on node b/);
     await cluster.run("delete statefulset/db pvc/data-db-0");
-    await expect.poll(() => [a, b, c].flatMap(poolsOn), patiently).toEqual([]);
+    await expect.poll(() => [a, b, c].flatMap(poolsOn)).toEqual([]);
   });
 
   test("is made from a local one, is backed up without a freeze, and comes back from every kind of restore", async () => {
@@ -175,7 +174,7 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
     const saved = "start c stop c start c";
     await expectNotes(saved);
     await expectCopy("c", "a");
-    await expect.poll(() => globSync(join(c.directory, "pods/volumes/claims/*")), patiently).toEqual([]);
+    await expect.poll(() => globSync(join(c.directory, "pods/volumes/claims/*"))).toEqual([]);
 
     writeFileSync(join(folder, "password"), "a password for this test", { mode: 0o600 });
     mkdirSync(join(folder, "repository"));
@@ -188,22 +187,23 @@ describe.skipIf(!canRun)("a standby volume", { timeout: 420_000 }, () => {
       await expectNotes(`${saved} start c`);
       await expectCopy("c", "a");
       const discard = /volume discard --pool [\w-]+/.exec(out)?.[0] ?? out;
-      await expect.poll(health, patiently).toContain(discard);
+      await expect.poll(health).toContain(discard);
       await a.run(discard);
-      await expect.poll(() => [a, c].flatMap(poolsOn), patiently).toHaveLength(2);
+      await expect.poll(() => [a, c].flatMap(poolsOn)).toHaveLength(2);
     }
 
     await a.run(`snapshot save ${folder}/before-move.rvds`);
     await a.run("volume move data-db-0 --to a");
     await expectNotes(`${saved} start c stop c start a`);
     await a.run(`snapshot restore ${folder}/before-move.rvds`);
-    await expect.poll(async () => (await inPod("xargs </data/notes")).out, patiently).toContain("start a stop a start");
+    await expect
+      .poll(async () => (await inPod("xargs </data/notes")).out, { message: "lost write" })
+      .toContain("start a stop a start");
   });
 });
 
 test.skipIf(!canRun)(
   "a standby volume is found by a new cluster, and fails over if its disk is gone after a reboot",
-  { timeout: 420_000 },
   async () => {
     const { cluster, a, b, c, apply, inPod, health, expectNotes, expectCopy } = await start();
     await apply({ ...storageClass, parameters: { interval: "1s" } });
@@ -213,8 +213,8 @@ test.skipIf(!canRun)(
     await a.run(`snapshot save ${cluster.folder}/saved.rvds`);
     for (const machine of [c, b, a]) await machine.stop();
     for (const machine of [a, c]) await machine.run("reset");
-    await a.up(...cluster.founding("solo"));
-    await a.until(({ consensus }) => consensus.quorum);
+    await a.up(...solo);
+    await untilReady(a);
     await cluster.join(c, a);
     await a.run(`snapshot restore ${cluster.folder}/saved.rvds`);
     await cluster.login(a);
@@ -227,10 +227,10 @@ test.skipIf(!canRun)(
     await unmountBelow(join(c.directory, "standby/pools"));
     for (const pool of poolsOn(c)) rmSync(pool);
     await c.up();
-    await expect.poll(health, patiently).toMatch(/its pool is gone.*--accept-loss/);
+    await expect.poll(health).toMatch(/its pool is gone.*--accept-loss/);
     await a.run("volume failover data-db-0 --accept-loss");
     await expect
-      .poll(async () => (await inPod("xargs </data/notes")).out, patiently)
+      .poll(async () => (await inPod("xargs </data/notes")).out, { message: "lost write" })
       .toMatch(/^start c stop c .*start [ac]$/);
   },
 );

@@ -1,7 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Daemon, revoada, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { Daemon, solo, workspace } from "./daemons.ts";
 
 const plugins = {
   timer: `start: () => void setTimeout(() => { throw new Error("from a timer"); })`,
@@ -22,8 +23,7 @@ test("errors that a plugin does not catch fail health, and any other still ends 
   vi.stubEnv("NODE_PATH", folder);
   onTestFinished(() => void vi.unstubAllEnvs());
   const services = Object.keys(plugins).flatMap((name) => ["--service", name]);
-  const solo = ["--bootstrap", "--strategy", "solo", "--listen", "127.0.0.1:0"];
-  const daemon = new Daemon(join(folder, "node"), ...solo, ...services);
+  const daemon = new Daemon(join(folder, "node"), ...solo, "--listen", "127.0.0.1:0", ...services);
   await daemon.until(({ problems = [] }) => problems.length === 2);
 
   const health = await revoada("health", "--data-dir", daemon.directory);

@@ -1,9 +1,8 @@
 import { execFile, spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { processDirectory } from "@revoada/host";
-import { processRuntime } from "@revoada/workload/agent";
-import { onTestFinished } from "vitest";
-import { Daemon, until } from "./revoada.ts";
+import { expect } from "vitest";
+import { Daemon } from "./daemons.ts";
+import { eventually } from "./waiting.ts";
 
 export const hasSupervisor = spawnSync("supervisord", ["--version"]).status === 0;
 
@@ -27,37 +26,18 @@ export function ctlArguments(directory: string, command: string): string[] {
 }
 
 /** Repeats a command until its output matches. */
-export async function eventually(directory: string, command: string, pattern: RegExp): Promise<string> {
-  let output = "";
-  const ask = async () => (pattern.test((output = await supervisorctl(directory, command))) ? output : undefined);
-  return until(command, ask, 60_000).catch((cause: unknown) => {
-    throw new Error(`"${command}" never matched ${pattern}:\n${output}`, { cause });
+export function outputMatching(directory: string, command: string, pattern: RegExp): Promise<string> {
+  return eventually(async () => {
+    const output = await supervisorctl(directory, command);
+    expect(output, command).toMatch(pattern);
+    return output;
   });
 }
 
 /** A node that runs processes and serves the face on `rpc.sock` in `directory`. */
 export function supervisorNode(directory: string, flags: readonly string[], settings = "") {
-  const data = join(directory, "data");
-  const daemon = new Daemon(
-    data,
-    ...flags,
-    "--processes",
-    "own-user",
-    "--face",
-    `supervisor?socket=${directory}/rpc.sock${settings}`,
-  );
-  const powerOff = async () => {
-    daemon.signal("SIGKILL");
-    await daemon.ended();
-    await (await processRuntime({ directory: processDirectory(data), address: "127.0.0.1" })).kill();
-  };
-  onTestFinished(powerOff);
-  return {
-    directory,
-    daemon,
-    powerOff,
-    serving: () => daemon.until(({ faces }) => faces[0]?.state === "serving", 90_000),
-  };
+  const face = `supervisor?socket=${directory}/rpc.sock${settings}`;
+  return { directory, node: new Daemon(join(directory, "data"), ...flags, "--processes", "own-user", "--face", face) };
 }
 
 /** An event listener that writes the name and payload of each event to standard error. */

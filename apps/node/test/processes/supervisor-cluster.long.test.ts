@@ -2,8 +2,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { patientStrategy, revoada, stableListen, workspace } from "./revoada.ts";
-import { eventually, hasSupervisor, listenerScript, supervisorctl, supervisorNode } from "./supervised.ts";
+import { revoada } from "./cli.ts";
+import { stableListen, workspace } from "./daemons.ts";
+import { outputMatching, hasSupervisor, listenerScript, supervisorctl, supervisorNode } from "./supervised.ts";
+import { untilReady } from "./test-node.ts";
 
 const config = `[program:count]
 command=sh -c 'echo on %(host_node_name)s; for i in $(seq 3000); do echo $i; sleep 0.2; done'
@@ -28,23 +30,22 @@ async function cluster(folder: string) {
     mkdirSync(join(folder, name), { recursive: true });
     return supervisorNode(join(folder, name), ["--name", name, ...flags]);
   };
-  const n1 = start("n1", ...(await stableListen()), "--bootstrap", "--strategy", patientStrategy(folder, "homelab"));
-  await n1.serving();
+  const n1 = start("n1", ...(await stableListen()), "--bootstrap");
+  await n1.node.status();
   const others = new Map<string, typeof n1>();
   for (const name of ["n2", "n3"])
-    others.set(name, start(name, ...(await stableListen()), "--join", join(n1.daemon.directory, "join-token")));
-  for (const node of others.values()) await node.serving();
-  await n1.daemon.until(({ members }) => members.filter(({ state }) => state === "active").length === 3);
+    others.set(name, start(name, ...(await stableListen()), "--join", join(n1.node.directory, "join-token")));
+  await untilReady(n1.node, ...Array.from(others.values(), ({ node }) => node));
   return { n1, others, start };
 }
 
 describe.skipIf(!hasSupervisor)("supervised programs on three nodes", () => {
-  test("survive a daemon restart, and move with their state when the machine dies", { timeout: 400_000 }, async () => {
+  test("survive a daemon restart, and move with their state when the machine dies", async () => {
     const folder = workspace();
     const { n1, others, start } = await cluster(folder);
-    const cli = (...words: string[]) => revoada(...words, "--data-dir", n1.daemon.directory);
+    const cli = (...words: string[]) => revoada(...words, "--data-dir", n1.node.directory);
     const ctl = (command: string) => supervisorctl(n1.directory, command);
-    const shows = (command: string, pattern: RegExp) => eventually(n1.directory, command, pattern);
+    const shows = (command: string, pattern: RegExp) => outputMatching(n1.directory, command, pattern);
     writeFileSync(join(folder, "listener.sh"), listenerScript);
     writeFileSync(join(folder, "app.conf"), config);
     expect(await cli("apply", "-f", join(folder, "app.conf"))).toMatchObject({ code: 0, err: "" });
@@ -62,15 +63,14 @@ describe.skipIf(!hasSupervisor)("supervised programs on three nodes", () => {
     await shows("tail events stderr", /ADDED groupname:late[^]*REMOVED groupname:late[^]*type:a\nb[^]*TICK_5 when:\d+/);
 
     const pid = await ctl("pid count");
-    await others.get(host)!.daemon.stop();
+    await others.get(host)!.node.stop();
     const restarted = start(host);
-    await restarted.serving();
+    await untilReady(restarted.node);
     const [, ...numbers] = (await shows("tail -99999 count", /\n60\n/)).trim().split("\n");
     expect(numbers).toEqual(numbers.map((_, index) => String(index + 1)));
     expect(await ctl("pid count")).toBe(pid);
 
-    await n1.daemon.until(({ members }) => members.filter(({ state }) => state === "active").length === 3);
-    await restarted.powerOff();
+    await restarted.node.daemon.cutPower();
     await shows("tail count", new RegExp(`^on (?!${host})`));
     await shows("tail events stderr", /EXITED processname:count .* expected:0/);
     await shows("status", /count +RUNNING[^]*idle0 +STOPPED[^]*idle1 +STOPPED/);

@@ -4,15 +4,17 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { patientStrategy, until, workspace } from "./revoada.ts";
+import { solo, workspace } from "./daemons.ts";
 import {
   ctlArguments,
-  eventually,
+  outputMatching,
   hasSupervisor,
   listenerScript,
   supervisorctl,
   supervisorNode,
 } from "./supervised.ts";
+import { untilReady } from "./test-node.ts";
+import { until } from "./waiting.ts";
 
 const config = `[supervisord]
 nodaemon=true
@@ -138,8 +140,7 @@ async function startBoth(): Promise<readonly string[]> {
   const face = join(folder, "face");
   for (const directory of [real, face]) {
     mkdirSync(directory);
-    // Singletons would be restarted whenever the test machine stalls for 5 s.
-    writeFileSync(join(directory, "supervisord.conf"), config.replaceAll("\ncommand=", "\nrevoada_singleton=false$&"));
+    writeFileSync(join(directory, "supervisord.conf"), config);
     writeFileSync(join(directory, "listener.sh"), listenerScript);
   }
   const supervisord = spawn("supervisord", ["-c", join(real, "supervisord.conf")], { stdio: "ignore" });
@@ -148,16 +149,8 @@ async function startBoth(): Promise<readonly string[]> {
     supervisord.kill();
     await exited;
   });
-  const flags = [
-    "--bootstrap",
-    "--topology",
-    "solo",
-    "--strategy",
-    patientStrategy(folder, "solo"),
-    "--listen",
-    "127.0.0.1:0",
-  ];
-  await supervisorNode(face, flags, `&config=${face}/supervisord.conf`).serving();
+  const flags = [...solo, "--listen", "127.0.0.1:0"];
+  await untilReady(supervisorNode(face, flags, `&config=${face}/supervisord.conf`).node);
   return [real, face];
 }
 
@@ -176,7 +169,7 @@ async function followWeb(directory: string): Promise<string> {
 }
 
 describe.skipIf(!hasSupervisor)("an unmodified supervisorctl", () => {
-  test("gets the same answers from supervisord and from the face", { timeout: 600_000 }, async () => {
+  test("gets the same answers from supervisord and from the face", async () => {
     const servers = await startBoth();
     const compare = async (command: string, run = (directory: string) => supervisorctl(directory, command)) => {
       const [real = "", face = ""] = await Promise.all(servers.map(run));
@@ -186,7 +179,7 @@ describe.skipIf(!hasSupervisor)("an unmodified supervisorctl", () => {
       if (typeof step === "string") await compare(step);
       else if ("include" in step)
         for (const directory of servers) writeFileSync(join(directory, "extra.ini"), step.include);
-      else await compare(step[0], (directory) => eventually(directory, ...step));
+      else await compare(step[0], (directory) => outputMatching(directory, ...step));
     }
     await compare(
       "Python client",

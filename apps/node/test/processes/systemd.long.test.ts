@@ -1,13 +1,15 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
-import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
+import { describe, expect, test } from "vitest";
+import { type Daemon } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";
-import { patientStrategy, revoadaInto, workspace } from "./revoada.ts";
+import { revoadaInto } from "./cli.ts";
+import { formedFleet, workspace } from "./daemons.ts";
+import { untilReady } from "./test-node.ts";
+import { eventually, until } from "./waiting.ts";
 
 const canRun = ["systemctl", "perl"].every((name) => spawnSync(name, ["--version"]).status === 0);
-const eventually = (what: string, holds: () => boolean) => until(what, 90_000, async () => holds() || undefined);
 
 async function succeed(daemon: Daemon, ...words: string[]): Promise<string> {
   const { code, out, err } = await revoadaInto("pipe", ...words, "--data-dir", daemon.directory);
@@ -17,19 +19,12 @@ async function succeed(daemon: Daemon, ...words: string[]): Promise<string> {
 
 async function cluster(prefix: string[] = []) {
   const directory = workspace();
-  const fleet = new Fleet({
+  const fleet = await formedFleet({
     directory,
     size: 3,
-    strategy: patientStrategy(directory, "homelab"),
     hostOf: () => ({ program: [...prefix, ...program] }),
     extraArguments: ["--processes", "own-user", "--face", "systemd"],
   });
-  onTestFinished(() => fleet[Symbol.asyncDispose]());
-  await fleet.form();
-  await fleet.manned({ alive: 3 });
-  await until("the systemd API", 90_000, async () =>
-    (await fleet.founder.status()).faces.find(({ name, state }) => name === "systemd" && state === "serving"),
-  );
   return {
     fleet,
     /** A command that appends to the log named after its unit. */
@@ -46,7 +41,7 @@ async function cluster(prefix: string[] = []) {
   };
 }
 
-describe.skipIf(!canRun)("units on three machines", { timeout: 600_000 }, () => {
+describe.skipIf(!canRun)("units on three machines", () => {
   test("run ExecStop= and move when their machine powers off", async () => {
     const tools = workspace();
     writeFileSync(join(tools, "systemctl"), "#!/bin/sh\necho stopping; exit 1\n", { mode: 0o755 });
@@ -54,10 +49,10 @@ describe.skipIf(!canRun)("units on three machines", { timeout: 600_000 }, () => 
     const unit = `[Service]\nExecStart=${note("$REVOADA_NODE", "exec sleep 600")}\nExecStop=${note("stop")}\n`;
     await succeed(fleet.founder, "apply", "-f", write({ "db.service": unit }));
     await succeed(fleet.founder, "systemctl", "start", "db");
-    await eventually("the start", () => lines("db").length === 1);
+    await until("the start", () => lines("db").length === 1);
     const host = fleet.daemons.find(({ name }) => name === lines("db")[0]) as Daemon;
     await host.stop();
-    await eventually("the replacement", () => lines("db").length === 3);
+    await until("the replacement", () => lines("db").length === 3);
     expect(lines("db")).toEqual([host.name, "stop", expect.not.stringContaining(host.name)]);
   });
 
@@ -85,27 +80,26 @@ describe.skipIf(!canRun)("units on three machines", { timeout: 600_000 }, () => 
     });
     await succeed(fleet.founder, "apply", "-f", units);
     await succeed(fleet.founder, "systemctl", "start", "web", "edge", "tick.timer");
-    await eventually("a replica on each machine", () => new Set(lines("edge")).size === 3);
+    await until("a replica on each machine", () => new Set(lines("edge")).size === 3);
 
     // One of these machines runs the manager, and one runs the service.
     for (const victim of fleet.daemons) {
       const replicas = lines("edge").length;
       await victim.cutPower();
       const ticks = lines("tick").length;
-      await eventually(`web to leave ${victim.name}`, () => lines("web").at(-1) !== victim.name);
-      await eventually("the timer to fire", () => lines("tick").length > ticks + 1);
-      await until("web and db to run where systemctl says", 90_000, async () => {
+      await until(`web to leave ${victim.name}`, () => lines("web").at(-1) !== victim.name);
+      await until("the timer to fire", () => lines("tick").length > ticks + 1);
+      await eventually(async () => {
         const shown = await succeed(fleet.running()[0] as Daemon, "systemctl", "show", "-P", "RevoadaNode", "web");
         expect([lines("web").at(-1), lines("db").at(-1)]).toEqual([shown, shown]);
-        return true;
       });
       await fleet.restart(victim);
-      await fleet.manned({ alive: 3 });
-      await eventually("the replica to return", () => lines("edge").slice(replicas).includes(victim.name));
+      await untilReady(...fleet.daemons);
+      await until("the replica to return", () => lines("edge").slice(replicas).includes(victim.name));
     }
 
     const slots = lines("tick").map((time) => Math.floor(Number(time) / 3e6));
-    expect(slots).toEqual([...new Set(slots)]);
+    expect(slots, "two holders").toEqual([...new Set(slots)]);
     expect(lines("web").length).toBeGreaterThan(1);
   });
 
@@ -123,13 +117,13 @@ describe.skipIf(!canRun)("units on three machines", { timeout: 600_000 }, () => 
       join(node.directory, "manifests"),
     );
     await fleet.restart(node);
-    await eventually("the units to start", () => lines("boot").length === 2 && lines("tick").length > 0);
+    await until("the units to start", () => lines("boot").length === 2 && lines("tick").length > 0);
     await node.kill();
     const ticks = lines("tick").length;
     await fleet.restart(node);
-    await eventually("the timer to go on", () => lines("tick").length > ticks + 1);
+    await until("the timer to go on", () => lines("tick").length > ticks + 1);
     rmSync(manifests, { recursive: true });
-    await eventually("the service to stop", () => lines("boot").includes("stopped"));
+    await until("the service to stop", () => lines("boot").includes("stopped"));
     expect(lines("boot")).toEqual(["prepared", "started", "stopped"]);
   });
 });

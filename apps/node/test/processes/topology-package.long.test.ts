@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Daemon, patientStrategy, workspace } from "./revoada.ts";
+import { Daemon, workspace } from "./daemons.ts";
 
 const topology = "@example/three-regions?eu=1&us=1&ap=1";
 
@@ -9,11 +9,7 @@ test("a cluster with a third-party topology admits only nodes that configure it"
   const listen = ["--listen", "127.0.0.1:0"];
   const start = (name: string, zone: string, ...words: readonly string[]): Daemon =>
     new Daemon(join(folder, name), "--zone", zone, ...listen, ...words);
-  const founder = start(
-    "a",
-    "eu.a",
-    ...["--bootstrap", "--strategy", patientStrategy(folder, "homelab"), "--topology", topology],
-  );
+  const founder = start("a", "eu.a", ...["--bootstrap", "--topology", topology]);
   await founder.until(({ consensus }) => consensus.quorum);
   const join_ = ["--join", join(folder, "a", "join-token")];
 
@@ -29,7 +25,7 @@ test("a cluster with a third-party topology admits only nodes that configure it"
   ];
   for (const node of nodes)
     await node.until(({ members }) => members.filter(({ status }) => status === "alive").length >= 3);
-  expect((await founder.until(() => true)).condition).toBe("forming");
+  expect((await founder.status()).condition).toBe("forming");
   nodes.push(start("d", "ap.a", ...join_, "--topology", topology));
   for (const node of nodes) {
     const { members } = await node.until(

@@ -4,18 +4,19 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeArguments } from "../program.ts";
-import { revoada, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { solo, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 test.skipIf(process.platform !== "linux")("a daemon keeps running when its log file is on a full disk", async () => {
   const place = ["--data-dir", join(workspace(), "node")];
-  const solo = ["--bootstrap", "--topology", "solo", "--strategy", "solo", "--listen", "127.0.0.1:0"];
   await using full = await open("/dev/full", "w");
-  const daemon = spawn(process.execPath, [...nodeArguments, "up", ...place, ...solo], {
+  const daemon = spawn(process.execPath, [...nodeArguments, "up", ...place, ...solo, "--listen", "127.0.0.1:0"], {
     stdio: ["ignore", "ignore", full.fd],
   });
   onTestFinished(() => void daemon.kill("SIGKILL"));
   const exit = once(daemon, "exit");
-  await until("a healthy daemon", async () => (await revoada("health", ...place)).code === 0 || undefined);
+  await until("a healthy daemon", async () => (await revoada("health", ...place)).code === 0);
   daemon.kill("SIGTERM");
   expect(await exit).toEqual([0, null]);
 });

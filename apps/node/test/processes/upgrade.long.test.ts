@@ -5,32 +5,26 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { isFabricError, prescribedHomelab } from "@revoada/fabric";
+import { isFabricError } from "@revoada/fabric";
 import { type NodeStatus, version } from "@revoada/host/client";
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { connectNode, type NodeClient } from "../../src/client.ts";
 import { DebianGuest, debianRoot } from "./debian-guest.ts";
+import { journalsOf } from "./journals.ts";
 import { copyPackages } from "./packages.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { untilReady } from "./test-node.ts";
+import { eventually, until } from "./waiting.ts";
 
 /** `.ci/install` puts it there. */
 const previousTree = "/opt/previous";
 const previousRelease = "0.4.0";
 const previous = `/opt/node --conditions=@revoada/source ${previousTree}/apps/node/src/main.ts`;
 const canRun = process.getuid?.() === 0 && existsSync(join(debianRoot, previousTree, "installed"));
-const patiently = { timeout: 90_000, interval: 250 };
 /** Together they fit into one page of a list. */
 const maxWritesEach = 300;
 const install = "dpkg --install /mnt/revoada_*.deb";
 const mainPid = "systemctl show --value --property MainPID revoada";
-
-/** Times that a busy machine keeps. */
-const homelab = prescribedHomelab();
-const strategy = {
-  ...homelab,
-  name: "patient",
-  consensus: { ...homelab.consensus, electionTimeoutMs: 1000 },
-  sessions: { ttlMs: 30_000 },
-};
 
 function workload(kind: string, seconds: number, spec: object = {}): object {
   const labels = { app: kind.toLowerCase() };
@@ -65,11 +59,7 @@ async function programs(): Promise<readonly string[]> {
   return lists.flatMap((list) => list.split("\n")).filter((line) => /^\S+ \S+ \/bin\/sleep 1000/.test(line));
 }
 
-async function awaitWholeCluster(): Promise<void> {
-  const isWhole = ({ condition, consensus, members }: NodeStatus): boolean =>
-    condition === "healthy" && consensus.voters.length === 3 && members.every(({ status }) => status === "alive");
-  for (const guest of guests) await vi.waitFor(async () => expect(await statusOf(guest)).toSatisfy(isWhole), patiently);
-}
+const awaitWholeCluster = () => untilReady(...guests.map(({ name }) => ({ directory: shared(name) })));
 
 /** The first machine is also the switch. */
 async function bootGuests(): Promise<void> {
@@ -96,9 +86,8 @@ async function formPreviousCluster(): Promise<void> {
     return guest.run(`${previous} service install --config /mnt/${name}.yaml`);
   };
   const [a, ...others] = guests;
-  writeFileSync(shared("strategy.json"), JSON.stringify(strategy));
-  await start(a, { bootstrap: true, strategy: "/mnt/strategy.json" });
-  await vi.waitUntil(() => existsSync(shared("a", "join-token")), patiently);
+  await start(a, { bootstrap: true });
+  await until("the join token", () => existsSync(shared("a", "join-token")));
   await Promise.all(others.map((guest) => start(guest, { join: "/mnt/a/join-token" })));
   await awaitWholeCluster();
 }
@@ -130,27 +119,20 @@ async function lastRestart(guest: DebianGuest): Promise<{ readonly stoppedMs: nu
   return { stoppedMs: await read("ActiveExit"), startedMs: await read("ExecMainStart") };
 }
 
-describe.skipIf(!canRun)("a cluster of the previous release", { timeout: 300_000 }, () => {
-  beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), "revoada-upgrade-"));
-    mkdirSync(shared());
-    const guestOf = (name: string) => new DebianGuest(name, join(folder, name), shared());
-    guests = [guestOf("a"), guestOf("b"), guestOf("c")];
-    await Promise.all([copyPackages(shared()), bootGuests().then(formPreviousCluster)]);
-  }, 300_000);
-
-  beforeEach(({ onTestFailed }) =>
-    onTestFailed(async () => {
-      for (const guest of guests)
-        process.stderr.write(
-          `${guest.name}:\n${await guest.run("journalctl -u revoada -o cat -n 30").catch(String)}\n`,
-        );
-    }),
-  );
-
-  afterAll(async () => {
-    for (const guest of guests) await guest.powerOff();
-    rmSync(folder, { recursive: true, force: true });
+describe.skipIf(!canRun)("a cluster of the previous release", () => {
+  sharesCluster({
+    start: async () => {
+      folder = mkdtempSync(join(tmpdir(), "revoada-upgrade-"));
+      mkdirSync(shared());
+      const guestOf = (name: string) => new DebianGuest(name, join(folder, name), shared());
+      guests = [guestOf("a"), guestOf("b"), guestOf("c")];
+      await Promise.all([copyPackages(shared()), bootGuests().then(formPreviousCluster)]);
+    },
+    logs: () => journalsOf(guests),
+    stop: async () => {
+      for (const guest of guests) await guest.powerOff();
+      rmSync(folder, { recursive: true, force: true });
+    },
   });
 
   test("gets the package's unit, but no restart that the machine's policy forbids", async () => {
@@ -168,7 +150,7 @@ describe.skipIf(!canRun)("a cluster of the previous release", { timeout: 300_000
     await c.run(`kill -STOP $(${mainPid})`);
     const isDegraded = ({ consensus, members }: NodeStatus): boolean =>
       consensus.quorum && members.some(({ name, state }) => name === "c" && state === "failed");
-    await expect.poll(() => statusOf(a), patiently).toSatisfy(isDegraded);
+    await expect.poll(() => statusOf(a)).toSatisfy(isDegraded);
     await expect(a.run("revoada service upgrade --timeout 1s")).rejects.toThrow(
       /NODE_UPGRADE_DEFERRED.* quorum.* voter c is down/,
     );
@@ -181,7 +163,7 @@ describe.skipIf(!canRun)("a cluster of the previous release", { timeout: 300_000
     const [a] = guests;
     await apply(a, workload("DaemonSet", 100_001));
     await apply(a, workload("StatefulSet", 100_002, { replicas: 3, podManagementPolicy: "Parallel" }));
-    await expect.poll(programs, patiently).toHaveLength(6);
+    await expect.poll(programs).toHaveLength(6);
     programsAtFirst = await programs();
     expect(await a.run("revoada service upgrade")).toContain(`this node runs ${version}`);
     await awaitWholeCluster();
@@ -209,19 +191,22 @@ describe.skipIf(!canRun)("a cluster of the previous release", { timeout: 300_000
     expect(acknowledged.length).toBeGreaterThan(10);
     for (const guest of guests) {
       const { items } = await ask(guest, ({ face }) => face.list({ kind: "ConfigMap" }));
-      expect(items.map(({ ref }) => ref.name)).toEqual(expect.arrayContaining([...acknowledged]));
-      await vi.waitFor(async () => {
+      expect(
+        items.map(({ ref }) => ref.name),
+        "lost write",
+      ).toEqual(expect.arrayContaining([...acknowledged]));
+      await eventually(async () => {
         const { members, upgrade } = await statusOf(guest);
         expect(members.map((member) => member.version)).toEqual([version, version, version]);
         expect(upgrade).toBeUndefined();
-      }, patiently);
+      });
     }
     expect(await programs()).toEqual(programsAtFirst);
   });
 
   test("starts new programs afterwards, beside the old ones", async () => {
     await apply(guests[0], workload("Deployment", 100_003, { replicas: 3 }));
-    await expect.poll(programs, patiently).toHaveLength(9);
+    await expect.poll(programs).toHaveLength(9);
     expect(await programs()).toEqual(expect.arrayContaining([...programsAtFirst]));
   });
 

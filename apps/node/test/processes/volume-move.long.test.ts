@@ -3,10 +3,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { join } from "node:path";
 import type { VolumeLine } from "@revoada/host/client";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { revoada, spawnRevoada } from "./cli.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
-import { revoada, spawnRevoada } from "./revoada.ts";
-
-const patiently = { timeout: 45_000, interval: 100 };
+import { untilReady } from "./test-node.ts";
 
 const claim = (name: string) => ({
   apiVersion: "v1",
@@ -48,7 +47,7 @@ function wrapTar(folder: string) {
   return {
     set,
     pause: () => set(`touch ${reached} "$into/part"; while [ -e ${reached} ]; do sleep 0.1; done; rm "$into/part"`),
-    paused: () => expect.poll(() => existsSync(reached), patiently).toBe(true),
+    paused: () => expect.poll(() => existsSync(reached)).toBe(true),
   };
 }
 
@@ -64,11 +63,11 @@ async function start() {
   const c = await cluster.machine("c");
   const w = await cluster.machine("w");
   for (const machine of [a, b, c, w]) machine.configure({ faces: [] });
-  await a.up(...cluster.founding("homelab"), "--name", "a");
+  await a.up("--bootstrap", "--name", "a");
   await a.until(({ consensus }) => consensus.quorum);
   await Promise.all([cluster.join(b, a, "--name", "b"), cluster.join(c, a, "--name", "c")]);
   await w.up("--join", JSON.parse((await a.run("token create --role worker -o json")).out).token, "--name", "w");
-  await cluster.settled(a, b, c, w);
+  await untilReady(a, b, c, w);
   const apply = (...items: readonly object[]) => {
     writeFileSync(join(cluster.folder, "items.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     return a.run(`apply -f ${cluster.folder}/items.json`);
@@ -79,7 +78,7 @@ async function start() {
   const job = writer("job", "data");
   await apply(claim("data"), claim("logs"), claim("unused"));
   await apply({ apiVersion: "v1", kind: "Pod", ...bare, spec: { ...bare.spec, nodeName: "c" } });
-  await expect.poll(list, patiently).toMatchObject([{ state: "bound" }, { state: "bound" }, { state: "pending" }]);
+  await expect.poll(list).toMatchObject([{ state: "bound" }, { state: "bound" }, { state: "pending" }]);
   const template = { spec: { ...job.spec, restartPolicy: "Never" } };
   await apply(
     {
@@ -98,14 +97,14 @@ async function start() {
       return [node, ...["bare", "set", "job"].map((pod) => readFileSync(join(path, pod), "utf8"))];
     };
     history += `start ${name}\n`;
-    await expect.poll(notes, patiently).toEqual([name, history, history, history]);
+    await expect.poll(notes, { message: "lost write" }).toEqual([name, history, history, history]);
     history += `stop ${name}\n`;
-    await expect.poll(() => [a, b, c, w].flatMap(copiesOn), patiently).toHaveLength(2);
+    await expect.poll(() => [a, b, c, w].flatMap(copiesOn)).toHaveLength(2);
   };
   await expectRestartOn(c);
   // More than the transport buffers, so that the source takes part until the end.
   execFileSync("sh", ["-c", "head -c 40M /dev/urandom >large"], { cwd: (await list())[0]?.path ?? "/nowhere" });
-  return { cluster, a, b, c, w, tar, expectRestartOn };
+  return { a, b, c, w, tar, expectRestartOn };
 }
 
 async function failedCopies({ a, c, w, tar, expectRestartOn }: Awaited<ReturnType<typeof start>>) {
@@ -127,42 +126,34 @@ async function failedCopies({ a, c, w, tar, expectRestartOn }: Awaited<ReturnTyp
   await tar.paused();
   // A size that is not measured within 3 s is left out.
   await expect
-    .poll(async () => (await a.run("volume ls")).out, patiently)
+    .poll(async () => (await a.run("volume ls")).out)
     .toMatch(/default\/data +local +c +1.0 GiB +40.\d MiB .* moving to node w/);
   await c.run("volume move logs --to b", 6);
   client.kill("SIGKILL");
   await expectRestartOn(c);
 }
 
-test.skipIf(!canRunDatabase)(
-  "a volume stays in use through failed moves, then moves with its pods",
-  { timeout: 300_000 },
-  async () => {
-    const started = await start();
-    const { cluster, a, b, c, w, tar, expectRestartOn } = started;
-    await failedCopies(started);
-    // The founder leads, and runs the move.
-    for (const victim of [w, c, a]) {
-      tar.pause();
-      const move = revoada("volume", "move", "data", "--to", "w", "--data-dir", a.directory);
-      await tar.paused();
-      await victim.daemon.kill();
-      tar.set("");
-      expect((await move).err).toContain(victim === a ? "CONTROL_CLOSED" : "VOLUME_INTERRUPTED");
-      await victim.up();
-      await cluster.settled(a, b, c, w);
-      // A move to w is refused until the node controller has lifted the taint of its absence.
-      await expect
-        .poll(async () => (await a.run("get node w -o json")).out, patiently)
-        .not.toContain("node.kubernetes.io/unreachable");
-      await expectRestartOn(c);
-    }
-    expect((await c.run("volume move data --to w")).out).toMatch(/data moved from c to w.*\n.*logs moved from c to w/);
-    await expectRestartOn(w);
-    for (const target of [b, w]) {
-      await b.run(`volume move default/logs --to ${target.name}`);
-      await expectRestartOn(target);
-    }
-    expect((await w.run("leave")).err).toContain("revoada volume move default/data default/logs --to NODE");
-  },
-);
+test.skipIf(!canRunDatabase)("a volume stays in use through failed moves, then moves with its pods", async () => {
+  const started = await start();
+  const { a, b, c, w, tar, expectRestartOn } = started;
+  await failedCopies(started);
+  // The founder leads, and runs the move.
+  for (const victim of [w, c, a]) {
+    tar.pause();
+    const move = revoada("volume", "move", "data", "--to", "w", "--data-dir", a.directory);
+    await tar.paused();
+    await victim.daemon.kill();
+    tar.set("");
+    expect((await move).err).toContain(victim === a ? "CONTROL_CLOSED" : "VOLUME_INTERRUPTED");
+    await victim.up();
+    await untilReady(a, b, c, w);
+    await expectRestartOn(c);
+  }
+  expect((await c.run("volume move data --to w")).out).toMatch(/data moved from c to w.*\n.*logs moved from c to w/);
+  await expectRestartOn(w);
+  for (const target of [b, w]) {
+    await b.run(`volume move default/logs --to ${target.name}`);
+    await expectRestartOn(target);
+  }
+  expect((await w.run("leave")).err).toContain("revoada volume move default/data default/logs --to NODE");
+});

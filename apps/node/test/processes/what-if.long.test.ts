@@ -3,11 +3,10 @@ import { join } from "node:path";
 import type { Prediction } from "@revoada/what-if";
 import { isPodReady, type Node, type Pod } from "@revoada/workload/objects";
 import { expect, test } from "vitest";
-import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
-import { program } from "../program.ts";
-import { patientStrategy, revoada, workspace } from "./revoada.ts";
+import { type Daemon } from "../../src/demo/fleet.ts";
+import { revoada } from "./cli.ts";
+import { formedFleet, workspace } from "./daemons.ts";
 
-const patiently = { timeout: 120_000, interval: 500 };
 const run = (daemon: Daemon, ...words: string[]) => revoada(...words, "--data-dir", daemon.directory);
 
 async function succeed(daemon: Daemon, ...words: string[]): Promise<void> {
@@ -82,56 +81,51 @@ webhooks:
 
 test("what-if tells where the programs of every face go, and the loss then does that", async () => {
   const directory = workspace();
-  const strategy = patientStrategy(directory, "homelab");
   const extraArguments = ["--processes", "own-user", "--face", "systemd"];
-  await using fleet = new Fleet({ directory, program, strategy, size: 3, extraArguments });
-  await fleet.form();
-  await fleet.whole({ alive: 3 });
+  const fleet = await formedFleet({ directory, size: 3, extraArguments });
   const [victim, heir, cordoned] = fleet.daemons as [Daemon, Daemon, Daemon];
   const apply = (name: string, text: string): Promise<void> => {
     writeFileSync(join(directory, name), text);
     return succeed(heir, "apply", "-f", join(directory, name));
   };
   // A busy voter may miss both questions, and then counts as unable to vote.
-  const eventually = (...words: string[]) => expect.poll(async () => (await run(heir, ...words)).out, patiently);
+  const outputOf = (...words: string[]) => expect.poll(async () => (await run(heir, ...words)).out);
   const down = async () => (await predict(heir, victim)).outages.map(({ id, reason }) => `${id} ${reason}`).toSorted();
   for (const { name } of [heir, cordoned]) await succeed(heir, "formation", "propose", "cordon", name);
   const closed = async () => (await list<Node>(heir, "Node")).filter(({ spec }) => spec?.unschedulable);
-  await expect.poll(closed, patiently).toHaveLength(2);
+  await expect.poll(closed).toHaveLength(2);
   await apply("login.yaml", secret("password"));
   await apply("web.yaml", deployment("web"));
   await apply("pinned.yaml", deployment("pinned", `nodeName: ${victim.name}`));
   await apply("api.nomad.hcl", job("api"));
   await apply("queue.conf", "[program:queue]\ncommand=/bin/sleep 600\n");
   await apply("mail.service", "[Service]\nExecStart=/bin/sleep 600\n");
-  const faceState = async () => (await heir.status()).faces.find(({ name }) => name === "systemd")?.state;
-  await expect.poll(faceState, patiently).toBe("serving");
   await succeed(heir, "systemctl", "start", "mail");
-  await expect.poll(() => readyNodes(heir), patiently).toEqual(Array(5).fill(victim.name));
-  await expect.poll(down, patiently).toHaveLength(5);
+  await expect.poll(() => readyNodes(heir)).toEqual(Array(5).fill(victim.name));
+  await expect.poll(down).toHaveLength(5);
 
   await succeed(heir, "formation", "propose", "restore", heir.name);
   const pinned = "program/deployment/default/pinned not-replaced";
   await apply("hook.yaml", webhook("pinned"));
-  await expect.poll(down, patiently).toEqual([pinned, "program/deployment/default/web admission"]);
+  await expect.poll(down).toEqual([pinned, "program/deployment/default/web admission"]);
   // A webhook does not hold up its own pods.
   await apply("hook.yaml", webhook("web"));
-  await expect.poll(down, patiently).toEqual([pinned]);
+  await expect.poll(down).toEqual([pinned]);
   await succeed(heir, "delete", "validatingwebhookconfiguration", "hook");
 
   await succeed(heir, "delete", "secret", "login");
   await apply("login.yaml", secret("renamed"));
-  await eventually("risk", "list").toContain("add the key password to the Secret default/login");
+  await outputOf("risk", "list").toContain("add the key password to the Secret default/login");
   await apply("login.yaml", secret("password"));
 
   const moving = async () =>
     (await predict(heir, victim)).programs.flatMap(({ face, to }) => (to === heir.name ? face : [])).toSorted();
-  await expect.poll(moving, patiently).toEqual(["kubernetes", "nomad", "supervisor", "systemd"]);
-  await eventually("what-if").toMatch(/outage +down: Deployment default\/pinned[^]*survives[^]*remove nodeName/);
-  await eventually("what-if", cordoned.name, "--zone", "zone-1").toContain("lost: 1 of 3 voters");
+  await expect.poll(moving).toEqual(["kubernetes", "nomad", "supervisor", "systemd"]);
+  await outputOf("what-if").toMatch(/outage +down: Deployment default\/pinned[^]*survives[^]*remove nodeName/);
+  await outputOf("what-if", cordoned.name, "--zone", "zone-1").toContain("lost: 1 of 3 voters");
   expect((await run(heir, "what-if", "nobody")).err).toContain(`one of ${victim.name}`);
 
   await victim.cutPower();
-  await expect.poll(() => readyNodes(heir), patiently).toEqual(Array(4).fill(heir.name));
-  await eventually("what-if", cordoned.name).toContain(`${victim.name} is down`);
-}, 420_000);
+  await expect.poll(() => readyNodes(heir)).toEqual(Array(4).fill(heir.name));
+  await outputOf("what-if", cordoned.name).toContain(`${victim.name} is down`);
+});

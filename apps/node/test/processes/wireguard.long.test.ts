@@ -3,8 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import type { Pod } from "@revoada/workload/objects";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { addresses, ContainerCluster, type NodeName, patienceMs, routerAddress } from "./container-cluster.ts";
+import { describe, expect, test } from "vitest";
+import { addresses, ContainerCluster, type NodeName, routerAddress } from "./container-cluster.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { eventually } from "./waiting.ts";
 
 const missing = ["wg", "wireguard-go", "tcpdump"].find((program) => spawnSync(program, ["--version"]).error);
 const obstacle = whyNoContainers() ?? (missing && `needs ${missing}`);
@@ -31,10 +33,9 @@ const service = {
     ports: [{ port: 80, targetPort: 8080, nodePort: 30_080 }],
   },
 };
-const eventually = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: 40_000, interval: 200 });
 
-// The tests share one cluster and build on each other. Its pods start before it encrypts.
-describe.skipIf(obstacle !== undefined)("--pod-network wireguard", { timeout: patienceMs }, () => {
+// The pods start before the cluster encrypts.
+describe.skipIf(obstacle !== undefined)("--pod-network wireguard", () => {
   let cluster: ContainerCluster;
   let pods: Pod[];
   let captures = 0;
@@ -50,7 +51,7 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", { timeout: pa
   async function restart(name: NodeName, mode: string): Promise<void> {
     await cluster.down(name);
     await cluster.up(name, "--pod-network", mode);
-    await cluster.untilNetworkReady(name);
+    await cluster.ready(name);
   }
 
   /** What passes the cable of `a` during `work`, except the TCP connections of the outside client. */
@@ -79,14 +80,17 @@ describe.skipIf(obstacle !== undefined)("--pod-network wireguard", { timeout: pa
   const captureAnswer = (ask: () => Promise<string>) =>
     capture(async () => expect(await eventually(ask)).toMatch(/^payload-of-[bc]/));
 
-  beforeAll(async () => {
-    cluster = new ContainerCluster();
-    await cluster.start();
-    await cluster.apply(...names.map(pod), service);
-    pods = await cluster.readyPods("web", 3);
-    for (const name of names) await sh(name, "echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter");
-  }, 3 * patienceMs);
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  sharesCluster({
+    start: async () => {
+      cluster = new ContainerCluster();
+      await cluster.start();
+      await cluster.apply(...names.map(pod), service);
+      pods = await cluster.readyPods("web", 3);
+      for (const name of names) await sh(name, "echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter");
+    },
+    logs: () => cluster.nodeLogs(),
+    stop: () => cluster[Symbol.asyncDispose](),
+  });
 
   test.for(ways)("without it, a capture shows the answer of %s", async ([, ask]) => {
     expect(await captureAnswer(ask)).toContain("payload-of");

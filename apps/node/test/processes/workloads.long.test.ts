@@ -3,20 +3,23 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Daemon, Fleet, until } from "../../src/demo/fleet.ts";
+import { describe, expect, test } from "vitest";
+import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";
-import { patientStrategy, revoada } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { logsOf } from "./daemons.ts";
+import { sharesCluster } from "./shared-cluster.ts";
+import { untilReady } from "./test-node.ts";
+import { deadlineMs, eventually } from "./waiting.ts";
 
 const run = promisify(execFile);
 const hasKubectl = spawnSync("kubectl", ["version", "--client"]).status === 0;
-const withinMs = 240_000;
 let folder: string;
 let fleet: Fleet;
 
 async function kubectl(line: string): Promise<string> {
   const env = { ...process.env, KUBECONFIG: join(folder, "kubeconfig"), HOME: folder };
-  return (await run("kubectl", line.split(" "), { env, timeout: withinMs })).stdout.trim();
+  return (await run("kubectl", line.split(" "), { env, timeout: deadlineMs })).stdout.trim();
 }
 
 async function cli(command: string, ...words: string[]): Promise<string> {
@@ -26,9 +29,9 @@ async function cli(command: string, ...words: string[]): Promise<string> {
 
 /** Polls a command until its output contains `text`. */
 function untilOutput(text: string, command: () => Promise<string>): Promise<string> {
-  return until(JSON.stringify(text), withinMs, async () => {
+  return eventually(async () => {
     const output = await command();
-    if (!output.includes(text)) throw new Error(output);
+    expect(output).toContain(text);
     return output;
   });
 }
@@ -54,25 +57,26 @@ function workload(kind: string, name: string, spec: object): object {
   };
 }
 
-describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_000 }, () => {
-  beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
-    const face = ["--face", "kubernetes?listen=127.0.0.1:0"];
-    fleet = new Fleet({
-      directory: folder,
-      size: 3,
-      strategy: patientStrategy(folder, "homelab"),
-      extraArguments: ["--processes", "own-user"],
-      hostOf: (index) => ({ program, detached: false, extraArguments: index === 0 ? face : [] }),
-    });
-    await fleet.form();
-    await fleet.whole({ alive: 3 });
-    writeFileSync(join(folder, "kubeconfig"), await untilOutput("server: https", () => cli("kubeconfig")));
-  }, 300_000);
-
-  afterAll(async () => {
-    await fleet[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true });
+describe.skipIf(!hasKubectl)("three nodes that run processes", () => {
+  sharesCluster({
+    start: async () => {
+      folder = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
+      const face = ["--face", "kubernetes?listen=127.0.0.1:0"];
+      fleet = new Fleet({
+        directory: folder,
+        size: 3,
+        extraArguments: ["--processes", "own-user"],
+        hostOf: (index) => ({ program, detached: false, extraArguments: index === 0 ? face : [] }),
+      });
+      await fleet.form();
+      await untilReady(...fleet.daemons);
+      writeFileSync(join(folder, "kubeconfig"), await cli("kubeconfig"));
+    },
+    logs: () => logsOf(fleet),
+    stop: async () => {
+      await fleet[Symbol.asyncDispose]();
+      rmSync(folder, { recursive: true });
+    },
   });
 
   test("kubectl scales, updates and rolls back a Deployment", async () => {
@@ -125,7 +129,7 @@ describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_00
   test("1 GB of output leaves a bounded log that ends with the last line", async () => {
     const script = `yes ${"x".repeat(999)} | head -n 1000000; echo end`;
     await kubectl(`apply -f ${file(pod("flood", { ...shell(script), nodeName: "node-1", restartPolicy: "Never" }))}`);
-    await kubectl("wait --for=jsonpath={.status.phase}=Succeeded pod/flood --timeout=230s");
+    await kubectl("wait --for=jsonpath={.status.phase}=Succeeded pod/flood --timeout=80s");
     expect(await kubectl("logs flood --tail=1")).toBe("end");
     await untilOutput("LogsDropped", () => kubectl("describe pod flood"));
     const { stdout } = await run("du", ["-sm", join(fleet.founder.directory, "pods")]);
@@ -159,7 +163,7 @@ describe.skipIf(!hasKubectl)("three nodes that run processes", { timeout: 600_00
     await fleet.restart(fleet.founder);
     await untilOutput("started", async () => readFileSync(starts, "utf8"));
     await fleet.restart(fleet.daemons[1] as Daemon);
-    await expect.poll(() => cli("get", "pods"), { timeout: withinMs }).toMatch(/boot-node-1.*Running/);
+    await expect.poll(() => cli("get", "pods")).toMatch(/boot-node-1.*Running/);
     expect(readFileSync(starts, "utf8")).toBe("started\n");
   });
 });

@@ -1,17 +1,19 @@
 /** The two clusters of the comparison: one machine each, without a link to any other. */
 import { generateKeyPairSync, randomUUID } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { globSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { json } from "node:stream/consumers";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { connectNode } from "../../../src/client.ts";
+import { expect } from "vitest";
 import { program } from "../../program.ts";
-import { patientStrategy, until } from "../revoada.ts";
+import { nodeOn } from "../container-cluster.ts";
+import { type Logs, readLog } from "../logs.ts";
+import { untilReady } from "../test-node.ts";
+import { eventually } from "../waiting.ts";
 
 const address = "192.0.2.11";
 const nodeName = "one";
-const startMs = 180_000;
 
 /** The kubelet would write these settings of the host's kernel, so it is shown files that have its values already. */
 const kernelSettings = {
@@ -33,8 +35,6 @@ export interface Answer {
 export abstract class Side implements AsyncDisposable {
   readonly machine: Machine;
   readonly kubeconfig: string;
-  /** The service that registers the Node. */
-  protected abstract readonly agentService: string;
 
   constructor(directory: string) {
     this.machine = new Machine(directory);
@@ -58,10 +58,13 @@ export abstract class Side implements AsyncDisposable {
     // The test has no route into the machine, but shares its files.
     const proxy = ["proxy", "--unix-socket", this.path("api.sock"), "--disable-filter"];
     await machine.startService("proxy", ["kubectl", "--kubeconfig", this.kubeconfig, ...proxy]);
-    await this.waitFor(this.agentService, async () => {
+    await eventually(async () => {
       const { spec, status } = (await this.call(`/api/v1/nodes/${nodeName}`)).body;
       const isReady = status.conditions.some((one: any) => one.type === "Ready" && one.status === "True");
-      return isReady && status.capacity !== undefined && spec.taints === undefined;
+      expect({ isReady, capacity: status.capacity, taints: spec.taints }).toEqual({
+        isReady: true,
+        capacity: expect.anything(),
+      });
     });
   }
 
@@ -76,6 +79,11 @@ export abstract class Side implements AsyncDisposable {
     return { status: response.statusCode ?? 0, body: await json(response), warning: response.headers.warning };
   }
 
+  logs(): Logs {
+    const files = globSync("*.log", { cwd: this.machine.directory });
+    return Object.fromEntries(files.map((file) => [basename(file, ".log"), readLog(this.path(file))]));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.machine[Symbol.asyncDispose]();
   }
@@ -83,16 +91,9 @@ export abstract class Side implements AsyncDisposable {
   protected path(name: string): string {
     return join(this.machine.directory, name);
   }
-
-  protected async waitFor(service: string, isReady: () => Promise<unknown>): Promise<void> {
-    const what = () => `${service}:\n${readFileSync(this.path(`${service}.log`), "utf8").slice(-4_000)}`;
-    await until(what, async () => (await isReady().catch(() => false)) || undefined, startMs);
-  }
 }
 
 export class Ours extends Side {
-  protected readonly agentService = "revoada";
-
   protected async startCluster(): Promise<void> {
     const { machine } = this;
     writeFileSync(this.path("resolv.conf"), "nameserver 192.0.2.1\n");
@@ -100,24 +101,19 @@ export class Ours extends Side {
       ...program,
       "up",
       "--bootstrap",
-      `--strategy=${patientStrategy(machine.directory, "solo")}`,
+      "--strategy=solo",
       `--name=${nodeName}`,
       `--listen=${address}:7400`,
       `--data-dir=${machine.dataDirectory}`,
       `--resolv-conf=${this.path("resolv.conf")}`,
       "--face=kubernetes?listen=0.0.0.0:6443",
     ]);
-    await this.waitFor("revoada", async () => {
-      await using node = await connectNode(machine.dataDirectory);
-      writeFileSync(this.kubeconfig, await node.kubeconfig());
-      return true;
-    });
+    await untilReady(nodeOn(machine));
+    writeFileSync(this.kubeconfig, await nodeOn(machine).ask((node) => node.kubeconfig()));
   }
 }
 
 export class Theirs extends Side {
-  protected readonly agentService = "kubelet";
-
   protected async startCluster(): Promise<void> {
     await this.#startApiServer();
     const client = [`--kubeconfig=${this.kubeconfig}`, "--secure-port=0", "--leader-elect=false"];
@@ -171,9 +167,7 @@ export class Theirs extends Side {
       "--service-cluster-ip-range=10.96.0.0/16",
     ]);
     const headers = ["--header", `Authorization: Bearer ${token}`];
-    await this.waitFor("apiserver", () =>
-      this.machine.run("curl", "-fsk", ...headers, `https://${address}:6443/readyz`),
-    );
+    await eventually(() => this.machine.run("curl", "-fsk", ...headers, `https://${address}:6443/readyz`));
   }
 
   async #startKubelet(): Promise<void> {
