@@ -170,7 +170,7 @@ export async function runGitea({ directory, powerCuts, signal, say }: GiteaOptio
   const obstacle = whyNoApps();
   if (obstacle !== undefined) throw new Error(obstacle);
   const main = await bundle(join(directory, "program"));
-  await using cluster = new AppCluster(directory, { main, signal, isPatient: true });
+  await using cluster = new AppCluster(directory, { main, signal });
   await cluster.start();
   await cluster.installTraefik(giteaHost);
   await cluster.servers[0].revoada(

@@ -4,7 +4,6 @@ import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { prescribedDatacenter, prescribedSolo } from "@revoada/fabric";
 import { connectNode, type NodeStatus } from "@revoada/node";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
 import { runTool } from "./run-tool.ts";
@@ -48,13 +47,9 @@ export class TestCluster implements AsyncDisposable {
     );
     await Promise.all(nodeNames.map((name) => this.#boot(name)));
 
-    // Slow failure detection, because the tests keep all cores busy.
-    const { consensus, placement } = prescribedSolo();
-    const strategy = { ...prescribedDatacenter(), name: "conformance", consensus, placement };
-    writeFileSync(this.#path("strategy.json"), JSON.stringify(strategy));
     writeFileSync(this.#path("resolv.conf"), `nameserver ${clientAddress}\n`);
     const face = `kubernetes?listen=${addresses.a}:6443`;
-    await this.#up("a", "--bootstrap", "--strategy", this.#path("strategy.json"), "--topology", "solo", "--face", face);
+    await this.#up("a", "--bootstrap", "--strategy", "solo", "--topology", "solo", "--face", face);
     await this.#untilStatus("a", ({ faces }) => faces[0]?.state === "serving");
     await this.#up("b", "--join", join(a.dataDirectory, "join-token"));
     const kubeconfig = await this.#until("a", () => a.run(...revoada, "kubeconfig", "--data-dir", a.dataDirectory));

@@ -132,7 +132,7 @@ export async function runRewrites(options: RewriteOptions): Promise<void> {
   const obstacle = whyNoStandbys();
   if (obstacle !== undefined) throw new Error(obstacle);
   const main = await bundle(join(directory, "program"));
-  await using cluster = new StandbyCluster(directory, { main, signal, isPatient: true });
+  await using cluster = new StandbyCluster(directory, { main, signal });
   await cluster.start();
   const sets = databases.map(({ program, claimMebibytes }) =>
     statefulSet(program.name, [program], `${claimMebibytes}Mi`),

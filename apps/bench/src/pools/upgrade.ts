@@ -26,7 +26,7 @@ export async function upgradePools({ directory, from, signal, say }: UpgradeOpti
   // Node resolves the link when a daemon starts.
   const main = join(directory, "main");
   symlinkSync(resolve(from), main);
-  await using cluster = new StandbyCluster(directory, { main, signal, isPatient: true });
+  await using cluster = new StandbyCluster(directory, { main, signal });
   await cluster.start();
   await cluster.servers[0].apply(standbyClass("2s"), statefulSet("db", [sqliteProgram], "32Mi"));
   await using clients = new Clients(sqlite, cluster.servers);

@@ -12,8 +12,6 @@ export interface DiskOptions {
   readonly directory: string;
   readonly clients: number;
   readonly seed: number;
-  /** Default: 1,000, which tolerates a slow host. */
-  readonly electionTimeoutMs?: number;
   readonly signal: AbortSignal;
   readonly report: (line: string) => void;
 }
@@ -246,7 +244,7 @@ export async function torturedByDisk(name: string, options: DiskOptions): Promis
   const mounts = stack.use(new Mounts());
   const directories = [1, 2, 3].map((number) => join(directory, `node-${number}`));
   await fault.prepare?.(mounts, directories);
-  const settings = { electionTimeoutMs: options.electionTimeoutMs ?? 1000, snapshotIntervalEntries: 500 };
+  const settings = { snapshotIntervalEntries: 500 };
   const group = new Group({ directory, signal, settings });
   // A process that waits for a frozen disk cannot be killed: thaw first. Mounts go last, when no process is left.
   stack.use(group);

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { ReplicaId } from "@revoada/fabric";
+import { prescribedHomelab, type ReplicaId } from "@revoada/fabric";
 import { RefusalError } from "../processes.ts";
 import { Member } from "./member.ts";
 import type { Dump, ReplicaSettings } from "./worker.ts";
@@ -17,7 +17,7 @@ const size = 3;
 const maxFormAttempts = 20;
 
 const defaultSettings: ReplicaSettings = {
-  electionTimeoutMs: 1000,
+  electionTimeoutMs: prescribedHomelab().consensus.electionTimeoutMs,
   snapshotIntervalEntries: 1000,
   segmentBytes: 512 * 1024,
   allocateBytes: 128 * 1024,

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FabricStrategy, prescribedHomelab, quorumSizeOf } from "@revoada/fabric";
+import { type FabricStrategy, quorumSizeOf } from "@revoada/fabric";
 import { connectNode } from "@revoada/node";
 import { isWhole } from "@revoada/node/unstable/fleet";
 import { Machine } from "@revoada/runtime-cri/unstable/testing";
@@ -13,17 +13,10 @@ const defaultWaitMs = 120_000;
 
 /** The settings of a {@link Cluster}. */
 export interface ClusterOptions extends ServerOptions {
-  /** Raises the election timeout to 1 s, with which a busy host still elects a leader. */
-  readonly isPatient?: boolean;
-  /** Takes the place of `homelab` and of `isPatient`. */
+  /** Default: `homelab`. */
   readonly strategy?: FabricStrategy;
   /** Ends all waits. */
   readonly signal?: AbortSignal | undefined;
-}
-
-function patientStrategy(): FabricStrategy {
-  const homelab = prescribedHomelab();
-  return { ...homelab, name: "patient", consensus: { ...homelab.consensus, electionTimeoutMs: 1000 } };
 }
 
 /** Writes a strategy to a file, and returns its path. */
@@ -50,7 +43,7 @@ export class Cluster implements AsyncDisposable {
 
   async start(): Promise<void> {
     const [first, ...others] = this.servers;
-    const { isPatient = false, strategy = isPatient ? patientStrategy() : undefined } = this.#options;
+    const { strategy } = this.#options;
     await this.hub.powerOn();
     await this.hub.run(
       "sh",

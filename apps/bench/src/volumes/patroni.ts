@@ -85,7 +85,6 @@ export async function killPrimaries(
   await using cluster = new Cluster(directory, {
     main,
     signal,
-    isPatient: true,
     servesKubernetes: true,
     hasContainers: true,
     bootScript: addUser,

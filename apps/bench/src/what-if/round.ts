@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type FabricStrategy, prescribedHomelab, prescribedSolo } from "@revoada/fabric";
+import { prescribedHomelab, prescribedSolo } from "@revoada/fabric";
 import { seededRandom, type SeededRandom } from "@revoada/fabric/memory";
 import {
   deletedConfigName,
@@ -45,18 +45,6 @@ export interface Round extends Verdict {
   readonly survives: boolean;
   /** Programs that were warned of in their first seconds, and came back: a first copy may arrive between the question and the cut. */
   readonly overtaken: readonly string[];
-}
-
-/** With these timeouts, a busy host loses no second machine. */
-function strategyFor(weakness: Weakness | undefined): FabricStrategy {
-  const base = weakness === "oneVoter" ? prescribedSolo() : prescribedHomelab();
-  return {
-    ...base,
-    name: "patient",
-    consensus: { ...base.consensus, electionTimeoutMs: 1_500 },
-    membership: { ...base.membership, gossipCadenceMs: 500, failureDetectorTimeoutMs: 1_500, suspicionMs: 8_000 },
-    reconciliationCadenceMs: 2_000,
-  };
 }
 
 async function setUp(
@@ -118,7 +106,7 @@ export async function runRound({ directory, main, seed, signal }: RoundOptions):
   const random = seededRandom(seed);
   const weakness = weaknesses[seed % 10];
   const hasContainers = weakness === "firstSeconds";
-  const strategy = strategyFor(weakness);
+  const strategy = weakness === "oneVoter" ? prescribedSolo() : prescribedHomelab();
   await using cluster = new ObservedCluster(directory, {
     main,
     signal,

@@ -43,7 +43,6 @@ async function start(): Promise<void> {
   const main = process.env["BUNDLED_PROGRAM"];
   cluster = resources.use(
     new StandbyCluster(directory, {
-      isPatient: true,
       hasContainers: true,
       servesKubernetes: true,
       ...(main && { main }),

@@ -16,7 +16,6 @@ test.skipIf(lacking !== undefined)(
         signal: controller.signal,
         seed: 1,
         clients: 8,
-        electionTimeoutMs: 500,
         report: () => {},
       }),
     );

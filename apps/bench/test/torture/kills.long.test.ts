@@ -8,7 +8,7 @@ test("repeated kills under load lose or duplicate no acknowledged write", async 
   const figures = await inScratch("torture-kills", (directory) =>
     torturedByKills({
       ...{ directory, signal: controller.signal, report: () => {} },
-      ...{ kills: 5, all: 2, clients: 8, seed: 1, settings: { electionTimeoutMs: 500 } },
+      ...{ kills: 5, all: 2, clients: 8, seed: 1 },
     }),
   );
   expect(figures.findings).toEqual([]);
