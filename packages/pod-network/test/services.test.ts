@@ -1,33 +1,11 @@
-import { spawnSync } from "node:child_process";
-import { type NetworkObject, readServices, serviceEnvironment } from "@revoada/pod-network";
+import { readServices, serviceEnvironment } from "@revoada/pod-network";
 import { expect, test } from "vitest";
-import { type Cidr, parseCidr } from "../src/core/ipv4.ts";
 import { updateScript } from "../src/core/nft-table.ts";
 import { RuleCache } from "../src/core/port-rules.ts";
 import { serviceRules, staleUdpFlows } from "../src/core/service-rules.ts";
 import { backendsOf } from "../src/core/services.ts";
 import { service } from "./objects.ts";
-
-const cidr = (text: string) => parseCidr(text) as Cidr;
-const self = { name: "a", address: "192.0.2.1", link: cidr("192.0.2.0/24"), pods: cidr("10.244.0.0/24"), mode: "auto" };
-
-const input = {
-  self,
-  range: cidr("10.244.0.0/16"),
-  hostPorts: [],
-  deadNodes: new Set<string>(),
-  reserved: ["192.0.2.1:7400"],
-};
-
-function rulesOf(...objects: NetworkObject[][]) {
-  return serviceRules(new RuleCache().rulesOf(readServices(objects.flat()), input), input);
-}
-
-/** Runs scripts in a new network namespace and lists the resulting ruleset. */
-function inKernel(...scripts: string[]) {
-  const program = 'for script; do echo "$script" | nft -f -; done; nft list ruleset';
-  return spawnSync("unshare", ["--net", "sh", "-ec", program, "sh", ...scripts], { encoding: "utf8" });
-}
+import { cidr, input, rulesOf, self } from "./rules.ts";
 
 test("ready endpoints are preferred, then draining ones, then those on dead nodes", () => {
   const ranked = [
@@ -114,30 +92,6 @@ test("only the UDP flows of a removed endpoint are forgotten", () => {
   ]);
 });
 
-test.skipIf(inKernel().status !== 0)(
-  "incremental updates leave the kernel with the same rules as a fresh start (needs root and nft)",
-  () => {
-    const ports = ["TCP", "UDP", "SCTP"].map((protocol) => ({ name: "http", port: 80, nodePort: 30_000, protocol }));
-    const spec = {
-      type: "LoadBalancer",
-      ports,
-      sessionAffinity: "ClientIP",
-      externalTrafficPolicy: "Local",
-      loadBalancerSourceRanges: ["192.0.2.5/24"],
-    };
-    const tables = [
-      rulesOf(service("web", spec, ["10.244.0.2", "10.244.1.2"]), service("0-same-address", spec)),
-      rulesOf(service("web", {}, ["10.244.1.2"])),
-      rulesOf(),
-      rulesOf(service("web", spec, ["10.244.0.3"])),
-    ].map(({ table }) => table);
-    const updated = inKernel(...tables.map((table, index) => updateScript(tables[index - 1], table)));
-    const fresh = inKernel(...tables.map((table) => updateScript(undefined, table)));
-    expect(updated.stderr + fresh.stderr).toBe("");
-    expect(updated.stdout.split(/[\s,]+/).toSorted()).toEqual(fresh.stdout.split(/[\s,]+/).toSorted());
-  },
-);
-
 test("a pod gets variables for the Services of its own namespace only", () => {
   const services = readServices(service("my-web", {}));
   expect(serviceEnvironment(services, "other")).toEqual({});
@@ -163,25 +117,3 @@ test("host ports answer on loopback, unless a program of the host does, and Serv
     "127.0.0.1 . tcp . 82",
   ]);
 });
-
-test.skipIf(inKernel().status !== 0)(
-  "a firewall that drops forwarded packets is found until it has an exception, and an old kernel with the features passes (needs root and nft)",
-  () => {
-    const program = `const { droppingFirewall, whyTooOld } = await import(process.argv[1]);
-      const found = [await whyTooOld("4.18.0-553.el8")];
-      for (const command of ["flush ruleset", "table ip filter { chain FORWARD { type filter hook forward priority 0; policy drop; }; }", "add rule ip filter FORWARD iifname revoada0 accept"]) {
-        child_process.execFileSync("nft", [command]);
-        found.push(await droppingFirewall("10.244.0.0/16"));
-      }
-      console.log(JSON.stringify(found));`;
-    const node = [
-      process.execPath,
-      "--conditions=@revoada/source",
-      "-e",
-      program,
-      import.meta.dirname + "/../src/host-checks.ts",
-    ];
-    const { stdout, stderr } = spawnSync("unshare", ["--net", ...node], { encoding: "utf8" });
-    expect(stdout.trim(), stderr).toBe('[null,null,"ip filter",null]');
-  },
-);
