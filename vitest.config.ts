@@ -1,6 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { alone, leftToFullRun, longestFirst } from "./tools/long-tests.ts";
 
 const root = import.meta.dirname;
 
@@ -13,30 +15,43 @@ process.env["CHECKPOINT_DISABLE"] = "1";
 const sourceConditions = ["@revoada/source", "module", "node", "development|production"];
 const nodeArguments = ["--conditions=@revoada/source"];
 
-/** `pnpm test:long` runs the files named `*.long.test.ts`; `npm test` runs all others. */
-const isLong = process.env["LONG_TESTS"] === "1";
+/** `pnpm test:long` runs the files named `*.long.test.ts`, `pnpm test:gate` a part of them, and `npm test` all others. */
+const isGate = process.env["LONG_TESTS"] === "gate";
+const isLong = isGate || process.env["LONG_TESTS"] === "1";
 const testFiles = isLong ? "**/*.long.test.ts" : "**/*.test.ts";
-const excluded = ["**/node_modules/**", ...(isLong ? [] : ["**/*.long.test.ts"])];
 
-/** These assert that something happens in time, or that nothing times out, so each has the machine to itself. */
-const timedTests = ["addresses", "containers", "faulty-face", "outage", "page", "prometheus"].map(
-  (name) => `test/processes/${name}.long.test.ts`,
-);
+/** The patterns that lie in a folder, as seen from there. */
+function within(folder: string, patterns: readonly string[]): string[] {
+  return patterns.filter((pattern) => pattern.startsWith(`${folder}/`)).map((pattern) => relative(folder, pattern));
+}
 
-/** Hundreds of seeds for each simulator. They take hours, so CI leaves them out. */
+/** They take hours, so they are a project of their own. */
 const campaigns = "test/seeds.long.test.ts";
 
+/** The limits only end what has failed, so they are sized for a busy machine. `test/processes/waiting.ts` has the same deadline. */
 const withDaemons = {
   globalSetup: [join(root, "tools/bundle-for-tests.ts")],
-  testTimeout: 240_000,
-  hookTimeout: 120_000,
+  testTimeout: 420_000,
+  hookTimeout: 300_000,
+  expect: { poll: { timeout: 90_000, interval: 300 } },
 };
+
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => {
+      const place = longestFirst.indexOf(relative(root, moduleId));
+      return place === -1 ? longestFirst.length : place;
+    };
+    return (await super.sort(files)).toSorted((one, other) => rank(one) - rank(other));
+  }
+}
 
 function project(
   name: string,
   folder: string,
   test: TestProjectInlineConfiguration["test"] = {},
 ): TestProjectInlineConfiguration {
+  const leftOut = isLong ? within(folder, isGate ? leftToFullRun : []) : ["**/*.long.test.ts"];
   return {
     root: join(root, folder),
     resolve: { conditions: sourceConditions },
@@ -50,7 +65,6 @@ function project(
       // Node loads the sources itself: no transform, a shared compile cache, and calls across modules can be inlined.
       experimental: { viteModuleRunner: false, nodeLoader: false },
       include: [`test/${testFiles}`],
-      exclude: excluded,
       execArgv: nodeArguments,
       setupFiles: [join(root, "tools/properties.ts")],
       testTimeout: isLong ? 120_000 : 60_000,
@@ -58,6 +72,7 @@ function project(
       // Polls wait for real processes, which can take longer than the default second on a busy machine.
       expect: { poll: { timeout: 15_000 } },
       ...test,
+      exclude: ["**/node_modules/**", ...leftOut, ...(test.exclude ?? [])],
     },
   };
 }
@@ -71,9 +86,7 @@ function workspaceProjects(): TestProjectInlineConfiguration[] {
       const folder = join(group, entry.name);
       if (!entry.isDirectory() || !existsSync(join(root, folder, "package.json"))) continue;
       const name = projects.some(({ test }) => test?.name === entry.name) ? folder : entry.name;
-      projects.push(
-        project(name, folder, { exclude: [...excluded, "test/processes/**", "test/torture/**", campaigns] }),
-      );
+      projects.push(project(name, folder, { exclude: ["test/processes/**", "test/torture/**", campaigns] }));
     }
   }
   return projects;
@@ -82,6 +95,7 @@ function workspaceProjects(): TestProjectInlineConfiguration[] {
 export default defineConfig({
   test: {
     maxWorkers: 2,
+    sequence: { sequencer: LongestFirst },
     reporters: ["default", "./tools/count-reporter.ts"],
     projects: [
       ...workspaceProjects(),
@@ -91,14 +105,14 @@ export default defineConfig({
       project("node-processes", "apps/node", {
         ...withDaemons,
         include: [`test/processes/${testFiles}`],
-        exclude: [...excluded, ...timedTests],
+        exclude: within("apps/node", alone),
         // The long ones wait for timeouts so often that two leave the cores idle.
         maxWorkers: isLong ? 3 : 2,
         sequence: { groupOrder: 1 },
       }),
       project("node-timing", "apps/node", {
         ...withDaemons,
-        include: timedTests,
+        include: within("apps/node", alone),
         fileParallelism: false,
         sequence: { groupOrder: 2 },
       }),

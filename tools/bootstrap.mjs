@@ -20,6 +20,7 @@ const jobs = {
   start: ["--conditions=@revoada/source", join("apps", "node", "src", "demo", "main.ts")],
   test: [join("node_modules", "vitest", "vitest.mjs"), "run"],
   verify: ["--run", "tasks", "--"],
+  checks: ["--run", "checks"],
   add: [join("tools", "add.ts")],
   pack: [join("tools", "pack.ts")],
   package: [join("tools", "package", "main.ts")],

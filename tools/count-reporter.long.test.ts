@@ -20,7 +20,9 @@ function report(failSkipped: string, files: Readonly<Record<string, string>> = {
     [join(root, "node_modules/vitest/vitest.mjs"), "run", "--globals", `--reporter=${root}/tools/count-reporter.ts`],
     { cwd, encoding: "utf8", env: { TEST_TALLY: tally, FAIL_SKIPPED_TESTS: failSkipped } },
   );
-  return { status, lines: stdout.trimEnd().split("\n"), tally: readFileSync(tally, "utf8").match(/^\w+/gm) };
+  const text = readFileSync(tally, "utf8");
+  const repeatable = text.match(/(?<=^repeatable\t).*/gm) ?? undefined;
+  return { status, lines: stdout.trimEnd().split("\n"), tally: text.match(/^\w+/gm), repeatable };
 }
 
 test("a skipped test is named and counted, and the run passes", () => {
@@ -60,4 +62,32 @@ test("a failure after the last test is counted", () => {
     "setup.mjs": 'export function teardown() { throw new Error("broken"); }',
   };
   expect(report("", files)).toMatchObject({ status: 1, tally: ["passed", "failed"] });
+});
+
+test("a failed file is repeatable, unless one of its failures is a lost write, two holders or a defect", () => {
+  const failing = (body: string) => `test("first", () => { throw new Error("late"); }); test("second", ${body});`;
+  const files = {
+    "race.test.mjs": failing("() => {}"),
+    "lost.test.mjs": failing('() => expect.poll(() => 1, { message: "lost write", timeout: 1 }).toBe(2)'),
+    "held.test.mjs": failing('() => { throw new Error("a step failed", { cause: new Error("two holders: a, b") }); }'),
+    "defect.test.mjs": failing(
+      '({ onTestFinished }) => onTestFinished(() => { throw new Error("a has logged a defect"); })',
+    ),
+    "passing.test.mjs": 'test("runs", () => {});',
+  };
+  expect(report("1", files).repeatable).toEqual(["race.test.mjs"]);
+});
+
+test("in a file that shares a cluster, the first failure skips the rest, and the logs are kept before the cluster stops", () => {
+  const name = `shared-${process.pid}`;
+  const kept = join(root, "test-logs", name);
+  onTestFinished(() => rmSync(kept, { recursive: true, force: true }));
+  const file = `import { sharesCluster } from "${root}/apps/node/test/processes/shared-cluster.ts";
+    let log = "";
+    sharesCluster({ start: async () => (log = "started"), logs: () => ({ a: log }), stop: () => (log = "gone") });
+    test("first", () => {});
+    test("second", () => { log += ", then broke"; throw new Error("broken"); });
+    test("third", () => {});`;
+  expect(report("1", { [`${name}.test.ts`]: file }).lines.at(-1)).toBe("1 passed, 1 failed, 1 skipped");
+  expect(readFileSync(join(kept, "a.log"), "utf8")).toBe("started, then broke");
 });

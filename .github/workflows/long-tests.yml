@@ -4,18 +4,21 @@ name: Long tests
 on:
   push:
     branches: [main]
+  schedule:
+    - cron: "17 1 * * *"
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
 
-concurrency: long-tests-${{ github.ref }}
+concurrency: long-tests-${{ github.event_name }}-${{ github.ref }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    # .ci/run needs root on Debian 12. Its tests create namespaces, cgroups, loop devices and overlay mounts.
+    timeout-minutes: 360
+    # The scripts need root on Debian 12. Their tests create namespaces, cgroups, loop devices and overlay mounts.
     container:
       image: node:20-bookworm
       options: --privileged --init --cgroupns=host
@@ -31,4 +34,11 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run
+      # A push passes the gate. The night, a release and a start by hand run everything.
+      - run: bash .ci/${{ github.event_name == 'push' && 'run' || 'full' }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-logs
+          path: test-logs
+          if-no-files-found: ignore

@@ -15,8 +15,11 @@ jobs:
   checks:
     uses: ./.github/workflows/checks.yml
 
+  tests:
+    uses: ./.github/workflows/long-tests.yml
+
   npm:
-    needs: checks
+    needs: [checks, tests]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

@@ -1,0 +1,28 @@
+/** Which failures the gate may take for a race, and run once more. */
+import { posix } from "node:path";
+
+/** Their subject is that nothing is lost or held twice, so each failure counts. */
+export const neverRepeated: readonly string[] = [
+  "packages/{backup,catalog,cluster,consensus-raft,face-etcd,federation,formation,simulation,standby}/**",
+  "apps/bench/test/torture/**",
+  "apps/node/test/{restore,ways-back}.long.test.ts",
+  "apps/node/test/processes/{divergence,forking,power-cut}.long.test.ts",
+  "examples/{durable-cluster,federation,fenced-store,raft-alone}/**",
+];
+
+/** Other tests give such an assertion one of the first two as its message. The harness and the setup file write the third. */
+const graveWords = /lost write|two holders|(logged|ignored) a defect/;
+
+interface Failure {
+  readonly message?: string;
+  readonly cause?: unknown;
+}
+
+function isGrave({ message = "", cause }: Failure): boolean {
+  return graveWords.test(message) || (typeof cause === "object" && cause !== null && isGrave(cause));
+}
+
+/** `file` is relative to the repository, and `errors` are all that its tests and hooks have thrown. */
+export function mayRepeat(file: string, errors: readonly Failure[]): boolean {
+  return errors.length > 0 && !errors.some(isGrave) && !neverRepeated.some((glob) => posix.matchesGlob(file, glob));
+}
