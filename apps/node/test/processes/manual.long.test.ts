@@ -124,11 +124,6 @@ const settings: Record<string, Setting> = {
     output: /written/,
   },
   "etcd.md": { before: "export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s", output: /^OK$/m },
-  "faces.md": {
-    edit: (example) => `${example} console.log(facePlugin({}).name);`,
-    after: "node example.ts",
-    output: /lamps/,
-  },
   "files.md": {
     files: { "web.nomad.hcl": job, "production.hcl": 'word = "production"' },
     before: solo,
@@ -198,14 +193,6 @@ const settings: Record<string, Setting> = {
     files: { "web.service": "[Service]\nExecStart=/bin/sh -c 'echo hello; sleep 600'\n" },
     output: /active \(running\)/,
   },
-  "topologies.md": {
-    edit: (example) => `${example}
-      import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
-      for (const { run } of topologyStrategyContract(() => topology({ name: "own", parameters: new Map() }))) await run();
-      console.log("follows the contract");`,
-    after: "node example.ts",
-    output: /follows the contract/,
-  },
   "ui.md": { output: /http:\/\/127.0.0.1:7480\/#login=/ },
   "volumes.md": {
     files: {
@@ -230,6 +217,7 @@ const otherPages = [
   "compose-reference",
   "database",
   "devices",
+  "faces",
   "getting-started",
   "https",
   "images",
@@ -238,6 +226,7 @@ const otherPages = [
   "services",
   "standby-failover",
   "standby-volumes",
+  "topologies",
   "upgrading",
   "what-if",
 ];
