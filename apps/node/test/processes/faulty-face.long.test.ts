@@ -1,14 +1,17 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";
-import { revoada, workspace } from "./revoada.ts";
+import { revoada, until, workspace } from "./revoada.ts";
 
 /** The faults are repeated for this long; by default, each happens once. */
 const faultsMs = 1000 * Number(process.env["FAULT_SECONDS"] ?? 0);
 const faultyFace = new URL("../../../../packages/host/test/thread/faulty-face.ts", import.meta.url);
 const patient = { timeout: 30_000 + faultsMs, interval: 200 };
+/** A fault needs CPU time, of which a busy machine gives little. So its deadline is in CPU time too: six times what a stall may take. */
+const faultCpuMs = 60_000;
+const testMs = 400_000 + faultsMs;
 
 /** Three daemons with the timeouts of the default strategy. */
 async function startFleet(): Promise<Fleet> {
@@ -49,18 +52,28 @@ async function standing(daemon: Daemon) {
   return { term: consensus.term, height: chain.height, counters, pods };
 }
 
+/** The CPU time that a process has used. Fields 14 and 15 of its `stat` count hundredths of a second. */
+function cpuMs(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, "latin1").split(") ").at(-1)?.split(" ") ?? [];
+  return 10 * (Number(fields[11]) + Number(fields[12]));
+}
+
 async function provoke(daemon: Daemon, fault: string, error: string): Promise<void> {
   const face = async () => (await daemon.status()).faces[0];
   const restarts = async () => (await daemon.status()).restarts?.find(({ task }) => task === "face/faulty");
   await expect.poll(face, patient).toMatchObject({ state: "serving" });
   const count = ((await restarts())?.count ?? 0) + 1;
+  const { pid } = await daemon.status();
+  const limitMs = cpuMs(pid) + faultCpuMs;
   await fetch(`${(await face())?.endpoints[0]}/${fault}`);
-  await expect.poll(restarts, patient).toMatchObject({ count, error: expect.stringContaining(error) });
+  const isDecided = async () => (await restarts())?.count === count || cpuMs(pid) > limitMs || undefined;
+  await until(`the fault ${fault} to end the thread`, isDecided, testMs);
+  expect(await restarts()).toMatchObject({ count, error: expect.stringContaining(error) });
 }
 
 test(
   "a face that spins or allocates without end causes no election or suspicion, and moves no pod",
-  { timeout: 180_000 + faultsMs },
+  { timeout: testMs },
   async () => {
     const fleet = await startFleet();
     await scale(fleet.founder, 3);
