@@ -1,5 +1,6 @@
 /** Turns the setting `faces` into plugins. Only a node's own settings decide which packages it imports, never the catalog. */
 import {
+  describeShape,
   type FaceControllerModule,
   type FacePlugin,
   type FacePluginModule,
@@ -12,7 +13,9 @@ import type { FaceWorkerModule } from "@revoada/workload/controller";
 import { builtinFaces } from "./builtins.ts";
 import type { FaceSetting } from "./config/face-setting.ts";
 import { withFastResolution } from "./tuning/module-resolution.ts";
-import { importPackage, isPackageName, loadInTime, locatePackage } from "./packages.ts";
+import { importPackage, isPackageName, loadInTime, locatePackage, missingExport } from "./packages.ts";
+
+const pluginParts = ["serve", "controller", "worker", "admission", "boot", "files", "kinds"] as const;
 
 /**
  * One plugin for each entry, then the other built-in faces, which are not served and have no `package`.
@@ -57,10 +60,15 @@ export function exportedPlugin(
   return guarded(name, async () => {
     const path = isPackageName(name) ? locatePackage(`${name}/plugin`, directory) : undefined;
     const module: Partial<FacePluginModule> = path === undefined ? {} : await importPackage(path);
-    if (module.facePlugin === undefined) return undefined;
+    if (typeof module.facePlugin !== "function") return undefined;
     const plugin = await module.facePlugin(settings);
-    if (typeof plugin?.name !== "string") throw new FacePackageError(name, "its plugin has no name");
-    return plugin;
+    const hasParts = pluginParts.some((part) => plugin?.[part] !== undefined);
+    // With `start` and no part, it is a served face in the place of its plugin.
+    if (typeof plugin?.name === "string" && (hasParts || !("start" in plugin))) return plugin;
+    throw new FacePackageError(
+      name,
+      `the result of \`facePlugin\`: expected { name, serve() }, got ${describeShape(plugin)}`,
+    );
   });
 }
 
@@ -78,7 +86,18 @@ async function builtinPlugin(url: string, settings: ServedFaceSettings): Promise
 
 /** Adapts a package that exports `servedFace`, and perhaps `./controller` and `./worker`. */
 async function adapted(name: string, settings: ServedFaceSettings): Promise<FacePlugin> {
-  const face = (await importModule<ServedFacePackage>(name, "servedFace")).servedFace(settings);
+  const module = await importModule<ServedFacePackage>(name, "servedFace").catch(async (error: unknown) => {
+    const path = locatePackage(`${name}/plugin`);
+    if (path === undefined || (error as Error).cause !== undefined) throw error;
+    // Its author meant `./plugin`, and would not understand an error about the main export.
+    throw new FacePackageError(`${name}/plugin`, missingExport("facePlugin", await importPackage(path)));
+  });
+  const face = module.servedFace(settings);
+  if (typeof face?.manifest?.name !== "string")
+    throw new FacePackageError(
+      name,
+      `the result of \`servedFace\`: expected { manifest: { name, api }, start(context) }, got ${describeShape(face)}`,
+    );
   const { group } = face.manifest;
   return {
     name: face.manifest.name,
@@ -122,5 +141,5 @@ async function importModule<Module>(specifier: string, required: keyof Module & 
   if (path === undefined) throw new FacePackageError(specifier, "it is not installed here");
   const loaded = await guarded(specifier, () => importPackage(path));
   if (typeof loaded[required] === "function") return loaded as Module;
-  throw new FacePackageError(specifier, `it exports no function \`${required}\``);
+  throw new FacePackageError(specifier, missingExport(required, loaded));
 }

@@ -45,3 +45,9 @@ export async function loadInTime<Result>(
     clearTimeout(timer);
   }
 }
+
+/** Says that a module lacks the function `required`, and what it has. */
+export function missingExport(required: string, module: object): string {
+  const found = Object.keys(module).map((name) => `\`${name}\``);
+  return `it exports no function \`${required}\`${found.length === 0 ? "" : `, only ${found.slice(0, 6).join(", ")}`}`;
+}

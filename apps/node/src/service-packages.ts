@@ -1,10 +1,10 @@
 /** Turns the setting `services` into services. Only a node's own settings decide which packages it imports, never the catalog. */
 import { dirname } from "node:path";
-import type { NodeService, ServiceModule } from "@revoada/fabric";
+import { describeShape, type NodeService, type ServiceModule } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import type { ServiceSetting } from "./config/service-setting.ts";
 import { ServicePackageError } from "./errors.ts";
-import { importPackage, isPackageName, loadInTime, locatePackage } from "./packages.ts";
+import { importPackage, isPackageName, loadInTime, locatePackage, missingExport } from "./packages.ts";
 import { StrayErrors } from "./stray-errors.ts";
 
 /** `create` loads most of a service's code, while the node loads its own. */
@@ -49,10 +49,10 @@ export async function packageService({ package: name, ...settings }: ServiceSett
   try {
     return await loadInTime(async () => {
       const module: Partial<ServiceModule> = await importPackage(path);
-      if (typeof module.nodeService !== "function") throw new Error("it exports no function `nodeService`");
+      if (typeof module.nodeService !== "function") throw new Error(missingExport("nodeService", module));
       const service = await module.nodeService(settings);
       if (typeof service?.name !== "string" || typeof service.create !== "function")
-        throw new Error("its service has no `name` or no `create`");
+        throw new Error(`the result of \`nodeService\`: expected { name, create() }, got ${describeShape(service)}`);
       return service;
     });
   } catch (error) {

@@ -48,6 +48,7 @@ const faults: Record<string, Series> = {
   RevoadaBackupUnverified: { revoada_backup_verification_failed: "1x30" },
   RevoadaCannotStartPods: { 'revoada_health_problems{subject="pods"}': "1x30" },
   RevoadaStandbyFailing: { 'revoada_health_problems{subject="standby"}': "1x30" },
+  RevoadaFaceFailing: { 'revoada_health_problems{subject="face"}': "1x30" },
   RevoadaTaskFailing: { 'revoada_health_problems{subject="task"}': "1x30" },
   RevoadaBackupStale: { revoada_backup_stale: "1x30" },
   RevoadaAuditFailing: { revoada_audit_sink_failing: "1x30" },

@@ -90,9 +90,21 @@ describe("facePlugins", () => {
     const failing = "let calls = 0; export const facePlugin = () => (++calls < 3 ? {} : make({}));";
     install("late", `${lamps.replace("export const facePlugin", "const make")} ${failing}`);
     const [plugin] = await facePlugins([{ package: "late" }]);
-    await expect(plugin?.serve?.()).rejects.toThrow("package late cannot be used as a face: its plugin has no name");
+    await expect(plugin?.serve?.()).rejects.toThrow(
+      "package late cannot be used as a face: the result of `facePlugin`: expected { name, serve() }, got",
+    );
     await expect(plugin?.serve?.()).resolves.toHaveProperty("manifest.name", "lamps");
     expect(plugin).toMatchObject({ name: "lamps", triggers: [{ group: "example.dev" }] });
+  });
+
+  test.for([
+    ["./plugin", "export default () => ({});", "it exports no function `facePlugin`, only `default`"],
+    ["./plugin", 'export const facePlugin = () => ({ name: "a", start() {} });', "got an object with `name`, `start`"],
+    [".", "export const servedFace = async () => ({});", "start(context) }, got a promise"],
+  ] as const)("tells a package what was expected of %s: %s", async ([entry, code, reason]) => {
+    install("wrong", code, entry);
+    const [plugin] = await facePlugins([{ package: "wrong" }]);
+    await expect(plugin?.serve?.()).rejects.toThrow(reason);
   });
 
   test("does not wait for an import that never finishes", async () => {

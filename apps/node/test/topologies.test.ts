@@ -82,7 +82,8 @@ describe("a topology by the name of its package", () => {
   });
 
   test.each([
-    ["export const nothing = 1;", "it exports no function `topology`"],
+    ["export const nothing = 1;", "it exports no function `topology`, only `nothing`"],
+    ["export const topology = async () => ({});", "reactToLoss, validate }, got a promise"],
     ["throw new Error('out of order');", "out of order"],
     ["export const topology = () => { throw new Error('no luck'); };", "no luck"],
     ["export const topology = () => undefined;", "has no `targetMasters`"],
@@ -92,7 +93,7 @@ describe("a topology by the name of its package", () => {
     ],
     [
       "export const topology = ({ name }) => ({ name, minNodes: -1, targetMasters() {}, assign() {}, reactToLoss() {}, validate() {} });",
-      "wants -1 nodes",
+      "`minNodes`: expected a whole number from 1, got -1",
     ],
   ])("is refused if the package is invalid: %s", async (source, reason) => {
     project({ ring: source });

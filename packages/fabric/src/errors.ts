@@ -73,3 +73,15 @@ export function describeValue(value: unknown): string {
   if (value instanceof Uint8Array) return `${value.length} bytes`;
   return Array.isArray(value) ? `a list of ${value.length}` : "an object";
 }
+
+/** Like {@link describeValue}, for what a plugin returned or exports: it names an object's members, but not their values. */
+export function describeShape(value: unknown): string {
+  if (value instanceof Promise) return "a promise";
+  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return describeValue(value);
+  if (Array.isArray(value)) return describeValue(value);
+  const { name = "Object" } = (value.constructor as { readonly name?: string } | undefined) ?? {};
+  if (name !== "Object") return `an instance of ${name}`;
+  const members = Object.keys(value).map((key) => `\`${key.slice(0, 32)}\``);
+  if (members.length === 0) return "an empty object";
+  return `an object with ${members.slice(0, 6).join(", ")}${members.length > 6 ? " and more" : ""}`;
+}

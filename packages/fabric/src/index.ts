@@ -22,7 +22,7 @@ export {
   type MembershipStrategy, type PlacementStrategy, quorumSizeOf, type SessionStrategy,
 } from "./declaration/strategy.ts";
 export {
-  describeValue, FabricError, type FabricErrorOptions, InvalidValueError, InvariantError, isFabricError,
+  describeShape, describeValue, FabricError, type FabricErrorOptions, InvalidValueError, InvariantError, isFabricError,
 } from "./errors.ts";
 export { ChainRuleError } from "./formation/chain-rules.ts";
 export type {

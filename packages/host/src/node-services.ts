@@ -160,6 +160,7 @@ export class NodeServices implements AsyncDisposable {
       service: (key) => this.set.find(key),
       reportedProblems: () => [...this.certificateProblems(), ...this.set.problems().map(({ message }) => message)],
       serviceProblems: () => this.set.problems(),
+      faceReports: () => this.reports(),
       control,
       auditor: (name) => parts.audit?.log.auditor(name),
       tasks,

@@ -1,5 +1,6 @@
 import {
   type Catalog,
+  describeShape,
   type Duty,
   InvalidValueError,
   isFabricError,
@@ -154,7 +155,7 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
         if (status === undefined) return [];
         // What cannot be encoded would fail the whole answer.
         const details = JSON.parse(JSON.stringify(status.details ?? null)) as PlainValue;
-        if (typeof status.summary !== "string") throw new Error("its status has no summary");
+        if (typeof status.summary !== "string") throw mismatch("the result of `status`", "{ summary }", status);
         return { name, summary: status.summary, ...(details === null ? {} : { details }) };
       } catch (error) {
         return { name, summary: `cannot report its state: ${messageOf(error)}` };
@@ -167,8 +168,11 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
     const failed = this.#failures.map(({ message }) => serviceProblem(`${message}. Repair it, then restart the node`));
     const reported = this.#running.flatMap(({ service, instance }) => {
       try {
-        const problems = [...(notAsync("problems", instance.problems?.(this.#host as Host)) ?? [])];
-        if (!problems.every(isProblem)) throw new Error("each of its problems needs a `subject` and a `message`");
+        const given = notAsync("problems", instance.problems?.(this.#host as Host)) ?? [];
+        if (typeof given[Symbol.iterator] !== "function") throw mismatch("the result of `problems`", "a list", given);
+        const problems = [...given];
+        for (const problem of problems)
+          if (!isProblem(problem)) throw mismatch("a problem", "{ subject, message, failsHealth }", problem);
         return problems;
       } catch (error) {
         return serviceProblem(`the service ${service.name} cannot report its state: ${messageOf(error)}`);
@@ -218,7 +222,9 @@ export class ServiceSet<Host extends SetHost> implements AsyncDisposable {
   }
 
   #check(instance: ServiceInstance<Host> | undefined): void {
-    if (typeof instance?.start !== "function") throw new Error("its instance has no function `start`");
+    if (typeof instance?.start !== "function") throw mismatch("the result of `create`", "{ start(host) }", instance);
+    for (const member of ["methods", "offers", "duties"] as const)
+      if (!Array.isArray(instance[member] ?? [])) throw mismatch(`\`${member}\``, "a list", instance[member]);
     const exclusive = (offers: readonly Offer[]): string[] => offers.flatMap((one) => (one.isShared ? [] : one.name));
     const taken = exclusive(instance.offers ?? []).find((name) => exclusive(this.#offers()).includes(name));
     if (taken !== undefined) throw new InvalidValueError("offers", taken, "a key that no other service offers");
@@ -252,6 +258,10 @@ function serviceProblem(message: string): ServiceProblem {
   return { subject: "service", message, failsHealth: true };
 }
 
+function mismatch(what: string, expected: string, value: unknown): Error {
+  return new Error(`${what}: expected ${expected}, got ${describeShape(value)}`);
+}
+
 function isProblem(problem: Partial<ServiceProblem> | undefined): boolean {
   return typeof problem?.subject === "string" && typeof problem.message === "string";
 }
@@ -283,6 +293,7 @@ async function startOne<Host extends SetHost>(
     else if (started !== undefined)
       host.logger.warn("ignoring what a service's start returned: it has no Symbol.asyncDispose", {
         service: service.name,
+        got: describeShape(started),
       });
   };
   const cancelWarning = host.clock.schedule(slowStartMs, () =>
@@ -297,7 +308,8 @@ function register<Host extends SetHost>(method: ServiceMethod<Host>, host: Host)
     return host.control.register(method.name, (parameters, { signal }) =>
       mapAsync(method.stream(parameters, { host, signal }), (item) => toPlain(item ?? null)),
     );
-  if (typeof method.answer !== "function") throw new Error(`its method ${method.name} has no \`answer\` or \`stream\``);
+  if (typeof method.answer !== "function")
+    throw mismatch(`the method ${method.name}`, "a function `answer` or `stream`", method);
   return host.control.register(method.name, async (parameters, { signal }) =>
     toPlain((await method.answer(parameters, { host, signal })) ?? null),
   );

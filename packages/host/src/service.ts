@@ -10,6 +10,7 @@ import {
   type ServiceProblem,
 } from "@revoada/fabric";
 import type { ClusterOperations } from "@revoada/formation";
+import type { FaceReport } from "./faces/face-host.ts";
 import type { TaskRunner } from "./thread/task-runner.ts";
 
 /** The cluster's encryption keys, on a master. */
@@ -42,6 +43,8 @@ export interface CoreContext extends ServiceHost {
   readonly reportedProblems: () => readonly string[];
   /** Those of the services, with their subjects. */
   readonly serviceProblems: () => readonly ServiceProblem[];
+  /** The state of this node's faces, which start after the services. */
+  readonly faceReports: () => readonly FaceReport[];
   /** Runs the built-in controllers and those of faces. Not for other services. */
   readonly tasks: TaskRunner;
 }

@@ -1,6 +1,6 @@
-import { createServer, type AddressInfo } from "node:net";
+import { createServer, type AddressInfo, type Server } from "node:net";
 import { once } from "node:events";
-import { FabricError, type FacePlugin } from "@revoada/fabric";
+import { FabricError, type FacePlugin, type ServedFaceContext } from "@revoada/fabric";
 import { virtualClock } from "@revoada/fabric/memory";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { FaceHost } from "../src/faces/face-host.ts";
@@ -33,6 +33,7 @@ test("a face whose port is in use is reported, and served once the port is free"
   const { faces, clock, serving } = await host([listening(listen)]);
   await vi.waitFor(() => expect(faces.reports()[0]).toMatchObject({ state: "failed", endpoints: [] }), 15_000);
   expect(faces.reports()[0]?.error).toContain("EADDRINUSE");
+  expect(faces.reports()[0]?.problem).toMatch(/^the face web is not served: .*EADDRINUSE.*Stop the program/);
   await new Promise((resolve) => occupant.close(resolve));
   clock.advance(1000);
   await vi.waitFor(
@@ -40,6 +41,7 @@ test("a face whose port is in use is reported, and served once the port is free"
     15_000,
   );
   expect(serving).toEqual(["web"]);
+  expect(faces.reports()[0]).not.toHaveProperty("problem");
 });
 
 test("a face that waits for the cluster to form is starting, and is soon tried again however long that takes", async () => {
@@ -82,4 +84,40 @@ test("awaitStart gives up on a face that is still starting after ten seconds", a
   const report = faces.awaitStart("web");
   clock.advance(10_000);
   expect(await report).toMatchObject({ state: "starting" });
+});
+
+const manifest = { name: "web", api: "1" };
+
+test.for<[unknown, string]>([
+  [undefined, "the result of `serve`: expected { manifest: { name, api }, start(context) }, got undefined"],
+  [{ name: "web", start() {} }, "got an object with `name`, `start`"],
+  [{ manifest: { name: "Web" }, start() {} }, '`manifest.name`: expected 1 to 63 of a-z, 0-9, . and -, got "Web"'],
+  [{ manifest, start() {} }, "the result of `start`: expected { endpoints, [Symbol.asyncDispose] }, got undefined"],
+  [{ manifest, start: () => ({ endpoints: ["http://a"] }) }, 'or { type: "unix", path }, got "http://a"'],
+])("a face of the wrong shape is told what was expected: %#", async ([face, text]) => {
+  const { faces } = await host([{ name: "web", serve: async () => face as never }]);
+  expect(await faces.awaitStart("web")).toMatchObject({ state: "failed", error: expect.stringContaining(text) });
+});
+
+test("the first cause stays in the report of a face until it is served", async () => {
+  let message = "no lamps";
+  const { faces, clock } = await host([{ name: "web", serve: () => Promise.reject(new Error(message)) }]);
+  await faces.awaitStart("web");
+  message = "already initialised";
+  await clock.advanceAsync(500);
+  await expect.poll(() => faces.reports()[0]?.error).toBe("no lamps; since then: already initialised");
+});
+
+test("a server that a failed start has left open does not block the next start", async () => {
+  let listen = "127.0.0.1:0";
+  const start = async (context: ServedFaceContext) => {
+    const started = await (await listening(listen).serve!()).start(context);
+    if (!listen.endsWith(":0")) return started;
+    listen = `127.0.0.1:${((started as unknown as Server).address() as AddressInfo).port}`;
+    throw new Error("no lamps yet");
+  };
+  const { faces, clock } = await host([{ name: "web", serve: async () => ({ manifest, start }) }]);
+  expect(await faces.awaitStart("web")).toMatchObject({ error: "no lamps yet" });
+  await clock.advanceAsync(500);
+  await expect.poll(() => faces.reports()[0]?.state).toBe("serving");
 });

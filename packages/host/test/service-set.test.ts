@@ -83,8 +83,9 @@ test("the log names the service that a slow start waits for", async () => {
 });
 
 test.each([
-  ["texts", () => ["broken"], "needs a `subject` and a `message`"],
-  ["null", () => [null], "needs a `subject` and a `message`"],
+  ["texts", () => ["broken"], 'expected { subject, message, failsHealth }, got "broken"'],
+  ["null", () => [null], "expected { subject, message, failsHealth }, got null"],
+  ["no list", () => ({ subject: "door" }), "expected a list, got an object with `subject`"],
   ["a promise that rejects", () => Promise.reject(new Error("no sensor")), "`problems` must not be async"],
 ])("a service whose problems are %s is a problem itself", async (_name, problems, reason) => {
   const { set, start } = await created(service("lamps", { problems: problems as never }));

@@ -1,4 +1,5 @@
 import {
+  describeShape,
   FabricError,
   isFabricError,
   type TopologyPackage,
@@ -7,7 +8,7 @@ import {
 } from "@revoada/fabric";
 import type { FindTopology } from "@revoada/host";
 import { shapedTopology, topologyByName } from "@revoada/topology";
-import { importPackage, isPackageName, locatePackage } from "../packages.ts";
+import { importPackage, isPackageName, locatePackage, missingExport } from "../packages.ts";
 
 /** A package that is named as a topology cannot be used as one. */
 class TopologyPackageError extends FabricError {
@@ -37,7 +38,7 @@ async function load(named: NamedPackage, path: string): Promise<TopologyPackage>
     throw new TopologyPackageError(named.package, error instanceof Error ? error.message : String(error), error);
   }
   if (typeof loaded.topology !== "function")
-    throw new TopologyPackageError(named.package, "it exports no function `topology`");
+    throw new TopologyPackageError(named.package, missingExport("topology", loaded));
   return loaded as TopologyPackage;
 }
 
@@ -54,14 +55,21 @@ function make(named: NamedPackage, loaded: TopologyPackage, options: TopologyPac
   const missing = methods.find(
     (method) => typeof (made as Partial<TopologyStrategy> | undefined)?.[method] !== "function",
   );
-  if (missing !== undefined) throw new TopologyPackageError(named.package, `its topology has no \`${missing}\``);
+  if (missing !== undefined)
+    throw new TopologyPackageError(
+      named.package,
+      `the result of \`topology\` has no \`${missing}\`: expected { name, minNodes, ${methods.join(", ")} }, got ${describeShape(made)}`,
+    );
   if (made.name !== options.name)
     throw new TopologyPackageError(
       named.package,
       `its topology calls itself ${JSON.stringify(made.name)}, not ${options.name}`,
     );
   if (!Number.isSafeInteger(made.minNodes) || made.minNodes < 1)
-    throw new TopologyPackageError(named.package, `its topology wants ${String(made.minNodes)} nodes`);
+    throw new TopologyPackageError(
+      named.package,
+      `\`minNodes\`: expected a whole number from 1, got ${describeShape(made.minNodes)}`,
+    );
   return made;
 }
 

@@ -102,6 +102,13 @@ groups:
         annotations:
           summary: "A standby copy of a volume is missing or too old."
           description: "`revoada health` on a master names the volume and the cause."
+      - alert: RevoadaFaceFailing
+        expr: max by (job) (revoada_health_problems{subject="face"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A face is not served, or keeps failing."
+          description: "`revoada health` names the face and its node."
       - alert: RevoadaTaskFailing
         expr: max by (job) (revoada_health_problems{subject="task"}) > 0
         for: 5m

@@ -10,7 +10,7 @@ import {
   type Transition,
 } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
-import { isFormed } from "@revoada/topology";
+import { checkedTopology, isFormed } from "@revoada/topology";
 import type { ClusterDeclaration } from "../declaration.ts";
 import { declarationId, type ActiveDeclaration } from "../active-declaration.ts";
 import type { FormationState } from "../machine/formation-state.ts";
@@ -45,7 +45,7 @@ export function missingOf(
   if (sealing.pending !== undefined) return "the voters are not sealed yet";
   const leaving = [...formation.nodes.values()].filter(({ state }) => state === "demoting").length;
   if (leaving > 0) return `${leaving} nodes step back`;
-  return topology.validate(serving(formation))[0]?.message;
+  return checkedTopology(topology).validate(serving(formation))[0]?.message;
 }
 
 function serving(formation: Formation): ReadonlyMap<NodeId, Role> {

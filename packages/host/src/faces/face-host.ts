@@ -3,12 +3,15 @@ import {
   type FaceNode,
   type FacePlugin,
   isFabricError,
+  type LogFields,
   type PrivateCatalog,
   type ServedFaceManifest,
 } from "@revoada/fabric";
+import { isDefect } from "@revoada/fabric/unstable/failures";
 import { messageOf, sleep, waitAtMost } from "@revoada/fabric/util";
 import type { TaskRunner } from "../thread/task-runner.ts";
 import type { TaskServices } from "../thread/task.ts";
+import { FaceFailures } from "./face-failures.ts";
 
 /** The back-off after failures. It begins anew once a face has run for `stableMs`. */
 const firstRetryMs = 500;
@@ -36,6 +39,8 @@ export interface FaceReport {
   readonly endpoints: readonly string[];
   /** Why it is not served. */
   readonly error?: string;
+  /** What `health` says of a face that has failed, or was restarted a short time ago. */
+  readonly problem?: string;
 }
 
 /** What all faces of a node share. */
@@ -88,6 +93,8 @@ class HostedFace {
   /** Present while it is served. */
   #endpoints: readonly string[] | undefined;
   #lastPort: string | undefined;
+  readonly #failures: FaceFailures;
+  /** The message of the latest error since it was last served. */
   #error: string | undefined;
   /** Its last start was refused because the cluster is forming or has no leader, which is no failure of the face. */
   #awaitsCluster = false;
@@ -95,6 +102,7 @@ class HostedFace {
   constructor(plugin: FacePlugin, options: FaceHostOptions) {
     this.plugin = plugin;
     this.#options = options;
+    this.#failures = new FaceFailures(options.clock);
     this.#life = this.#keepServing();
   }
 
@@ -138,6 +146,7 @@ class HostedFace {
     this.#endpoints = endpoints;
     this.#lastPort = URL.parse(served.find((endpoint) => endpoint.type === "tcp")?.url ?? "")?.port;
     this.#error = undefined;
+    this.#failures.onServed();
     if (endpoints[0] !== undefined) this.#options.onServing(manifest.name, endpoints[0]);
     this.#options.logger.info("serving a face", { face: manifest.name, api: manifest.api, endpoints });
     this.#onOutcome();
@@ -145,6 +154,8 @@ class HostedFace {
 
   #onFailure(error: unknown): void {
     const message = messageOf(error);
+    this.#awaitsCluster = isFabricError(error, ...waitingCodes);
+    if (!this.#awaitsCluster) this.#failures.onFailure(error);
     if (this.#endpoints !== undefined && isFabricError(error, "FACE_THREAD_FAILED"))
       this.#options.auditLog?.gap?.("face-thread-failed");
     // Logs each cause once, so that a face waiting for a quorum does not flood the log.
@@ -152,12 +163,12 @@ class HostedFace {
       this.#options.logger.warn("failed to start face; retrying", {
         face: this.plugin.package ?? this.plugin.name,
         code: isFabricError(error) ? error.code : undefined,
-        error: message,
+        error,
+        ...(!this.#awaitsCluster && traceOf(error)),
       });
     if (message.includes("EADDRINUSE")) this.#lastPort = undefined;
     this.#endpoints = undefined;
     this.#error = message;
-    this.#awaitsCluster = isFabricError(error, ...waitingCodes);
     this.#onOutcome();
   }
 
@@ -172,6 +183,7 @@ class HostedFace {
         catalog.range(...call).catch((error: unknown) => {
           if (isFabricError(error, "CLUSTER_NODE_RESTRICTED")) {
             this.#error = error.message;
+            if (this.#endpoints === undefined) this.#failures.onFailure(error);
             this.#awaitsCluster = false;
           }
           throw error;
@@ -181,13 +193,17 @@ class HostedFace {
 
   report(): FaceReport {
     const { name } = this.plugin;
+    const state = this.#state();
+    const error = state === "failed" ? this.#failures.cause : this.#error;
+    const problem = state === "failed" || state === "serving" ? this.#failures.problem(name) : undefined;
     return {
       package: this.plugin.package ?? name,
       name,
       ...(this.#manifest === undefined ? {} : { name: this.#manifest.name, api: this.#manifest.api }),
-      state: this.#state(),
+      state,
       endpoints: this.#endpoints ?? [],
-      ...(this.#error === undefined ? {} : { error: this.#error }),
+      ...(error === undefined || state === "loaded" ? {} : { error }),
+      ...(problem === undefined ? {} : { problem }),
     };
   }
 
@@ -209,6 +225,12 @@ class HostedFace {
     this.#abort.abort();
     await this.#life;
   }
+}
+
+/** The log fields that show where a face has failed. For a package that cannot be loaded, that is in the cause. */
+function traceOf(error: unknown): LogFields {
+  const traced = isFabricError(error, "FACE_PACKAGE_INVALID") ? error.cause : error;
+  return traced instanceof Error ? { stack: traced.stack, ...(isDefect(traced) && { defect: true }) } : {};
 }
 
 /** Replaces port 0 in the setting `listen`, because clients know the port that the face had before its restart. */

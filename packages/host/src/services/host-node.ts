@@ -13,6 +13,7 @@ import { Ballast } from "./disk/ballast.ts";
 import { clockService } from "./clocks.ts";
 import { diskService } from "./disk/service.ts";
 import { workloads } from "./factories.ts";
+import { failingFacesService } from "./failing-faces.ts";
 import { failingTasksService } from "./failing-tasks.ts";
 import { healthChecksService } from "./health-checks.ts";
 import { incidentService } from "./incidents/service.ts";
@@ -74,6 +75,7 @@ export async function hostNode(options: NodeOptions, parts: HostParts): Promise<
         removalService(),
         diskService(),
         failingTasksService(),
+        failingFacesService(),
         clockService(),
         healthChecksService(),
         ...(options.services ?? []).map(withProvides),

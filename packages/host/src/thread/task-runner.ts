@@ -1,5 +1,7 @@
 import { totalmem } from "node:os";
 import type { FacePlugin, Logger, Metrics } from "@revoada/fabric";
+import { isDefect } from "@revoada/fabric/unstable/failures";
+import { loadFace } from "../faces/checked-face.ts";
 import type { PluginSource } from "./protocol.ts";
 import { runTask, type Task, type TaskServices } from "./task.ts";
 import { Thread, ThreadFailedError } from "./thread.ts";
@@ -87,8 +89,8 @@ export class TaskRunner implements AsyncDisposable {
     const { plugin } = task;
     if (task.kind === "face" && plugin.source === undefined) {
       // The plugin of a package that was installed late learns its source when it is loaded.
-      const face = await plugin.serve?.();
-      if (face === undefined || plugin.serve === undefined) return;
+      const face = await loadFace(plugin);
+      if (plugin.serve === undefined) return;
       if (plugin.source !== undefined) return this.run(task, services);
       return runTask({ ...task, plugin: { ...plugin, serve: async () => face } }, services);
     }
@@ -130,6 +132,7 @@ export class TaskRunner implements AsyncDisposable {
     this.#threads.delete(thread);
     this.#isShared = false;
     const stack = error.cause instanceof Error ? error.cause.stack : undefined;
-    this.#options.logger.error("a face or controller failed; restarting it", { thread, error, stack });
+    const fields = { thread, error, stack, ...(isDefect(error.cause) && { defect: true }) };
+    this.#options.logger.error("a face or controller failed; restarting it", fields);
   }
 }

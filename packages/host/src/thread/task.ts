@@ -15,6 +15,7 @@ import type {
 import { keySpace } from "@revoada/fabric/key-space";
 import { objectCatalog, privateCatalog } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
+import { loadController, loadFace } from "../faces/checked-face.ts";
 import { lazyReviewer } from "./lazy-reviewer.ts";
 import { SharedCodec } from "./shared-codec.ts";
 
@@ -87,12 +88,11 @@ async function start(task: Task, services: TaskServices): Promise<AsyncDisposabl
     }).start(services);
   }
   if (task.kind === "controller") {
-    const controller = await task.plugin.controller?.();
+    const controller = await loadController(task.plugin);
     signal.throwIfAborted();
     return controller?.start({ ...context, objects });
   }
-  const face = await task.plugin.serve?.();
-  if (face === undefined) throw new Error(`the source of the plugin ${task.plugin.name} serves no face`);
+  const face = await loadFace(task.plugin);
   const { manifest } = face;
   onFace?.(manifest);
   const node = { ...task.node, directory: join(task.node.directory, manifest.name) };

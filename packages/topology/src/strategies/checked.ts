@@ -1,4 +1,11 @@
-import { FabricError, type Assignment, type Candidate, type Role, type TopologyStrategy } from "@revoada/fabric";
+import {
+  describeShape,
+  FabricError,
+  type Assignment,
+  type Candidate,
+  type Role,
+  type TopologyStrategy,
+} from "@revoada/fabric";
 
 /** A topology threw, or gave an invalid answer; nothing was decided. */
 export class BrokenTopologyError extends FabricError {
@@ -21,34 +28,46 @@ export function checkedTopology(topology: TopologyStrategy): TopologyStrategy {
       throw new BrokenTopologyError(topology.name, `failed in ${method}: ${String(error)}`, error);
     }
   };
-  const checked = (assignment: Assignment, eligible: readonly Candidate[]): Assignment => {
-    if (!(assignment instanceof Map))
-      throw new BrokenTopologyError(topology.name, "gave something else than a map of roles");
+  const mismatch = (method: keyof TopologyStrategy, expected: string, value: unknown): BrokenTopologyError =>
+    new BrokenTopologyError(topology.name, `failed in ${method}: expected ${expected}, got ${describeShape(value)}`);
+  const checked = (
+    method: keyof TopologyStrategy,
+    eligible: readonly Candidate[],
+    body: () => Assignment,
+  ): Assignment => {
+    const assignment = call(method, body);
+    if (!(assignment instanceof Map)) throw mismatch(method, "a Map of roles by node id", assignment);
     const ids = new Set(eligible.map(({ id }) => id));
     for (const [id, role] of assignment) {
       if (!ids.has(id))
         throw new BrokenTopologyError(topology.name, `gave a role to ${String(id)}, which is not eligible`);
-      if (!roles.has(role)) throw new BrokenTopologyError(topology.name, `gave ${String(id)} the role ${String(role)}`);
+      if (!roles.has(role))
+        throw new BrokenTopologyError(
+          topology.name,
+          `gave ${String(id)} the role ${String(role)}, which is not one of ${[...roles].join(", ")}`,
+        );
     }
     return assignment;
   };
-  const mayVote = (candidate: Candidate, voters: readonly Candidate[], seats: number): boolean =>
-    call("mayVote", () => topology.mayVote?.(candidate, voters, seats)) === true;
+  const mayVote = (candidate: Candidate, voters: readonly Candidate[], seats: number): boolean => {
+    const answer: unknown = call("mayVote", () => topology.mayVote?.(candidate, voters, seats));
+    // Any false value is a veto.
+    if (answer && answer !== true) throw mismatch("mayVote", "true or false", answer);
+    return answer === true;
+  };
   return {
     name: topology.name,
     minNodes: topology.minNodes,
     targetMasters: (eligible) => call("targetMasters", () => topology.targetMasters(eligible)),
-    assign: (eligible) =>
-      checked(
-        call("assign", () => topology.assign(eligible)),
-        eligible,
-      ),
+    assign: (eligible) => checked("assign", eligible, () => topology.assign(eligible)),
     reactToLoss: (current, lost, survivors) =>
-      checked(
-        call("reactToLoss", () => topology.reactToLoss(current, lost, survivors)),
-        survivors,
-      ),
+      checked("reactToLoss", survivors, () => topology.reactToLoss(current, lost, survivors)),
     ...(topology.mayVote === undefined ? {} : { mayVote }),
-    validate: (assignment) => call("validate", () => topology.validate(assignment)),
+    validate(assignment) {
+      const violations = call("validate", () => topology.validate(assignment));
+      if (violations === undefined || violations === null)
+        throw mismatch("validate", "a list of { code, message }", violations);
+      return violations;
+    },
   };
 }
