@@ -183,6 +183,8 @@ export class JoinServer {
     const { store, formationView, loop, names, rights, logger } = this.#options;
     const { storeId, generation, zone, version, tokenId, node } = request;
     if (names.isRemoved(node)) throw new NameTakenError("this node was removed: run revoada reset first");
+    // The state machine would refuse it too, but only after the attempt has taken an entry of the log.
+    if (formationView.formation().tombstones.has(node)) throw new JoinRefusedError("it was removed permanently");
     const limitedTo = readToken(store, tokenId)?.limitedTo;
     const limits = limitedTo === undefined ? {} : { limitedTo };
     const admission = { storeId, generation, incarnation: 0, zone, version, tokenId, ...limits };
@@ -208,10 +210,10 @@ export class JoinServer {
   }
 
   #checkProof(request: JoinRequest, channelBinding: Uint8Array, clusterId: ClusterId): void {
-    const { attestor, store, machine } = this.#options;
+    const { attestor, store, machine, loop } = this.#options;
     if (request.clusterId !== clusterId) throw new JoinRefusedError(`its token is of cluster ${request.clusterId}`);
     const record = readToken(store, request.tokenId);
-    const fault = tokenFault(record, Math.max(machine.formation.state?.timeMs ?? 0, 0));
+    const fault = tokenFault(record, loop.nowMs(machine.formation.state?.timeMs ?? 0));
     // A node that the token has admitted already may ask again: the first answer may have been lost.
     const known = this.#options.formationView.isKnown(request.node);
     if (record === undefined || (fault !== undefined && !known))

@@ -261,6 +261,11 @@ export class FormationLoop {
     return this.#submit("decided", encodeDecided(command, decision));
   }
 
+  /** The time that a command would carry if it were proposed now. */
+  nowMs(committedMs: number): number {
+    return this.#options.time.nowMs(committedMs);
+  }
+
   /**
    * Like {@link commit}, but retries if another command commits first. For transitions that stay valid after other
    * commands; `check` runs before each attempt and throws if they do not.
