@@ -11,7 +11,6 @@ import { keyOf, type ProjectApi, unlessForbidden } from "./project-api.ts";
 const addressMs = 20_000;
 const reassignMs = 10_000;
 const addressRemedy = "Publish others, or run on a master: revoada address set --pool FIRST-LAST";
-const certificateMs = 60_000;
 const noPool =
   "the app is at the nodes' own addresses, which do not move when a machine dies. Run on a master: revoada address set --pool FIRST-LAST";
 
@@ -128,28 +127,22 @@ export function asksForCertificate({ metadata }: KubernetesObject): boolean {
   return metadata.annotations?.["kubernetes.io/tls-acme"] === "true";
 }
 
-function certificateOf({ metadata }: Exposed, host: string): CertificateStatus | undefined {
+export function certificateOf({ metadata }: Exposed, host: string): CertificateStatus | undefined {
   return certificatesOf(metadata.annotations).find(({ hosts }) => hosts.includes(host));
 }
 
-export function certificateProblems(ingress: Exposed): readonly string[] {
-  if (!asksForCertificate(ingress)) return [];
-  return hostsOf(ingress).flatMap((host) => {
-    const { state = "pending", message = "see revoada https status" } = certificateOf(ingress, host) ?? {};
-    return state === "issued" ? [] : `the certificate of ${host} is ${state}: ${message}`;
-  });
+export function certificateProblem(ingress: Exposed, host: string): string | undefined {
+  if (!asksForCertificate(ingress)) return undefined;
+  const { state = "pending", message = "see revoada https status" } = certificateOf(ingress, host) ?? {};
+  return state === "issued" ? undefined : `the certificate of ${host} is ${state}: ${message}`;
 }
 
-/** Waits a while for the certificates, and warns of what keeps visitors from the hosts. */
-export async function awaitHosts(api: ProjectApi, nodes: readonly Node[]): Promise<void> {
-  const isDecided = (ingress: Exposed): boolean =>
-    !asksForCertificate(ingress) ||
-    hostsOf(ingress).every((host) => (certificateOf(ingress, host)?.state ?? "pending") !== "pending");
-  const areDecided = async () => (await api.listOwn<Exposed>("Ingress")).every(isDecided);
-  if (!(await areDecided())) {
-    note(api.io, "waiting for certificates");
-    await api.poll(certificateMs, areDecided);
-  }
+export function certificateProblems(ingress: Exposed): readonly string[] {
+  return hostsOf(ingress).flatMap((host) => certificateProblem(ingress, host) ?? []);
+}
+
+/** Says where the hosts are served, and warns of what could keep visitors from them. */
+export async function describeHosts(api: ProjectApi, nodes: readonly Node[]): Promise<void> {
   const ingresses = await api.listOwn<Exposed>("Ingress");
   for (const problem of ingresses.flatMap(certificateProblems)) warn(api.io, problem);
   for (const ingress of ingresses) {

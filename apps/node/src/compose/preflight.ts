@@ -123,15 +123,19 @@ async function isHttpsOn({ client, io }: ProjectApi): Promise<boolean> {
   return (await shared.get(enabledRef.kind, enabledRef.name).catch(unlessForbidden)) !== undefined;
 }
 
-/** What the project's hosts lack. Each can be added after `up`, so none is a refusal. */
-export async function gapsOfHosts(api: ProjectApi, { urls, objects }: Translation): Promise<readonly string[]> {
-  if (urls.length === 0) return [];
-  const gaps: string[] = [];
-  if ((await api.list("IngressClass").catch(unlessForbidden))?.length === 0)
-    gaps.push(
-      `no ingress controller serves ${urls.join(", ")}. Run on a master: revoada manifest traefik | revoada apply -f -`,
-    );
-  if (objects.some(asksForCertificate) && !(await isHttpsOn(api)))
-    gaps.push(`automatic HTTPS is off. For certificates, run on a master: ${enableCommand}`);
-  return gaps;
+/** What the cluster lacks for the project's hosts, with the remedy. Each can be added after `up`, so none is a refusal. */
+export interface HostGaps {
+  readonly controller?: string;
+  readonly https?: string;
+}
+
+export async function gapsOfHosts(api: ProjectApi, { urls, objects }: Translation): Promise<HostGaps> {
+  if (urls.length === 0) return {};
+  const lacksController = (await api.list("IngressClass").catch(unlessForbidden))?.length === 0;
+  const lacksHttps = objects.some(asksForCertificate) && !(await isHttpsOn(api));
+  const install = "Run on a master: revoada manifest traefik | revoada apply -f -";
+  return {
+    ...(lacksController && { controller: `no ingress controller serves ${urls.join(", ")}. ${install}` }),
+    ...(lacksHttps && { https: `automatic HTTPS is off. For certificates, run on a master: ${enableCommand}` }),
+  };
 }

@@ -7,12 +7,12 @@ import { controllerOf, type KubernetesObject, type Node, type Pod } from "@revoa
 import type { Invocation } from "../cli/command.ts";
 import { parseDuration } from "../cli/commands/common.ts";
 import { connectKubernetes } from "../kubernetes/connect.ts";
-import { awaitHosts, awaitPorts, checkHosts, publishPorts } from "./addresses.ts";
-import { awaitBackends } from "./backends.ts";
+import { awaitPorts, checkHosts, describeHosts, publishPorts } from "./addresses.ts";
 import { applyClaims, checkConverted, claimsIn } from "./claims.ts";
 import { ComposeProgram } from "./compose-program.ts";
 import { translateProject } from "./convert.ts";
 import { removeOldHelpers } from "./helper-pods.ts";
+import { awaitHosts, type HostCheck } from "./hosts.ts";
 import { importData } from "./import-data.ts";
 import { inspectData, type LocalData } from "./local-data.ts";
 import { note, warn } from "./messages.ts";
@@ -186,16 +186,18 @@ async function ownerlessPods(api: ProjectApi): Promise<readonly Pod[]> {
   return (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod) && !services.has(serviceOf(pod)));
 }
 
-async function report(api: ProjectApi, { translation, nodes }: Survey, gaps: readonly string[]): Promise<void> {
+async function report(api: ProjectApi, { translation, nodes }: Survey, check: HostCheck): Promise<void> {
   const { io } = api;
   for (const { workload, pods } of await readRunning(api)) {
     const message = pods[0]?.status?.message;
     if (message) warn(io, `${serviceOf(workload)}: ${message}`);
   }
   const ports = await awaitPorts(api, translation);
-  const verdict = (await awaitBackends(api, translation)) ? "is up" : "has started, but does not answer yet";
-  if (gaps.length === 0) await awaitHosts(api, nodes);
+  await awaitHosts(api, check);
+  const gaps = Object.values(check.gaps);
+  if (gaps.length === 0) await describeHosts(api, nodes);
   for (const gap of gaps) warn(io, gap);
+  const verdict = check.skipsVisit && translation.urls.length > 0 ? "has started" : "is up";
   if (translation.conversions.length === 0 && translation.objects.some(({ kind }) => kind === "StorageClass"))
     note(io, "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls");
   io.stdout.write([`${translation.name} ${verdict}`, ...ports, ...translation.urls, ""].join("\n"));
@@ -218,12 +220,12 @@ export async function up(invocation: Invocation): Promise<void> {
   try {
     const found = await survey(invocation, api, program, project);
     const gaps = await gapsOfHosts(api, found.translation);
-    for (const gap of gaps) warn(io, gap);
+    for (const gap of Object.values(gaps)) warn(io, gap);
     const steps = await prepare(invocation, api, found);
     await install(api, found, steps);
     await rollOut(api, steps, { timeoutMs, unhealthyMs: unhealthyAfter(found.project) });
     await prune(api, found.translation.objects);
-    await report(api, found, gaps);
+    await report(api, found, { gaps, timeoutMs, skipsVisit: invocation.has("skip-host-check") });
     checkConverted(found.translation);
   } catch (error) {
     if (!io.signal.aborted) throw error;

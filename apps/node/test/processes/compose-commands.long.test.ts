@@ -94,10 +94,11 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
       });
     const tools = server(":", { profiles: ["tools"] });
     write({ db, web: web(1), cache: server(), tools });
-    const first = await sh("revoada compose --profile tools up -d --host web=shop.example.org");
+    const first = await sh("revoada compose --profile tools up -d --host web=shop.example.org", 1);
     expect(first).toMatch(
-      /manifest traefik[^]*https enable[^]*pulling[^]*address set[^]*\nhttps:\/\/shop.example.org\n$/,
+      /manifest traefik[^]*https enable[^]*pulling[^]*address set[^]*COMPOSE_NO_ANSWER: .*no ingress controller serves/,
     );
+    await sh("revoada compose up --skip-host-check");
     // `up` has waited for the late listener.
     await sh("revoada compose exec -T web wget -qO- 127.0.0.1/hosts");
     expect(await sh("revoada compose up -p copy --host web=shop.example.org", 2)).toContain("by the Ingress shop/");
@@ -112,7 +113,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh(specs)).toBe(stored);
 
     write({ db, web: web(2), tools });
-    expect(await sh("revoada compose up")).toMatch(/\nhttps:\/\/shop.example.org\n$/);
+    expect(await sh("revoada compose up --skip-host-check")).toMatch(/has started\n.*\nhttps:\/\/shop.example.org\n$/);
     expect(await pods()).toMatchObject({ db: before["db"], tools: before["tools"] });
     expect(await sh("k get deployments,services,networkpolicies")).not.toContain("cache");
     expect(await sh("k get secrets -o name | grep -c web")).toBe("1\n");
@@ -253,7 +254,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
   test("the manual's project converts without a warning", async () => {
     const { sh } = project("gitea");
     const page = readFileSync(join(import.meta.dirname, "../../../../docs/compose.md"), "utf8");
-    const [, file, commands = ""] = /```yaml\n([^]*?)```\s*```sh\ncd gitea\n([^]*?)\n```/.exec(page) ?? [];
+    const [, file, commands = ""] = /```yaml\n([^]*?)```\s*```sh\n#.*\ncd gitea\n([^]*?)\n```/.exec(page) ?? [];
     const convert = commands.replace("compose up", "compose convert");
     expect(
       await sh(`cat >compose.yaml <<'END'\n${file}END\n${convert} >objects; grep -c '^kind: Deployment' objects`),

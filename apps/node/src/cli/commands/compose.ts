@@ -106,14 +106,19 @@ export const composeCommands: readonly CommandSpec[] = [
       },
       { name: "force-recreate", summary: "restart unchanged services too" },
       { name: "remove-orphans", summary: "go on even if none of the running services is in the file" },
-      { name: "wait-timeout", value: "DURATION", summary: "how long the services may take to start (default: 10m)" },
+      {
+        name: "wait-timeout",
+        value: "DURATION",
+        summary: "how long the services may take to start, and then to answer (default: 10m)",
+      },
+      { name: "skip-host-check", summary: "do not visit the hosts; for a machine that reaches only the API" },
       implied("detach", "d"),
       implied("wait"),
       ...leadingFlags,
     ],
     examples: [
       {
-        command: "revoada compose up --host web=git.example.org --size 20Gi --max-loss 1m",
+        command: "revoada compose up --host web=git.example.org --size 1Gi --max-loss 1m",
         meaning: "with HTTPS, and data that survives its machine",
       },
       { command: "revoada compose up --pull always", meaning: "update to the newest images" },
