@@ -29,7 +29,7 @@ async function visit(app: App | undefined, changes: Partial<Visit> = {}): Promis
     const route = headers.host === (changes.host ?? host) ? app : undefined;
     (route ?? answer(404, noRoute))(response);
   });
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { address, port } = server.address() as AddressInfo;
   const defaults = { address, port, host, needsCertificate: true, isOwnNotFound: false };

@@ -11,7 +11,13 @@ export const debianRoot = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), 
 
 const namespaces = ["--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup"];
 const environment = ["PATH=/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "NODE_COMPILE_CACHE=/mnt/compile-cache"];
-const timeoutMs = 120_000;
+/** A mount attaches the next free one, and the kernel detaches it when the guest's mounts end. */
+const loopDevices = "mknod dev/loop-control c 10 237; for n in $(seq 0 127); do mknod dev/loop$n b 7 $n; done";
+
+interface GuestOptions {
+  /** For standby volumes. */
+  readonly hasLoopDevices?: boolean;
+}
 
 /** The host's cgroup hierarchies, each with the directory in which this process may make children. */
 function hierarchies(): readonly { path: string; type: string; options: string; parent: string }[] {
@@ -27,7 +33,7 @@ function hierarchies(): readonly { path: string; type: string; options: string; 
 }
 
 /** The host's kernel settings are read-only, and its devices are absent. An empty /proc/cgroups keeps systemd from making hierarchies. */
-function bootScript(name: string, shared: string): string {
+function bootScript(name: string, shared: string, { hasLoopDevices = false }: GuestOptions): string {
   const cgroups = hierarchies().map(
     ({ path, type, options }) => `mkdir -p .${path}; mount -t ${type} -o ${options} cgroup .${path}`,
   );
@@ -54,6 +60,7 @@ function bootScript(name: string, shared: string): string {
     mount -t tmpfs -o mode=755 dev dev
     cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
     mkdir dev/net; mknod dev/net/tun c 10 200
+    ${hasLoopDevices ? loopDevices : ""}
     pivot_root . old
     cd /; hash -r
     umount --lazy /old
@@ -70,14 +77,16 @@ export class DebianGuest {
   readonly name: string;
   readonly #directory: string;
   readonly #shared: string;
+  readonly #options: GuestOptions;
   #cgroups: readonly string[] = [];
   #holder: ChildProcess | undefined;
   #pid = 0;
 
-  constructor(name: string, directory: string, shared: string) {
+  constructor(name: string, directory: string, shared: string, options: GuestOptions = {}) {
     this.name = name;
     this.#directory = directory;
     this.#shared = shared;
+    this.#options = options;
     mkdirSync(directory);
   }
 
@@ -87,6 +96,13 @@ export class DebianGuest {
    */
   get isOff(): boolean {
     return this.#holder?.exitCode !== null;
+  }
+
+  /** Before the first boot, takes the images of a guest whose containerd is stopped. That is much faster than loading them again. */
+  copyImagesFrom(other: DebianGuest): void {
+    // containerd changes no file of an image, only its databases.
+    const copy = `cp -al "$0" .; find containerd -name '*.db' -exec sh -c 'cp -p "$0" new && mv new "$0"' {} ';'`;
+    execFileSync("sh", ["-ec", copy, join(other.#directory, "containerd")], { cwd: this.#directory });
   }
 
   /** `connect` sets the network up before systemd starts. */
@@ -101,7 +117,7 @@ export class DebianGuest {
     });
     const enter = this.#cgroups.map((path) => `echo $$ >${path}/cgroup.procs`).join("\n");
     const unshare = `exec setpriv --pdeathsig KILL unshare ${namespaces.join(" ")} --kill-child sh -ec "$0"`;
-    const words = ["-ec", `${enter}\n${unshare}`, bootScript(this.name, this.#shared)];
+    const words = ["-ec", `${enter}\n${unshare}`, bootScript(this.name, this.#shared, this.#options)];
     const holder = spawn("sh", words, { cwd: this.#directory, stdio: ["pipe", "pipe", "inherit"] });
     this.#holder = holder;
     await once(holder.stdout, "data", { signal: AbortSignal.timeout(20_000) });
@@ -121,7 +137,7 @@ export class DebianGuest {
   }
 
   /** Runs a script as root. Resolves with all its output, or rejects with it. */
-  run(script: string): Promise<string> {
+  run(script: string, timeoutMs = 120_000): Promise<string> {
     if (this.isOff) return Promise.reject(new Error(`${this.name} is off`));
     const words = [
       `--target=${this.#pid}`,

@@ -7,6 +7,8 @@ export const pebblePrograms = ["lego", "pebble", "pebble-challtestsrv", "openssl
 
 export const externalAccount = { id: "customer", key: Buffer.alloc(32, "test").toString("base64url") };
 
+const letsEncrypt = "acme-v02.api.letsencrypt.org";
+
 interface PebbleOptions {
   /** Of its certificates. Default: 90 days. */
   readonly lifetimeSeconds?: number;
@@ -22,6 +24,8 @@ export class Pebble {
   readonly variablesFile: string;
   /** The CA of the certificates that it issues. */
   readonly rootFile: string;
+  /** The certificate of its own API. */
+  readonly apiFile: string;
   readonly #machine: Machine;
   readonly #address: string;
 
@@ -33,14 +37,30 @@ export class Pebble {
     return pebble;
   }
 
+  /** For machines that trust {@link apiFile} and have `address` as their name server. Other names resolve only after {@link addRecord}. */
+  static async startAsLetsEncrypt(machine: Machine, address: string): Promise<Pebble> {
+    const pebble = new Pebble(machine, address);
+    await pebble.#prepare("", [8053, 53]);
+    await pebble.serve();
+    await pebble.addRecord(letsEncrypt, address);
+    // Its directory has another path than theirs, so a file server has a copy.
+    const site = pebble.#file("site");
+    await pebble.#curl("--create-dirs", "-o", join(site, "directory"), `https://${address}:14000/dir`);
+    const server = `openssl s_server -WWW -accept ${address}:443 -cert ${pebble.apiFile} -key ${pebble.#file("tls.key")}`;
+    await machine.startService("pebble-directory", ["env", "--chdir", site, ...server.split(" ")]);
+    await pebble.#curl(`https://${address}/directory`);
+    return pebble;
+  }
+
   private constructor(machine: Machine, address: string) {
     this.#machine = machine;
     this.#address = address;
     this.rootFile = this.#file("root.pem");
+    this.apiFile = this.#file("tls.pem");
     this.variablesFile = this.#file("env");
     this.flags = [
       `--server=https://${address}:14000/dir`,
-      `--ca-file=${this.#file("tls.pem")}`,
+      `--ca-file=${this.apiFile}`,
       `--resolver=${address}:8053`,
       "--email=owner@example.org",
       "--accept-terms",
@@ -58,7 +78,7 @@ export class Pebble {
     const pebble = {
       listenAddress: `${this.#address}:14000`,
       managementListenAddress: `${this.#address}:15000`,
-      certificate: this.#file("tls.pem"),
+      certificate: this.apiFile,
       privateKey: this.#file("tls.key"),
       httpPort: 80,
       tlsPort: 443,
@@ -84,11 +104,16 @@ export class Pebble {
     await this.#curl("-d", JSON.stringify({ ip }), `http://${this.#address}:8055/set-default-ipv4`);
   }
 
-  async #prepare(target: string): Promise<void> {
+  async addRecord(host: string, ip: string): Promise<void> {
+    await this.#curl("-d", JSON.stringify({ host, addresses: [ip] }), `http://${this.#address}:8055/add-a`);
+  }
+
+  async #prepare(target: string, dnsPorts: readonly number[] = [8053]): Promise<void> {
     const address = this.#address;
     await this.#machine.run(
       ..."openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble".split(" "),
-      ...["-addext", `subjectAltName=IP:${address}`, "-keyout", this.#file("tls.key"), "-out", this.#file("tls.pem")],
+      ...["-addext", `subjectAltName=IP:${address},DNS:${letsEncrypt}`],
+      ...["-keyout", this.#file("tls.key"), "-out", this.apiFile],
     );
     const provider = `#!/bin/sh
       [ "$1" = present ] && verb=set || verb=clear
@@ -98,13 +123,14 @@ export class Pebble {
       this.variablesFile,
       `EXEC_PATH=${this.#file("sh")}\nEXEC_POLLING_INTERVAL=1\nEXEC_SEQUENCE_INTERVAL=1\n`,
     );
-    const flags = `-dns01=${address}:8053 -management=${address}:8055 -defaultIPv6= -http01= -https01= -tlsalpn01=`;
+    const nameServers = dnsPorts.map((port) => `${address}:${port}`).join();
+    const flags = `-dns01=${nameServers} -management=${address}:8055 -defaultIPv6= -http01= -https01= -tlsalpn01=`;
     await this.#machine.startService("pebble-dns", ["pebble-challtestsrv", ...flags.split(" ")]);
     await this.resolveTo(target);
   }
 
   #curl(...words: readonly string[]): Promise<string> {
-    const run = () => this.#machine.run("curl", "-fsS", "--cacert", this.#file("tls.pem"), ...words);
+    const run = () => this.#machine.run("curl", "-fsS", "--cacert", this.apiFile, ...words);
     return vi.waitFor(run, { timeout: 60_000, interval: 200 });
   }
 
