@@ -1,13 +1,26 @@
-/** `pnpm exports:check` fails if a name in `released-exports.txt` is gone. `pnpm exports:record` adds the current names to that file. */
+/**
+ * `pnpm exports:check` fails if a name in `released-exports.txt` is gone, or a type in `released-types.txt` has changed in a way that breaks programs.
+ * If neither has happened, `pnpm exports:record` writes the current names and types to those files.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { currentExports, formatExports, parseExports, removedExports } from "./released-exports.ts";
+import { currentTypes } from "./released-types-reader.ts";
+import { brokenTypes, formatTypes, parseTypes } from "./released-types.ts";
 import { publishedPackages, root } from "./workspace.ts";
 
-const path = join(root, "tools/released-exports.txt");
-const released = parseExports(readFileSync(path, "utf8"));
+const namesPath = join(root, "tools/released-exports.txt");
+const typesPath = join(root, "tools/released-types.txt");
+const released = parseExports(readFileSync(namesPath, "utf8"));
 const current = currentExports(root, publishedPackages());
-if (process.argv.includes("--write")) writeFileSync(path, formatExports(released, current));
-const problems = removedExports(released, current);
+const types = currentTypes(root, publishedPackages(), current);
+const problems = [
+  ...removedExports(released, current),
+  ...brokenTypes(parseTypes(readFileSync(typesPath, "utf8")), types),
+];
 for (const problem of problems) process.stderr.write(`${problem}\n`);
+if (problems.length === 0 && process.argv.includes("--write")) {
+  writeFileSync(namesPath, formatExports(released, current));
+  writeFileSync(typesPath, formatTypes(types));
+}
 process.exitCode = problems.length === 0 ? 0 : 1;

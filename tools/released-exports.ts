@@ -27,8 +27,8 @@ function namesOf(file: string, entryFiles: ReadonlyMap<string, string>): readonl
     });
 }
 
-/** Reads what the packages in `directory` export from their sources. `/internal` promises nothing and is left out. */
-export function currentExports(directory: string, packages: readonly WorkspacePackage[]): Exports {
+/** The source file of each entry point of the packages in `directory`. */
+export function entryFilesOf(directory: string, packages: readonly WorkspacePackage[]): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
   for (const { folder, manifest } of packages) {
     for (const [subpath, target] of Object.entries(manifest.exports ?? {})) {
@@ -36,6 +36,12 @@ export function currentExports(directory: string, packages: readonly WorkspacePa
       if (typeof source === "string") files.set(manifest.name + subpath.slice(1), join(directory, folder, source));
     }
   }
+  return files;
+}
+
+/** Reads what the packages in `directory` export from their sources. `/internal` promises nothing and is left out. */
+export function currentExports(directory: string, packages: readonly WorkspacePackage[]): Exports {
+  const files = entryFilesOf(directory, packages);
   const promised = [...files].filter(([entry]) => !entry.endsWith("/internal"));
   return new Map(promised.map(([entry, file]) => [entry, namesOf(file, files)]));
 }

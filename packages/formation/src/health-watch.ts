@@ -14,7 +14,7 @@ export interface HealthWatchOptions {
   readonly takeoverMs: number;
   /** Where this node has set aside a forked log, while it is there. */
   readonly forkedLog: (() => string | undefined) | undefined;
-  readonly failingTasks: (() => readonly FailingTask[]) | undefined;
+  readonly failingTasks?: (() => readonly FailingTask[]) | undefined;
   readonly clock: Pick<Clock, "schedule">;
   readonly logger: Logger;
 }
@@ -33,9 +33,9 @@ export interface Findings {
   readonly slowDisks: readonly SlowDisk[];
   /** Committed entries that were set aside, and that no operator has moved away yet. */
   readonly forkedLogs: readonly { readonly node: NodeId; readonly path: string }[];
-  readonly failingTasks: readonly { readonly node: NodeId; readonly task: string; readonly error?: string }[];
+  readonly failingTasks?: readonly { readonly node: NodeId; readonly task: string; readonly error?: string }[];
   /** Voters that gossip holds dead. One that announced a restart, or was not heard of yet, gets some time to appear. */
-  readonly deadVoters: readonly NodeId[];
+  readonly deadVoters?: readonly NodeId[];
 }
 
 const sampleMs = 1_000;

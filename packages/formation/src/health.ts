@@ -190,7 +190,7 @@ function degradedBy(input: ConditionInput): string | undefined {
   const voters = [...formation.nodes].filter(([, { replica }]) => replica === "voter");
   // Also by gossip, because the loop that evicts may be what has failed.
   const failed = voters.filter(
-    ([id, { state }]) => state === "failed" || findings?.deadVoters.includes(id) === true,
+    ([id, { state }]) => state === "failed" || findings?.deadVoters?.includes(id) === true,
   ).length;
   if (failed > 0) return `${failed} of ${voters.length} voters ${failed === 1 ? "is" : "are"} down and not replaced`;
   const seats = quorumSizeOf(strategy);
@@ -240,7 +240,7 @@ export function describeHealth(input: HealthInput): ClusterHealth {
   const { declaration, face, status, view, formation, state } = input;
   // A write that waits for room looks like a slow sync.
   const slowDisks = input.findings.slowDisks.filter(({ node }) => input.disks?.full.includes(node) !== true);
-  const { failingTasks } = input.findings;
+  const { failingTasks = [] } = input.findings;
   const counts = face.counts();
   const condition = conditionOf(input);
   const reason = condition === "degraded" ? degradedBy(input) : undefined;

@@ -44,7 +44,7 @@ export interface CoreContext extends ServiceHost {
   /** Those of the services, with their subjects. */
   readonly serviceProblems: () => readonly ServiceProblem[];
   /** The state of this node's faces, which start after the services. */
-  readonly faceReports: () => readonly FaceReport[];
+  readonly faceReports?: () => readonly FaceReport[];
   /** Runs the built-in controllers and those of faces. Not for other services. */
   readonly tasks: TaskRunner;
 }

@@ -4,7 +4,7 @@ import { isatty } from "node:tty";
 export interface CliOutput {
   write(data: string | Uint8Array): void;
   /** Resolves once the operating system has taken all that was written, or the user interrupts. Writes to a full pipe are queued without a limit. */
-  flushed(): Promise<void>;
+  flushed?(): Promise<void>;
   readonly isTerminal: boolean;
   /** Width of the terminal in characters. */
   readonly columns: number;

@@ -23,11 +23,11 @@ export async function writePieces(
       if (text !== "") output.write(text);
       output.write(piece);
       text = "";
-      await output.flushed();
+      await output.flushed?.();
     }
   }
   if (text !== "") output.write(text);
-  await output.flushed();
+  await output.flushed?.();
 }
 
 export const namePrinter: ListPrinter<string> = {

@@ -34,6 +34,6 @@ const io = processIo(interruption.signal);
 process.exitCode = await runCli(words, await loadCommands(words[0]), io);
 hasEnded = true;
 // Exiting would drop the output that a slow reader has not taken yet.
-await Promise.all([io.stdout.flushed(), io.stderr.flushed()]);
+await Promise.all([io.stdout, io.stderr].map(async (output) => output.flushed?.()));
 // A leaked handle must not keep a stopped daemon alive.
 setTimeout(() => process.exit(), exitGraceMs).unref();

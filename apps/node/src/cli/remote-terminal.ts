@@ -62,7 +62,7 @@ export async function attach(
       if (channel === "exit") return exitCodeOf(bytes);
       const output = channel === "stderr" ? io.stderr : io.stdout;
       output.write(bytes);
-      await output.flushed();
+      await output.flushed?.();
     }
   } finally {
     disconnect?.();

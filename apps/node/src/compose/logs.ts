@@ -86,7 +86,7 @@ function printerOf(invocation: Invocation, api: ProjectApi, width: number): Prin
         output += `${prefix}${invocation.has("timestamps") ? line : line.slice(stamp.length)}\n`;
       }
       stdout.write(output);
-      await stdout.flushed();
+      await stdout.flushed?.();
     }
   };
 }

@@ -37,7 +37,7 @@ function create(): ServiceInstance<Needs> {
   let published = "";
 
   const ownProblems = (host: Needs): readonly { readonly name: string; readonly message: string }[] =>
-    host.faceReports().flatMap(({ package: from, name = from, state, error, problem }, index) => {
+    (host.faceReports?.() ?? []).flatMap(({ package: from, name = from, state, error, problem }, index) => {
       if (problem !== undefined) return { name, message: problem };
       if (state !== "starting" || (startSamples[index] ?? 0) < maxStartSamples) return [];
       const cause = error ?? "its `start` has not finished";
@@ -46,9 +46,9 @@ function create(): ServiceInstance<Needs> {
     });
 
   const sample = (host: Needs): void => {
-    startSamples = host
-      .faceReports()
-      .map(({ state }, index) => (state === "starting" && isWritable(host) ? (startSamples[index] ?? 0) + 1 : 0));
+    startSamples = (host.faceReports?.() ?? []).map(({ state }, index) =>
+      state === "starting" && isWritable(host) ? (startSamples[index] ?? 0) + 1 : 0,
+    );
     const names = new Set(ownProblems(host).map(({ name }) => name));
     const value = [...names].join(", ").slice(0, maxValueLength).toWellFormed();
     if (value !== published) host.cluster.gossip().set(failingKey, value);

@@ -59,7 +59,7 @@ async function download(client: ContentClient, invocation: Invocation): Promise<
   if (file === "-") {
     for await (const chunk of chunks()) {
       stdout.write(chunk);
-      await stdout.flushed();
+      await stdout.flushed?.();
     }
     return;
   }

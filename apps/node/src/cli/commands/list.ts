@@ -105,7 +105,7 @@ async function watch(invocation: Invocation, node: NodeClient): Promise<void> {
       if (event.type !== "reset" && !isListed(known, event.ref)) continue;
       const isJson = outputOf(invocation) === "json";
       io.stdout.write(isJson ? `${writeJson(toPlain(eventValue(event)))}\n` : eventLine(event));
-      await io.stdout.flushed();
+      await io.stdout.flushed?.();
     }
   } catch (error) {
     if (!io.signal.aborted) throw error;

@@ -18,7 +18,7 @@ async function logs(invocation: Invocation, node: NodeClient): Promise<void> {
   });
   for await (const { channel, bytes } of stream.receive()) {
     if (channel !== "exit") stdout.write(bytes);
-    await stdout.flushed();
+    await stdout.flushed?.();
   }
 }
 
