@@ -129,7 +129,10 @@ describe("get", () => {
   });
 
   test.each(["ConfigMap aa", "configmaps aa", "cm aa", "CM/aa", "configmap.v1 aa"])("%s finds it", async (words) => {
-    expect(await run(`get ${words} -n sorted`)).toMatchObject({ code: 0, out: configMap("aa", "sorted") });
+    expect(await run(`get ${words} -n sorted`)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining("  name: aa\n  namespace: sorted\n"),
+    });
   });
 
   test("shows a kind as a table that is sorted by text", async () => {
@@ -312,5 +315,5 @@ test("a snapshot brings resources back, and a damaged one changes nothing", asyn
   expect((await run("get configmap saved")).code).toBe(4);
   expect((await run("snapshot restore absent.snapshot")).err).toContain("CLI_FILE_UNAVAILABLE");
   expect((await run("snapshot restore all.snapshot")).code).toBe(0);
-  expect((await run("get configmap saved")).out).toBe(configMap("saved", "default"));
+  expect((await run("get configmap saved")).out).toMatch(/^ {2}a: b\n.*^ {2}name: saved\n/ms);
 });

@@ -1,4 +1,4 @@
-/** The kinds of Kubernetes as commands list and review them. */
+/** The kinds of Kubernetes as commands list, review and store them. */
 import {
   type FaceKinds,
   type FaceKindsContext,
@@ -9,19 +9,31 @@ import {
   type ResourceReview,
 } from "@revoada/fabric";
 import { suggest } from "@revoada/fabric/util";
+import { at } from "./api/object.ts";
 import { builtinKinds, customKinds, type KubeObject, printerOf, reviewObject } from "./kinds.ts";
-import { apiVersionOf, type Kind } from "./kinds/kind.ts";
+import { apiVersionOf, type Kind, refOf } from "./kinds/kind.ts";
+import type { Manifests } from "./write/manifests.ts";
 
 const definitions = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
 
 export function faceKinds(context: FaceKindsContext): FaceKinds {
   let custom: Promise<readonly Kind[]> | undefined;
   const defined = (): Promise<readonly Kind[]> => (custom ??= definedKinds(context));
+  let manifests: Promise<Manifests> | undefined;
   const namespaceOf = namespaceReader(context);
   return {
     kinds: builtinKinds.map(listed),
     definedKinds: async () => (await defined()).map(listed),
     review: async (document) => review(document, [...builtinKinds, ...(await defined())], namespaceOf, context.read),
+    async complete(document, current) {
+      if (typeof at(document.value, "apiVersion") !== "string") return undefined;
+      const { kind, isExact } = kindOf(document, builtinKinds) ?? kindOf(document, await defined()) ?? {};
+      // Nothing says how to convert a custom resource from a version that its definition lacks.
+      if (kind === undefined || !kind.verbs.includes("update") || (kind.custom !== undefined && !isExact))
+        return undefined;
+      manifests ??= import("./write/manifests.ts").then(({ Manifests }) => new Manifests(context));
+      return (await manifests).complete(kind, document, current);
+    },
   };
 }
 
@@ -73,6 +85,18 @@ function namespaceReader({ documents, read }: FaceKindsContext): NamespaceReader
   };
 }
 
+/** The kind of a document in its version, or else in the first that is served. */
+function kindOf(
+  { ref, value }: ResourceDocument,
+  kinds: readonly Kind[],
+): { readonly kind: Kind; readonly isExact: boolean } | undefined {
+  const { apiVersion = "" } = value as KubeObject;
+  const versions = kinds.filter(({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
+  const exact = versions.find(({ version }) => version === apiVersion.split("/").at(-1));
+  const kind = exact ?? versions[0];
+  return kind && { kind, isExact: exact !== undefined };
+}
+
 async function review(
   { ref, value }: ResourceDocument,
   kinds: readonly Kind[],
@@ -80,18 +104,17 @@ async function review(
   read: FaceKindsContext["read"],
 ): Promise<ResourceReview | undefined> {
   const { apiVersion = "" } = value as KubeObject;
-  const versions = kinds.filter(({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
-  const exact = versions.find(({ version }) => version === apiVersion.split("/").at(-1));
-  const kind = exact ?? versions[0];
+  const { kind, isExact } = kindOf({ ref, value }, kinds) ?? {};
   if (kind === undefined) {
     const meant = nearMiss(ref, kinds);
     return meant && { warnings: [`nothing acts on ${apiVersion} ${ref.kind}; did you mean ${nameOf(meant)}?`] };
   }
   const result = await reviewObject(kind, value as KubeObject, await namespaceOf(ref.namespace));
-  const version = exact === undefined ? [`${apiVersion} is not served, so this is read as ${nameOf(kind)}`] : [];
+  const version = isExact ? [] : [`${apiVersion} is not served, so this is read as ${nameOf(kind)}`];
   const warnings = [...version, ...result.warnings];
   if (result.error !== undefined) return { ...result, warnings };
-  const change = await (await import("./write/review-change.ts")).reviewChange(kind, ref, value as KubeObject, read);
+  const place = kind.isNamespaced ? ref : refOf(kind, "", ref.name);
+  const change = await (await import("./write/review-change.ts")).reviewChange(kind, place, value as KubeObject, read);
   return { ...change, warnings: [...warnings, ...change.warnings] };
 }
 

@@ -8,6 +8,7 @@ import {
   type Compare,
   type Face,
   type Fence,
+  InvalidValueError,
   type LeaseId,
   LeasesUnsupportedError,
   parseFence,
@@ -21,6 +22,7 @@ import { resourceKey } from "@revoada/fabric/objects";
 import type { BodyReader } from "./body-reader.ts";
 import { FaceConflictError } from "./errors.ts";
 import type { EncodedResource } from "./read-body.ts";
+import { parseRevisions } from "./wire/verbs.ts";
 
 /** Attempts of an apply under concurrent changes. */
 const maxAttempts = 8;
@@ -44,11 +46,12 @@ interface Step {
 /** The validated options of an apply. */
 interface Conditions {
   readonly ifRevision: Revision | undefined;
+  readonly ifRevisions: readonly (Revision | null)[] | undefined;
   readonly lease: LeaseId | undefined;
   readonly fence: Fence | undefined;
 }
 
-const noConditions: Conditions = { ifRevision: undefined, lease: undefined, fence: undefined };
+const noConditions: Conditions = { ifRevision: undefined, ifRevisions: undefined, lease: undefined, fence: undefined };
 const noOperations: readonly CatalogOperation[] = [];
 
 export interface ApplyParts {
@@ -106,6 +109,9 @@ async function applyResources(
 ): Promise<readonly AppliedResource[]> {
   const { catalog } = parts;
   const first = wanted[0] as EncodedResource;
+  const { ifRevision, ifRevisions } = conditions;
+  if (ifRevisions !== undefined && ifRevisions.length !== wanted.length)
+    throw new InvalidValueError("ifRevisions", ifRevisions, `one for each of the ${wanted.length} documents`);
   signal?.throwIfAborted();
   for (let attempt = firstAttempt; attempt < maxAttempts; attempt++) {
     // The first read costs no round trip. If this replica is behind, the conditions of the transaction fail and the next read is linearizable.
@@ -114,13 +120,13 @@ async function applyResources(
     const read: ReadOptions = signal === undefined ? { consistency } : { consistency, signal };
     const current = await readAll(parts, wanted, read);
     const plan = wanted.map((resource, index) => stepOf(resource, current[index], conditions.lease));
-    const conflict = findConflict(plan, conditions.ifRevision);
+    const conflict = findConflict(plan, conditions);
     if (conflict !== undefined && !isStale) throw conflict;
     const hasChanges = plan.some(isChanged);
     // Only a linearizable read proves a conflict or that nothing changes, and only the log that a fence holds.
     if (isStale && (conflict !== undefined || !hasChanges)) continue;
     if (!hasChanges && conditions.fence === undefined) return resultsOf(plan, 0 as Revision);
-    const isExact = attempt < exactAttempts || conditions.ifRevision !== undefined;
+    const isExact = attempt < exactAttempts || (ifRevision ?? ifRevisions) !== undefined;
     const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions, isExact), writeOptions(signal));
     if (succeeded) return resultsOf(plan, revision);
   }
@@ -135,11 +141,14 @@ function writeOptions(signal: AbortSignal | undefined): ProposeOptions {
 
 function conditionsOf(catalog: Catalog, input: Parameters<Face["apply"]>[0]): Conditions {
   const ifRevision = input.ifRevision === undefined ? undefined : parseRevision(input.ifRevision, "ifRevision");
+  const ifRevisions = input.ifRevisions === undefined ? undefined : parseRevisions(input.ifRevisions, "ifRevisions");
   const lease = input.lease === undefined ? undefined : parseLeaseId(input.lease);
   const fence = input.fence === undefined ? undefined : parseFence(input.fence);
   // The catalog refuses these when it writes. An apply that changes nothing has to be refused too.
   if ((lease ?? fence) !== undefined && !catalog.leases.supported) throw new LeasesUnsupportedError();
-  return (ifRevision ?? lease ?? fence) === undefined ? noConditions : { ifRevision, lease, fence };
+  return (ifRevision ?? ifRevisions ?? lease ?? fence) === undefined
+    ? noConditions
+    : { ifRevision, ifRevisions, lease, fence };
 }
 
 /** Reads the current entries, yielding to the event loop between batches. */
@@ -175,11 +184,14 @@ function isChanged(step: Step): boolean {
   return step.outcome !== "unchanged";
 }
 
-function findConflict(plan: readonly Step[], ifRevision: Revision | undefined): FaceConflictError | undefined {
-  const step = ifRevision === undefined ? undefined : plan.find(({ revision }) => revision !== ifRevision);
-  if (step === undefined) return undefined;
-  const found = step.outcome === "created" ? "none" : step.revision;
-  return new FaceConflictError(step.resource.ref, `expected revision ${ifRevision}, it is at ${found}`);
+function findConflict(plan: readonly Step[], { ifRevision, ifRevisions }: Conditions): FaceConflictError | undefined {
+  for (const [index, { resource, revision, outcome }] of plan.entries()) {
+    const expected = ifRevision ?? ifRevisions?.[index] ?? revision;
+    const found = outcome === "created" ? "none" : revision;
+    if (revision !== expected)
+      return new FaceConflictError(resource.ref, `expected revision ${expected}, it is at ${found}`);
+  }
+  return undefined;
 }
 
 /** Puts the changed resources if all still have the revisions that were read. Without `isExact`, updated ones only have to exist. */

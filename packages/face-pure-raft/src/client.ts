@@ -5,3 +5,4 @@
  */
 export { controlClient, type ControlClient, type ControlClientOptions } from "./control/client.ts";
 export type { CallOptions } from "./control/connection.ts";
+export { applyCompleted, type CompletedApply } from "./completed-apply.ts";

@@ -102,8 +102,8 @@ export abstract class ClusterOperations {
   ): Promise<readonly AppliedResource[]> {
     const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
     const prepared = this.#layers.prepareBody?.({ ...input, body: bytes }, this.catalog());
-    const stored = prepared === undefined ? bytes : await prepared;
-    return this.face().apply({ ...input, body: stored }, options);
+    const checked = { ...input, body: prepared === undefined ? bytes : await prepared };
+    return this.#layers.apply?.(this.face(), this.catalog(), checked, options) ?? this.face().apply(checked, options);
   }
 
   async get(...input: Parameters<Face["get"]>): Promise<StoredResource> {

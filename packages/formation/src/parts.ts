@@ -142,6 +142,10 @@ export interface ClusterLayers {
   readonly faces: readonly FaceFactory[];
   /** Checks and completes what the member's own `apply` is given, and resolves with the body to store. */
   readonly prepareBody?: ((input: Parameters<Face["apply"]>[0], catalog: Catalog) => Promise<Uint8Array>) | undefined;
+  /** Carries out the member's own `apply` through `face`, for a host that has to read before it writes. Default: `face.apply`. */
+  readonly apply?:
+    | ((face: Face, catalog: Catalog, ...input: Parameters<Face["apply"]>) => ReturnType<Face["apply"]>)
+    | undefined;
   /** Serves this node's face to peers; the returned function withdraws it. */
   readonly serveFace?: (parts: ServeFaceParts) => () => void;
   /**

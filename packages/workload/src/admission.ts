@@ -35,6 +35,7 @@ export {
   withLaterCharges,
 } from "./core/admission/quota.ts";
 export type { RuntimeChoice } from "./core/admission/runtime-class.ts";
+export { withServerFields } from "./core/controllers/adoption.ts";
 export { type EvictionVerdict, judgeEviction } from "./core/controllers/disruption-budget.ts";
 export { withJobSelector } from "./core/controllers/job/job-pod.ts";
 export { faultOf, unknownFields } from "./core/engine/check-object.ts";

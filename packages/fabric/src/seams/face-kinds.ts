@@ -1,4 +1,4 @@
-import type { ResourceSelector } from "../objects/resource.ts";
+import type { ResourceRef, ResourceSelector } from "../objects/resource.ts";
 import type { ResourceDocument } from "./format-adapter.ts";
 import type { CatalogObject } from "./objects.ts";
 
@@ -43,6 +43,16 @@ export interface FaceKinds {
     document: ResourceDocument,
     isConverted: boolean,
   ): ResourceReview | undefined | Promise<ResourceReview | undefined>;
+  /**
+   * What to store for a manifest: the object as the face's own API would leave it. Undefined to store the manifest as it is.
+   *
+   * `current` reads the object that is to be replaced. Resolving with its result means that nothing changes. If another writer changes that
+   * object first, this is called again.
+   */
+  complete?(
+    document: ResourceDocument,
+    current: (ref: ResourceRef) => Promise<ResourceDocument | undefined>,
+  ): Promise<ResourceDocument | undefined>;
 }
 
 /** What a command knows of the cluster. */

@@ -116,6 +116,8 @@ export interface Face extends AsyncDisposable {
       readonly body: Uint8Array;
       readonly source?: string;
       readonly ifRevision?: Revision;
+      /** For each document, the revision that its resource must have: 0 if it must not exist, null for any. A face may ignore it. */
+      readonly ifRevisions?: readonly (Revision | null)[];
       readonly lease?: LeaseId;
       readonly fence?: Fence;
     },

@@ -112,7 +112,7 @@ export class NodePorts implements AdmissionPlugin {
 }
 
 /** The node port that a Service port had before, or else that of the same port number under another protocol. */
-function inheritedPort(
+export function inheritedPort(
   port: Json,
   ports: readonly unknown[],
   oldPorts: readonly unknown[],

@@ -6,15 +6,15 @@ import {
   serviceAccountNameOf,
 } from "@revoada/workload/admission";
 import { admissionGate } from "@revoada/workload/controller";
-import { choosesVolume, isDefaultClass, localClass, statedClassOf } from "@revoada/workload/conventions";
 import { isBuiltInRuntime, type Pod } from "@revoada/workload/objects";
-import { at, copy, equal, type KubeObject, listAt, mapAt, textAt, typed, untyped } from "../api/object.ts";
+import { at, copy, equal, listAt, textAt, typed, untyped } from "../api/object.ts";
 import { forbiddenStatus } from "../api/status.ts";
 import type { Cluster } from "../cluster.ts";
 import { builtinKind } from "../kinds/builtin.ts";
 import { resourceName } from "../kinds/kind.ts";
 import type { WriteTarget } from "../write/target.ts";
 import type { AdmissionPlugin } from "./admission.ts";
+import { setDefaultClass } from "./default-class.ts";
 
 export const podType = "core.v1.Pod";
 const claimType = "core.v1.PersistentVolumeClaim";
@@ -71,37 +71,14 @@ export function limitRangeRule({ limitRanges }: Cluster): AdmissionPlugin {
   };
 }
 
-const defaultClasses: Readonly<Record<string, readonly [group: string, kind: string, field: string]>> = {
-  [claimType]: ["storage.k8s.io", "StorageClass", "storageClassName"],
-  "networking.v1.Ingress": ["networking.k8s.io", "IngressClass", "ingressClassName"],
-};
-
 /** Gives a new claim or Ingress without a class the newest default class. */
 export function defaultClassRule(cluster: Cluster): AdmissionPlugin {
   return {
     async mutate({ target, operation, object }) {
-      const entry = defaultClasses[target.kind.type];
-      if (entry === undefined || operation !== "CREATE") return;
-      const [group, kind, field] = entry;
-      const spec = mapAt(object, "spec");
-      if (spec[field] !== undefined || object.metadata.annotations?.["kubernetes.io/ingress.class"] !== undefined)
-        return;
-      const isClaim = kind === "StorageClass";
-      if (isClaim && statedClassOf(typed(object)) !== undefined) return;
-      const { objects } = await cluster.store.list(builtinKind(group, kind), target.signal);
-      const createdAt = (candidate: KubeObject): string => candidate.metadata.creationTimestamp ?? "";
-      const isBuiltIn = ({ metadata }: KubeObject): number => Number(metadata.name === localClass);
-      const [newest] = objects
-        .map((found) => found.object)
-        .filter((one) =>
-          isClaim
-            ? isDefaultClass(typed(one))
-            : one.metadata.annotations?.[`${kind.toLowerCase()}.kubernetes.io/is-default-class`] === "true",
-        )
-        .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)) || isBuiltIn(a) - isBuiltIn(b));
-      // The built-in class is of no use to a claim that chooses its volume.
-      if (isClaim && newest?.metadata.name === localClass && choosesVolume(typed(object))) return;
-      if (newest !== undefined) spec[field] = newest.metadata.name;
+      if (operation !== "CREATE") return;
+      await setDefaultClass(target.kind, object, async (classes) =>
+        (await cluster.store.list(classes, target.signal)).objects.map((found) => found.object),
+      );
     },
   };
 }

@@ -53,9 +53,16 @@ const conditionalFields: Readonly<Record<string, (spec: unknown) => boolean>> = 
 };
 
 /** Drops unchanged fields that a change of type has made invalid. Most are defaults, which the client never set. */
-function dropUnusedFields(spec: Json, previous: unknown): void {
+export function dropUnusedFields(spec: Json, previous: unknown): void {
   for (const [field, isUsed] of Object.entries(conditionalFields))
     if (isUsed(previous) && !isUsed(spec) && spec[field] === at(previous, field)) delete spec[field];
+}
+
+/** Sets the fields that follow from `clusterIP`. */
+export function fillFamilies(spec: Json): void {
+  if (!Array.isArray(spec["clusterIPs"])) spec["clusterIPs"] = [spec["clusterIP"]];
+  spec["ipFamilies"] ??= [String(spec["clusterIP"]).includes(":") ? "IPv6" : "IPv4"];
+  spec["ipFamilyPolicy"] ??= "SingleStack";
 }
 
 /** Allocates cluster IPs. */
@@ -78,9 +85,7 @@ export class ServiceAddresses implements AdmissionPlugin {
     const given = textAt(spec, "clusterIP") || textAt(spec, "clusterIPs", 0) || textAt(previous, "spec", "clusterIP");
     if (addressOf(previous) === "" && isIP(given) !== 0) this.#checkRequested(object, given);
     spec["clusterIP"] = given === "" ? this.#freeAddress() : given;
-    if (!Array.isArray(spec["clusterIPs"])) spec["clusterIPs"] = [spec["clusterIP"]];
-    spec["ipFamilies"] ??= [String(spec["clusterIP"]).includes(":") ? "IPv6" : "IPv4"];
-    spec["ipFamilyPolicy"] ??= "SingleStack";
+    fillFamilies(spec);
   }
 
   /** Creates the IPAddress in the Service's transaction, so that no two Services get the same address. */

@@ -130,6 +130,17 @@ export function equalityKey(value: unknown): string {
     .join()}}`;
 }
 
+/** A copy with the keys of all maps in order, as Go writes them. */
+export function sorted(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sorted);
+  if (!isMap(value)) return value;
+  return Object.fromEntries(
+    Object.keys(value)
+      .toSorted()
+      .map((key) => [key, sorted(value[key])]),
+  );
+}
+
 /** Converts a YAML or CEL value, which may hold Maps and small integers as `bigint`, to JSON. */
 export function jsonValue(value: unknown): unknown {
   spend(2);

@@ -14,7 +14,7 @@ import {
   type Revision,
 } from "@revoada/fabric";
 import { derivedUid, isDecodable, type TaskContext } from "@revoada/workload/controller";
-import { isMap, type Json, type KubeObject } from "../api/object.ts";
+import { isMap, type Json, type KubeObject, sorted } from "../api/object.ts";
 import { notFound, tooLargeVersion } from "../api/status.ts";
 import { inStoredVersion, inVersion } from "../kinds/conversion.ts";
 import { complete } from "../kinds/defaults.ts";
@@ -113,7 +113,7 @@ export class Store {
   present(kind: Kind, stored: CatalogObject, revision: Revision = stored.revision): KubeObject {
     const { custom } = kind;
     if (custom === undefined) {
-      // Controllers, agents and `revoada apply` leave out empty fields, some of which generated clients require.
+      // Controllers and agents leave out empty fields, some of which generated clients require.
       const object = completeShape(kind.type, inVersion(kind, this.#withMetadata(kind, stored, revision)));
       return withSecretData(kind, withRawFields(kind, object as KubeObject));
     }
@@ -415,16 +415,6 @@ function withRawFields({ type }: Kind, object: KubeObject): KubeObject {
     : object;
 }
 
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
-  if (!isMap(value)) return value;
-  return Object.fromEntries(
-    Object.keys(value)
-      .toSorted()
-      .map((key) => [key, sorted(value[key])]),
-  );
-}
-
 /** The stored form: the storage version, without `resourceVersion`. */
 function storedValue(object: KubeObject): ObjectValue {
   const { metadata: given, ...rest } = inStoredVersion(object);
@@ -437,7 +427,7 @@ export function isCompacted(error: unknown): boolean {
   return isFabricError(error, "CATALOG_COMPACTED") || isFabricError(error, "K8S_WATCH_BEHIND");
 }
 
-/** `revoada apply` stores `stringData`, which clients never read, and which would override their next change of `data`. */
+/** Earlier releases and the raw catalog store `stringData`, which clients never read, and which would override their next change of `data`. */
 function withSecretData({ type, storageGroup, kind }: Kind, object: KubeObject): KubeObject {
   if (type !== "core.v1.Secret") return object;
   const data = isMap(object["data"]) ? { data: { ...object["data"] } } : {};

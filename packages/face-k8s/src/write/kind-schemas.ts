@@ -66,7 +66,7 @@ function withMetadata(object: Json): KubeObject {
   return { ...object, metadata: {}, ...object };
 }
 
-function mergeShapeOf(kind: Kind): MergeShape {
+export function mergeShapeOf(kind: Kind): MergeShape {
   return kind.custom === undefined ? builtinMergeShape(kind.type) : customMergeShape(kind.custom.schema);
 }
 

@@ -28,7 +28,7 @@ const followedKinds = new Set([
 ]);
 
 /** By kind, the fields of `spec` that the cluster sets if a manifest leaves them out. */
-const assignedFields: Readonly<Record<string, readonly string[]>> = {
+export const assignedFields: Readonly<Record<string, readonly string[]>> = {
   Node: ["podCIDR", "podCIDRs", "providerID"],
   PersistentVolume: ["nodeAffinity"],
   PersistentVolumeClaim: ["storageClassName", "volumeName"],

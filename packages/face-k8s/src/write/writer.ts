@@ -1,8 +1,8 @@
 import type { Clock, Random, ResourceRef, Revision } from "@revoada/fabric";
-import { counterOf, timestamp } from "@revoada/workload/objects";
+import { timestamp } from "@revoada/workload/objects";
 import type { Authorizer } from "@revoada/workload/rbac";
 import { invalid } from "../api/field-error.ts";
-import { copy, equal, type KubeObject } from "../api/object.ts";
+import { copy, type KubeObject } from "../api/object.ts";
 import type { DeleteOptions, WriteOptions } from "../api/options.ts";
 import { revisionOfVersion } from "../api/resource-version.ts";
 import { alreadyExists, badRequest, conflict, invalidObject, notFound, StatusError } from "../api/status.ts";
@@ -11,7 +11,7 @@ import type { Admission } from "../admission/admission.ts";
 import type { NodePorts } from "../admission/node-ports.ts";
 import type { Quotas } from "../admission/quotas.ts";
 import { behaviourOf } from "../kinds/behaviours.ts";
-import { hasSubresource, type Kind, refOf, resourceName } from "../kinds/kind.ts";
+import { type Kind, refOf, resourceName } from "../kinds/kind.ts";
 import type { Found, Store, StoreWrite } from "../store/store.ts";
 import type { FieldErrors } from "../validate/checks.ts";
 import { changeErrors, objectErrors, warningsOf } from "../validate/rules.ts";
@@ -21,6 +21,7 @@ import { attemptOf, metered } from "./metered.ts";
 import { randomName, randomUid } from "./random-names.ts";
 import { type Commit, commitWithShared } from "./shared-state.ts";
 import { isStatus, restrictToSubresource } from "./subresources.ts";
+import { generationOf, initialize, keepSystemFields } from "./system-fields.ts";
 import { isReleased, startDeletion } from "./deletion.ts";
 import type { WriteTarget } from "./target.ts";
 
@@ -222,7 +223,6 @@ export class Writer {
     stored?: KubeObject,
   ): Promise<KubeObject> {
     const { kind } = target;
-    const behaviour = behaviourOf(kind);
     let next = metered(target, () => completed(kind, object));
     next = metered(target, () => this.#track(target, undefined, next, options));
     const submitted = next;
@@ -231,9 +231,7 @@ export class Writer {
       checkNamespace(target, next);
       keepSystemFields(next, submitted);
     }
-    if (hasSubresource(kind, "status") && behaviour.prepare === undefined) delete next["status"];
-    behaviour.prepare?.(next);
-    if (behaviour.hasGeneration === true) next.metadata.generation = 1;
+    initialize(kind, next);
     const errors = metered(target, () => [...objectErrors(kind, next, stored), ...schemaErrors(kind, next, undefined)]);
     if (errors.length > 0) throw invalidObject(kind.group, kind.kind, next.metadata.name ?? "", errors);
     for (const text of metered(target, () => warningsOf(kind, next))) target.warn(text);
@@ -407,25 +405,7 @@ function checkNamespace({ kind, namespace }: WriteTarget, object: KubeObject): v
     throw badRequest("the namespace of the provided object does not match the namespace sent on the request");
 }
 
-/** Restores the metadata that only the server sets. */
-function keepSystemFields(next: KubeObject, previous: KubeObject): void {
-  const { uid, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds, generation, namespace } =
-    previous.metadata;
-  const { selfLink: _, ...own } = next.metadata;
-  next.metadata = {
-    ...own,
-    ...(namespace === undefined ? {} : { namespace }),
-    ...(uid === undefined ? {} : { uid }),
-    ...(creationTimestamp === undefined ? {} : { creationTimestamp }),
-    ...(deletionTimestamp === undefined ? {} : { deletionTimestamp }),
-    ...(deletionGracePeriodSeconds === undefined ? {} : { deletionGracePeriodSeconds }),
-    ...(generation === undefined ? {} : { generation }),
-  };
-  for (const field of ["deletionTimestamp", "deletionGracePeriodSeconds", "generation"] as const)
-    if (previous.metadata[field] === undefined) delete next.metadata[field];
-}
-
-/** `revoada apply` stores no defaults. The first update through the API adds them, which changes no immutable field. */
+/** Earlier releases and the raw catalog store no defaults. The first update through the API adds them, which changes no immutable field. */
 function updateErrors({ kind, subresource }: WriteTarget, next: KubeObject, previous: KubeObject): FieldErrors {
   const errors = changeErrors(kind, subresource, next, previous);
   if (errors.length === 0 || kind.custom !== undefined) return errors;
@@ -436,18 +416,6 @@ function updateErrors({ kind, subresource }: WriteTarget, next: KubeObject, prev
     if (error instanceof StatusError) return errors;
     throw error;
   }
-}
-
-/** Any change outside of metadata and the status subresource increments the generation. */
-function generationOf({ kind, subresource }: WriteTarget, next: KubeObject, previous: KubeObject): number {
-  const { generation = 1 } = previous.metadata;
-  if (isStatus(subresource) || subresource === "binding") return generation;
-  const counted = (object: KubeObject): object => ({
-    ...object,
-    metadata: behaviourOf(kind).countsAnnotations && object.metadata.annotations,
-    ...(hasSubresource(kind, "status") && { status: undefined }),
-  });
-  return equal(counted(next), counted(previous)) ? generation : counterOf(generation) + 1;
 }
 
 function checkPreconditions(kind: Kind, name: string, { object, revision }: Found, options: DeleteOptions): void {

@@ -8,6 +8,7 @@ import {
   type ResourceFormat,
   type ResourceList,
   type ResourceWatchEvent,
+  type Revision,
   type StoredResource,
 } from "@revoada/fabric";
 import { parseResourceRef, parseResourceSelector } from "@revoada/fabric/objects";
@@ -37,8 +38,8 @@ export type AskVerb = (verb: UnaryVerb, parameters: unknown, signal: AbortSignal
 export function unaryVerbs(ask: AskVerb): Pick<Face, (typeof resourceVerbs)[number] | "leases"> {
   return {
     leases: leaseVerbs(ask),
-    async apply({ format, body, source, ifRevision, lease, fence }, options) {
-      const parameters = compact({ format, body, source, ifRevision, lease, fence });
+    async apply({ format, body, source, ifRevision, ifRevisions, lease, fence }, options) {
+      const parameters = compact({ format, body, source, ifRevision, ifRevisions, lease, fence });
       const answer = await ask("apply", parameters, options?.signal);
       return parseAnswer("apply", () => parseApplied(answer));
     },
@@ -128,10 +129,17 @@ function takeApply(fields: FieldReader): Parameters<Face["apply"]>[0] {
   const input = { format: takeFormat(fields) ?? "yaml", body: fields.bytes("body") };
   const source = takeText(fields, "source", maxSourceLength);
   const ifRevision = fields.optional("ifRevision", parseRevision);
+  const ifRevisions = fields.optional("ifRevisions", parseRevisions);
   const lease = fields.optional("lease", parseLeaseId);
   const fence = fields.optional("fence", parseFence);
-  if ((source ?? ifRevision ?? lease ?? fence) === undefined) return input;
-  return { ...input, ...compact({ source, ifRevision, lease, fence }) };
+  if ((source ?? ifRevision ?? ifRevisions ?? lease ?? fence) === undefined) return input;
+  return { ...input, ...compact({ source, ifRevision, ifRevisions, lease, fence }) };
+}
+
+/** Validates the `ifRevisions` of an apply. */
+export function parseRevisions(value: unknown, path: string): readonly (Revision | null)[] {
+  if (!Array.isArray(value)) throw new InvalidValueError(path, value, "a list of revisions");
+  return value.map((one: unknown) => (one === null ? null : parseRevision(one, path)));
 }
 
 /** The face checks whether the format exists. */

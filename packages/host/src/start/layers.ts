@@ -6,9 +6,9 @@ import { encryptedFace } from "../faces/encrypted-face.ts";
 import type { NodeServices } from "../node-services.ts";
 import { archiveOf, topologiesOf } from "../options.ts";
 import { advertisedAddresses, cachedHostAddresses } from "../peers/addresses.ts";
+import { applyManifests } from "./apply-manifests.ts";
 import type { Forks } from "./forks.ts";
 import { openedLogStore } from "./opened-log.ts";
-import { prepareBody } from "./prepare-body.ts";
 import { groupIdOf, type PreparedNode, type PrepareOptions } from "./prepared-node.ts";
 
 /** Options of {@link memberLayers}. */
@@ -68,7 +68,7 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     formats: layers.formats,
     ...encryptedFace(native, encryption),
     remoteFace,
-    prepareBody: prepareBody(services.plugins, layers.formats, logger),
+    apply: applyManifests(services.plugins, layers.formats, logger),
     ...(config.policies === undefined ? {} : { policies: config.policies }),
     duties: [
       controllersDuty(config.history, archiveOf(config)),

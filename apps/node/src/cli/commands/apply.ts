@@ -1,7 +1,8 @@
 import { catalogLimits } from "@revoada/catalog";
 import { maxLargeValueBytes, mayBeLarge } from "@revoada/content-p2p/large-values";
-import type { AppliedResource, ObjectValue, ResourceDocument, ResourceFormat, ResourceRef } from "@revoada/fabric";
+import type { AppliedResource, ObjectValue, ResourceDocument, ResourceRef } from "@revoada/fabric";
 import { formatResourceRef, resourceKey } from "@revoada/fabric/objects";
+import { applyCompleted, type CompletedApply } from "@revoada/face-pure-raft/client";
 import { defaultFormats, encodeStored, inNamespace } from "@revoada/format";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
@@ -121,8 +122,8 @@ function checkSizes(manifests: readonly Manifest[]): void {
   }
 }
 
-/** One body for each transaction. There is only one unless the resources exceed the catalog's limit. */
-function bodiesOf(manifests: readonly Manifest[]): { readonly format: ResourceFormat; readonly body: Uint8Array }[] {
+/** The documents of each transaction. There is only one unless the resources exceed the catalog's limit. */
+function batchesOf(manifests: readonly Manifest[]): readonly Pick<CompletedApply, "format" | "documents">[] {
   const formats = new Set(manifests.map(({ format }) => format));
   if (formats.has("native") && formats.size > 1)
     throw new CliValueError("files in the native format cannot be applied together with other formats");
@@ -130,7 +131,7 @@ function bodiesOf(manifests: readonly Manifest[]): { readonly format: ResourceFo
   const format = formats.size === 1 ? only : "yaml";
   const all = manifests.flatMap(({ documents }) => documents);
   const batches = Map.groupBy(all, (_, index) => Math.floor(index / catalogLimits.operations));
-  return Array.from(batches.values(), (batch) => ({ format, body: defaultFormats().get(format).encode(batch) }));
+  return Array.from(batches.values(), (documents) => ({ format, documents }));
 }
 
 async function apply(invocation: Invocation): Promise<void> {
@@ -157,8 +158,10 @@ async function apply(invocation: Invocation): Promise<void> {
     const source = manifests.length === 1 ? (manifests[0] as Manifest).source : invocation.values("file").join(", ");
     const applied: AppliedResource[] = [];
     try {
-      for (const body of bodiesOf(manifests))
-        applied.push(...(await node.face.apply({ ...body, source, ...terms }, { signal })));
+      for (const batch of batchesOf(manifests)) {
+        const input = { ...batch, ...terms, source, facesOf, formats: defaultFormats() };
+        applied.push(...(await applyCompleted(node.face, input, { signal })));
+      }
     } finally {
       // If a later transaction fails, the user needs to know what the earlier ones wrote.
       if (applied.length > 0) showApplied(invocation, applied);

@@ -1,12 +1,15 @@
-import { isFabricError, type ResourceRef, type Revision } from "@revoada/fabric";
+import { isFabricError, type ResourceDocument, type ResourceRef, type Revision } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError } from "../../errors.ts";
 import type { CommandSpec, FlagSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { firstKind } from "../kinds.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { renderError } from "../output.ts";
+import { pluginsOf } from "../plugins.ts";
 import { atItsPlace, firstFound, type Target, targetsOf } from "../resource-access.ts";
+import { facesByGroup } from "../review.ts";
 import { resourceReader } from "../stored-resources.ts";
 import {
   clientFlags,
@@ -40,12 +43,22 @@ async function fromFiles(invocation: Invocation, node: NodeClient): Promise<read
   const read = resourceReader(node.face, { signal: invocation.io.signal });
   const manifests = await withNames(await readManifests(invocation), read);
   const namespace = invocation.value("namespace") ?? defaultNamespace;
-  return manifests.flatMap(({ documents, isConverted }) =>
-    documents.map(({ ref }) => {
-      if (ref.namespace !== undefined) return [ref];
-      return isConverted ? [ref, { ...ref, namespace }] : [{ ...ref, namespace }, ref];
-    }),
-  );
+  const facesOf = facesByGroup(await pluginsOf(invocation), { documents: [], read });
+  const placesOf = async (document: ResourceDocument, isConverted = false): Promise<readonly ResourceRef[]> => {
+    const { ref } = document;
+    if (isConverted) return ref.namespace === undefined ? [ref, { ...ref, namespace }] : [ref];
+    const named = ref.namespace === undefined ? [{ ...ref, namespace }, ref] : [ref];
+    const faces = await facesOf(document);
+    const known = await firstKind(faces, ({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
+    if (known === undefined) return named;
+    const { kind, group, storageGroup = group, isNamespaced } = known;
+    const scope = isNamespaced && { namespace: ref.namespace ?? namespace };
+    return [...named, { ...(storageGroup !== "" && { group: storageGroup }), kind, ...scope, name: ref.name }];
+  };
+  const places: (readonly ResourceRef[])[] = [];
+  for (const { documents, isConverted } of manifests)
+    for (const document of documents) places.push(await placesOf(document, isConverted));
+  return places;
 }
 
 async function deleteAll(invocation: Invocation, node: NodeClient): Promise<number> {

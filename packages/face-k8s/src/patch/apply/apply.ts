@@ -38,7 +38,8 @@ export interface AppliedConfiguration {
 /** The manager of fields that existed before the first apply. */
 const beforeApply = "before-first-apply";
 const kubectl = "kubectl";
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+/** The annotation in which a client-side apply records its manifest. */
+export const lastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
 /** Adds the parents of a set's fields, if the schema declares them. */
 function withNamedParents(fields: FieldSet, shape: MergeShape): FieldSet {

@@ -37,7 +37,8 @@ function stillPlaced(claim: PersistentVolumeClaim, before: PersistentVolumeClaim
   return volumeName && !claim.spec?.volumeName ? { ...placed, spec: { ...claim.spec, volumeName } } : placed;
 }
 
-function withServerFields(object: KubernetesObject, before: KubernetesObject | undefined): WithSpecAndStatus {
+/** Adds what a pod, volume, claim or namespace has whatever its manifest says. `before`: the overwritten version. */
+export function withServerFields(object: KubernetesObject, before: KubernetesObject | undefined): KubernetesObject {
   if (object.apiVersion !== "v1") return object;
   if (object.kind === "Pod") return stillBound(pendingPod(object as Pod), before as Pod | undefined);
   if (object.kind === "PersistentVolume") return stillClaimed(object, before);
@@ -58,7 +59,7 @@ export function adopted(
   moment: Moment,
 ): KubernetesObject {
   const former: WithSpecAndStatus | undefined = before;
-  const completed = withServerFields(withDefaults(object), before);
+  const completed: WithSpecAndStatus = withServerFields(withDefaults(object), before);
   const isChanged = former !== undefined && !isSame(former.spec, completed.spec);
   const status = former?.status ?? completed.status;
   return {

@@ -38,7 +38,7 @@ export function defaultClassOf({ index }: StorageView): string | undefined {
   const [newest] = [...index.ofKind<StorageClass>("StorageClass", storageGroup)]
     .map(({ object }) => object)
     .filter(isDefaultClass)
-    // A class from `revoada apply` has no creation time, and was made default on purpose.
+    // A class from `revoada apply` of release 0.5 or earlier has no creation time, and was made default on purpose.
     .map((one) => ({ name: one.metadata.name, atMs: createdMs(one) || Number.MAX_SAFE_INTEGER }))
     // Times are whole seconds, and the built-in class is there first.
     .toSorted(

@@ -1,5 +1,6 @@
 import {
   FabricError,
+  type FaceKinds,
   type FacePlugin,
   type FormatRegistry,
   type Logger,
@@ -7,18 +8,20 @@ import {
   type ResourceReader,
 } from "@revoada/fabric";
 import { formatResourceRef, objectCatalog, parseResourceRef } from "@revoada/fabric/objects";
+import { applyCompleted } from "@revoada/face-pure-raft/client";
 import { inNamespace, storedObjectCodec } from "@revoada/format";
 import type { ClusterLayers } from "@revoada/formation";
 
-/** Treats a body as the faces' own clients would: objects that name no namespace go to `default`, and invalid ones are refused with `FORMAT_INVALID`. */
-export function prepareBody(
+/** Treats a body as the faces' own clients would: objects that name no namespace go to `default`, invalid ones are refused with `FORMAT_INVALID`, and the others are completed. */
+export function applyManifests(
   faces: readonly FacePlugin[],
   formats: FormatRegistry,
   logger: Logger,
-): ClusterLayers["prepareBody"] {
+): ClusterLayers["apply"] {
   const loaders = faces.flatMap(({ kinds }) => kinds ?? []);
   if (loaders.length === 0) return undefined;
-  return async ({ format, body, source = `${format} body` }, catalog) => {
+  return async (store, catalog, { body, ...input }, options) => {
+    const { format, source = `${format} body` } = input;
     const objects = objectCatalog(catalog, storedObjectCodec(formats));
     const read: ResourceReader = async (selector, name) =>
       name === undefined
@@ -36,15 +39,19 @@ export function prepareBody(
           one.group === (ref.group ?? "") && one.kind === ref.kind && one.isNamespaced && !one.isNamespaceOptional,
       );
     const placed = documents.map((one) => (needsNamespace(one) ? inNamespace(one, "default") : one));
+    const facesOf = ({ ref }: ResourceDocument): readonly FaceKinds[] => {
+      const owner = known[loaders.findIndex(({ group }) => group !== undefined && group === ref.group)];
+      return owner === undefined ? known : [owner];
+    };
     for (const document of placed) {
       const name = `${source}: ${formatResourceRef(document.ref)}`;
-      const owner = known[loaders.findIndex(({ group }) => group !== undefined && group === document.ref.group)];
-      for (const face of owner === undefined ? known : [owner]) {
+      for (const face of facesOf(document)) {
         const { error, warnings = [] } = (await face.review?.(document, false)) ?? {};
         if (error !== undefined) throw new FabricError("FORMAT_INVALID", `${name}: ${error}`);
         for (const warning of warnings) logger.warn(`${name}: ${warning}`);
       }
     }
-    return documents.some(needsNamespace) ? formats.get(format).encode(placed) : body;
+    const original = documents.some(needsNamespace) ? {} : { body };
+    return applyCompleted(store, { ...input, ...original, documents: placed, formats, facesOf }, options);
   };
 }
