@@ -5,10 +5,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Daemon } from "../../src/demo/process.ts";
 import { program } from "../program.ts";
-import { revoada, workspace } from "./revoada.ts";
-
-const patient = { timeout: 90_000, interval: 200 };
-const founding = "--bootstrap --topology solo --strategy solo".split(" ");
+import { revoada } from "./cli.ts";
+import { solo, workspace } from "./daemons.ts";
 
 /** Not a daemon of the harness, which fails a test for each defect in the log. */
 function startDaemon(folder: string, name: string, ...flags: readonly string[]) {
@@ -42,20 +40,20 @@ test("an API whose port is taken fails health on all nodes, but not /healthz, un
   await once(occupant, "listening");
   const { port } = occupant.address() as AddressInfo;
   const folder = workspace();
-  const attic = startDaemon(folder, "attic", ...founding);
-  await expect.poll(attic.health, patient).toMatchObject({ code: 0 });
+  const attic = startDaemon(folder, "attic", ...solo);
+  await expect.poll(attic.health).toMatchObject({ code: 0 });
   const token = join(attic.directory, "join-token");
   const shed = startDaemon(folder, "shed", "--join", token, "--face", `kubernetes?listen=127.0.0.1:${port}`);
   await expect
-    .poll(shed.health, patient)
+    .poll(shed.health)
     .toMatchObject(
       failing(new RegExp(`the face kubernetes is not served: .*EADDRINUSE.*:${port}\\. Stop the program`)),
     );
-  await expect.poll(attic.health, patient).toMatchObject(failing(/a face fails on shed \(kubernetes\)/));
+  await expect.poll(attic.health).toMatchObject(failing(/a face fails on shed \(kubernetes\)/));
   expect(await (await shed.get("/metrics")).text()).toContain('revoada_health_problems{subject="face"} 1');
   expect((await shed.get("/healthz")).status).toBe(200);
   occupant.close();
-  for (const { health } of [shed, attic]) await expect.poll(health, patient).toMatchObject({ code: 0 });
+  for (const { health } of [shed, attic]) await expect.poll(health).toMatchObject({ code: 0 });
   expect(await (await shed.get("/metrics")).text()).toContain('revoada_health_problems{subject="face"} 0');
 });
 
@@ -83,16 +81,16 @@ test("the bugs of faces reach the log with their stacks, and health names each f
       export const facePlugin = () => ({ name: "${name}", serve: () => ({ manifest: { name: "${name}", api: "1" }, start }) });`,
     );
   }
-  const node = startDaemon(folder, "attic", ...founding, ...Object.keys(starts).flatMap((name) => ["--face", name]));
+  const node = startDaemon(folder, "attic", ...solo, ...Object.keys(starts).flatMap((name) => ["--face", name]));
   for (const text of [
     /the face buggy is not served: .*reading 'length'/,
     /the face careless is not served: .*`start`: expected \{ endpoints, \S+ \}, got an instance of Server/,
     /the face crashing (is not served|keeps failing): its thread crashed: .*reading 'length'/,
   ])
-    await expect.poll(node.health, patient).toMatchObject(failing(text));
+    await expect.poll(node.health).toMatchObject(failing(text));
   const defectOf = (name: string) =>
     expect.objectContaining({ level: "error", defect: true, stack: expect.stringContaining(`${name}/plugin.js:`) });
   expect(node.logged("failed to start face; retrying")).toContainEqual(defectOf("buggy"));
   expect(node.logged("a face or controller failed; restarting it")).toContainEqual(defectOf("crashing"));
-  await expect.poll(() => node.logged("ignored a defect"), patient).toEqual([defectOf("hiding")]);
+  await expect.poll(() => node.logged("ignored a defect")).toEqual([defectOf("hiding")]);
 });

@@ -1,34 +1,30 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { type Daemon, Fleet } from "../../src/demo/fleet.ts";
+import { expect, test } from "vitest";
+import type { Daemon, Fleet } from "../../src/demo/fleet.ts";
 import { program } from "../program.ts";
-import { revoada, until, workspace } from "./revoada.ts";
+import { revoada } from "./cli.ts";
+import { formedFleet, workspace } from "./daemons.ts";
+import { until } from "./waiting.ts";
 
 /** The faults are repeated for this long; by default, each happens once. */
 const faultsMs = 1000 * Number(process.env["FAULT_SECONDS"] ?? 0);
 const faultyFace = new URL("../../../../packages/host/test/thread/faulty-face.ts", import.meta.url);
-const patient = { timeout: 30_000 + faultsMs, interval: 200 };
 /** A fault needs CPU time, of which a busy machine gives little. So its deadline is in CPU time too: six times what a stall may take. */
 const faultCpuMs = 60_000;
 const testMs = 400_000 + faultsMs;
 
-/** Three daemons with the timeouts of the default strategy. */
-async function startFleet(): Promise<Fleet> {
+function startFleet(): Promise<Fleet> {
   const directory = workspace();
   mkdirSync(join(directory, "faulty"));
   writeFileSync(join(directory, "faulty/package.json"), '{ "type": "module" }');
   writeFileSync(join(directory, "faulty/plugin.js"), `export * from "${faultyFace.href}";`);
-  const fleet = new Fleet({
+  return formedFleet({
     directory,
     size: 3,
     extraArguments: "--processes own-user --admin-listen 127.0.0.1:0 --face faulty --face-memory 256Mi".split(" "),
     hostOf: () => ({ program, detached: false, environment: { NODE_PATH: directory } }),
   });
-  onTestFinished(() => fleet[Symbol.asyncDispose]());
-  await fleet.form();
-  await fleet.whole({ alive: 3 });
-  return fleet;
 }
 
 /** Scales a Deployment, and waits until its pods run. */
@@ -40,7 +36,7 @@ async function scale(daemon: Daemon, replicas: number): Promise<void> {
   const body = Buffer.from(JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }));
   await daemon.ask(({ face }) => face.apply({ format: "json", body }));
   const pods = async () => (await revoada("get", "pods", "--data-dir", daemon.directory)).out;
-  await expect.poll(pods, patient).toMatch(new RegExp(`^NAME.*\\n(.* 1/1 +Running.*\\n){${replicas}}$`));
+  await expect.poll(pods).toMatch(new RegExp(`^NAME.*\\n(.* 1/1 +Running.*\\n){${replicas}}$`));
 }
 
 /** All that an election, a suspicion, a takeover or a moved pod would change. */
@@ -61,12 +57,12 @@ function cpuMs(pid: number): number {
 async function provoke(daemon: Daemon, fault: string, error: string): Promise<void> {
   const face = async () => (await daemon.status()).faces[0];
   const restarts = async () => (await daemon.status()).restarts?.find(({ task }) => task === "face/faulty");
-  await expect.poll(face, patient).toMatchObject({ state: "serving" });
+  await expect.poll(face).toMatchObject({ state: "serving" });
   const count = ((await restarts())?.count ?? 0) + 1;
   const { pid } = await daemon.status();
   const limitMs = cpuMs(pid) + faultCpuMs;
   await fetch(`${(await face())?.endpoints[0]}/${fault}`);
-  const isDecided = async () => (await restarts())?.count === count || cpuMs(pid) > limitMs || undefined;
+  const isDecided = async () => (await restarts())?.count === count || cpuMs(pid) > limitMs;
   await until(`the fault ${fault} to end the thread`, isDecided, testMs);
   expect(await restarts()).toMatchObject({ count, error: expect.stringContaining(error) });
 }

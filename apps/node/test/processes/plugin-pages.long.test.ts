@@ -7,8 +7,7 @@ import type { TopologyPackage } from "@revoada/fabric";
 import { topologyStrategyContract } from "@revoada/fabric/contract/topology-strategy";
 import { expect, test } from "vitest";
 import { program } from "../program.ts";
-import { loggedFaults } from "./logged-faults.ts";
-import { workspace } from "./revoada.ts";
+import { workspace } from "./daemons.ts";
 
 /** The pages use fixed ports. The daemons end with the shell, which is the first process of the namespace. */
 const isolated = ["--map-root-user", "--net", "--pid", "--mount-proc", "--fork", "--kill-child"];
