@@ -33,7 +33,7 @@ const withDaemons = {
   globalSetup: [join(root, "tools/bundle-for-tests.ts")],
   testTimeout: 420_000,
   hookTimeout: 300_000,
-  expect: { poll: { timeout: 90_000, interval: 300 } },
+  expect: { poll: { timeout: 90_000, interval: 500 } },
 };
 
 class LongestFirst extends BaseSequencer {

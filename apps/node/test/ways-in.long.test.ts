@@ -7,7 +7,7 @@ import { Cluster, prescribedSolo, processes, solo, workloads } from "@revoada/cl
 import { builtinKinds } from "@revoada/face-k8s/kinds";
 import { defaultFormats } from "@revoada/format";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { revoada } from "./processes/revoada.ts";
+import { revoada } from "./processes/cli.ts";
 
 interface Kube {
   readonly apiVersion: string;

@@ -6,7 +6,7 @@ import { stablePort } from "../../src/demo/ports.ts";
 import type { Finished } from "./cli.ts";
 import { LocalNode, workspace } from "./daemons.ts";
 import { untilReady } from "./test-node.ts";
-import { deadlineMs, until } from "./waiting.ts";
+import { deadlineMs, eventually } from "./waiting.ts";
 
 export const postgres: string | undefined = (
   existsSync("/usr/lib/postgresql") ? readdirSync("/usr/lib/postgresql") : []
@@ -145,14 +145,15 @@ export class DatabaseCluster {
   }
 
   async #query(sql: string): Promise<string> {
-    let last: Finished | undefined;
     const psql = [`${postgres}/psql`, "-qAt", "-h", "/data", "-U", "postgres", "-c", sql];
-    const ask = async (): Promise<string | undefined> => {
-      last = await this.kubectl("exec", "db-0", "--request-timeout=10s", "--", ...psql);
-      if (last.code === 0) return last.out;
-      last = { ...last, out: (await this.kubectl("describe", "pod", "db-0", "--request-timeout=5s")).out };
-      return undefined;
+    const ask = async (): Promise<string> => {
+      const { code, out, err } = await this.kubectl("exec", "db-0", "--request-timeout=10s", "--", ...psql);
+      if (code !== 0) throw new Error(err);
+      return out;
     };
-    return until(() => `the database: ${last?.err}\n${last?.out}`, ask);
+    return eventually(ask).catch(async (cause: unknown) => {
+      const { out } = await this.kubectl("describe", "pod", "db-0", "--request-timeout=5s");
+      throw new Error(`the database does not answer:\n${out}`, { cause });
+    });
   }
 }

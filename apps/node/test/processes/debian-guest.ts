@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { until } from "./revoada.ts";
+import { until } from "./waiting.ts";
 
 /** Made by `.ci/install`. */
 export const debianRoot = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "revoada-ci-debian");

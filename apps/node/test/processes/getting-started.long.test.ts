@@ -6,12 +6,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
+import { revoada } from "./cli.ts";
 import type { DebianGuest } from "./debian-guest.ts";
 import { giteaImage, postgresBin, postgresImage } from "./gitea-images.ts";
 import { GuideMachines, routerAddress, type, whyNoGuideMachines } from "./guide-machines.ts";
 import { GuidePage } from "./guide-page.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
-import { revoada } from "./revoada.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { buildTraefikImage } from "./traefik-image.ts";
 import { Visitor } from "./visitor.ts";
@@ -54,7 +54,7 @@ async function podMachines(): Promise<readonly string[]> {
 async function expectServed(version: string): Promise<void> {
   await visitor.write();
   expect(await visitor.read()).toMatchObject({ version });
-  expect(await visitor.takeLost()).toEqual([]);
+  expect(await visitor.takeLost(), "lost write").toEqual([]);
 }
 
 /** Puts in place what a user has or downloads, apart from what the pages install. */
@@ -111,7 +111,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     expect(await type(machines.b, gettingStarted.next("on any machine, before the loss"))).toMatch(/survives/);
     const list = await type(machines.c, gettingStarted.next("on any machine"));
     const lost = machineIn(/192.0.2.100 .*/.exec(list)?.[0] ?? list);
-    expect(await machines.holdersOf("192.0.2.100")).toEqual([lost]);
+    expect(await machines.holdersOf("192.0.2.100"), "two holders").toEqual([lost]);
     await machines.pullPlug(lost);
     expect(await onWorkstation(gettingStarted.next("on the workstation again"))).toContain("hello from web-");
     await expect.poll(async () => (await podMachines()).filter((name) => name !== lost.name)).toHaveLength(3);
@@ -164,7 +164,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     const later = await visitor.write();
     await type(machines.a, compose.next("on any machine"));
     await eventually(() => visitor.read());
-    expect(await visitor.takeLost()).toEqual([later]);
+    expect(await visitor.takeLost(), "lost write").toEqual([later]);
     await expectServed("1.25");
   });
 
@@ -187,7 +187,7 @@ describe.skipIf(obstacle !== undefined)("the guides", () => {
     const statedMs = 1000 * Number(/up to (\d+) s of writes lost/.exec(incidents)?.[1]);
     expect(statedMs, incidents).toBeLessThanOrEqual(60_000);
     const isPromised = ({ atMs }: { atMs: number }) => atMs < cutMs - statedMs || atMs < copiedMs || atMs > cutMs;
-    expect((await visitor.takeLost()).filter(isPromised)).toEqual([]);
+    expect((await visitor.takeLost()).filter(isPromised), "lost write").toEqual([]);
     await expectServed("1.25");
   });
 

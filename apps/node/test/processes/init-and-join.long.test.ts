@@ -23,7 +23,7 @@ const onWorkstation = (block: string) => type(machines.workstation, block);
 
 async function holder(): Promise<DebianGuest> {
   const holders = await machines.holdersOf("192.0.2.100");
-  expect(holders).toHaveLength(1);
+  expect(holders, "two holders").toHaveLength(1);
   return holders[0] as DebianGuest;
 }
 

@@ -8,6 +8,7 @@ import { topologyStrategyContract } from "@revoada/fabric/contract/topology-stra
 import { expect, test } from "vitest";
 import { program } from "../program.ts";
 import { workspace } from "./daemons.ts";
+import { judgeLogs, readLog } from "./logs.ts";
 
 /** The pages use fixed ports. The daemons end with the shell, which is the first process of the namespace. */
 const isolated = ["--map-root-user", "--net", "--pid", "--mount-proc", "--fork", "--kill-child"];
@@ -52,7 +53,7 @@ async function type(page: string, checks: string) {
   const env = { PATH: process.env["PATH"], HOME: folder, NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] };
   const options = { cwd: folder, env, timeout: 180_000, killSignal: "SIGKILL" } as const;
   const { stdout } = await promisify(execFile)("unshare", [...isolated, "bash", "script"], options);
-  expect(loggedFaults(join(folder, "daemon.log"))).toEqual([]);
+  judgeLogs({ daemons: readLog(join(folder, "daemon.log")) }, false);
   const [typed, checked] = stdout.split(separator);
   return { folder, typed, checked };
 }

@@ -20,7 +20,7 @@ export async function until<T>(
 
 /** Repeats `attempt` until it does not throw. After the deadline, rejects with its last error. */
 export async function eventually<T>(attempt: () => T | Promise<T>, withinMs: number = deadlineMs): Promise<T> {
-  for (const endMs = performance.now() + withinMs; ; await pause(300)) {
+  for (const endMs = performance.now() + withinMs; ; await pause(500)) {
     try {
       return await attempt();
     } catch (error) {
