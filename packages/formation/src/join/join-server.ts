@@ -13,6 +13,7 @@ import { decodeCanonical, encodeCanonical } from "../codec.ts";
 import { withDeadline } from "../deadline.ts";
 import { JoinRefusedError, NameTakenError } from "../errors.ts";
 import { parseNodeName } from "../machine/names.ts";
+import { stepsOf } from "../machine/orders.ts";
 import { readToken, tokenFault } from "../machine/token-machine.ts";
 import type { LeaderTools } from "../operator/tools.ts";
 import { protocols } from "../protocols.ts";
@@ -183,14 +184,16 @@ export class JoinServer {
     const { store, formationView, loop, names, rights, logger } = this.#options;
     const { storeId, generation, zone, version, tokenId, node } = request;
     if (names.isRemoved(node)) throw new NameTakenError("this node was removed: run revoada reset first");
-    // The state machine would refuse it too, but only after the attempt has taken an entry of the log.
-    if (formationView.formation().tombstones.has(node)) throw new JoinRefusedError("it was removed permanently");
     const limitedTo = readToken(store, tokenId)?.limitedTo;
     const limits = limitedTo === undefined ? {} : { limitedTo };
     const admission = { storeId, generation, incarnation: 0, zone, version, tokenId, ...limits };
     const reason = `${shortId(node)} was let in by token ${tokenId.slice(0, 8)}`;
     const admit = async (): Promise<void> => {
-      if (!formationView.isKnown(node)) await loop.commitAfterOthers([{ verb: "admit", node, admission }], reason);
+      if (formationView.isKnown(node)) return;
+      const transitions = [{ verb: "admit", node, admission }] as const;
+      // The state machine would refuse a removed key too, but only after the attempt has taken an entry of the log.
+      const check = (): void => void stepsOf(formationView.formation(), transitions, 0);
+      await loop.commitAfterOthers(transitions, reason, { check });
     };
     // Before the admission, so that the node is restricted from its first moment.
     const outdated = limitedTo === undefined || formationView.isKnown(node) ? [] : await rights.enforce();
