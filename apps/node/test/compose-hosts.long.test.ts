@@ -32,7 +32,7 @@ async function visit(app: App | undefined, changes: Partial<Visit> = {}): Promis
   onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { address, port } = server.address() as AddressInfo;
-  const defaults = { address, port, host, needsCertificate: true, isOwnNotFound: false };
+  const defaults = { address, port, host, needsCertificate: true, ownNotFound: undefined };
   return whyNoAnswer({ ...defaults, ...changes }, new AbortController().signal);
 }
 
@@ -50,7 +50,11 @@ describe.skipIf(spawnSync("openssl", ["version"]).status !== 0)("a visit to a ho
   });
 
   test("takes a 404 like the controller's for an answer if the app gives it too", async () => {
-    expect(await visit(answer(404, noRoute), { isOwnNotFound: true })).toBeUndefined();
+    expect(await visit(answer(404, noRoute), { ownNotFound: noRoute })).toBeUndefined();
+  });
+
+  test("does not take the controller's 404 for that of an app whose own page differs", async () => {
+    expect(await visit(undefined, { ownNotFound: '{"error":"not found"}' })).toContain("has no route to the app");
   });
 
   test("reads only the start of a page without an end", async () => {

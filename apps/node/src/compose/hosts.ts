@@ -4,7 +4,7 @@ import { addressesOf, asksForCertificate, certificateOf, certificateProblem, typ
 import { Progress } from "./messages.ts";
 import type { HostGaps } from "./preflight.ts";
 import type { ProjectApi } from "./project-api.ts";
-import { whyNoAnswer } from "./visit.ts";
+import { notFoundPage, type Visit, whyNoAnswer } from "./visit.ts";
 
 const httpsPort = 443;
 /** For the controller and the certificate, once the app listens. Outlasts a failed order and the next. */
@@ -39,17 +39,16 @@ function routesOf({ metadata, spec }: Exposed): readonly Route[] {
   });
 }
 
-async function askApp(api: ProjectApi, { service, port }: Route): Promise<"answer" | "not found" | "silent"> {
+/** Undefined if the app is silent. */
+async function askApp(api: ProjectApi, { service, port }: Route): Promise<Pick<Visit, "ownNotFound"> | undefined> {
   const { signal } = api.io;
   try {
-    const response = await api.client.open(`${api.pathOf("Service", service)}:${port}/proxy/`, { signal });
-    response.destroy();
-    return "answer";
+    const path = `${api.pathOf("Service", service)}:${port}/proxy/`;
+    return { ownNotFound: await notFoundPage(await api.client.open(path, { accepted: 404, signal })) };
   } catch (error) {
     signal.throwIfAborted();
-    if (isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) return "not found";
     // A redirect or a refusal is an answer too. For a user who may not use the proxy, the visit decides.
-    return isFabricError(error, "KUBERNETES_UNREACHABLE") ? "silent" : "answer";
+    return isFabricError(error, "KUBERNETES_UNREACHABLE") ? undefined : { ownNotFound: undefined };
   }
 }
 
@@ -57,7 +56,7 @@ async function visit(
   api: ProjectApi,
   route: Route,
   gaps: HostGaps,
-  isOwnNotFound: boolean,
+  ownNotFound: string | undefined,
 ): Promise<Fault | undefined> {
   const ingress = await api.get<Exposed>("Ingress", route.ingress);
   if (ingress === undefined) return { type: "final", text: "its Ingress was removed by another command" };
@@ -72,7 +71,7 @@ async function visit(
   const host = route.host.replace("*", "any");
   const faults = await Promise.all(
     addresses.map((address) =>
-      whyNoAnswer({ address, port: httpsPort, host, needsCertificate, isOwnNotFound }, api.io.signal),
+      whyNoAnswer({ address, port: httpsPort, host, needsCertificate, ownNotFound }, api.io.signal),
     ),
   );
   // Without a floating address each master has its own, and one may be down.
@@ -86,9 +85,9 @@ async function visit(
 async function faultOf(api: ProjectApi, route: Route, { gaps, skipsVisit }: HostCheck): Promise<Fault | undefined> {
   const app = await askApp(api, route);
   const silence = `no answer on port ${route.port}. If that is the app's port for plain HTTP, see why with: revoada compose logs`;
-  const ofApp: Fault | undefined = app === "silent" ? { type: "app", text: silence } : undefined;
+  const ofApp: Fault | undefined = app === undefined ? { type: "app", text: silence } : undefined;
   if (skipsVisit) return ofApp;
-  const ofVisit = await visit(api, route, gaps, app === "not found");
+  const ofVisit = await visit(api, route, gaps, app?.ownNotFound);
   return ofVisit?.type === "route" ? (ofApp ?? ofVisit) : ofVisit;
 }
 

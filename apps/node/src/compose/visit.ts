@@ -15,14 +15,14 @@ export interface Visit {
   readonly port: number;
   readonly host: string;
   readonly needsCertificate: boolean;
-  /** Whether the app answers 404 when it is asked without the controller. */
-  readonly isOwnNotFound: boolean;
+  /** The start of the app's page, if it answers 404 when it is asked without the controller. */
+  readonly ownNotFound: string | undefined;
 }
 
 interface Answer {
   readonly status: number;
   /** The start of the page, if the status is 404. */
-  readonly page: string;
+  readonly page: string | undefined;
   readonly certificate: X509Certificate | undefined;
 }
 
@@ -33,15 +33,20 @@ async function ask({ address, port, host }: Visit, hostHeader: string, signal: A
   const response = await new Promise<IncomingMessage>(
     (resolve, reject) => void get(options, resolve).on("error", reject),
   );
+  const certificate = (response.socket as TLSSocket).getPeerX509Certificate();
+  return { status: response.statusCode ?? 0, page: await notFoundPage(response), certificate };
+}
+
+/** The start of the page if the status is 404. Closes the response. */
+export async function notFoundPage(response: IncomingMessage): Promise<string | undefined> {
   try {
-    const certificate = (response.socket as TLSSocket).getPeerX509Certificate();
-    const status = response.statusCode ?? 0;
+    if (response.statusCode !== 404) return undefined;
     let page = "";
-    for await (const chunk of status === 404 ? response : []) {
+    for await (const chunk of response) {
       page += String(chunk);
       if (page.length >= comparedLength) break;
     }
-    return { status, page: page.slice(0, comparedLength), certificate };
+    return page.slice(0, comparedLength);
   } finally {
     response.destroy();
   }
@@ -58,7 +63,7 @@ async function faultOf(visit: Visit, signal: AbortSignal): Promise<string | unde
   const { status, page, certificate } = await ask(visit, visit.host, signal);
   if (status >= 500) return `answers ${status}`;
   // An app's own 404 can be the controller's byte for byte: both may use Go's library.
-  if (status === 404 && !visit.isOwnNotFound) {
+  if (status === 404 && page !== visit.ownNotFound) {
     const unrouted = await ask(visit, unroutedHost, signal);
     if (unrouted.status === 404 && unrouted.page === page) return "has no route to the app, and answers 404";
   }

@@ -51,15 +51,15 @@ function isLasting(error: unknown): boolean {
 
 async function waitUntilReady(invocation: Invocation): Promise<NodeStatus> {
   const { io } = invocation;
-  const directory = daemonDirectoryOf(invocation);
   const count = numberFlag(invocation, "nodes", { least: 1, most: 100_000 }) ?? 1;
   const timeoutMs = Math.min(durationFlag(invocation, "timeout") ?? defaultTimeout.ms, longestTimeoutMs);
   const signal = AbortSignal.any([io.signal, AbortSignal.timeout(timeoutMs)]);
-  let reason = `the node in ${directory} does not answer`;
+  let reason = `the node in ${daemonDirectoryOf(invocation)} does not answer`;
   let said = { reason: "", atMs: performance.now() };
   while (!signal.aborted) {
     try {
-      return await check(directory, count, signal);
+      // Which directory is the default depends on which one exists, and the daemon may not have made it yet.
+      return await check(daemonDirectoryOf(invocation), count, signal);
     } catch (error) {
       if (signal.aborted) break;
       if (isLasting(error)) throw error;
