@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { revoada } from "./cli.ts";
 import { solo } from "./daemons.ts";
 import { DatabaseCluster, type Machine } from "./database-cluster.ts";
-import { untilReady } from "./test-node.ts";
+import { untilAllActive, untilReady } from "./test-node.ts";
 
 const canRun = process.getuid?.() === 0 && spawnSync("restic", ["version"]).status === 0;
 if (!canRun) process.stderr.write("SKIPPED: backups need root and restic\n");
@@ -158,7 +158,7 @@ test.skipIf(!canRun)(
     expect(await (await fetch(`http://${admin}/metrics`)).text()).toContain("revoada_backup_failed 1");
 
     await worker.up();
-    await untilReady(a, b, c, worker);
+    await untilAllActive(a, b, c, worker);
     rmSync(join(volume, "odd"), { recursive: true });
     await a.run("backup restore latest --claim data --replace");
     expect(shell(describeOddFiles, await volumeOf(a)), "lost write").toBe(files);

@@ -170,7 +170,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh("echo n | script -qec 'revoada compose down -v' /dev/null", 1)).toContain("Delete all data");
     await sh("revoada compose down; k delete configmap revoada-compose");
     expect(await sh("revoada compose up")).toContain("./data is not imported");
-    expect(await inside("cat /data/note"), "lost write").toBe("new\n");
+    expect(await inside("cat /data/note || true"), "lost write").toBe("new\n");
     await sh("revoada compose down -v --yes");
     expect(await sh("k get pvc -o name; cat data/note")).toBe("old\n");
   });

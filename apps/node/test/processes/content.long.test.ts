@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { Daemon, solo, workspace } from "./daemons.ts";
 import { Lan, whyNoNamespaces } from "./lan.ts";
-import { untilReady } from "./test-node.ts";
+import { untilAllActive, untilReady } from "./test-node.ts";
 import { eventually, until } from "./waiting.ts";
 
 const hasTools = ["skopeo", "umoci"].every((tool) => spawnSync(tool, ["--version"]).status === 0);
@@ -50,7 +50,7 @@ test("an image, a file and a large resource outlive the node that took them, and
   const last = start("last", ...joining, ...registry);
   const others = [start("second", ...joining), start("third", ...joining)];
   const nodes = [first, last, ...others];
-  await untilReady(...nodes);
+  await untilAllActive(...nodes);
   expect(others.flatMap(contentFiles)).toEqual([]);
 
   for (const node of [first, last]) await node.said(/serving the registry/);

@@ -106,7 +106,7 @@ test.skipIf(!canRun)(
     await kubectl("--kubeconfig old certificate approve anna");
     const certificate = await until(
       "a certificate",
-      async () => await kubectl("--kubeconfig old get csr anna -o jsonpath={.status.certificate}"),
+      async () => (await kubectl("--kubeconfig old get csr anna -o jsonpath={.status.certificate}")) || undefined,
     );
     writeFileSync(join(folder, "anna.crt"), atob(certificate));
     writeFileSync(join(folder, "old.crt"), await cli(nodes[0], "credential authority"));

@@ -10,7 +10,7 @@ import { Daemon as DaemonProcess } from "../../src/demo/process.ts";
 import { program } from "../program.ts";
 import type { Finished } from "./cli.ts";
 import { type Logs, readLog, watchLogs } from "./logs.ts";
-import { TestNode, untilReady } from "./test-node.ts";
+import { TestNode, untilAllActive, untilReady } from "./test-node.ts";
 import { until } from "./waiting.ts";
 
 /** Founds a cluster of one. */
@@ -103,10 +103,7 @@ export async function formedCluster(
   const founder = new Daemon(first, "--bootstrap", ...(await stableListen()), ...flags);
   await founder.until(({ consensus }) => consensus.quorum);
   const nodes = [founder, ...(await joinAll(others, join(first, "join-token"), ...flags))];
-  // A node that joins after the first three is ready as a standby, before it gets its role.
-  for (const node of nodes)
-    await node.until(({ members }) => members.filter(({ state }) => state === "active").length === count);
-  await untilReady(...nodes);
+  await untilAllActive(...nodes);
   return nodes;
 }
 

@@ -153,7 +153,9 @@ export class DatabaseCluster {
     };
     return eventually(ask).catch(async (cause: unknown) => {
       const { out } = await this.kubectl("describe", "pod", "db-0", "--request-timeout=5s");
-      throw new Error(`the database does not answer:\n${out}`, { cause });
+      // A database that has started on an empty volume lacks the table.
+      const what = String(cause).includes("does not exist") ? "lost write" : "the database does not answer";
+      throw new Error(`${what}:\n${out}`, { cause });
     });
   }
 }

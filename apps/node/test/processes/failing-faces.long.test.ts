@@ -7,8 +7,9 @@ import { Daemon } from "../../src/demo/process.ts";
 import { program } from "../program.ts";
 import { revoada } from "./cli.ts";
 import { solo, workspace } from "./daemons.ts";
+import { readLog, watchLogs } from "./logs.ts";
 
-/** Not a daemon of the harness, which fails a test for each defect in the log. */
+/** Not a daemon of the harness, which fails a test for each defect in the log: here the plugins have some. */
 function startDaemon(folder: string, name: string, ...flags: readonly string[]) {
   const directory = join(folder, name);
   const daemon = new Daemon(name, directory, { program, detached: false, environment: { NODE_PATH: folder } });
@@ -17,6 +18,7 @@ function startDaemon(folder: string, name: string, ...flags: readonly string[]) 
   const run = (...words: string[]) => revoada(...words, "--data-dir", directory);
   return {
     directory,
+    log: () => readLog(daemon.logFile),
     health: () => run("health"),
     async get(path: string): Promise<Response> {
       const { admin } = JSON.parse((await run("status", "-o", "json")).out) as { admin: string };
@@ -44,6 +46,7 @@ test("an API whose port is taken fails health on all nodes, but not /healthz, un
   await expect.poll(attic.health).toMatchObject({ code: 0 });
   const token = join(attic.directory, "join-token");
   const shed = startDaemon(folder, "shed", "--join", token, "--face", `kubernetes?listen=127.0.0.1:${port}`);
+  watchLogs(() => ({ attic: attic.log(), shed: shed.log() }));
   await expect
     .poll(shed.health)
     .toMatchObject(

@@ -127,7 +127,7 @@ describe.skipIf(!canRun)("small disks (needs root and kubectl)", () => {
     fill(disk);
     node = new Daemon(disk, ...flags);
     await node.said(/the disk is full/);
-    await untilSays("get pods", "kept");
+    await expect.poll(() => kubectl("get pods"), { message: "lost write" }).toContain("kept");
     expect((await new Daemon(disk).ended()).err).toContain("is in use by process");
     const create = async () => kubectl(`create configmap new-${randomBytes(4).toString("hex")} -n kube-system`);
     await fillUntil(disk, "new data is refused", async () => (await healthOf(node)).out);

@@ -42,7 +42,7 @@ const giteaStart = `
   httpd -f -p 3000 -h /www &
   wait $!`;
 
-/** The protocol of `visitor.ts`. A record is a row and a file, like an upload, and a row without its file is an error. */
+/** The protocol of `visitor.ts`. A record is a row and a file, like an upload, and a row without its file is left out. */
 const giteaPage = `
   trap '[ $? = 0 ] || printf "Status: 500 Internal Server Error\\r\\n\\r\\n"' EXIT
   [ "https://$HTTP_HOST" = "\${GITEA__server__ROOT_URL%/}" ] || { printf 'Status: 302 Found\\r\\n\\r\\n'; exit; }
@@ -52,8 +52,11 @@ const giteaPage = `
     psql -qc "insert into records values ($number)"
     answer="stored $number"
   else
-    numbers=$(psql -Atc 'select number from records order by 1')
-    for number in $numbers; do read -r content </data/records/$number; [ "$content" = $number ]; done
+    rows=$(psql -Atc 'select number from records order by 1')
+    numbers=
+    for number in $rows; do
+      if read -r content </data/records/$number && [ "$content" = $number ]; then numbers="$numbers $number"; fi
+    done
     answer='{"version": "'$VERSION'", "records": ['$(echo $numbers | tr ' ' ,)']}'
   fi
   printf 'Content-Type: text/plain\\r\\n\\r\\n%s\\n' "$answer"`;

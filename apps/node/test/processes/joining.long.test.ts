@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { revoada } from "./cli.ts";
-import { Daemon, joinAll, solo, stableListen, workspace } from "./daemons.ts";
-import { untilReady } from "./test-node.ts";
+import { Daemon, joinAll, solo, stableListen, workspace, expectWritten } from "./daemons.ts";
+import { untilAllActive } from "./test-node.ts";
 
 test("nodes that join with a token get roles and serve all resources, and one can leave", async () => {
   const folder = workspace();
@@ -19,14 +19,14 @@ test("nodes that join with a token get roles and serve all resources, and one ca
   const token = join(directory("a"), "join-token");
   const others = await joinAll(["b", "c", "d"].map(directory), token);
   const nodes = [founder, ...others];
-  await founder.until(({ members }) => members.filter(({ state }) => state === "active").length === 4);
-  await untilReady(...nodes);
+  await untilAllActive(...nodes);
   const { members, cluster } = await founder.status();
   expect(members.filter(({ role }) => role === "master")).toHaveLength(3);
   const worker = members.find(({ role }) => role === "worker");
 
   await founder.ask((node) => node.face.apply({ format: "yaml", body }));
   for (const node of nodes) {
+    await expectWritten(node, ["a"]);
     const found = await node.ask((client) => client.face.get({ kind: "ConfigMap", name: "a" }, { format: "json" }));
     expect(JSON.parse(Buffer.from(found.body).toString("utf8"))).toMatchObject({ data: { x: "y" } });
   }

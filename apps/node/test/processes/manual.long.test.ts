@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { Machine, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { expect, test, vi } from "vitest";
 import { program } from "../program.ts";
+import { deadlineMs } from "./waiting.ts";
 
 vi.setConfig({ maxConcurrency: 3 });
 
@@ -33,7 +34,7 @@ const programs = {
       *) eventually sh -c "revoada status --data-dir \${directory:-revoada-data} -o json | grep -q quorum";;
     esac`,
   eventually: `
-    for try in $(seq 150); do "$@" >last 2>&1 && exec cat last; sleep 0.2; done
+    for try in $(seq ${deadlineMs / 200}); do "$@" >last 2>&1 && exec cat last; sleep 0.2; done
     tail last daemon.log >&2; exit 1`,
   sudo: 'exec "$@"',
   apt: `shift; for package; do grep -qw "$package" ${app}/../../.ci/install; done`,

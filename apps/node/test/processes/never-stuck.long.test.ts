@@ -79,7 +79,10 @@ test("a cluster survives a quarantine and a switch to five voters, then fails wr
   expect(["RAFT_NO_QUORUM", "RAFT_OUTCOME_UNKNOWN"]).toContain(await codeOf(write(founder, "lost")));
   expect(performance.now() - askedMs).toBeLessThan(20_000);
   const stale = await founder.ask((node) => node.face.list({ kind: "ConfigMap" }, { consistency: "stale" }));
-  expect(stale.items.map(({ ref }) => ref.name)).toContain("degraded");
+  expect(
+    stale.items.map(({ ref }) => ref.name),
+    "lost write",
+  ).toContain("degraded");
   expect(stale.ageMs).toBeGreaterThan(0);
   const health = await ask("health");
   expect(health.code).toBe(5);

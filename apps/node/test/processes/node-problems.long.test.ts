@@ -132,7 +132,9 @@ describe.skipIf(obstacle !== undefined)("three nodes with small disks", () => {
   });
 
   test("pods that fill all three disks are evicted, and the space is freed", async () => {
-    const fill = (path: string) => `sleep 3; head -c 400000000 /dev/zero >${path}`;
+    // The disks are in memory. Writing all of it at once can stall a virtual machine for seconds, so most of it is only allocated.
+    const fill = (path: string) =>
+      `sleep 3; for part in $(seq 80); do fallocate -l 5M ${path}$part || break; done; head -c 20000000 /dev/zero >${path}`;
     await cluster.apply(
       pod("volume", "a", `${fill("/v/file")}; ${idle}`),
       pod("layer", "b", `${fill("/file")}; ${idle}`),

@@ -91,7 +91,10 @@ test("a client of the event stream misses nothing when the leader's machine dies
     () => running().length === 3 && running().every((one) => one.NodeID !== down.ID && one.JobVersion === 1),
   );
   await until("the other stream", () => undisturbed.find(({ Index }) => Index >= end));
-  expect(moved.filter(({ Index }) => Index <= end)).toEqual(undisturbed.filter(({ Index }) => Index <= end));
+  expect(
+    moved.filter(({ Index }) => Index <= end),
+    "lost write",
+  ).toEqual(undisturbed.filter(({ Index }) => Index <= end));
   expect(moved.map(({ Type }) => Type)).toContain("DeploymentPromotion");
   for (const allocation of running()) {
     const log = () => fetch(`${url}/v1/client/fs/logs/${allocation.ID}?task=t&type=stdout&plain=true`);

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Machine } from "@revoada/runtime-cri/unstable/testing";
-import { vi } from "vitest";
+import { eventually } from "./waiting.ts";
 
 export const pebblePrograms = ["lego", "pebble", "pebble-challtestsrv", "openssl", "curl"];
 
@@ -131,7 +131,7 @@ export class Pebble {
 
   #curl(...words: readonly string[]): Promise<string> {
     const run = () => this.#machine.run("curl", "-fsS", "--cacert", this.apiFile, ...words);
-    return vi.waitFor(run, { timeout: 60_000, interval: 200 });
+    return eventually(run);
   }
 
   #file(ending: string): string {

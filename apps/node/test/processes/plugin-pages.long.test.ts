@@ -8,7 +8,8 @@ import { topologyStrategyContract } from "@revoada/fabric/contract/topology-stra
 import { expect, test } from "vitest";
 import { program } from "../program.ts";
 import { workspace } from "./daemons.ts";
-import { judgeLogs, readLog } from "./logs.ts";
+import { readLog, watchLogs } from "./logs.ts";
+import { deadlineMs } from "./waiting.ts";
 
 /** The pages use fixed ports. The daemons end with the shell, which is the first process of the namespace. */
 const isolated = ["--map-root-user", "--net", "--pid", "--mount-proc", "--fork", "--kill-child"];
@@ -20,7 +21,7 @@ const prelude = `
   trap 'tail -n 20 daemon.log last >&2' ERR
   ip link set lo up
   eventually() {
-    local end=$((SECONDS + 60))
+    local end=$((SECONDS + ${deadlineMs / 1000}))
     until eval "$1" >last 2>&1; do [ $SECONDS -lt $end ] || return 1; sleep 0.1; done
   }
   revoada() {
@@ -48,12 +49,12 @@ function scriptOf(page: string): string {
 /** Types a page and then `checks`. Gives the output of each. */
 async function type(page: string, checks: string) {
   const folder = workspace();
+  watchLogs(() => ({ daemons: readLog(join(folder, "daemon.log")) }));
   const separator = "== the page has ended\n";
   writeFileSync(join(folder, "script"), `${prelude}\n${scriptOf(page)}printf '${separator}'\n${checks}`);
   const env = { PATH: process.env["PATH"], HOME: folder, NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] };
   const options = { cwd: folder, env, timeout: 180_000, killSignal: "SIGKILL" } as const;
   const { stdout } = await promisify(execFile)("unshare", [...isolated, "bash", "script"], options);
-  judgeLogs({ daemons: readLog(join(folder, "daemon.log")) }, false);
   const [typed, checked] = stdout.split(separator);
   return { folder, typed, checked };
 }

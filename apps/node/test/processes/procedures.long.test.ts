@@ -6,7 +6,7 @@ import { nodeDisk } from "@revoada/fabric/node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { solo } from "./daemons.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
-import { untilReady } from "./test-node.ts";
+import { untilAllActive, untilReady } from "./test-node.ts";
 import { eventually } from "./waiting.ts";
 
 /** Names the procedure in a failure, and prints how long it took. */
@@ -196,7 +196,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
       await cluster.run(`delete node ${name}`, 1);
       await a.run(`formation propose drain ${name}`, 1);
       await cluster.join(d, a);
-      await untilReady(a, b, c, d);
+      await untilAllActive(a, b, c, d);
     });
     await step("shifts", async () => {
       for (const verb of ["cordon", "drain", "quarantine"]) {
@@ -204,7 +204,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         if (verb !== "cordon") await b.until(({ state, role }) => state !== "demoting" && role !== "master");
         await cluster.expectDatabase("undisturbed");
         await a.run(`formation propose restore ${name}`);
-        await untilReady(a, b, c, d);
+        await untilAllActive(a, b, c, d);
       }
     });
     const ways = {
@@ -221,7 +221,7 @@ describe.skipIf(!canRunDatabase)("the database stays whole and the API reachable
         await b.run("reset");
         await cluster.join(b, a);
         await cluster.expectDatabase("restarted");
-        await untilReady(a, b, c, d);
+        await untilAllActive(a, b, c, d);
       });
     }
     // Last, because no singleton starts for up to two minutes after a restore that follows a restart.

@@ -13,31 +13,26 @@ export interface SharedCluster {
  * defect fails the suite.
  */
 export function sharesCluster({ start, logs, stop }: SharedCluster): void {
+  let hasStarted = false;
   let hasFailed = false;
 
-  async function fail(): Promise<void> {
-    if (hasFailed) return;
-    hasFailed = true;
-    keepLogs(await logs());
-  }
-
   beforeAll(async () => {
-    try {
-      await start();
-    } catch (error) {
-      await fail().catch((cause: unknown) => console.error("the logs cannot be read:", cause));
-      throw error;
-    }
+    await start();
+    hasStarted = true;
   });
 
   // `tools/count-reporter.ts` knows this note.
   beforeEach(({ skip }) => skip(hasFailed, "an earlier test has failed"));
 
-  afterEach(({ task }) => (task.result?.state === "fail" ? fail() : undefined));
+  afterEach(async ({ task }) => {
+    if (task.result?.state !== "fail" || hasFailed) return;
+    hasFailed = true;
+    keepLogs(await logs());
+  });
 
   afterAll(async () => {
     try {
-      judgeLogs(await logs(), false);
+      judgeLogs(await logs(), !hasStarted);
     } finally {
       await stop();
     }

@@ -53,7 +53,7 @@ describe.skipIf(!canRun)("units on three machines", () => {
     const host = fleet.daemons.find(({ name }) => name === lines("db")[0]) as Daemon;
     await host.stop();
     await until("the replacement", () => lines("db").length === 3);
-    expect(lines("db")).toEqual([host.name, "stop", expect.not.stringContaining(host.name)]);
+    expect(lines("db"), "two holders").toEqual([host.name, "stop", expect.not.stringContaining(host.name)]);
   });
 
   test("are disabled by the method that newer clients call", async () => {

@@ -81,3 +81,10 @@ export async function untilReady(
     await until(() => `${directory} to be ready: ${reason}`, wait);
   }
 }
+
+/** For a topology that has a role for every node. One that joins after the first three is ready as a standby, a moment before it gets its role. */
+export async function untilAllActive(...nodes: readonly TestNode[]): Promise<void> {
+  for (const node of nodes)
+    await node.until(({ members }) => members.filter(({ state }) => state === "active").length === nodes.length);
+  await untilReady(...nodes);
+}

@@ -5,7 +5,7 @@ import type { VolumeLine } from "@revoada/host/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { revoada, spawnRevoada } from "./cli.ts";
 import { canRunDatabase, DatabaseCluster, type Machine } from "./database-cluster.ts";
-import { untilReady } from "./test-node.ts";
+import { untilAllActive } from "./test-node.ts";
 
 const claim = (name: string) => ({
   apiVersion: "v1",
@@ -67,7 +67,7 @@ async function start() {
   await a.until(({ consensus }) => consensus.quorum);
   await Promise.all([cluster.join(b, a, "--name", "b"), cluster.join(c, a, "--name", "c")]);
   await w.up("--join", JSON.parse((await a.run("token create --role worker -o json")).out).token, "--name", "w");
-  await untilReady(a, b, c, w);
+  await untilAllActive(a, b, c, w);
   const apply = (...items: readonly object[]) => {
     writeFileSync(join(cluster.folder, "items.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
     return a.run(`apply -f ${cluster.folder}/items.json`);
@@ -146,7 +146,7 @@ test.skipIf(!canRunDatabase)("a volume stays in use through failed moves, then m
     tar.set("");
     expect((await move).err).toContain(victim === a ? "CONTROL_CLOSED" : "VOLUME_INTERRUPTED");
     await victim.up();
-    await untilReady(a, b, c, w);
+    await untilAllActive(a, b, c, w);
     await expectRestartOn(c);
   }
   expect((await c.run("volume move data --to w")).out).toMatch(/data moved from c to w.*\n.*logs moved from c to w/);
