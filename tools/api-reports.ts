@@ -5,7 +5,13 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Extractor, ExtractorConfig, ExtractorLogLevel, type ExtractorMessage } from "@microsoft/api-extractor";
+import {
+  CompilerState,
+  Extractor,
+  ExtractorConfig,
+  ExtractorLogLevel,
+  type ExtractorMessage,
+} from "@microsoft/api-extractor";
 import { publishedPackages, root, type WorkspacePackage } from "./workspace.ts";
 
 /** `.` becomes `fabric.api.md`, `./contract/face` becomes `fabric.contract-face.api.md`. */
@@ -36,13 +42,10 @@ function judge(message: ExtractorMessage, errors: string[]): void {
   message.handled = true;
 }
 
-/** Writes the report of one entry point to `folder` and returns what is wrong with its declarations. */
-function extract(workspacePackage: WorkspacePackage, entry: EntryPoint, folder: string): readonly string[] {
+function configOf(workspacePackage: WorkspacePackage, entry: EntryPoint, folder: string): ExtractorConfig {
   const packageFolder = join(root, workspacePackage.folder);
   const declarations = join(packageFolder, entry.declarations);
-  if (!existsSync(declarations))
-    return [`${workspacePackage.folder}: ${entry.declarations} is not built, run pnpm compile`];
-  const config = ExtractorConfig.prepare({
+  return ExtractorConfig.prepare({
     configObjectFullPath: join(packageFolder, "api-extractor.json"),
     packageJsonFullPath: join(packageFolder, "package.json"),
     configObject: {
@@ -83,12 +86,27 @@ function extract(workspacePackage: WorkspacePackage, entry: EntryPoint, folder: 
       },
     },
   });
+}
+
+/** Writes the reports of a package's entry points to `folder`, and returns what is wrong with their declarations. */
+function extract(
+  workspacePackage: WorkspacePackage,
+  entries: readonly EntryPoint[],
+  folder: string,
+): readonly string[] {
+  const unbuilt = entries.find(({ declarations }) => !existsSync(join(root, workspacePackage.folder, declarations)));
+  if (unbuilt !== undefined)
+    return [`${workspacePackage.folder}: ${unbuilt.declarations} is not built, run pnpm compile`];
+  const configs = entries.map((entry) => configOf(workspacePackage, entry, folder));
+  const additionalEntryPoints = configs.map(({ mainEntryPointFilePath }) => mainEntryPointFilePath);
   const errors: string[] = [];
-  Extractor.invoke(config, {
-    localBuild: true,
-    messageCallback: (message) => judge(message, errors),
-  });
-  return errors;
+  // Most of the time goes into reading and checking declarations, so all entry points share one program.
+  let compilerState: CompilerState | undefined;
+  for (const config of configs) {
+    compilerState ??= CompilerState.create(config, { additionalEntryPoints });
+    Extractor.invoke(config, { localBuild: true, compilerState, messageCallback: (message) => judge(message, errors) });
+  }
+  return [...new Set(errors)];
 }
 
 function readIfThere(path: string): string | undefined {
@@ -102,8 +120,8 @@ function checkPackage(workspacePackage: WorkspacePackage, rewrites: boolean): re
   const problems: string[] = [];
   try {
     const entries = entryPoints(workspacePackage);
+    problems.push(...extract(workspacePackage, entries, temporaryFolder));
     for (const entry of entries) {
-      problems.push(...extract(workspacePackage, entry, temporaryFolder));
       const fresh = readIfThere(join(temporaryFolder, entry.report));
       if (fresh === undefined || readIfThere(join(committedFolder, entry.report)) === fresh) continue;
       if (rewrites) {
