@@ -9,6 +9,13 @@ import { currentTypes } from "./released-types-reader.ts";
 import { brokenTypes, formatTypes, parseTypes } from "./released-types.ts";
 import { publishedPackages, root } from "./workspace.ts";
 
+/** One release lacked these fields and the next required them. Programs that construct these types were preferred to those that read them. */
+const exceptions = new Set(
+  ["Findings.deadVoters", "Findings.failingTasks", "HealthWatchOptions.failingTasks"].map(
+    (field) => `packages/formation/src/health-watch.ts#${field} was released as required, and programs read it`,
+  ),
+);
+
 const namesPath = join(root, "tools/released-exports.txt");
 const typesPath = join(root, "tools/released-types.txt");
 const released = parseExports(readFileSync(namesPath, "utf8"));
@@ -16,7 +23,7 @@ const current = currentExports(root, publishedPackages());
 const types = currentTypes(root, publishedPackages(), current);
 const problems = [
   ...removedExports(released, current),
-  ...brokenTypes(parseTypes(readFileSync(typesPath, "utf8")), types),
+  ...brokenTypes(parseTypes(readFileSync(typesPath, "utf8")), types).filter((problem) => !exceptions.has(problem)),
 ];
 for (const problem of problems) process.stderr.write(`${problem}\n`);
 if (problems.length === 0 && process.argv.includes("--write")) {

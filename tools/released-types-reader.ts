@@ -54,6 +54,17 @@ function readModule(file: string): Module {
 
 const bare = (member: string): string => member.replace(/\?$/, "");
 
+const emptiesByKeyword: Readonly<Record<string, readonly string[]>> = {
+  TSUndefinedKeyword: ["undefined"],
+  TSVoidKeyword: ["undefined"],
+  TSNullKeyword: ["null"],
+};
+
+function withEmpties(shape: Shape, added: readonly string[]): Shape {
+  const empties = [...new Set([...(shape.empties ?? []), ...added])].toSorted();
+  return empties.length === 0 ? shape : { ...shape, empties };
+}
+
 /** The fields of an object with a fixed value, which tell the variants of a union apart. */
 function tagOf({ members = {} }: Shape): string {
   const fixed = Object.entries(members).filter(
@@ -224,8 +235,11 @@ class Reader {
     });
     switch (name) {
       case "Readonly":
-      case "NonNullable":
         return first;
+      case "NonNullable": {
+        const { empties: _, ...present } = this.#open(first).empties === undefined ? first : this.#open(first);
+        return present;
+      }
       case "Partial":
         return mapped("?");
       case "Required":
@@ -250,7 +264,17 @@ class Reader {
     const [key, ...others] = this.#open(index).values ?? [];
     if (key === undefined || others.length > 0) return {};
     if (!key.startsWith('"')) return items?.[key === "number" ? 0 : Number(key)] ?? {};
-    return members[key.slice(1, -1)] ?? members[`${key.slice(1, -1)}?`] ?? {};
+    const optional = members[`${key.slice(1, -1)}?`];
+    return members[key.slice(1, -1)] ?? (optional === undefined ? {} : withEmpties(optional, ["undefined"]));
+  }
+
+  #alternatives(file: string, nodes: readonly Syntax[]): Shape {
+    const shapes = nodes.filter(({ type }) => !(type in emptiesByKeyword)).map((one) => this.#type(file, one));
+    const inner = shapes.length > 1 ? shapes.flatMap((one) => [one, this.#open(one)]) : [];
+    return withEmpties(this.#union(shapes), [
+      ...nodes.flatMap(({ type }) => emptiesByKeyword[type] ?? []),
+      ...inner.flatMap(({ empties = [] }) => empties),
+    ]);
   }
 
   #type(file: string, node: Syntax): Shape {
@@ -286,9 +310,10 @@ class Reader {
       case "TSIntersectionType":
         return this.#all(each(node.types));
       case "TSUnionType":
-        return this.#union(
-          each(node.types.filter(({ type }: Syntax) => !/^TS(Undefined|Null|Void)Keyword$/.test(type))),
-        );
+        return this.#alternatives(file, node.types);
+      case "TSUnknownKeyword":
+      case "TSAnyKeyword":
+        return { empties: ["null", "undefined"] };
       case "TSIndexedAccessType":
         return this.#indexed(this.#type(file, node.objectType), this.#type(file, node.indexType));
       case "TSTypeQuery":
@@ -297,7 +322,7 @@ class Reader {
       case "TSInterfaceHeritage":
         return this.#generic(file, (node.typeName ?? node.expression).name ?? "", each(node.typeArguments?.params));
       default:
-        return {};
+        return withEmpties({}, emptiesByKeyword[node?.type] ?? []);
     }
   }
 }

@@ -48,6 +48,13 @@ test.for([
   ['"timer">', '"timer" | "unused">', "Room(0).unused is new and required"],
   ["lit: number", "", "Report.lit was released and is gone"],
   ["ok: boolean", "ok: boolean; why: string", "Answer.why is new and required"],
+  ["name: string;", "name?: string;", "Lamp.name was released as required"],
+  ["lit: number", "lit?: number", "Report.lit was released as required"],
+  ["at: number", "at?: number", "Event.at was released as required"],
+  ["lit: number", "lit: number | null", "Report.lit may now be null"],
+  ["look(): Report", "look(): Report | undefined", "Room.look() may now be undefined"],
+  ["event: Event", "event: Event | undefined", "wire(0)(0) may now be undefined"],
+  ["interface Report { lit: number }", "type Report = { lit: number } | undefined", "Room.look() may now be undefined"],
   ["timeoutMs?:", "timeoutMs:", "wire requires 2 arguments"],
   ["abstract start(): void", "abstract start(): void; abstract stop(): void", "Base.abstract stop is new"],
 ] as const)("a change from %j to %j is reported", ([from, to, problem]) => {
@@ -55,7 +62,12 @@ test.for([
 });
 
 test.for([
-  ["name: string;", "name?: string; watts?: number;"],
+  ["name: string;", "name: string; watts?: number;"],
+  ["afterMs: number", "afterMs?: number | undefined"],
+  ["ok: boolean", "ok?: boolean"],
+  [' | "blue"', ' | "blue" | undefined'],
+  ["timeoutMs?: number", "timeoutMs?: number | null"],
+  ["number): void }", "number): number | undefined }"],
   ['"blue"', '"blue" | "green"'],
   ["level: number", "level: number, ms?: number"],
   ["lit: number", "lit: number; dark: number"],

@@ -14,6 +14,8 @@ export interface Shape {
   readonly items?: readonly Shape[];
   /** The objects of a union, by their tags, or else by their positions. */
   readonly variants?: Readonly<Record<string, Shape>>;
+  /** Which of `undefined` and `null` it allows. */
+  readonly empties?: readonly string[];
   readonly isClass?: boolean;
   readonly isConstant?: boolean;
 }
@@ -42,6 +44,10 @@ function baseOf(value: string): string {
   return /^("|\d|true$|false$)/.test(value) ? typeof JSON.parse(value) : value;
 }
 
+function emptiesOf({ ref, empties = [] }: Shape, types: Types): readonly string[] {
+  return ref === undefined ? empties : [...empties, ...emptiesOf(types.get(ref) ?? {}, types)];
+}
+
 function membersOf({
   members = {},
 }: Shape): ReadonlyMap<string, { readonly shape: Shape; readonly isOptional: boolean }> {
@@ -67,7 +73,15 @@ class Comparison {
     this.#exported = new Set(entries.flatMap(([, { members = {} }]) => Object.values(members).map(({ ref }) => ref)));
   }
 
-  compare(old: Shape, now: Shape, place: Place): void {
+  compare(old: Shape, now: Shape, place: Place, wasOptional = false): void {
+    const allowed = [...emptiesOf(old, this.#released), ...(wasOptional ? ["undefined"] : [])];
+    for (const empty of place.isInput ? [] : emptiesOf(now, this.#current))
+      if (!allowed.includes(empty))
+        this.problems.add(`${place.path} may now be ${empty}, which programs do not expect`);
+    this.#shapes(old, now, place);
+  }
+
+  #shapes(old: Shape, now: Shape, place: Place): void {
     if ((old.ref === undefined) === (now.ref === undefined) && old.items?.length === now.items?.length)
       for (const [index, item] of (old.items ?? []).entries()) this.compare(item, now.items?.[index] ?? {}, place);
     if ((old.ref ?? now.ref) !== undefined) return this.#follow(old, now, place);
@@ -91,7 +105,7 @@ class Comparison {
     const isMade = isInput && before.isClass !== true;
     const mayAskLess = isMade && old.ref !== now.ref && this.#current.has(old.ref ?? "");
     const place = { path: now.ref ?? path, isInput: isMade, mayAskLess };
-    this.compare(before, after, place);
+    this.#shapes(before, after, place);
     // Only an exported class can be constructed.
     if (before.isClass === true && this.#exported.has(old.ref)) this.#calls(before, after, place);
   }
@@ -109,9 +123,12 @@ class Comparison {
   #members(old: Shape, now: Shape, { path, isInput, mayAskLess = false }: Place): void {
     const before = membersOf(old);
     const after = membersOf(now);
-    for (const [name, { shape }] of before) {
+    for (const [name, { shape, isOptional }] of before) {
       const kept = after.get(name) ?? after.get(name.replace("abstract ", ""));
-      if (kept !== undefined) this.compare(shape, kept.shape, { path: `${path}.${name}`, isInput, mayAskLess });
+      if (kept?.isOptional === true && !isOptional && !isInput)
+        this.problems.add(`${path}.${name} was released as required, and programs read it`);
+      if (kept !== undefined)
+        this.compare(shape, kept.shape, { path: `${path}.${name}`, isInput, mayAskLess }, isOptional);
       else if (!mayAskLess) this.problems.add(`${path}.${name} was released and is gone: deprecate it instead`);
     }
     for (const [name, { isOptional }] of after) {
@@ -135,7 +152,12 @@ class Comparison {
       if (after.parameters.length < before.parameters.length && now.calls !== undefined && after.hasRest !== true)
         this.problems.add(`${path} has lost a parameter that was released`);
       for (const [place, parameter] of before.parameters.entries())
-        this.compare(parameter, after.parameters[place] ?? {}, { path: `${path}(${place})`, isInput: !isInput });
+        this.compare(
+          parameter,
+          after.parameters[place] ?? {},
+          { path: `${path}(${place})`, isInput: !isInput },
+          place >= before.required,
+        );
       this.compare(before.result, after.result, { path: `${path}()`, isInput });
     }
   }
