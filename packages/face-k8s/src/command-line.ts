@@ -25,14 +25,14 @@ export function faceKinds(context: FaceKindsContext): FaceKinds {
     kinds: builtinKinds.map(listed),
     definedKinds: async () => (await defined()).map(listed),
     review: async (document) => review(document, [...builtinKinds, ...(await defined())], namespaceOf, context.read),
-    async complete(document, current) {
+    async complete(document, current, options) {
       if (typeof at(document.value, "apiVersion") !== "string") return undefined;
       const { kind, isExact } = kindOf(document, builtinKinds) ?? kindOf(document, await defined()) ?? {};
       // Nothing says how to convert a custom resource from a version that its definition lacks.
       if (kind === undefined || !kind.verbs.includes("update") || (kind.custom !== undefined && !isExact))
         return undefined;
       manifests ??= import("./write/manifests.ts").then(({ Manifests }) => new Manifests(context));
-      return (await manifests).complete(kind, document, current);
+      return (await manifests).complete(kind, document, current, options?.isConditional ?? true);
     },
   };
 }

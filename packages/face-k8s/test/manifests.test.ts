@@ -6,10 +6,12 @@ import { faceKinds } from "../src/command-line.ts";
 import { lastApplied } from "../src/patch/apply/apply.ts";
 
 /** What `revoada apply` stores for a manifest. It is `stored` itself if nothing changes. */
-async function applied(manifest: KubeObject, stored?: KubeObject): Promise<KubeObject> {
+async function applied(manifest: KubeObject, stored?: KubeObject, isConditional = true): Promise<KubeObject> {
   const document = (value: KubeObject): ResourceDocument => ({ ref: refOf(typed(value)), value: value as PlainValue });
   const kinds = faceKinds({ documents: [document(manifest)], read: async () => [] });
-  const completed = await kinds.complete?.(document(manifest), async () => stored && document(stored));
+  const completed = await kinds.complete?.(document(manifest), async () => stored && document(stored), {
+    isConditional,
+  });
   return completed?.value as KubeObject;
 }
 
@@ -115,4 +117,43 @@ test("an object that is too large for a record is replaced, and a damaged record
     const stored = { ...large, metadata: { ...large.metadata, annotations: { [lastApplied]: record } } };
     expect((await applied(settings({ b: "2" }), stored))["data"]).toEqual({ b: "2" });
   }
+});
+
+test("an exported object with the stored uid loses the claim, the finalizer and the node that it no longer states", async () => {
+  const spec = { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"], hostPath: { path: "/srv/web" } };
+  const free = await applied(manifestOf("v1", "PersistentVolume", { spec }));
+  const claimRef = { namespace: "shop", name: "web", uid: "gone" };
+  const released = { ...free, spec: { ...mapAt(free, "spec"), claimRef }, status: { phase: "Released" } };
+  const volume = await applied(free, released);
+  expect(at(volume, "spec", "claimRef")).toBeUndefined();
+  expect(volume["status"]).toEqual(released.status);
+
+  const created = await applied(claim());
+  for (const terminating of [{}, { deletionTimestamp: "2026-01-01T00:00:00Z" }]) {
+    const exported = { ...created, metadata: { ...created.metadata, ...terminating } };
+    const annotations = { ...created.metadata.annotations, "volume.kubernetes.io/selected-node": "a" };
+    const stored = { ...exported, metadata: { ...exported.metadata, annotations, finalizers: ["example.com/hold"] } };
+    expect((await applied(exported, stored)).metadata).toEqual(exported.metadata);
+    expect(await applied(copy(stored), stored)).toBe(stored);
+  }
+});
+
+test("a write without a condition leaves the uid and the status to the controllers, where they restore them", async () => {
+  const stored = await applied(deployment());
+  Object.assign(stored, { spec: { ...mapAt(stored, "spec"), replicas: 5 }, status: { replicas: 5 } });
+  const next = await applied(deployment({ image: "web:2" }), stored, false);
+  expect([next.metadata.uid, next["status"], at(next, "spec", "replicas")]).toEqual([undefined, undefined, 5]);
+  const larger = claim({ resources: { requests: { storage: "2Gi" } } });
+  expect((await applied(larger, await applied(claim()), false)).metadata.uid).toBeUndefined();
+  const open = await applied(service({}));
+  expect((await applied(service({ type: "NodePort" }), open, false)).metadata.uid).toBe(open.metadata.uid);
+});
+
+test("the record gives way if it would make the object too large with what others have added", async () => {
+  const settings = (data: Json): KubeObject => manifestOf("v1", "ConfigMap", { data });
+  const stored = await applied(settings({ a: "1" }));
+  mapAt(stored, "data")["theirs"] = "x".repeat(700_000);
+  const next = await applied(settings({ a: "x".repeat(200_000) }), stored);
+  expect(Object.keys(mapAt(next, "data"))).toEqual(["a", "theirs"]);
+  expect(next.metadata.annotations).toBeUndefined();
 });

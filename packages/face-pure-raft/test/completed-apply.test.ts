@@ -1,23 +1,32 @@
 import { type Face, type FaceKinds, InvalidValueError, type ObjectValue } from "@revoada/fabric";
 import { defaultFormats } from "@revoada/format";
 import { expect, test } from "vitest";
-import { applyCompleted } from "../src/client.ts";
-import { codeOf, machine, machines, startedFace, textOf } from "./support/fixtures.ts";
+import { applyCompleted, type CompletedApply } from "../src/client.ts";
+import { bytesOf, codeOf, machine, machines, startedFace, textOf } from "./support/fixtures.ts";
+
+type Store = Parameters<typeof applyCompleted>[0];
+
+function storeOf(face: Face): Store {
+  return { get: face.get.bind(face), apply: face.apply.bind(face), delete: face.delete.bind(face) };
+}
+
+function inputOf(names: readonly string[], complete: NonNullable<FaceKinds["complete"]>): CompletedApply {
+  const formats = defaultFormats();
+  const documents = names.flatMap((name) => formats.get("yaml").decode(machines(name).body, "test"));
+  return { format: "yaml", documents, formats, facesOf: () => [{ kinds: [], complete }] };
+}
 
 /** Applies the machines with a face that adds the stored object as their status, unless it has one. */
-function apply(store: Pick<Face, "apply" | "get">, names: readonly string[], afterRead?: () => Promise<unknown>) {
-  const kinds: FaceKinds = {
-    kinds: [],
-    async complete({ ref, value }, current) {
+function apply(store: Store, names: readonly string[], afterRead?: () => Promise<unknown>) {
+  return applyCompleted(
+    store,
+    inputOf(names, async ({ ref, value }, current) => {
       const stored = await current(ref);
       await afterRead?.();
       if (stored !== undefined && "status" in (stored.value as ObjectValue)) return stored;
       return { ref, value: { ...(value as ObjectValue), status: stored?.value ?? "new" } };
-    },
-  };
-  const formats = defaultFormats();
-  const documents = formats.get("yaml").decode(machines(...names).body, "test");
-  return applyCompleted(store, { format: "yaml", documents, formats, facesOf: () => [kinds] });
+    }),
+  );
 }
 
 test("a write between the read and the apply is not lost", async () => {
@@ -27,11 +36,30 @@ test("a write between the read and the apply is not lost", async () => {
   expect(textOf((await face.get({ kind: "Machine", name: "a" })).body)).toContain("77");
 });
 
-test("an apply that always comes too late fails, and writes nothing", async () => {
+test("a batch in which something changes during every attempt is written in the end, and only what has changed is computed again", async () => {
   const { face } = await startedFace();
+  const calls: string[] = [];
+  const pausesMs: number[] = [];
+  const clock: CompletedApply["clock"] = {
+    monotonicMs: () => pausesMs.length * 1_000,
+    schedule(delayMs, callback) {
+      pausesMs.push(delayMs);
+      queueMicrotask(callback);
+      return () => {};
+    },
+  };
   let rack = 0;
-  expect(await codeOf(apply(face, ["a"], () => face.apply(machine("a", ++rack))))).toBe("FACE_CONFLICT");
-  expect(textOf((await face.get({ kind: "Machine", name: "a" })).body)).not.toContain("status");
+  const complete: FaceKinds["complete"] = async ({ ref, value }, current, options) => {
+    await current(ref);
+    calls.push(options?.isConditional === true ? ref.name : `last ${ref.name}`);
+    if (ref.name === "busy") await face.apply(machine("busy", ++rack));
+    return { ref, value: { ...(value as ObjectValue), status: "done" } };
+  };
+  const applied = await applyCompleted(face, { ...inputOf(["busy", "quiet"], complete), clock });
+  expect(calls.toSorted()).toEqual([...Array<string>(5).fill("busy"), "last busy", "last quiet", "quiet"]);
+  expect(new Set(applied.map(({ revision }) => revision)).size).toBe(1);
+  expect(new Set(pausesMs).size).toBe(5);
+  expect(textOf((await face.get({ kind: "Machine", name: "busy" })).body)).toContain("done");
 });
 
 test("unchanged resources keep their places in the result, and may not be repeated", async () => {
@@ -42,14 +70,71 @@ test("unchanged resources keep their places in the result, and may not be repeat
   expect(await codeOf(apply(face, ["b", "b"]))).toBe("FACE_DUPLICATE_RESOURCE");
 });
 
-test("a node of an earlier release, which knows no ifRevisions, still applies", async () => {
-  const { face } = await startedFace();
-  const earlier: Pick<Face, "apply" | "get"> = {
-    get: (...input) => face.get(...input),
+/** A node that knows no `ifRevisions`. */
+function earlierRelease(face: Face): Store {
+  return {
+    ...storeOf(face),
     apply: async (input) => {
       if (input.ifRevisions) throw new InvalidValueError("apply.ifRevisions", [], "no such field (known: body)");
       return face.apply(input);
     },
   };
-  expect(await apply(earlier, ["a"])).toMatchObject([{ outcome: "created" }]);
+}
+
+test("a node of an earlier release gets the documents as they were written, without what was read", async () => {
+  const { face } = await startedFace();
+  await apply(face, ["same"]);
+  await face.apply(machine("a", 77));
+  expect(await apply(earlierRelease(face), ["a", "same"])).toMatchObject([
+    { outcome: "updated" },
+    { outcome: "unchanged" },
+  ]);
+  expect(textOf((await face.get({ kind: "Machine", name: "a" })).body)).not.toMatch(/77|status/);
+});
+
+const stray = { kind: "Machine", namespace: "shop", name: "a" };
+const strayBody = (rack: number): Uint8Array => bytesOf(`kind: Machine\nnamespace: shop\nname: a\nrack: ${rack}\n`);
+
+/** Applies a machine that names a namespace, with a face that keeps it without one. */
+function applyStray(store: Store, rack: number, terms: Partial<CompletedApply> = {}) {
+  const [own] = defaultFormats().get("yaml").decode(machine("a", rack).body, "test");
+  const input = inputOf([], async (_, current) => current(own!.ref).then(() => own));
+  return applyCompleted(store, {
+    ...input,
+    ...terms,
+    documents: input.formats.get("yaml").decode(strayBody(rack), "test"),
+  });
+}
+
+async function racksOf(face: Face): Promise<readonly string[]> {
+  const { items } = await face.list({ kind: "Machine" });
+  return items.map(({ ref, body }) => `${ref.namespace ?? "own"} ${/\d+/.exec(textOf(body))?.[0]}`).toSorted();
+}
+
+test("a copy at the place that the manifest names is updated in the same transaction, and then removed", async () => {
+  const { face } = await startedFace();
+  await face.apply({ format: "yaml", body: strayBody(1) });
+  await expect(applyStray({ ...storeOf(face), delete: () => Promise.reject(new Error("cut")) }, 2)).rejects.toThrow(
+    "cut",
+  );
+  expect(await racksOf(face)).toEqual(["own 2", "shop 2"]);
+  expect(await applyStray(face, 2)).toMatchObject([{ ref: { name: "a" }, outcome: "updated" }]);
+  expect(await racksOf(face)).toEqual(["own 2"]);
+});
+
+test("a caller's revision may be that of the stray copy", async () => {
+  const { face } = await startedFace();
+  const [first] = await face.apply({ format: "yaml", body: strayBody(1) });
+  await face.apply({ format: "yaml", body: strayBody(2) });
+  expect(await codeOf(applyStray(face, 3, { ifRevision: first!.revision }))).toBe("FACE_CONFLICT");
+  await applyStray(face, 3, { ifRevision: (await face.get(stray)).revision });
+  expect(await racksOf(face)).toEqual(["own 3"]);
+});
+
+test("a node of an earlier release leaves no outdated copy either", async () => {
+  const { face } = await startedFace();
+  await face.apply(machine("a", 1));
+  await face.apply({ format: "yaml", body: strayBody(1) });
+  await applyStray(earlierRelease(face), 2);
+  expect(await racksOf(face)).toEqual(["own 2"]);
 });

@@ -47,11 +47,13 @@ export interface FaceKinds {
    * What to store for a manifest: the object as the face's own API would leave it. Undefined to store the manifest as it is.
    *
    * `current` reads the object that is to be replaced. Resolving with its result means that nothing changes. If another writer changes that
-   * object first, this is called again.
+   * object first, this is called again. If they keep changing it, a last call has `isConditional: false`: its result replaces whatever
+   * is stored by then, so it should leave out what a controller can restore.
    */
   complete?(
     document: ResourceDocument,
     current: (ref: ResourceRef) => Promise<ResourceDocument | undefined>,
+    options?: { readonly isConditional: boolean },
   ): Promise<ResourceDocument | undefined>;
 }
 

@@ -23,6 +23,8 @@ import { generationOf, initialize, keepSystemFields } from "./system-fields.ts";
 const maxAnnotationBytes = 256 * 1024;
 /** Records double the size of objects. Those of a larger apply might not fit into its transaction. */
 const maxRecordedBytes = 1024 * 1024;
+/** The catalog's limit for a value, less room for encryption and for what controllers add. */
+const maxObjectBytes = 1024 * 1024 - 16 * 1024;
 
 /** A manifest as it was written, and with its defaults. */
 interface Manifest {
@@ -88,8 +90,7 @@ function isValid(kind: Kind, object: KubeObject, previous: KubeObject): boolean 
 /** The manifest with what others have added to `previous`; undefined if there is no record to tell what that is. */
 function merged(kind: Kind, { stated, object }: Manifest, previous: KubeObject): KubeObject | undefined {
   const record = recordOf(previous);
-  // An exported object states all of its fields.
-  if (record?.apiVersion !== object.apiVersion || stated.metadata.uid !== undefined) return undefined;
+  if (record?.apiVersion !== object.apiVersion) return undefined;
   const last = shaped(kind, record);
   if (last === undefined) return undefined;
   // The labels that an object has taken from its template stay when it gets some of its own.
@@ -112,7 +113,17 @@ function asUpdate(kind: Kind, object: KubeObject, previous: KubeObject): KubeObj
   return normalized(kind, next);
 }
 
+/** An exported object states all of its fields, so one that it lacks was removed on purpose. Only the status and the system's metadata stay. */
+function replaced(kind: Kind, object: KubeObject, previous: KubeObject): KubeObject {
+  const next = copy(restrictToSubresource(kind, "", copy(object), previous));
+  keepSystemFields(next, previous);
+  // The API changes the finalizers of a Namespace only through a subresource.
+  if (kind.type !== "core.v1.Namespace") behaviourOf(kind).prepareUpdate?.(next, previous);
+  return normalized(kind, next);
+}
+
 function updated(kind: Kind, manifest: Manifest, previous: KubeObject): KubeObject {
+  if (manifest.stated.metadata.uid !== undefined) return replaced(kind, manifest.object, previous);
   const kept = merged(kind, manifest, previous);
   const next = kept && asUpdate(kind, kept, previous);
   // The fields of others may contradict the new manifest, which has been reviewed without them.
@@ -125,6 +136,18 @@ function updated(kind: Kind, manifest: Manifest, previous: KubeObject): KubeObje
 /** A pod that admission has refused is tried again by the next apply. */
 function hasNeverRun(pod: KubeObject): boolean {
   return textAt(pod, "status", "phase") === "Failed" && at(pod, "status", "startTime") === undefined;
+}
+
+/**
+ * The form of `next` for a write without a condition. The controllers give an object without a uid the identity, status and binding of
+ * the version that it has overwritten, so a count or a binding that is newer than the read is not set back.
+ */
+function forAdoption(kind: Kind, next: KubeObject, manifest: () => KubeObject): KubeObject {
+  if (/^core\.v1\.(Pod|PersistentVolume|PersistentVolumeClaim)$/.test(kind.type)) return manifest();
+  if (kind.custom !== undefined || !["apps", "batch"].includes(kind.group)) return next;
+  const { status: _status, ...rest } = next;
+  const { uid: _uid, ...metadata } = next.metadata;
+  return { ...rest, metadata };
 }
 
 /** Completes the manifests of one apply. */
@@ -144,6 +167,7 @@ export class Manifests {
     kind: Kind,
     { ref: given, value }: ResourceDocument,
     current: (ref: ResourceRef) => Promise<ResourceDocument | undefined>,
+    isConditional: boolean,
   ): Promise<ResourceDocument | undefined> {
     // An early release has stored it without a namespace, and `revoada apply` leaves it there.
     if (kind.isNamespaced && given.namespace === undefined) return undefined;
@@ -155,7 +179,10 @@ export class Manifests {
     const stored = await current(ref);
     const next = await this.#next(kind, { stated, object }, stored?.value as KubeObject | undefined);
     if (next === stored?.value) return stored;
-    return next && { ref, value: inStoredVersion(copy(next)) as PlainValue };
+    if (next === undefined) return undefined;
+    const isAdopted = !isConditional && stored !== undefined && stated.metadata.uid === undefined;
+    const result = isAdopted ? forAdoption(kind, next, () => this.#recorded(object, stated)) : next;
+    return { ref, value: inStoredVersion(copy(result)) as PlainValue };
   }
 
   /** Resolves with `stored` itself if nothing changes. */
@@ -210,7 +237,8 @@ export class Manifests {
         .flat()
         .join(""),
     );
-    if (bytes > maxAnnotationBytes) setAnnotation(next, lastApplied, undefined);
+    if (bytes > maxAnnotationBytes || Buffer.byteLength(stringifyJson(next)) > maxObjectBytes)
+      setAnnotation(next, lastApplied, undefined);
     return next;
   }
 

@@ -1,4 +1,5 @@
 import {
+  type Clock,
   FabricError,
   type FaceKinds,
   type FacePlugin,
@@ -17,6 +18,7 @@ export function applyManifests(
   faces: readonly FacePlugin[],
   formats: FormatRegistry,
   logger: Logger,
+  clock: Clock,
 ): ClusterLayers["apply"] {
   const loaders = faces.flatMap(({ kinds }) => kinds ?? []);
   if (loaders.length === 0) return undefined;
@@ -52,6 +54,6 @@ export function applyManifests(
       }
     }
     const original = documents.some(needsNamespace) ? {} : { body };
-    return applyCompleted(store, { ...input, ...original, documents: placed, formats, facesOf }, options);
+    return applyCompleted(store, { ...input, ...original, documents: placed, formats, facesOf, clock }, options);
   };
 }

@@ -68,7 +68,7 @@ export function memberLayers(options: LayerOptions): ClusterLayers {
     formats: layers.formats,
     ...encryptedFace(native, encryption),
     remoteFace,
-    apply: applyManifests(services.plugins, layers.formats, logger),
+    apply: applyManifests(services.plugins, layers.formats, logger, clock),
     ...(config.policies === undefined ? {} : { policies: config.policies }),
     duties: [
       controllersDuty(config.history, archiveOf(config)),
