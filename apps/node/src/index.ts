@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { applyManifests, type ApplyManifestsOptions } from "./apply-manifests.ts";
 export { connectNode, type NodeClient } from "./client.ts";
 export { type ConfigSources, loadConfig } from "./config/config.ts";
 export type { NodeConfig } from "./config/node-config.ts";

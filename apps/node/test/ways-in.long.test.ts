@@ -1,5 +1,6 @@
 import { execFile, spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -7,6 +8,7 @@ import { Cluster, prescribedSolo, processes, solo, workloads } from "@revoada/cl
 import { builtinKinds } from "@revoada/face-k8s/kinds";
 import { defaultFormats } from "@revoada/format";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { applyManifests, connectNode } from "../src/index.ts";
 import { revoada } from "./processes/cli.ts";
 
 interface Kube {
@@ -15,6 +17,7 @@ interface Kube {
   readonly metadata: { readonly name: string; readonly uid?: string; readonly labels?: Record<string, string> };
   readonly spec?: Record<string, unknown>;
   readonly data?: Record<string, string>;
+  readonly stringData?: Record<string, string>;
 }
 
 /** Each is also the namespace and the name of its objects. */
@@ -89,6 +92,85 @@ test("revoada apply completes objects on a node that does not serve Kubernetes, 
   });
   expect(await command(dataDir, "apply", "-f", file)).not.toMatch(/created|updated/);
   expect((await command(dataDir, "delete", "-f", file)).match(/deleted/g)).toHaveLength(6);
+});
+
+describe("on a node that does not serve Kubernetes", () => {
+  let dataDir: string;
+  let node: Awaited<ReturnType<typeof connectNode>>;
+  const bodyOf = (...items: readonly object[]) => ({ format: "json", body: readFileSync(fileOf(items)) }) as const;
+  const secret = (name: string, text: string): object => ({
+    ...{ apiVersion: "v1", kind: "Secret" },
+    ...{ metadata: { name }, stringData: { text } },
+  });
+  const stored = async (kind: string, name: string): Promise<Kube> =>
+    JSON.parse(await command(dataDir, "get", kind, name, "-o", "json")) as Kube;
+
+  beforeAll(async () => {
+    const cluster = await oneNode().facePureRaft("raw").start();
+    ({ dataDir } = cluster.nodes[0]!.status());
+    node = await connectNode(dataDir);
+    return async () => {
+      await node[Symbol.asyncDispose]();
+      await cluster[Symbol.asyncDispose]();
+    };
+  }, 60_000);
+
+  test("no copy of a binding that release 0.5 has stored in a namespace survives an edit or a deletion", async () => {
+    const group = "rbac.authorization.k8s.io";
+    const binding = (...users: readonly string[]): object => ({
+      ...{ apiVersion: `${group}/v1`, kind: "ClusterRoleBinding", metadata: { name: "admins", namespace: "shop" } },
+      roleRef: { apiGroup: group, kind: "ClusterRole", name: "cluster-admin" },
+      subjects: users.map((name) => ({ apiGroup: group, kind: "User", name })),
+    });
+    const copies = async (): Promise<readonly string[]> =>
+      (await node.face.list({ group, kind: "ClusterRoleBinding" })).items.map(({ body }) =>
+        Buffer.from(body).toString(),
+      );
+    await node.face.apply(bodyOf(binding("anna", "bruno")));
+    const file = fileOf([binding("anna")]);
+    expect(await command(dataDir, "apply", "-f", file)).toContain("updated");
+    expect(await copies()).toEqual([expect.not.stringContaining("bruno")]);
+    await node.face.apply(bodyOf(binding("anna", "bruno")));
+    expect((await command(dataDir, "delete", "-f", file)).match(/deleted/g)).toHaveLength(2);
+    expect(await copies()).toEqual([]);
+    await expect(command(dataDir, "delete", "-f", file)).rejects.toThrow("admins");
+  });
+
+  test("Secrets that fit only as text are stored as text, and the rest of their transaction is completed", async () => {
+    // Large values are compressed, so the text has to be noise.
+    const noise = createHash("shake256", { outputLength: 1_048_000 }).digest();
+    const text = Buffer.from(noise.map((byte) => byte % 128)).toString();
+    const file = fileOf([secret("large", text), secret("small", "sesame")]);
+    await command(dataDir, "apply", "-f", file);
+    expect((await stored("secret", "large")).stringData?.["text"]?.length).toBe(text.length);
+    expect((await stored("secret", "small")).data).toEqual({ text: btoa("sesame") });
+    expect(await command(dataDir, "apply", "-f", file)).not.toMatch(/created|updated/);
+    const many = Array.from({ length: 12 }, (_, index) => secret(`part-${index}`, text.slice(0, 300_000)));
+    expect((await command(dataDir, "apply", "-f", fileOf(many))).match(/created/g)).toHaveLength(12);
+  });
+
+  test("a client applies as the command does", async () => {
+    await command(dataDir, "apply", "-f", fileOf([secret("word", "one")]));
+    const { uid } = (await stored("secret", "word")).metadata;
+    const warnings: string[] = [];
+    await applyManifests(node, bodyOf({ ...secret("word", "two"), colour: "red" }), {
+      onWarning: (warning) => warnings.push(warning),
+    });
+    expect(await stored("secret", "word")).toMatchObject({ metadata: { uid }, data: { text: btoa("two") } });
+    expect(warnings).toEqual([expect.stringContaining("colour")]);
+    await expect(applyManifests(node, bodyOf({ ...secret("word", "two"), type: 7 }))).rejects.toMatchObject({
+      code: "FORMAT_INVALID",
+    });
+  });
+
+  test("the manifests of the demonstration pass, and a second apply changes nothing", async () => {
+    const directory = join(import.meta.dirname, "../src/demo/manifests");
+    for (const outcome of ["created", "unchanged"])
+      for (const file of readdirSync(directory).toSorted()) {
+        const applied = await applyManifests(node, { format: "yaml", body: readFileSync(join(directory, file)) });
+        expect(new Set(applied.map((one) => one.outcome))).toEqual(new Set([outcome]));
+      }
+  });
 });
 
 const hasKubectl = spawnSync("kubectl", ["version", "--client"]).status === 0;

@@ -2,6 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ResourceRef } from "@revoada/fabric";
 import { formatResourceRef } from "@revoada/fabric/objects";
+import { applyManifests as applyBody } from "../apply-manifests.ts";
 import type { Daemon } from "./process.ts";
 import { until } from "./waiting.ts";
 
@@ -16,7 +17,7 @@ export async function applyManifests(daemon: Daemon, spared = "none"): Promise<r
     const body = Buffer.from((await readFile(join(manifestDirectory, file), "utf8")).replace("spared-node", spared));
     // An apply is idempotent, so it is safe to repeat after a leader change.
     const applied = await until(`${file} to be applied`, withinMs, () =>
-      daemon.ask((client) => client.face.apply({ format: "yaml", body, source: file })),
+      daemon.ask((client) => applyBody(client, { format: "yaml", body, source: file })),
     );
     refs.push(...applied.map(({ ref }) => ref));
   }

@@ -1,19 +1,19 @@
 import { catalogLimits } from "@revoada/catalog";
 import { maxLargeValueBytes, mayBeLarge } from "@revoada/content-p2p/large-values";
-import type { AppliedResource, ObjectValue, ResourceDocument, ResourceRef } from "@revoada/fabric";
+import type { AppliedResource, ObjectValue, ResourceDocument } from "@revoada/fabric";
 import { formatResourceRef, resourceKey } from "@revoada/fabric/objects";
 import { applyCompleted, type CompletedApply } from "@revoada/face-pure-raft/client";
-import { defaultFormats, encodeStored, inNamespace } from "@revoada/format";
+import { defaultFormats, encodeStored } from "@revoada/format";
+import { withNamespaces } from "../../apply-manifests.ts";
 import type { NodeClient } from "../../client.ts";
 import { CliUsageError, CliValueError } from "../../errors.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import type { Manifest } from "../file-formats.ts";
-import { firstKind } from "../kinds.ts";
 import { manifestFlags, readManifests, withNames } from "../manifests.ts";
 import { oneLine, renderTable, type Style } from "../output.ts";
 import { pluginsOf } from "../plugins.ts";
 import { ignoreNotFound, resourceReader, valueOf } from "../stored-resources.ts";
-import { facesByGroup, type FacesOf, type Findings, reviewManifests } from "../review.ts";
+import { facesByGroup, type Findings, reviewManifests } from "../review.ts";
 import {
   clientFlags,
   defaultNamespace,
@@ -30,59 +30,6 @@ const outcomeStyles: Readonly<Record<AppliedResource["outcome"], Style>> = {
   updated: "yellow",
   unchanged: "dim",
 };
-
-async function exists(node: NodeClient, ref: ResourceRef, signal: AbortSignal): Promise<boolean> {
-  return (await node.face.get(ref, { signal }).catch(ignoreNotFound)) !== undefined;
-}
-
-/** Returns a test for a resource that an early release stored without a namespace, and that has no copy in the default one. */
-function strayTest(node: NodeClient, signal: AbortSignal): (ref: ResourceRef) => Promise<boolean> {
-  const hasStrays = new Map<string, boolean>();
-  return async (ref) => {
-    const { group = "", kind } = ref;
-    const key = `${group}/${kind}`;
-    if (!hasStrays.has(key))
-      hasStrays.set(key, (await node.face.list({ group, kind, namespace: "" }, { limit: 1, signal })).items.length > 0);
-    if (hasStrays.get(key) === false || !(await exists(node, ref, signal))) return false;
-    return !(await exists(node, { ...ref, namespace: defaultNamespace }, signal));
-  };
-}
-
-/**
- * The manifests with the namespaces that kubectl would give them. Throws `CLI_INVALID_VALUE` for a resource that names another one than `--namespace`.
- */
-async function withNamespaces(
-  invocation: Invocation,
-  node: NodeClient,
-  facesOf: FacesOf,
-  manifests: readonly Manifest[],
-): Promise<readonly Manifest[]> {
-  const asked = invocation.value("namespace");
-  const isStray = strayTest(node, invocation.io.signal);
-  const place = async (source: string, document: ResourceDocument): Promise<ResourceDocument> => {
-    const { ref } = document;
-    const name = `${source}: ${formatResourceRef(ref)}`;
-    if (asked !== undefined && ref.namespace !== undefined && ref.namespace !== asked)
-      throw new CliValueError(`${name} belongs to another namespace than --namespace ${asked}`);
-    if (ref.namespace !== undefined) return document;
-    const faces = await facesOf(document);
-    const known = await firstKind(faces, ({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
-    if (!known?.isNamespaced || known.isNamespaceOptional) return document;
-    if (asked !== undefined || !(await isStray(ref))) return inNamespace(document, asked ?? defaultNamespace);
-    warn(
-      invocation,
-      `${name} stays without a namespace, where kubectl and pods miss it; to move it, delete it and apply it again`,
-    );
-    return document;
-  };
-  const placed: Manifest[] = [];
-  for (const manifest of manifests) {
-    const documents: ResourceDocument[] = [];
-    for (const document of manifest.documents) documents.push(await place(manifest.source, document));
-    placed.push({ ...manifest, documents });
-  }
-  return placed;
-}
 
 function warn({ io }: Invocation, text: string): void {
   io.stderr.write(`warning: ${oneLine(text)}\n`);
@@ -150,7 +97,11 @@ async function apply(invocation: Invocation): Promise<void> {
       documents: read.flatMap(({ documents }) => documents),
       read: resourceReader(node.face, { consistency: "stale", signal }),
     });
-    const placed = await withNamespaces(invocation, node, facesOf, read);
+    const placed = await withNamespaces(node, facesOf, read, {
+      namespace: invocation.value("namespace"),
+      onWarning: (warning) => warn(invocation, warning),
+      signal,
+    });
     report(invocation, await reviewManifests(facesOf, placed));
     for (const manifest of placed)
       manifests.push(manifest.isConverted ? await withStoredFields(node, manifest, signal) : manifest);

@@ -38,27 +38,51 @@ interface Deleted {
 /** Deletes one resource. */
 type Delete = (ref: ResourceRef) => Promise<Deleted>;
 
-/** For each resource of the files, the references under which `apply` may have stored it. */
-async function fromFiles(invocation: Invocation, node: NodeClient): Promise<readonly (readonly ResourceRef[])[]> {
+/** For each copy that `apply` may have stored of a resource, the places to look at in turn. */
+type Copies = readonly (readonly ResourceRef[])[];
+
+/** The copies of each resource of the files. */
+async function fromFiles(invocation: Invocation, node: NodeClient): Promise<readonly Copies[]> {
   const read = resourceReader(node.face, { signal: invocation.io.signal });
   const manifests = await withNames(await readManifests(invocation), read);
   const namespace = invocation.value("namespace") ?? defaultNamespace;
   const facesOf = facesByGroup(await pluginsOf(invocation), { documents: [], read });
-  const placesOf = async (document: ResourceDocument, isConverted = false): Promise<readonly ResourceRef[]> => {
+  const placesOf = async (document: ResourceDocument, isConverted = false): Promise<Copies> => {
     const { ref } = document;
-    if (isConverted) return ref.namespace === undefined ? [ref, { ...ref, namespace }] : [ref];
+    if (isConverted) return [ref.namespace === undefined ? [ref, { ...ref, namespace }] : [ref]];
     const named = ref.namespace === undefined ? [{ ...ref, namespace }, ref] : [ref];
     const faces = await facesOf(document);
     const known = await firstKind(faces, ({ group, kind }) => group === (ref.group ?? "") && kind === ref.kind);
-    if (known === undefined) return named;
+    if (known === undefined) return [named];
     const { kind, group, storageGroup = group, isNamespaced } = known;
     const scope = isNamespaced && { namespace: ref.namespace ?? namespace };
-    return [...named, { ...(storageGroup !== "" && { group: storageGroup }), kind, ...scope, name: ref.name }];
+    const own = { ...(storageGroup !== "" && { group: storageGroup }), kind, ...scope, name: ref.name };
+    // Without a namespace, such a resource is another one than its namesake in `default`.
+    if (known.isNamespaceOptional === true) return [named];
+    // Release 0.5 and earlier stored a manifest under the group and namespace that it names, also if its kind has no namespaces.
+    const distinct = new Map([own, ...named].map((place) => [formatResourceRef(place), place]));
+    // A copy without a namespace does not belong to the one that `--namespace` names.
+    if (isNamespaced && namespace !== defaultNamespace && ref.namespace === undefined) return [[...distinct.values()]];
+    return Array.from(distinct.values(), (place) => [place]);
   };
-  const places: (readonly ResourceRef[])[] = [];
+  const places: Copies[] = [];
   for (const { documents, isConverted } of manifests)
     for (const document of documents) places.push(await placesOf(document, isConverted));
   return places;
+}
+
+/** Deletes each copy of a resource, and throws if there is none. */
+async function removeCopies(copies: Copies, remove: Delete, onDeleted: (deleted: Deleted) => void): Promise<void> {
+  const missing: unknown[] = [];
+  for (const places of copies) {
+    try {
+      onDeleted(await firstFound(places, remove));
+    } catch (error) {
+      if (!isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
+      missing.push(error);
+    }
+  }
+  if (missing.length === copies.length) throw missing[0];
 }
 
 async function deleteAll(invocation: Invocation, node: NodeClient): Promise<number> {
@@ -69,15 +93,16 @@ async function deleteAll(invocation: Invocation, node: NodeClient): Promise<numb
     signal: invocation.io.signal,
   };
   const remove: Delete = async (ref) => ({ ref, ...(await node.face.delete(ref, terms)) });
-  const named = (target: Target) => () => atItsPlace(invocation, node, target, remove);
+  const print = (deleted: Deleted): void =>
+    show(invocation, deleted, () => `${formatResourceRef(deleted.ref)} deleted at revision ${deleted.revision}\n`);
+  const named = (target: Target) => async () => print(await atItsPlace(invocation, node, target, remove));
   const steps = invocation.has("file")
-    ? (await fromFiles(invocation, node)).map((places) => () => firstFound(places, remove))
+    ? (await fromFiles(invocation, node)).map((copies) => () => removeCopies(copies, remove, print))
     : targetsOf(invocation.arguments).map(named);
   let exitCode: number = exitCodes.ok;
   for (const step of steps) {
     try {
-      const deleted = await step();
-      show(invocation, deleted, () => `${formatResourceRef(deleted.ref)} deleted at revision ${deleted.revision}\n`);
+      await step();
     } catch (error) {
       // A missing resource does not stop the deletion of the others.
       if (steps.length === 1 || !isFabricError(error, "FACE_RESOURCE_NOT_FOUND")) throw error;
