@@ -17,7 +17,7 @@ const server = `mkdir -p /tmp/cgi-bin; cd /tmp; hostname >index.html; head -c 30
   trap exit TERM; httpd -f -p 0.0.0.0:8080 & wait`;
 /** Logs the machine's uptime at the start of each request, and its outcome. */
 const visitor = `trap exit TERM; while sleep 0.05; do read -r now _ </proc/uptime
-  echo "$now $(timeout 2 wget -qO- http://web 2>/dev/null || echo failed)"; done`;
+  echo $now $(timeout 2 wget -qO- http://web 2>&1 || echo failed); done`;
 
 const metadata = (name: string, labels = {}) => ({ name, namespace: "default", labels: { app: name, ...labels } });
 const container = (script: string, more = {}) => ({

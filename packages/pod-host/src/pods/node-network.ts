@@ -192,6 +192,14 @@ export class NodeNetwork implements AsyncDisposable {
     return isEndpoint === true ? endpointDrainMs : 0;
   }
 
+  /** Headless Services have no rules. */
+  isRouted({ metadata }: Pod): boolean {
+    return (this.#services ?? []).some(
+      ({ isHeadless, endpoints }) =>
+        !isHeadless && endpoints.some(({ podUid, state }) => podUid === metadata.uid && state === "ready"),
+    );
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#unsubscribe();
     await this.#syncing;

@@ -71,6 +71,7 @@ export function startAgent(options: PodHostNeeds & WorkloadOptions, parts: Agent
     claimDirectory: (...claim) => claimDirectory(claims, ...claim),
     serviceEnvironment: (pod) => parts.network()?.environment(pod) ?? {},
     drainMs: (pod) => parts.network()?.drainMs(pod) ?? 0,
+    isRouted: (pod) => parts.network()?.isRouted(pod) ?? false,
     session: {
       keys: privateCatalog(catalog, workloadKeys),
       leases: catalog.leases,

@@ -95,6 +95,8 @@ export interface NodeAgentOptions {
   readonly serviceEnvironment?: (pod: Pod) => Readonly<Record<string, string>>;
   /** How long a deleted pod keeps running, so that all nodes drop its endpoints first. Capped at half its grace period. */
   readonly drainMs?: (pod: Pod) => number;
+  /** True while this node sends new connections to a pod. For a few seconds at most, `drainMs` counts only from when that ends. */
+  readonly isRouted?: (pod: Pod) => boolean;
   /** Imports the worker of the face that a pod's `revoada.dev/worker` annotation names. */
   readonly loadWorker?: (face: string) => Promise<FaceWorkerModule>;
   /** Polled for pods that run without a quorum. Must return the same array while nothing has changed. */
@@ -341,6 +343,7 @@ class RunningAgent implements NodeAgent {
       metrics: this.#options.metrics ?? silentMetrics,
       startChecks: this.#startChecks,
       drainMs: this.#options.drainMs,
+      isRouted: this.#options.isRouted,
       nodeName: node.name,
       shutdown: this.#shutdown.signal,
       bootId: this.#bootId(),

@@ -21,12 +21,12 @@ import type { PodDirectory } from "../../faces/worker.ts";
 import { durationMs } from "../../helpers/int64.ts";
 import { containersOf, isPodFinished } from "../../helpers/pods.ts";
 import { parseQuantity } from "../../helpers/quantity.ts";
-import { sleep } from "../../helpers/retry.ts";
 import { deadlineStart, timeOf } from "../../helpers/time.ts";
 import type { Container } from "../../types/container.ts";
 import type { Pod, PodStatus } from "../../types/pod.ts";
 import { recordBoot, type RunsBeforeBoot, runsBeforeBoot } from "./boot-record.ts";
 import { ContainerWorker } from "./container-worker.ts";
+import { drain } from "./drain.ts";
 import { foreignClaimProblem } from "../volumes/ephemeral-claims.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import type { RecoveredPod } from "./pod-runs.ts";
@@ -187,8 +187,12 @@ export class KubernetesPod extends PodWorker {
   protected async terminate(graceMs: number): Promise<void> {
     const { clock, shutdown } = this.dependencies;
     const isServing = (this.deleted.aborted || shutdown.aborted) && this.runs.running().length > 0;
-    const drainMs = isServing ? Math.min(this.dependencies.drainMs?.(this.pod) ?? 0, graceMs / 2) : 0;
-    if (drainMs > 0) await sleep(drainMs, { clock, signal: this.closed });
+    // A machine that shuts down may have no quorum to change the endpoints.
+    const isRouted = (): boolean => this.deleted.aborted && this.dependencies.isRouted?.(this.pod) === true;
+    const drainMs = await drain(
+      { drainMs: isServing ? (this.dependencies.drainMs?.(this.pod) ?? 0) : 0, isRouted, limitMs: graceMs / 2 },
+      { clock, signal: this.closed },
+    );
     const sidecars = (this.pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => this.#container(name));
     const others = [...this.#containers.values()].filter((container) => !sidecars.includes(container));
     // All preStop hooks start at once. Sidecars get their signal last, in reverse order.

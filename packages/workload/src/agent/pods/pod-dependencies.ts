@@ -59,6 +59,7 @@ export interface PodDependencies {
   readonly objects: ObjectCatalog;
   readonly serviceEnvironment: ((pod: Pod) => Readonly<Record<string, string>>) | undefined;
   readonly drainMs: ((pod: Pod) => number) | undefined;
+  readonly isRouted?: ((pod: Pod) => boolean) | undefined;
   readonly loadWorker: ((face: string) => Promise<FaceWorkerModule>) | undefined;
   readonly sources: SourceReader;
   readonly volumes: VolumeDependencies;
