@@ -25,18 +25,18 @@ function isNode(value: unknown): value is SyntaxNode {
 }
 
 /** Calls `visit` for a node and everything below it, parents first; `ancestors` ends with the direct parent. */
-export function walk(
-  node: SyntaxNode,
-  visit: (node: SyntaxNode, ancestors: readonly SyntaxNode[]) => void,
-  ancestors: readonly SyntaxNode[] = [],
-): void {
-  visit(node, ancestors);
-  const below = [...ancestors, node];
-  for (const value of Object.values(node)) {
-    for (const child of Array.isArray(value) ? value : [value]) {
-      if (isNode(child)) walk(child, visit, below);
-    }
-  }
+export function walk(root: SyntaxNode, visit: (node: SyntaxNode, ancestors: readonly SyntaxNode[]) => void): void {
+  // One list for the whole walk: the rules visit millions of nodes.
+  const ancestors: SyntaxNode[] = [];
+  const enter = (value: unknown): void => {
+    if (Array.isArray(value)) for (const item of value) enter(item);
+    if (!isNode(value)) return;
+    visit(value, ancestors);
+    ancestors.push(value);
+    for (const key in value) enter(value[key]);
+    ancestors.pop();
+  };
+  enter(root);
 }
 
 /** Parses a file; throws with its path where it is not TypeScript. */
