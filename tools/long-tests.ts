@@ -5,21 +5,48 @@ const daemons = (...names: readonly string[]): readonly string[] =>
 const torture = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `apps/bench/test/torture/${name}.long.test.ts`);
 
+const inPackage = (folder: string, ...names: readonly string[]): readonly string[] =>
+  names.map((name) => `packages/${folder}/test/${name}.long.test.ts`);
+
 /** Only `.ci/full` runs these. Run those that your change touches yourself. */
 export const leftToFullRun: readonly string[] = [
-  // Hundreds of seeds for each simulator.
-  "packages/simulation/test/seeds.long.test.ts",
-  // Installations of the packages.
-  "tools/{git-install,tarballs,tasks}.long.test.ts",
-  ...daemons("oldest-node", "package"),
+  // Many seeds, or exhaustive sweeps.
+  ...inPackage("simulation", "seeds", "consensus", "gossip"),
+  ...inPackage("catalog", "contract", "file-store", "space-model", "space-trees", "spaces", "tree-writer"),
+  ...inPackage("consensus-raft", "wal-bytes"),
+  ...inPackage("topology", "promises", "reactor-histories"),
+  ...inPackage("transport-tls", "hostile"),
+  "tools/parsers/*.long.test.ts",
+  // Installations of the packages, and the examples.
+  "tools/{git-install,readme-examples,tarballs,tasks}.long.test.ts",
+  "examples/{durable-cluster,federation,kubernetes-in-tests}/test/*.long.test.ts",
+  ...daemons("manual", "oldest-node", "package"),
   // Comparisons with the real systems.
-  "packages/face-etcd/test/comparison.long.test.ts",
+  ...inPackage("face-etcd", "comparison"),
+  ...inPackage("face-systemd", "analyze"),
   ...daemons("kubernetes-comparison", "supervisorctl"),
   ...torture("docker-comparison", "etcd-clients", "patroni"),
-  // Further cases of a job that a file of the gate guards.
-  ...daemons("backup-new-machines", "csi", "database", "discovering", "home", "https-settings", "ingress", "manual"),
-  ...daemons("network-policies", "nomad-docker", "prometheus", "shutdown", "volume-move", "wireguard", "workloads"),
-  ...torture("full-disk", "kills", "pool-upgrade", "standby-volumes", "volume-failover"),
+  // Further cases of the formation and its faces.
+  ...inPackage("cluster", "incidents", "key-spaces", "local-nodes", "returning"),
+  ...inPackage("host", "thread/restarts"),
+  ...inPackage("face-k8s", "serve/budget"),
+  ...inPackage("face-nomad", "tasks"),
+  ...daemons("cosigning", "credentials", "discovering", "divergence", "etcd-credentials", "expecting", "incidents"),
+  ...daemons("init-and-join", "insiders", "joining", "kubernetes-clients", "lease-reads", "never-stuck", "resetting"),
+  ...daemons("risks", "slow-reader", "topology-package"),
+  ...torture("full-disk", "kills"),
+  // Further cases of programs and their network. The guides' test has the main job of Compose, Traefik and HTTPS.
+  ...inPackage("runtime-cri", "containerd"),
+  ...inPackage("workload", "large-plans"),
+  ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
+  ...daemons("network-policies", "node-problems", "nomad-docker", "prometheus", "shutdown", "wireguard", "workloads"),
+  // Further cases of volumes and backups.
+  "apps/node/test/ways-back.long.test.ts",
+  "apps/bench/test/nfs.long.test.ts",
+  ...inPackage("backup", "full-repository"),
+  ...inPackage("standby", "space", "verification"),
+  ...daemons("backup-new-machines", "csi", "database", "local-snapshots", "volume-move"),
+  ...torture("pool-upgrade", "standby-volumes", "volume-failover"),
 ];
 
 /** These assert that something happens in time, or run several clusters at once, so each has the machine to itself. */
@@ -29,9 +56,7 @@ export const alone: readonly string[] = [
 ];
 
 /** The files that start first, so that no long one runs by itself at the end. */
-export const longestFirst: readonly string[] = daemons(
-  "getting-started",
-  "procedures",
-  "standby-volumes",
-  "containers",
-);
+export const longestFirst: readonly string[] = [
+  ...daemons("procedures", "getting-started", "standby-volumes", "containers", "full-disk", "upgrade", "backup"),
+  ...daemons("systemd", "notifications", "leaving", "access-table", "recovering"),
+];
