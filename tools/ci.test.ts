@@ -110,6 +110,8 @@ test("every entry of the gate's lists names a file", () => {
   const patterns = [...leftToFullRun, ...alone, ...longestFirst, ...neverRepeated];
   const find = (pattern: string) => globSync(pattern.replace("/**", "/*"), { cwd: root });
   expect(patterns.filter((pattern) => find(pattern).length === 0)).toEqual([]);
+  // Vitest takes the patterns project by project.
+  expect(leftToFullRun.filter((pattern) => /^(packages|apps|examples)\/[^/]*[{*]/.test(pattern))).toEqual([]);
 });
 
 test("no failure of a file that judges histories is taken for a race", () => {

@@ -1,4 +1,4 @@
-/** Which long tests the gate runs, and how they share the machine. Paths are relative to the repository. A new file is part of the gate. */
+/** Which long tests the gate runs, and how they share the machine. Paths are relative to the repository, and name their package without a pattern. A new file is part of the gate. */
 
 const daemons = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `apps/node/test/processes/${name}.long.test.ts`);
@@ -11,33 +11,36 @@ const inPackage = (folder: string, ...names: readonly string[]): readonly string
 /** Only `.ci/full` runs these. Run those that your change touches yourself. */
 export const leftToFullRun: readonly string[] = [
   // Many seeds, or exhaustive sweeps.
-  ...inPackage("simulation", "seeds", "consensus", "gossip"),
-  ...inPackage("catalog", "contract", "file-store", "space-model", "space-trees", "spaces", "tree-writer"),
-  ...inPackage("consensus-raft", "wal-bytes"),
+  ...inPackage("simulation", "seeds", "backups", "consensus", "gossip", "gossip-scenarios", "hiccups", "workloads"),
+  ...inPackage("attest-blake3", "archive", "parallel", "tampering"),
+  ...inPackage("membership-gossip", "liveness"),
+  ...inPackage("catalog", "contract", "file-store", "journal", "space-model", "space-trees", "spaces", "tree-writer"),
+  ...inPackage("consensus-raft", "core-chaos", "outcomes-chaos", "wal-bytes"),
   ...inPackage("topology", "promises", "reactor-histories"),
-  ...inPackage("transport-tls", "hostile"),
+  ...inPackage("transport-tls", "attacks", "hostile"),
   "tools/parsers/*.long.test.ts",
   // Installations of the packages, and the examples.
   "tools/{git-install,readme-examples,tarballs,tasks}.long.test.ts",
-  "examples/{durable-cluster,federation,kubernetes-in-tests}/test/*.long.test.ts",
+  ...["durable-cluster", "federation", "kubernetes-in-tests"].map((name) => `examples/${name}/test/*.long.test.ts`),
   ...daemons("manual", "oldest-node", "package"),
   // Comparisons with the real systems.
   ...inPackage("face-etcd", "comparison"),
-  ...inPackage("face-systemd", "analyze"),
+  ...inPackage("face-systemd", "analyze", "shim"),
   ...daemons("kubernetes-comparison", "supervisorctl"),
   ...torture("docker-comparison", "etcd-clients", "patroni"),
   // Further cases of the formation and its faces.
   ...inPackage("cluster", "incidents", "key-spaces", "local-nodes", "returning"),
   ...inPackage("host", "thread/restarts"),
   ...inPackage("face-k8s", "serve/budget"),
-  ...inPackage("face-nomad", "tasks"),
+  ...inPackage("face-nomad", "damaged-objects", "disconnect", "tasks"),
   ...daemons("cosigning", "credentials", "discovering", "divergence", "etcd-credentials", "expecting", "incidents"),
   ...daemons("init-and-join", "insiders", "joining", "kubernetes-clients", "lease-reads", "never-stuck", "resetting"),
-  ...daemons("risks", "slow-reader", "topology-package"),
+  ...daemons("load-balancer-off", "procedures-solo", "risks", "slow-reader", "smoke", "topology-package"),
+  "apps/node/test/{alerts,audit,names,operators,start-node}.long.test.ts",
   ...torture("full-disk", "kills"),
   // Further cases of programs and their network. The guides' test has the main job of Compose, Traefik and HTTPS.
   ...inPackage("runtime-cri", "containerd"),
-  ...inPackage("workload", "large-plans"),
+  ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("network-policies", "node-problems", "nomad-docker", "prometheus", "shutdown", "wireguard", "workloads"),
   // Further cases of volumes and backups.
@@ -57,6 +60,6 @@ export const alone: readonly string[] = [
 
 /** The files that start first, so that no long one runs by itself at the end. */
 export const longestFirst: readonly string[] = [
-  ...daemons("procedures", "getting-started", "standby-volumes", "containers", "full-disk", "upgrade", "backup"),
-  ...daemons("systemd", "notifications", "leaving", "access-table", "recovering"),
+  ...daemons("getting-started", "procedures", "containers", "standby-volumes", "full-disk", "upgrade", "backup"),
+  ...daemons("systemd", "access-table", "notifications", "recovering", "leaving", "supervisor-cluster"),
 ];
