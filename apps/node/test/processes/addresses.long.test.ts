@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type AddressOrder, type AddressReport, toPlain } from "@revoada/host/client";
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { type NodeClient } from "../../src/client.ts";
 import { program } from "../program.ts";
 import { logsOn, nodeOn } from "./container-cluster.ts";
@@ -25,8 +25,6 @@ const addressOf = (name: Name) => `192.0.2.${11 + "abcd".indexOf(name)}`;
 let machines: Record<Name | "desk", Machine>;
 let directory: string;
 const running = new Set<Name>();
-/** The most machines that any look has found with one address. */
-let mostCarriers = 0;
 const desk = (script: string) => machines.desk.run("sh", "-ec", script);
 const get = (address: string) => desk(`curl -sS -m 1 http://${address}/`);
 const revoada = (name: Name, ...words: string[]) =>
@@ -60,13 +58,10 @@ function runEcho(name: string, nodeName: Name): Promise<unknown> {
 }
 
 /** The running machines that have the address on a link. */
-function carriers(address: string): Name[] {
-  const found = [...running].filter((name) =>
+const carriers = (address: string): Name[] =>
+  [...running].filter((name) =>
     readFileSync(`/proc/${machines[name].pid}/net/fib_trie`, "utf8").includes(`${address}\n`),
   );
-  mostCarriers = Math.max(mostCarriers, found.length);
-  return found;
-}
 
 /** Waits for a holder that all running nodes know, and that has recorded its witness. */
 async function holderOf(address: string): Promise<Name> {
@@ -81,8 +76,15 @@ async function holderOf(address: string): Promise<Name> {
 }
 
 async function untilMoved(address: string, from: Name): Promise<void> {
+  let most = 0;
+  const others = (): Name[] => {
+    const found = carriers(address);
+    most = Math.max(most, found.length);
+    return found.filter((name) => name !== from);
+  };
   // Often, so that a short overlap is seen.
-  await expect.poll(() => carriers(address).filter((name) => name !== from), { interval: 20 }).toHaveLength(1);
+  await expect.poll(others, { interval: 20 }).toHaveLength(1);
+  expect(most, "two holders").toBeLessThan(2);
 }
 
 async function boot(name: Name): Promise<void> {
@@ -139,11 +141,6 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       for (const machine of Object.values(machines)) await machine[Symbol.asyncDispose]();
       rmSync(directory, { recursive: true, force: true });
     },
-  });
-
-  beforeEach(({ onTestFinished }) => {
-    mostCarriers = 0;
-    onTestFinished(() => expect(mostCarriers, "two holders").toBeLessThan(2));
   });
 
   test("three machines form a cluster", async () => {

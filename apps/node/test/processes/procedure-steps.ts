@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { inspectWal } from "@revoada/consensus-raft";
 import { nodeDisk } from "@revoada/fabric/node";
 import { expect, onTestFinished } from "vitest";
-import { DatabaseCluster, type Machine } from "./database-cluster.ts";
+import type { DatabaseCluster, Machine } from "./database-cluster.ts";
 
 /** Names the procedure in a failure, and prints how long it took. */
 export async function step(name: string, work: () => Promise<void>): Promise<void> {
