@@ -78,7 +78,12 @@ test("a failed file is repeatable, unless one of its failures is a lost write, t
   expect(report("1", files).repeatable).toEqual(["race.test.mjs"]);
 });
 
-test("in a file that shares a cluster, the first failure skips the rest, and the logs are kept before the cluster stops", () => {
+const breaking = '() => { log += ", then broke"; throw new Error("broken"); }';
+
+test.each([
+  ["a test", breaking],
+  ["a clean-up", `({ onTestFinished }) => onTestFinished(${breaking})`],
+])("in a file that shares a cluster, the failure of %s skips the rest, and keeps the logs", (_, second) => {
   const name = `shared-${process.pid}`;
   const kept = join(root, "test-logs", name);
   onTestFinished(() => rmSync(kept, { recursive: true, force: true }));
@@ -86,7 +91,7 @@ test("in a file that shares a cluster, the first failure skips the rest, and the
     let log = "";
     sharesCluster({ start: async () => (log = "started"), logs: () => ({ a: log }), stop: () => (log = "gone") });
     test("first", () => {});
-    test("second", () => { log += ", then broke"; throw new Error("broken"); });
+    test("second", ${second});
     test("third", () => {});`;
   expect(report("1", { [`${name}.test.ts`]: file }).lines.at(-1)).toBe("1 passed, 1 failed, 1 skipped");
   expect(readFileSync(join(kept, "a.log"), "utf8")).toBe("started, then broke");

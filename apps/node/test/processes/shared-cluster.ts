@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, beforeEach } from "vitest";
+import { afterAll, beforeAll, beforeEach } from "vitest";
 import { judgeLogs, keepLogs, type Logs } from "./logs.ts";
 
 export interface SharedCluster {
@@ -21,13 +21,14 @@ export function sharesCluster({ start, logs, stop }: SharedCluster): void {
     hasStarted = true;
   });
 
-  // `tools/count-reporter.ts` knows this note.
-  beforeEach(({ skip }) => skip(hasFailed, "an earlier test has failed"));
-
-  afterEach(async ({ task }) => {
-    if (task.result?.state !== "fail" || hasFailed) return;
-    hasFailed = true;
-    keepLogs(await logs());
+  beforeEach(({ skip, onTestFailed }) => {
+    // `tools/count-reporter.ts` knows this note.
+    skip(hasFailed, "an earlier test has failed");
+    // Unlike `afterEach`, this also sees a failure of the test's clean-ups.
+    onTestFailed(async () => {
+      hasFailed = true;
+      keepLogs(await logs());
+    });
   });
 
   afterAll(async () => {
