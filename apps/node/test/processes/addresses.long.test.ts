@@ -63,6 +63,16 @@ const carriers = (address: string): Name[] =>
     readFileSync(`/proc/${machines[name].pid}/net/fib_trie`, "utf8").includes(`${address}\n`),
   );
 
+/** The carriers that answer ARP. After a planned handover, the former holder keeps the address for some seconds, muted. */
+async function answering(address: string): Promise<Name[]> {
+  const found: Name[] = [];
+  for (const name of carriers(address)) {
+    const rules = await machines[name].run("nft", "list ruleset");
+    if (!rules.includes(`${address} timeout`)) found.push(name);
+  }
+  return found.filter((name) => carriers(address).includes(name));
+}
+
 /** Waits for a holder that all running nodes know, and that has recorded its witness. */
 async function holderOf(address: string): Promise<Name> {
   for (const name of running)
@@ -275,6 +285,7 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     await untilExited("d");
     expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
     expect(carriers(local)).not.toEqual([]);
+    expect((await answering(local)).length, "two holders").toBeLessThan(2);
   });
 
   test("a pool on a network that no node has fails health on every node", async () => {
