@@ -42,6 +42,7 @@ describe("a silent primary", () => {
       cause: expect.stringContaining(reason),
       remedy: expect.stringContaining("revoada volume failover shop/db --accept-loss"),
     });
+    expect(decide(record, { ...now, primaryAwayMs: 86_400_000 }).record.primary).toBe("a");
     expect(decide({ ...record, isLossAccepted: true }, now).record.primary).toBe("b");
   });
 
