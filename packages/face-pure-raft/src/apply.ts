@@ -126,7 +126,7 @@ async function applyResources(
     // Only a linearizable read proves a conflict or that nothing changes, and only the log that a fence holds.
     if (isStale && (conflict !== undefined || !hasChanges)) continue;
     if (!hasChanges && conditions.fence === undefined) return resultsOf(plan, 0 as Revision);
-    const isExact = attempt < exactAttempts || (ifRevision ?? ifRevisions) !== undefined;
+    const isExact = attempt < exactAttempts || ifRevision !== undefined;
     const { succeeded, revision } = await catalog.txn(transactionOf(plan, conditions, isExact), writeOptions(signal));
     if (succeeded) return resultsOf(plan, revision);
   }
@@ -194,11 +194,13 @@ function findConflict(plan: readonly Step[], { ifRevision, ifRevisions }: Condit
   return undefined;
 }
 
-/** Puts the changed resources if all still have the revisions that were read. Without `isExact`, updated ones only have to exist. */
-function transactionOf(plan: readonly Step[], { lease, fence }: Conditions, isExact: boolean): CatalogTransaction {
-  const compare = plan.map(({ resource: { key }, revision, outcome }) =>
-    isExact || outcome !== "updated" ? isAt(key, revision) : exists(key),
-  );
+/** Puts the changed resources if all still have the revisions that were read. Without `isExact`, updated ones for which the caller names no revision only have to exist. */
+function transactionOf(plan: readonly Step[], conditions: Conditions, isExact: boolean): CatalogTransaction {
+  const { ifRevisions, lease, fence } = conditions;
+  const compare = plan.map(({ resource: { key }, revision, outcome }, index) => {
+    const isNamed = (ifRevisions?.[index] ?? null) !== null;
+    return isExact || isNamed || outcome !== "updated" ? isAt(key, revision) : exists(key);
+  });
   const then = plan
     .filter(isChanged)
     .map(({ resource: { key, value } }): CatalogOperation =>

@@ -53,13 +53,15 @@ interface Step {
   readonly isUnchanged?: boolean;
   /** The revision of a copy at the place of `given`, if the face keeps the object at another. */
   readonly strayRevision?: Revision;
+  /** How often another writer has changed the resource between the read and the write. */
+  readonly conflicts?: number;
 }
 
 /**
- * Attempts that require all revisions that were read. Of many writers of one resource, only one passes that condition at a time. So later
- * attempts require it only where they would otherwise set back a status.
+ * Of many writers of one resource, only one passes a condition on its revision at a time. So after this many conflicts a resource keeps the
+ * condition only if the write would otherwise set back its status.
  */
-const exactAttempts = 3;
+const maxConflicts = 3;
 /** After this time the write has no condition: controllers can change some object of a large batch during every attempt. */
 const conditionalMs = 5_000;
 const maxPauseMs = 250;
@@ -124,13 +126,19 @@ class Application {
       if (repeated !== undefined) throw new FaceDuplicateResourceError(repeated.document.ref, source);
     const deadlineMs = clock.monotonicMs() + conditionalMs;
     let isConditional = true;
+    let hasRevisions = true;
+    const isExact = ({ document, conflicts = 0 }: Step): boolean =>
+      isConditional && (conflicts < maxConflicts || "status" in (document.value as ObjectValue));
     for (let attempt = 1; ; attempt++) {
-      const isExact = ({ document }: Step): boolean =>
-        isConditional && (attempt <= exactAttempts || "status" in (document.value as ObjectValue));
       try {
-        return await this.#write(steps, isExact);
+        return await this.#write(steps, hasRevisions ? isExact : undefined);
       } catch (error) {
-        if (isEarlierRelease(error)) return this.#write(await inBatches(steps, (step) => this.#withoutReading(step)));
+        if (hasRevisions && isEarlierRelease(error)) {
+          hasRevisions = false;
+          isConditional = false;
+          steps = await inBatches(steps, (step) => this.#refreshed(step, false));
+          continue;
+        }
         if (isFabricError(error, "CATALOG_TOO_LARGE", "CONTROL_TOO_LARGE")) {
           const smaller = await this.#smaller(steps);
           if (smaller === undefined) throw error;
@@ -187,7 +195,8 @@ class Application {
     if (!isConditional) return this.#step(step.given, undefined, false);
     const reading = await this.#read(step.reading.ref).catch(unlessUnreadable);
     if (reading === undefined) return asWritten(step.given);
-    return revisionOf(reading) === revisionOf(step.reading) ? step : this.#step(step.given, async () => reading);
+    if (revisionOf(reading) === revisionOf(step.reading)) return step;
+    return { ...(await this.#step(step.given, async () => reading)), conflicts: (step.conflicts ?? 0) + 1 };
   }
 
   /** A step that writes nothing back that was read: the document as it was written. */

@@ -62,6 +62,24 @@ test("a batch in which something changes during every attempt is written in the 
   expect(textOf((await face.get({ kind: "Machine", name: "busy" })).body)).toContain("done");
 });
 
+test("the conflicts of one resource leave the condition on the others", async () => {
+  const { face } = await startedFace();
+  const writes = [machine("busy", 1), machine("busy", 2), machine("busy", 3), machine("quiet", 77)];
+  const store: Store = {
+    ...storeOf(face),
+    apply: async (input) => {
+      if (writes.length > 0) await face.apply(writes.shift()!);
+      return face.apply(input);
+    },
+  };
+  const complete: FaceKinds["complete"] = async ({ ref, value }, current) => ({
+    ref,
+    value: { ...(value as ObjectValue), kept: (await current(ref))?.value ?? null },
+  });
+  await applyCompleted(store, inputOf(["busy", "quiet"], complete));
+  expect(textOf((await face.get({ kind: "Machine", name: "quiet" })).body)).toContain("77");
+});
+
 test("unchanged resources keep their places in the result, and may not be repeated", async () => {
   const { face } = await startedFace();
   await apply(face, ["b"]);
@@ -81,15 +99,31 @@ function earlierRelease(face: Face): Store {
   };
 }
 
-test("a node of an earlier release gets the documents as they were written, without what was read", async () => {
+test("a node of an earlier release gets the form for a write without a condition, which keeps what identifies the object", async () => {
   const { face } = await startedFace();
   await apply(face, ["same"]);
   await face.apply(machine("a", 77));
-  expect(await apply(earlierRelease(face), ["a", "same"])).toMatchObject([
+  const complete: FaceKinds["complete"] = async ({ ref, value }, current, options) => {
+    const stored = await current(ref);
+    if (ref.name === "same") return stored;
+    const form = options?.isConditional === true ? "conditional" : "unconditional";
+    return { ref, value: { ...(value as ObjectValue), form, kept: stored?.value ?? null } };
+  };
+  expect(await applyCompleted(earlierRelease(face), inputOf(["a", "same"], complete))).toMatchObject([
     { outcome: "updated" },
     { outcome: "unchanged" },
   ]);
-  expect(textOf((await face.get({ kind: "Machine", name: "a" })).body)).not.toMatch(/77|status/);
+  const stored = textOf((await face.get({ kind: "Machine", name: "a" })).body);
+  expect(stored).toContain("unconditional");
+  expect(stored).toContain("77");
+});
+
+test("a caller's revisions are refused by a node of an earlier release", async () => {
+  const { face } = await startedFace();
+  const input = inputOf(["a"], async ({ ref, value }, current) => current(ref).then(() => ({ ref, value })));
+  expect(await codeOf(applyCompleted(earlierRelease(face), { ...input, ifRevisions: [null] }))).toBe(
+    "FABRIC_INVALID_VALUE",
+  );
 });
 
 const stray = { kind: "Machine", namespace: "shop", name: "a" };

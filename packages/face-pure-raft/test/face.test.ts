@@ -64,6 +64,16 @@ describe("apply", () => {
     expect(applied).toMatchObject({ outcome: "updated", revision: 5 });
   });
 
+  test("without a revision in ifRevisions succeeds although the resource changes before every write", async () => {
+    const { face, catalog } = await startedFace();
+    await face.apply(machine("a", 1));
+    let rack = 100;
+    catalog.beforeTxn = () => {
+      catalog.put(resourceKey(a), encodeStored("yaml", { ref: a, value: { rack: rack++ } }));
+    };
+    expect(await face.apply({ ...machine("a", 2), ifRevisions: [null] })).toMatchObject([{ outcome: "updated" }]);
+  });
+
   test("succeeds for each of 50 concurrent writers of a resource, and the highest revision wins", async () => {
     const { face } = await startedFace();
     const applied = (await Promise.all(Array.from({ length: 50 }, (_, rack) => face.apply(machine("a", rack))))).flat();
