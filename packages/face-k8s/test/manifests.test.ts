@@ -74,6 +74,15 @@ test("stringData sets back a key that was changed by hand", async () => {
   expect((await applied(secret, stored))["data"]).toEqual({ word: btoa("sesame"), theirs: "" });
 });
 
+test("a change of the key or label name leaves the keys and labels of others", async () => {
+  const named = (name: string) => manifestOf("v1", "ConfigMap", { metadata: { labels: { name } }, data: { name } });
+  const stored = await applied(named("old"));
+  mapAt(stored, "data")["theirs"] = "1";
+  mapAt(stored, "metadata", "labels")["theirs"] = "1";
+  const both = { name: "new", theirs: "1" };
+  expect(await applied(named("new"), stored)).toMatchObject({ metadata: { labels: both }, data: both });
+});
+
 test("a bound claim that an earlier release has stored keeps its uid, volume, node and protection", async () => {
   const annotations = { "volume.kubernetes.io/selected-node": "n1" };
   const metadata = { uid: "first", annotations, finalizers: ["kubernetes.io/pvc-protection"] };

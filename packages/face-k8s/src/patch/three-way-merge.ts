@@ -54,9 +54,10 @@ export function threeWayMerge(shape: MergeShape, versions: Versions): unknown {
   const { stated, next, last, stored } = versions;
   if (stated === undefined && equal(next, last)) return stored ?? next;
   if (stated === null || stored === undefined) return next;
-  // What others have added to a reference, such as the uid of a volume's claim, is not true of another object.
-  if (isMap(next) && isMap(last) && next["name"] !== last["name"]) return next;
   const known = shapeFor(shape, next ?? stored);
+  // What others have added to a reference, such as the uid of a volume's claim, is not true of another object.
+  const isReference = known.kind === "map" && known.named("name") !== undefined;
+  if (isReference && isMap(next) && isMap(last) && next["name"] !== last["name"]) return next;
   const sides = next === undefined ? [stored] : [next, stored];
   let merged: object;
   if (known.kind === "map" && sides.every(isMap)) merged = mergeMap(known, versions);
