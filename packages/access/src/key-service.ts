@@ -10,7 +10,7 @@ import {
 } from "@revoada/fabric";
 import { findResourceRef } from "@revoada/fabric/objects";
 import { objectOf, type Pod } from "@revoada/workload/objects";
-import { isMirrorPod, PodUses, type PodUsesOptions, tokenLifetime, uidOf } from "@revoada/workload/rights";
+import { isMirrorPod, PodUses, type PodUsesOptions, tokenLifetime } from "@revoada/workload/rights";
 import { decryptValue, encryptValue, keyIdOfValue } from "./cipher.ts";
 import { isSensitive } from "./encrypted-catalog.ts";
 import { AccessDeniedError, SecretUnreadableError } from "./errors.ts";
@@ -163,10 +163,11 @@ export class KeyService {
     const accountName = pod.spec.serviceAccountName || "default";
     const account = await objects.get({ kind: "ServiceAccount", namespace, name: accountName });
     if (account === undefined) throw new AccessDeniedError(`serviceaccount "${accountName}" not found`);
-    const serviceaccount = { name: accountName, uid: uidOf(account) };
+    // The uid that clients see for an account that was stored without one changes in a restore, which the pod outlasts.
+    const serviceaccount = { name: accountName, uid: objectOf(account).metadata.uid };
     const nodeName = this.#nameOf(caller);
     const storedNode = await objects.get({ kind: "Node", name: nodeName });
-    const node = { name: nodeName, uid: storedNode && uidOf(storedNode) };
+    const node = { name: nodeName, uid: storedNode && objectOf(storedNode).metadata.uid };
     const aud = audience || apiAudience;
     const lifetime = tokenLifetime({ ttlMs, isForPod: aud === apiAudience, nowMs: this.#options.clock.wallMs() });
     const claims = {

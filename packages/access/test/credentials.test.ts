@@ -257,7 +257,7 @@ test("a pod's default token lasts a year, names its node, and is replaced after 
       {
         type: "put",
         ref: { kind: "ServiceAccount", namespace: "default", name: "default" },
-        value: { metadata: { uid: "2" } },
+        value: { metadata: {} },
       },
       { type: "put", ref: { kind: "Node", name: "n0" }, value: { metadata: { uid: "3" } } },
       { type: "put", ref: { kind: "Pod", namespace: "default", name: "web" }, value: pod },
@@ -268,6 +268,8 @@ test("a pod's default token lasts a year, names its node, and is replaced after 
   const tokens = [await issue()];
   const { exp, iat, "kubernetes.io": bound } = claimsOf(tokens[0]!);
   expect([exp - iat, bound.warnafter - iat, bound.node]).toEqual([yearMs / 1000, 3607, { name: "n0", uid: "3" }]);
+  // The account was stored without a uid. A derived one would not outlast a restore.
+  expect(bound.serviceaccount).toEqual({ name: "default" });
   const causes = [
     () => setTime(clock.wallMs() + 2_900_000),
     () => rotate(keys, dayMs, ["token-key"]),

@@ -13,4 +13,3 @@ export { nodeAuthorizer } from "./node-rights/authorizer.ts";
 export { isMirrorPod, PodUses, type PodUsesOptions } from "./node-rights/pod-uses.ts";
 export { kindsOpenToNodes } from "./node-rights/reads.ts";
 export type { KeyRange, NodeAuthorizerOptions } from "./node-rights/scope.ts";
-export { uidOf } from "./driver/derived-uid.ts";
