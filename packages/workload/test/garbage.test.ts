@@ -65,6 +65,17 @@ test.each([
   expect(await cluster.get(refOf(dependent))).toBeUndefined();
 });
 
+test.each([
+  ["stays if the owner gets the uid that is derived after a raw apply", "0a1b2c3d-0000-8000-8000-000000000000", true],
+  ["is deleted if another owner of that name is created", "0a1b2c3d-0000-4000-8000-000000000000", false],
+])("an object %s", async (_, uid, isKept) => {
+  await using cluster = await startedCluster(definition("Namespaced"), shop, ownedBy(shop, secret));
+  await cluster.change(refOf(shop), (now) => ({ ...now, metadata: { ...now.metadata, uid } }));
+  await cluster.takeDuty();
+  await cluster.clock.advanceAsync(500);
+  expect((await cluster.get(refOf(secret))) !== undefined).toBe(isKept);
+});
+
 test("a namespace whose owner is gone is deleted with its content, unless it is a system namespace", async () => {
   const namespaces = [namespace, object("v1", "Namespace", "default")].map((one) => ownedBy(node, one));
   await using cluster = await startedCluster(object("v1", "Secret", "team/inside"), secret, ...namespaces);

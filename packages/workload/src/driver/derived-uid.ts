@@ -10,11 +10,6 @@ export function derivedUid({ ref, createRevision }: CatalogObject): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-8${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
-/** True for a result of {@link derivedUid}. All other uids are of version 4. */
-export function isDerivedUid(uid: string): boolean {
-  return /^[\da-f]{8}-[\da-f]{4}-8/.test(uid);
-}
-
 /** The uid that clients see. Throws if the object cannot be decoded. */
 export function uidOf(stored: CatalogObject): string {
   const { uid } = objectOf(stored).metadata;

@@ -12,3 +12,8 @@ export function uuidOf(random: Uint8Array): string {
   }
   return text;
 }
+
+/** True for the uid that faces derive for an object that was stored without one: a UUID of version 8. */
+export function isDerivedUid(uid: string): boolean {
+  return /^[\da-f]{8}-[\da-f]{4}-8/.test(uid);
+}

@@ -3,7 +3,7 @@ import type { Http2ServerRequest } from "node:http2";
 import { TLSSocket } from "node:tls";
 import type { ClusterAccess } from "@revoada/fabric";
 import { setBounded } from "@revoada/fabric/util";
-import { isDerivedUid } from "../driver/derived-uid.ts";
+import { isDerivedUid } from "../helpers/uuid.ts";
 import { mapAt, textAt } from "./fields.ts";
 import { anonymous, authenticatedGroup, serviceAccountUser, type User } from "./user.ts";
 
@@ -212,7 +212,7 @@ export class Authenticator {
     if (found === undefined) return false;
     const uid = textAt(found, "metadata", "uid");
     const wanted = textAt(reference, "uid");
-    // Releases up to 0.5 leave the uid out of a pod's token if the account was stored without one.
+    // A pod's token has no uid if the account was stored without one.
     return uid === wanted || (kind === "ServiceAccount" && wanted === "" && isDerivedUid(uid));
   }
 }

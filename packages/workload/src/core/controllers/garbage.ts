@@ -1,4 +1,5 @@
 import { groupOf, refOf } from "../../helpers/objects.ts";
+import { isDerivedUid } from "../../helpers/uuid.ts";
 import type { KubernetesObject, OwnerReference } from "../../types/meta.ts";
 import type { ClusterView } from "../engine/cluster-view.ts";
 import type { ObjectIndex } from "../engine/object-index.ts";
@@ -22,7 +23,9 @@ function ownerOf(
   const found = (namespace === undefined ? undefined : index.get({ ...ref, namespace })) ?? index.get(ref);
   const uid = found?.object.metadata.uid;
   // An owner without a uid was just applied again and will get its uid back.
-  return uid === undefined || uid === reference.uid ? found?.object : undefined;
+  if (uid === undefined || uid === reference.uid) return found?.object;
+  // A raw apply has replaced the uid with none, and the API has since stored the derived one. The owner was never deleted.
+  return isDerivedUid(uid) && !isDerivedUid(reference.uid) ? found?.object : undefined;
 }
 
 function isWaiting({ metadata }: KubernetesObject): boolean {
