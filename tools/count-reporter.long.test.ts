@@ -78,6 +78,15 @@ test("a failed file is repeatable, unless one of its failures is a lost write, t
   expect(report("1", files).repeatable).toEqual(["race.test.mjs"]);
 });
 
+test("a file whose daemon has died of a bug fails, and is not repeatable", () => {
+  const name = `crashed-${process.pid}`;
+  onTestFinished(() => rmSync(join(root, "test-logs", name), { recursive: true, force: true }));
+  const file = `import { spawnSync } from "node:child_process";
+    import { watchLogs } from "${root}/apps/node/test/processes/logs.ts";
+    test("first", () => watchLogs(() => ({ a: String(spawnSync(process.execPath, ["-e", "null.field"]).stderr) })));`;
+  expect(report("1", { [`${name}.test.ts`]: file })).toMatchObject({ status: 1, repeatable: undefined });
+});
+
 const breaking = '() => { log += ", then broke"; throw new Error("broken"); }';
 
 test.each([

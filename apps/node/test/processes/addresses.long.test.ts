@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type AddressOrder, type AddressReport, toPlain } from "@revoada/host/client";
 import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
-import { describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import { type NodeClient } from "../../src/client.ts";
 import { program } from "../program.ts";
 import { logsOn, nodeOn } from "./container-cluster.ts";
@@ -93,8 +93,11 @@ async function untilMoved(address: string, from: Name): Promise<void> {
     return found.filter((name) => name !== from);
   };
   // Often, so that a short overlap is seen.
-  await expect.poll(others, { interval: 20 }).toHaveLength(1);
-  expect(most, "two holders").toBeLessThan(2);
+  try {
+    await expect.poll(others, { interval: 20 }).toHaveLength(1);
+  } finally {
+    expect(most, "two holders").toBeLessThan(2);
+  }
 }
 
 async function boot(name: Name): Promise<void> {
@@ -151,6 +154,11 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
       for (const machine of Object.values(machines)) await machine[Symbol.asyncDispose]();
       rmSync(directory, { recursive: true, force: true });
     },
+  });
+
+  afterEach(async () => {
+    for (const address of [api, web, local, taken, front])
+      expect((await answering(address)).length, `two holders of ${address}`).toBeLessThan(2);
   });
 
   test("three machines form a cluster", async () => {
@@ -285,7 +293,6 @@ describe.skipIf(whyNoContainers() !== undefined || !existsSync("/usr/bin/arping"
     await untilExited("d");
     expect(await machines.d.run("sh", "-c", "ip address; nft list ruleset")).not.toMatch(/revoada|:rv/);
     expect(carriers(local)).not.toEqual([]);
-    expect((await answering(local)).length, "two holders").toBeLessThan(2);
   });
 
   test("a pool on a network that no node has fails health on every node", async () => {

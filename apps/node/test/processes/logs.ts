@@ -25,12 +25,15 @@ export function keepLogs(logs: Logs): void {
   }
 }
 
+/** A logged defect, one that was ignored before there was a log, and the stack that Node prints for a bug that nothing catches. */
+const defect = /"defect":true|FABRIC_IGNORED_DEFECT|^(Type|Range|Reference|Invariant)Error\b/;
+
 /** Throws if a daemon has logged a defect, or a refused write of a restricted node. Outside of tests of its rights, that is a feature that fails there. */
 export function judgeLogs(logs: Logs, hasFailed: boolean): void {
   const faults = Object.entries(logs).flatMap(([name, text]) =>
     text
       .split("\n")
-      .filter((line) => line.includes('"defect":true') || line.includes("refused a write of a restricted node"))
+      .filter((line) => defect.test(line) || line.includes("refused a write of a restricted node"))
       .map((line) => `${name} has logged a defect: ${line}`),
   );
   if (hasFailed || faults.length > 0) keepLogs(logs);
