@@ -105,9 +105,10 @@ if (skipped === undefined)
         await driver.serve({ name, root: rootOf(name), run: (...command) => cluster[name].run(...command) });
       await cluster.up("a", "--bootstrap", "--strategy", "solo", "--topology", "solo", ...flagsOf("a"));
       await cluster.ready("a");
+      // A worker may label itself only for a driver that the cluster knows.
+      await cluster.apply(...loopDriverObjects);
       await joinWorker("b");
       await cluster.ready("a", "b");
-      await cluster.apply(...loopDriverObjects);
     },
     logs,
     stop: async () => {
