@@ -18,13 +18,24 @@ function nameOf({ name, id }: MemberStatusLine): string {
   return name ?? shortId(id);
 }
 
+/** A broken topology keeps the cluster from forming, and is known only as a task that fails. */
+function whatFails({ problems = [] }: NodeStatus): string {
+  const problem = problems.find(({ failsHealth }) => failsHealth === true);
+  return problem === undefined ? "" : `, and ${problem.message}`;
+}
+
+function silentVoters({ members }: NodeStatus): string {
+  const silent = members.filter(({ replica, status }) => replica === "voter" && status !== "alive");
+  return silent.length === 0 ? "" : ` (no answer from ${silent.map(nameOf).join(", ")})`;
+}
+
 /** The node is a member of a cluster that takes writes, and its faces and runtimes have started. */
 export function whyNodeNotReady(status: NodeStatus): string | undefined {
   const { condition, awaits, faces, runtimes } = status;
   // Until it sees itself as a member, its count of the others is not current either.
   if (["joining", "failed", "removed"].includes(status.state)) return `its state in the cluster is ${status.state}`;
-  if (condition === "forming") return awaits ?? "the cluster is forming";
-  if (condition === "no-quorum") return "the cluster has no quorum";
+  if (condition === "forming") return awaits ?? `the cluster is forming${whatFails(status)}`;
+  if (condition === "no-quorum") return `the cluster has no quorum${silentVoters(status)}`;
   if (areVotersChanging(status)) return "the voters are changing";
   if (status.role === "master" && status.duties.some(({ duty, nodes }) => duty === "workloads" && nodes.length === 0))
     return "no master runs the controllers";
@@ -35,7 +46,7 @@ export function whyNodeNotReady(status: NodeStatus): string | undefined {
 /** The voters are as declared and alive, and no member is coming or going. */
 export function whyFormationNotReady(status: NodeStatus): string | undefined {
   const { condition, reason, switching, consensus, members, chain } = status;
-  if (condition !== "healthy") return reason ?? `the cluster's condition is ${condition}`;
+  if (condition !== "healthy") return `${reason ?? `the cluster's condition is ${condition}`}${silentVoters(status)}`;
   if (switching !== undefined) return `the cluster is switching to ${switching.to}`;
   if (consensus.withheld !== undefined) return `this node does not vote: ${consensus.withheld}`;
   const silent = members.find((member) => member.replica === "voter" && member.status !== "alive");

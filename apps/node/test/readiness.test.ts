@@ -6,6 +6,7 @@ const member = (id: string, change = {}) => ({
   ...change,
 });
 const voters = ["a", "b", "c"].map((id) => member(id));
+const withoutC = [member("a"), member("b"), member("c", { status: "dead" })];
 const withWorker = (change: object) => ({ members: [...voters, member("w", { replica: "none", ...change })] });
 const nodeOf = (id: string, spec = {}, status = {}) => ({
   metadata: { name: id },
@@ -35,6 +36,9 @@ test.for<[string, object]>([
   ["the cluster has no quorum", { condition: "no-quorum" }],
   ["1 of 3 voters is down", { condition: "degraded", reason: "1 of 3 voters is down" }],
   ["the voter c does not answer", { members: [member("a"), member("b"), member("c", { status: "suspect" })] }],
+  ["no answer from c", { condition: "no-quorum", members: withoutC }],
+  ["no answer from c", { condition: "degraded", members: withoutC }],
+  ["TOPOLOGY_BROKEN", { condition: "forming", problems: [{ message: "TOPOLOGY_BROKEN", failsHealth: true }] }],
   ["the cluster is switching to five", { switching: { to: "five" } }],
   ["not sealed yet", { chain: { height: 6, sealedHeight: 5 } }],
   ["no master runs the controllers", { duties: [{ duty: "workloads", nodes: [] }] }],

@@ -72,7 +72,9 @@ async function waitUntilReady(invocation: Invocation): Promise<NodeStatus> {
     await pause(pollMs, io.signal);
   }
   io.signal.throwIfAborted();
-  throw notReady(`not ready after ${invocation.value("timeout") ?? defaultTimeout.text}: ${reason}`);
+  throw notReady(
+    `not ready after ${invocation.value("timeout") ?? defaultTimeout.text}: ${reason}. For more, run: revoada health`,
+  );
 }
 
 /** `revoada wait`. */
