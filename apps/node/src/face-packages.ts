@@ -138,7 +138,7 @@ async function guarded<Result>(name: string, run: () => Promise<Result>): Promis
 /** Imports a module of a package and checks that it exports the function `required`. */
 async function importModule<Module>(specifier: string, required: keyof Module & string): Promise<Module> {
   const path = locatePackage(specifier);
-  if (path === undefined) throw new FacePackageError(specifier, "it is not installed here");
+  if (path === undefined) throw new FacePackageError(specifier, "it is not installed here, or exports no face");
   const loaded = await guarded(specifier, () => importPackage(path));
   if (typeof loaded[required] === "function") return loaded as Module;
   throw new FacePackageError(specifier, missingExport(required, loaded));

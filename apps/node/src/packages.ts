@@ -29,7 +29,13 @@ export function locatePackage(name: string, directory: string = process.cwd()): 
 /** Loads the module at a path that {@link locatePackage} gave. Rejects with what loading it throws. */
 export async function importPackage(path: string): Promise<Readonly<Record<string, unknown>>> {
   sharePackages();
-  return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
+  try {
+    return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    // Node keeps the place of a syntax error in a module to itself, and prints it only if nothing catches the error.
+    throw new SyntaxError(`${error.message} (for the file and line, run: node ${path})`, { cause: error });
+  }
 }
 
 /** Runs code of a package with a deadline, since a top-level `await` may never finish. */

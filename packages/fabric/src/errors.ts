@@ -80,7 +80,7 @@ export function describeShape(value: unknown): string {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return describeValue(value);
   if (Array.isArray(value)) return describeValue(value);
   const { name = "Object" } = (value.constructor as { readonly name?: string } | undefined) ?? {};
-  if (name !== "Object") return `an instance of ${name}`;
+  if (name !== "Object" && name !== "") return `an instance of ${name}`;
   const members = Object.keys(value).map((key) => `\`${key.slice(0, 32)}\``);
   if (members.length === 0) return "an empty object";
   return `an object with ${members.slice(0, 6).join(", ")}${members.length > 6 ? " and more" : ""}`;
