@@ -2,11 +2,13 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createServer as createListener } from "node:net";
 import { FabricError } from "@revoada/fabric";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { awaitHosts } from "../src/compose/hosts.ts";
+import { silentServices } from "../src/compose/listeners.ts";
 import { ProjectApi } from "../src/compose/project-api.ts";
+import { recentCrash } from "../src/compose/service-state.ts";
 import { type Visit, whyNoAnswer } from "../src/compose/visit.ts";
 import type { KubernetesClient } from "../src/kubernetes/client.ts";
 import { captureIo } from "./helpers.ts";
@@ -42,7 +44,7 @@ describe.skipIf(spawnSync("openssl", ["version"]).status !== 0)("a visit to a ho
   });
 
   test.each([500, 502, 503])("does not take %i for an answer", async (status) => {
-    expect(await visit(answer(status))).toBe(`the ingress controller at 127.0.0.1 answers ${status}`);
+    expect(await visit(answer(status))).toContain(`the ingress controller at 127.0.0.1 answers ${status}`);
   });
 
   test("does not take the 404 of a controller without the route for an answer", async () => {
@@ -101,4 +103,30 @@ test.each([
     code: "COMPOSE_NO_ANSWER",
     message: expect.stringContaining(`${host}: ${cause}`),
   });
+});
+
+test("a service is silent if none of its published TCP ports accepts a connection", async () => {
+  const servers = [createListener((socket) => socket.destroy()), createListener()];
+  await Promise.all(servers.map((server) => once(server.listen(0, "127.0.0.1"), "listening")));
+  const [open = 0, closed = 0] = servers.map((server) => (server.address() as AddressInfo).port);
+  onTestFinished(() => void servers[0]?.close());
+  await once(servers[1]!.close(), "close");
+  const ports = [
+    { service: "web", published: closed, target: 22, protocol: "TCP" },
+    { service: "web", published: open, target: 80, protocol: "TCP" },
+    { service: "mute", published: closed, target: 80, protocol: "TCP" },
+    { service: "dns", published: closed, target: 53, protocol: "UDP" },
+  ] as const;
+  expect(await silentServices(projectWithoutRoute("answers"), "127.0.0.1", ports, 0)).toEqual(["mute"]);
+});
+
+test.each([
+  [3, 10, true],
+  [0, 10, false],
+  [3, 3_600, false],
+])("an exit with %i, %i s ago, is a recent crash: %s", (exitCode, agoSeconds, isRecent) => {
+  const terminated = { exitCode, finishedAt: "2027-01-01T00:00:00Z" };
+  const pod: any = { status: { containerStatuses: [{ restartCount: 2, lastState: { terminated } }] } };
+  const crash = recentCrash([pod], Date.parse(terminated.finishedAt) + agoSeconds * 1000);
+  expect(crash).toEqual(isRecent ? expect.stringContaining("exited with code 3") : undefined);
 });

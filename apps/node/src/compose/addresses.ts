@@ -77,9 +77,9 @@ export async function publishPorts(api: ProjectApi, { objects }: Translation): P
   throw refusal(`the published ports get no address: ${why}. ${addressRemedy}`);
 }
 
-/** A line for each published port. Rejects with `COMPOSE_NO_ADDRESS`. */
-export async function awaitPorts(api: ProjectApi, { ports }: Translation): Promise<readonly string[]> {
-  if (ports.length === 0) return [];
+/** The address of the published ports, if there are any. Rejects with `COMPOSE_NO_ADDRESS`. */
+export async function awaitAddress(api: ProjectApi, { ports }: Translation): Promise<string | undefined> {
+  if (ports.length === 0) return undefined;
   const read = () => api.get<Exposed>("Service", publishedName);
   await api.poll(addressMs, async () => addressesOf(await read()).length > 0);
   const service = await read();
@@ -93,6 +93,11 @@ export async function awaitPorts(api: ProjectApi, { ports }: Translation): Promi
     );
   }
   if (conditionOf(conditions, "FloatingAddress") === undefined) warn(api.io, noPool);
+  return address;
+}
+
+/** A line for each published port. */
+export function describePorts({ ports }: Translation, address: string): readonly string[] {
   return ports.map(({ service: name, published, target, protocol }) => {
     const scheme = protocol === "TCP" ? schemeOf(target) : protocol.toLowerCase();
     return `${name}: ${scheme}://${address}:${published}`;
@@ -133,7 +138,9 @@ export function certificateOf({ metadata }: Exposed, host: string): CertificateS
 
 export function certificateProblem(ingress: Exposed, host: string): string | undefined {
   if (!asksForCertificate(ingress)) return undefined;
-  const { state = "pending", message = "see revoada https status" } = certificateOf(ingress, host) ?? {};
+  const certificate = certificateOf(ingress, host);
+  if (certificate === undefined) return `no certificate has been ordered for ${host}: see revoada https status`;
+  const { state, message = "see revoada https status" } = certificate;
   return state === "issued" ? undefined : `the certificate of ${host} is ${state}: ${message}`;
 }
 

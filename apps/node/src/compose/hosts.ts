@@ -64,7 +64,7 @@ async function visit(
   if (addresses.length === 0) {
     if (gaps.controller !== undefined) return { type: "final", text: gaps.controller };
     const text =
-      "no ingress controller has taken its Ingress. For Traefik, see why with: kubectl -n traefik logs daemonset/traefik";
+      "no ingress controller has taken its Ingress. For Traefik, see why with: kubectl -n traefik get pods; kubectl -n traefik logs daemonset/traefik";
     return { type: "route", text };
   }
   const needsCertificate = gaps.https === undefined || !asksForCertificate(ingress);

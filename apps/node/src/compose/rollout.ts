@@ -127,6 +127,8 @@ export async function rollOut(api: ProjectApi, steps: readonly Step[], patience:
   const unwritten = all.filter(({ isWritten }) => !isWritten).map(({ name }) => name);
   if (unwritten.length > 0) reasons.push(`not updated: ${unwritten.join(", ")}`);
   if (failed !== undefined) throw new FabricError("COMPOSE_SERVICE_FAILED", reasons.join("; "));
-  const message = `after ${formatSpan(patience.timeoutMs)}, ${reasons.join("; ")}. To wait longer, repeat this command`;
+  const areCrashing = culprits.every(({ state }) => state.phase === "crashed");
+  const remedy = areCrashing ? "See why with: revoada compose logs" : "To wait longer, repeat this command";
+  const message = `after ${formatSpan(patience.timeoutMs)}, ${reasons.join("; ")}. ${remedy}`;
   throw new FabricError("COMPOSE_TIMEOUT", message, { retryable: true });
 }

@@ -13,6 +13,8 @@ import { isJob, type Member, replicasOf, type Running } from "./workloads.ts";
 
 const pullFailures = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"]);
 const usualWaits = new Set(["ContainerCreating", "PodInitializing"]);
+/** Longer than the longest pause between the restarts of a container that keeps crashing. */
+const recentMs = 360_000;
 
 export interface State {
   /**
@@ -58,6 +60,16 @@ export function cannotPull(pod: Pod): boolean {
 function describeExit({ reason, exitCode, message }: ContainerStateTerminated): string {
   if (reason === "StartError") return `cannot start: ${message}`;
   return `exited with code ${exitCode}${reason === "OOMKilled" ? ", out of memory" : ""}`;
+}
+
+/** Says how a container has last ended, if it failed a short while ago and has been restarted since. */
+export function recentCrash(pods: readonly Pod[], nowMs: number): string | undefined {
+  for (const { lastState, restartCount } of pods.flatMap(({ status }) => status?.containerStatuses ?? [])) {
+    const exit = lastState?.terminated;
+    if (exit === undefined || exit.exitCode === 0 || !(nowMs - Date.parse(exit.finishedAt ?? "") < recentMs)) continue;
+    return `${describeExit(exit)} at ${exit.finishedAt}, and was restarted (restart ${restartCount}). See why with: revoada compose logs`;
+  }
+  return undefined;
 }
 
 /** Undefined while the pod's node answers. Afterwards, the states of its containers are only the last that were reported. */

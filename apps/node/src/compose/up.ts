@@ -7,13 +7,14 @@ import { controllerOf, type KubernetesObject, type Node, type Pod } from "@revoa
 import type { Invocation } from "../cli/command.ts";
 import { parseDuration } from "../cli/commands/common.ts";
 import { connectKubernetes } from "../kubernetes/connect.ts";
-import { awaitPorts, checkHosts, describeHosts, publishPorts } from "./addresses.ts";
+import { awaitAddress, checkHosts, describeHosts, describePorts, publishPorts } from "./addresses.ts";
 import { applyClaims, checkConverted, claimsIn } from "./claims.ts";
 import { ComposeProgram } from "./compose-program.ts";
 import { translateProject } from "./convert.ts";
 import { removeOldHelpers } from "./helper-pods.ts";
 import { awaitHosts, type HostCheck } from "./hosts.ts";
 import { importData } from "./import-data.ts";
+import { silentServices } from "./listeners.ts";
 import { inspectData, type LocalData } from "./local-data.ts";
 import { note, warn } from "./messages.ts";
 import { checkOrigin, withOrigin } from "./origin.ts";
@@ -31,11 +32,12 @@ import { keyOf, ProjectApi, unlessForbidden } from "./project-api.ts";
 import { pullImages } from "./pull.ts";
 import { awaitStopped, isRecordObject, prune, stopServices } from "./removal.ts";
 import { rollOut } from "./rollout.ts";
-import { stateOfService } from "./service-state.ts";
+import { recentCrash, stateOfService } from "./service-state.ts";
 import { checkUnfinishedImport, markedAsImport } from "./unfinished-import.ts";
 import { isJob, membersOf, readRunning, type Running, serviceOf } from "./workloads.ts";
 
 const accountMs = 10_000;
+const listenMs = 15_000;
 const minUnhealthyMs = 30_000;
 
 /** What this file reads of Compose's output. */
@@ -186,21 +188,38 @@ async function ownerlessPods(api: ProjectApi): Promise<readonly Pod[]> {
   return (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod) && !services.has(serviceOf(pod)));
 }
 
+/** Warns of the services at whose published ports nothing listens. That is no failure: under Docker they may be meant to start later. */
+async function arePortsOpen(api: ProjectApi, { ports }: Translation, address: string): Promise<boolean> {
+  const silent = await silentServices(api, address, ports, listenMs);
+  for (const service of silent)
+    warn(
+      api.io,
+      `${service}: this machine cannot connect to its ports at ${address}. If it is not still starting, see why with: revoada compose logs ${service}`,
+    );
+  return silent.length === 0;
+}
+
 async function report(api: ProjectApi, { translation, nodes }: Survey, check: HostCheck): Promise<void> {
   const { io } = api;
   for (const { workload, pods } of await readRunning(api)) {
-    const message = pods[0]?.status?.message;
-    if (message) warn(io, `${serviceOf(workload)}: ${message}`);
+    const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
+    for (const message of [pods[0]?.status?.message, crash])
+      if (message) warn(io, `${serviceOf(workload)}: ${message}`);
   }
-  const ports = await awaitPorts(api, translation);
+  const address = await awaitAddress(api, translation);
   await awaitHosts(api, check);
+  const areListening = address === undefined || (!check.skipsVisit && (await arePortsOpen(api, translation, address)));
   const gaps = Object.values(check.gaps);
   if (gaps.length === 0) await describeHosts(api, nodes);
   for (const gap of gaps) warn(io, gap);
-  const verdict = check.skipsVisit && translation.urls.length > 0 ? "has started" : "is up";
+  // A host that answers is proof enough.
+  const isUp = translation.urls.length > 0 ? !check.skipsVisit : areListening;
+  const ports = address === undefined ? [] : describePorts(translation, address);
   if (translation.conversions.length === 0 && translation.objects.some(({ kind }) => kind === "StorageClass"))
     note(io, "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls");
-  io.stdout.write([`${translation.name} ${verdict}`, ...ports, ...translation.urls, ""].join("\n"));
+  io.stdout.write(
+    [`${translation.name} ${isUp ? "is up" : "has started"}`, ...ports, ...translation.urls, ""].join("\n"),
+  );
 }
 
 /** `revoada compose up`. */

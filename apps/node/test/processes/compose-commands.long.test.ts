@@ -139,7 +139,7 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
       },
       { networks: { apart: {} } },
     );
-    await sh("revoada compose up");
+    expect(await sh("revoada compose up")).toContain("\nsites is up\n");
     const get = (service: string, urls: string) =>
       sh(`k exec deployment/${service} -- timeout 5 wget -qO- ${urls} 2>/dev/null || echo closed`);
     const published = "192.0.2.11:8101/own/name 192.0.2.11:8101/sub/page 192.0.2.11:8102/own/name my_back/own/name";
@@ -147,6 +147,12 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     await eventually(async () => expect(await get("front", "my_back:81/own/name")).toBe("back\n"));
     expect(await get("guest", "my_back:81/own/name")).toBe("closed\n");
     expect(await get("guest", "192.0.2.11:8103/own/name")).toBe("closed\n");
+  });
+
+  test("an app at whose published port nothing listens is not said to be up", async () => {
+    const { sh, write } = project("mute");
+    write({ web: server(":", { ports: ["8111:80"] }) });
+    expect(await sh("revoada compose up")).toMatch(/web: this machine cannot connect[^]*\nmute has started\n/);
   });
 
   test("local data is imported once with its owners, and only down --volumes deletes it", async () => {

@@ -111,7 +111,7 @@ export const composeCommands: readonly CommandSpec[] = [
         value: "DURATION",
         summary: "how long the services may take to start, and then to answer (default: 10m)",
       },
-      { name: "skip-host-check", summary: "do not visit the hosts; for a machine that reaches only the API" },
+      { name: "skip-host-check", summary: "do not visit the hosts and ports; for a machine that reaches only the API" },
       implied("detach", "d"),
       implied("wait"),
       ...leadingFlags,
