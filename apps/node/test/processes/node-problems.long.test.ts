@@ -125,7 +125,8 @@ describe.skipIf(obstacle !== undefined)("three nodes with small disks", () => {
       const data = { value: randomBytes(250_000).toString("hex") };
       await eventually(() => cluster.apply({ apiVersion: "v1", kind: "ConfigMap", metadata: metadata("large"), data }));
     }
-    await cluster.apply(replicas("later"));
+    // A leader whose disk is full steps down, which can leave the outcome of a write unknown.
+    await eventually(() => cluster.apply(replicas("later")));
     await cluster.readyPods("later", 3, (one) => one.spec.nodeName !== holder);
     expect(await cluster.revoada(holder, "get", "deployments")).toContain("later");
     rmSync(filler);

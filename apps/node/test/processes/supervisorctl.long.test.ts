@@ -126,12 +126,14 @@ calls += [("nope",), ("getState", 1), ("startProcess",), ("sendProcessStdin", "o
 for result in rpc.system.multicall([{"methodName": "supervisor." + name, "params": params} for name, *params in calls]): print(result)
 `;
 
-/** Masks pids and times. supervisord lists the results for several processes in the order in which they finish. */
+/** Masks pids and times. supervisord lists the results for several processes in the order in which they finish, and the last error decides the exit status. */
 function masked(command: string, output: string): string {
   const text = output
     .replaceAll(/(?<=^|pid[ :])[1-9]\d*/gm, "PID")
     .replaceAll(/uptime [\d:]+|\w{3} \d\d \d\d:\d\d [AP]M/g, "TIME");
-  return /^(?:start|stop|restart) .*(?:all|\*)/.test(command) ? text.split("\n").sort().join("\n") : text;
+  if (!/^(?:start|stop|restart) .*(?:all|\*)/.test(command)) return text;
+  const hasSeveralErrors = text.split("ERROR").length > 2;
+  return (hasSeveralErrors ? text.replace(/^exit [1-9]$/m, "exit with an error") : text).split("\n").sort().join("\n");
 }
 
 async function startBoth(): Promise<readonly string[]> {
