@@ -20,7 +20,7 @@ function nameOf({ name, id }: MemberStatusLine): string {
 
 /** A broken topology keeps the cluster from forming, and is known only as a task that fails. */
 function whatFails({ problems = [] }: NodeStatus): string {
-  const problem = problems.find(({ failsHealth }) => failsHealth === true);
+  const problem = problems.find(({ failsHealth }) => failsHealth);
   return problem === undefined ? "" : `, and ${problem.message}`;
 }
 
