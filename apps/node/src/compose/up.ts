@@ -188,7 +188,7 @@ async function ownerlessPods(api: ProjectApi): Promise<readonly Pod[]> {
   return (await api.listOwn<Pod>("Pod")).filter((pod) => controllerOf(pod) && !services.has(serviceOf(pod)));
 }
 
-/** Warns of the services at whose published ports nothing listens. That is no failure: under Docker they may be meant to start later. */
+/** Warns of the services at whose published ports nothing listens. This does not fail the command: an app may open them later. */
 async function arePortsOpen(api: ProjectApi, { ports }: Translation, address: string): Promise<boolean> {
   const silent = await silentServices(api, address, ports, listenMs);
   for (const service of silent)
@@ -201,19 +201,21 @@ async function arePortsOpen(api: ProjectApi, { ports }: Translation, address: st
 
 async function report(api: ProjectApi, { translation, nodes }: Survey, check: HostCheck): Promise<void> {
   const { io } = api;
+  let hasCrashed = false;
   for (const { workload, pods } of await readRunning(api)) {
     const crash = isJob(workload) ? undefined : recentCrash(pods, Date.now());
+    hasCrashed ||= crash !== undefined;
     for (const message of [pods[0]?.status?.message, crash])
       if (message) warn(io, `${serviceOf(workload)}: ${message}`);
   }
   const address = await awaitAddress(api, translation);
   await awaitHosts(api, check);
-  const areListening = address === undefined || (!check.skipsVisit && (await arePortsOpen(api, translation, address)));
+  const areListening = !check.skipsVisit && (address === undefined || (await arePortsOpen(api, translation, address)));
   const gaps = Object.values(check.gaps);
   if (gaps.length === 0) await describeHosts(api, nodes);
   for (const gap of gaps) warn(io, gap);
   // A host that answers is proof enough.
-  const isUp = translation.urls.length > 0 ? !check.skipsVisit : areListening;
+  const isUp = translation.urls.length > 0 ? !check.skipsVisit : areListening && !hasCrashed;
   const ports = address === undefined ? [] : describePorts(translation, address);
   if (translation.conversions.length === 0 && translation.objects.some(({ kind }) => kind === "StorageClass"))
     note(io, "the data survives its machine only once it has a copy. To see that, run on a master: revoada volume ls");

@@ -62,7 +62,7 @@ function certificateFault(certificate: X509Certificate | undefined, host: string
 async function faultOf(visit: Visit, signal: AbortSignal): Promise<string | undefined> {
   const { status, page, certificate } = await ask(visit, visit.host, signal);
   if (status === 502)
-    return "answers 502. The app must listen on 0.0.0.0, not only on 127.0.0.1; see also: revoada compose logs";
+    return "answers 502. One cause is an app that listens only on 127.0.0.1. For others, see: revoada compose logs";
   if (status >= 500) return `answers ${status}`;
   // An app's own 404 can be the controller's byte for byte: both may use Go's library.
   if (status === 404 && page !== visit.ownNotFound) {

@@ -155,6 +155,18 @@ describe.skipIf(obstacle !== undefined)("revoada compose", { concurrent: true },
     expect(await sh("revoada compose up")).toMatch(/web: this machine cannot connect[^]*\nmute has started\n/);
   });
 
+  test("an app without a host is not said to be up after a crash, or if the check is skipped", async () => {
+    const { sh, write } = project("shaky");
+    write({ app: server("trap 'exit 3' USR1; touch /dev/shm/ready", { restart: "always" }) });
+    expect(await sh("revoada compose up")).toContain("\nshaky is up\n");
+    expect(await sh("revoada compose up --skip-host-check")).toContain("\nshaky has started\n");
+    await eventually(() => sh("revoada compose exec -T app test -e /dev/shm/ready"));
+    // The container can end before `exec` has its result.
+    await sh("revoada compose exec -T app kill -USR1 1 || true");
+    await sh("k wait pod --all --for=jsonpath='{.status.containerStatuses[0].restartCount}'=1 --timeout=60s");
+    expect(await sh("revoada compose up")).toMatch(/app: exited with code 3[^]*\nshaky has started\n/);
+  });
+
   test("local data is imported once with its owners, and only down --volumes deletes it", async () => {
     const { sh, write } = project("notes");
     const inside = (script: string) => sh(`revoada compose -p notes exec -T app sh -c '${script}'`);
