@@ -18,6 +18,9 @@ export const protocols: Readonly<
     | "operator"
     | "lease"
     | "approval"
+    | "path"
+    | "fullSizePath"
+    | "reach"
     | "time"
     | "clock",
     Protocol
@@ -53,6 +56,12 @@ export const protocols: Readonly<
   lease: { name: "/revoada/lease/1", channel: "gossip" },
   /** Member → leader: lists changes that await an operator's signature, and submits signatures. */
   approval: { name: "/revoada/approval/1", channel: "gossip" },
+  /** Voter → voter: an empty request with an empty answer, to probe the path. */
+  path: { name: "/revoada/path/1", channel: "gossip" },
+  /** The same with a request that fills a packet. */
+  fullSizePath: { name: "/revoada/full-size-path/1", channel: "bulk" },
+  /** Leader → voter: which of these nodes answer you now? */
+  reach: { name: "/revoada/reach/1", channel: "gossip" },
   /** Any node → voter: return your machine's wall clock, and the cluster's time. */
   time: { name: "/revoada/time/1", channel: "gossip" },
   /** The same between releases of which one is before 0.5, with one time only. */

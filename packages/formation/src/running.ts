@@ -15,6 +15,7 @@ import {
   type Transport,
 } from "@revoada/fabric";
 import { alignedDelayMs, isDiskFull, type ReleaseStack, sleep } from "@revoada/fabric/util";
+import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
 import { clockErrorKey, ClusterClock } from "@revoada/fabric/unstable/time";
 import { memberKeys } from "@revoada/topology";
 import { ActiveDeclaration, declaredKey, unadoptedSettings, understandBuiltIn } from "./active-declaration.ts";
@@ -49,6 +50,8 @@ import { DepartureServer } from "./operator/departure-server.ts";
 import { OrderServer } from "./operator/order-server.ts";
 import { SuccessionServer } from "./operator/succession-server.ts";
 import type { CatalogLayer, CatalogParts, ClusterLayers, ClusterOrigin, ServeFaceParts } from "./parts.ts";
+import { LeaderMover } from "./paths/leader-mover.ts";
+import { PathProbes } from "./paths/path-probes.ts";
 import { proposeGenesis } from "./propose-genesis.ts";
 import { reportingLag } from "./lag.ts";
 import { protocols } from "./protocols.ts";
@@ -159,6 +162,7 @@ export class RunningCluster {
   #stalls: StallDetector | undefined;
   #skipper: RevisionSkipper | undefined;
   readonly #clockSync: ClockSync;
+  readonly #paths: PathProbes;
   readonly #follower: FormationFollower;
 
   static async start(
@@ -222,6 +226,7 @@ export class RunningCluster {
     const { consensus, membership, formationView, activeDeclaration, sealer } = this;
     const shared = { ...this.#common, consensus, membership, formationView, activeDeclaration, sealer };
     this.#clockSync = stopped(this.#createClockSync());
+    this.#paths = stopped(this.#createPathProbes());
     this.time = new ClockCheck({ consensus, clock, sync: this.#clockSync });
     this.loop = new FormationLoop({ ...shared, time: this.time, policies, hasVolumes: layers.hasVolumes });
     const tools = { ...shared, loop: this.loop, leader: () => this.#leader() };
@@ -360,6 +365,7 @@ export class RunningCluster {
         ...(origin.rack === undefined ? [] : [[memberKeys.rack, origin.rack] as const]),
         [memberKeys.version, origin.version],
         [commandsKey, knownCommands],
+        [pathsKey, encodePaths(new Map())],
         ...(store.upgrade === undefined ? [] : [[storeFormatKey, String(store.upgrade.format)] as const]),
         [declaredKey, this.activeDeclaration.mark()],
         ...upgradeKeys(origin, this.formationView.formation().nodes.get(transport.localId)),
@@ -394,6 +400,25 @@ export class RunningCluster {
         publishKey(this.membership, clockErrorKey, aheadMs === 0 ? "" : String(Math.round(aheadMs / 1000)));
         this.duties?.poke();
       },
+    });
+  }
+
+  #createPathProbes(): PathProbes {
+    return new PathProbes({
+      ...this.#common,
+      membership: this.membership,
+      formation: () => this.formationView.formation(),
+      suspicionMs: this.#started.strategy.membership.suspicionMs,
+    });
+  }
+
+  #createLeaderMover(): LeaderMover {
+    return new LeaderMover({
+      ...this.#common,
+      consensus: this.consensus,
+      membership: this.membership,
+      formation: () => this.formationView.formation(),
+      isFit: () => this.#usesReplica() && this.activeDeclaration.refusal === undefined,
     });
   }
 
@@ -455,11 +480,15 @@ export class RunningCluster {
     stack.defer(consensus.onChange((status) => this.#consensusChanged(status)));
     await consensus.start(machine);
     this.#clockSync.start();
+    this.#paths.start();
     await this.disk?.start();
     const { electionTimeoutMs } = this.#started.strategy.consensus;
     await proposeGenesis({ ...this.#common, origin: this.origin, electionTimeoutMs, consensus });
     loop.start();
     stack.defer(() => loop.stop());
+    const mover = this.#createLeaderMover();
+    mover.start();
+    stack.defer(() => mover.stop());
     this.sealer.start(
       () => this.activeDeclaration.current.strategy.attestation.sealIntervalMs,
       () => consensus.status().role === "leader",

@@ -1,0 +1,151 @@
+import {
+  type Clock,
+  type Consensus,
+  type ConsensusStatus,
+  type Formation,
+  type Logger,
+  type Membership,
+  type Messenger,
+  type NodeId,
+  shortId,
+} from "@revoada/fabric";
+import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { alignedDelayMs } from "@revoada/fabric/util";
+import { memberKeys } from "@revoada/topology";
+import { askReach, reachedOf, serveReach } from "./reach.ts";
+
+export interface LeaderMoverOptions {
+  readonly transport: Messenger;
+  readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "transferLeadership">;
+  readonly membership: Pick<Membership, "view">;
+  readonly formation: () => Formation;
+  /** False while this node's replica is stalled, or it cannot follow the declaration. */
+  readonly isFit: () => boolean;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const lookMs = 500;
+/** Beyond the heartbeat interval of every built-in strategy. With a slower one, the leader's own probe decides. */
+const silenceMs = 1_500;
+/** The longest wait between two searches that find no successor. */
+const maxSearchWaitMs = 8_000;
+const firstMoveWaitMs = 10_000;
+const maxMoveWaitMs = 600_000;
+
+/**
+ * Hands the leadership to a voter that reaches a replica which this leader does not. That replica could neither write nor renew its session.
+ *
+ * The successor must also reach all that this leader does, so moves end by themselves while the cuts stay as they are. For cuts that come and go,
+ * each node waits twice as long after each of its moves.
+ */
+export class LeaderMover {
+  readonly #options: LeaderMoverOptions;
+  readonly #abort = new AbortController();
+  readonly #failures: TaskFailures;
+  readonly #withdraw: () => void;
+  #cancelLook: (() => void) | undefined;
+  #lastSearch: { readonly unheard: string; readonly atMs: number; readonly waitMs: number } | undefined;
+  #lastMove: { readonly atMs: number; readonly waitMs: number } | undefined;
+
+  constructor(options: LeaderMoverOptions) {
+    this.#options = options;
+    this.#failures = new TaskFailures("failed to hand over the leadership", {
+      ...options,
+      signal: this.#abort.signal,
+      expectedCodes: ["RAFT_TRANSFER_FAILED"],
+    });
+    this.#withdraw = serveReach(options.transport, (leader) => this.#wouldSucceed(leader));
+  }
+
+  start(): void {
+    if (this.#abort.signal.aborted) return;
+    const { clock } = this.#options;
+    this.#cancelLook = clock.schedule(alignedDelayMs(lookMs, clock), () => {
+      void this.#look()
+        .then(
+          () => this.#failures.clear(),
+          (error: unknown) => this.#failures.record(error),
+        )
+        .then(() => this.start());
+    });
+  }
+
+  stop(): void {
+    this.#abort.abort();
+    this.#cancelLook?.();
+    this.#withdraw();
+  }
+
+  /** False for each reason for which a leader hands over, or this node would do so at once. */
+  #wouldSucceed(leader: NodeId): boolean {
+    const { consensus, formation, membership, isFit } = this.#options;
+    const status = consensus.status();
+    const record = formation().nodes.get(status.id);
+    const isServing = record?.state === "active" && !record.flags.includes("quarantined");
+    const isStopping = membership.view().members.get(status.id)?.keys.get(memberKeys.restarting) === "1";
+    const isLogSound = status.storage === "ok" && status.withheld === undefined && status.slowSyncMs === undefined;
+    return status.leader === leader && isServing && !isStopping && isLogSound && isFit();
+  }
+
+  async #look(): Promise<void> {
+    const { consensus, clock, logger } = this.#options;
+    const status = consensus.status();
+    const unheard = this.#unheard(status);
+    if (unheard.length === 0) this.#lastSearch = undefined;
+    if (unheard.length === 0 || !this.#isSearchDue(unheard)) return;
+    const waitMs = this.#lastSearch?.unheard === unheard.join() ? 2 * this.#lastSearch.waitMs : lookMs;
+    const found = await this.#findSuccessor(status, unheard);
+    const nowMs = clock.monotonicMs();
+    this.#lastSearch = { unheard: unheard.join(), atMs: nowMs, waitMs: Math.min(maxSearchWaitMs, waitMs) };
+    const { role, term } = consensus.status();
+    if (found === undefined || role !== "leader" || term !== status.term) return;
+    logger.warn("handing the leadership to a voter that reaches more nodes", {
+      to: shortId(found.successor),
+      unreached: found.gained.map(shortId),
+    });
+    await consensus.transferLeadership(found.successor, { signal: this.#abort.signal });
+    const last = this.#lastMove;
+    const isCalm = last === undefined || nowMs - last.atMs > last.waitMs + maxMoveWaitMs;
+    this.#lastMove = { atMs: nowMs, waitMs: isCalm ? firstMoveWaitMs : Math.min(maxMoveWaitMs, 2 * last.waitMs) };
+  }
+
+  /** The replicas that this node leads and does not hear, although gossip does not hold them dead. */
+  #unheard({ role, progress }: ConsensusStatus): readonly NodeId[] {
+    if (role !== "leader") return [];
+    const isLive = (id: NodeId): boolean => {
+      const status = this.#options.membership.view().members.get(id)?.status;
+      return status === "alive" || status === "suspect";
+    };
+    return [...progress].filter(([id, { silentMs }]) => silentMs > silenceMs && isLive(id)).map(([id]) => id);
+  }
+
+  #isSearchDue(unheard: readonly NodeId[]): boolean {
+    const nowMs = this.#options.clock.monotonicMs();
+    const hasWaited = (last: { readonly atMs: number; readonly waitMs: number } | undefined): boolean =>
+      last === undefined || nowMs - last.atMs >= last.waitMs;
+    return hasWaited(this.#lastMove) && (this.#lastSearch?.unheard !== unheard.join() || hasWaited(this.#lastSearch));
+  }
+
+  async #findSuccessor(
+    { id: self, progress, configuration }: ConsensusStatus,
+    unheard: readonly NodeId[],
+  ): Promise<{ readonly successor: NodeId; readonly gained: readonly NodeId[] } | undefined> {
+    const { transport } = this.#options;
+    const { signal } = this.#abort;
+    const heard = [...progress].filter(([, { silentMs }]) => silentMs <= silenceMs).map(([id]) => id);
+    const candidates = configuration.voters.map(({ id }) => id).filter((id) => id !== self && heard.includes(id));
+    const offers = await Promise.all(
+      candidates.map(async (successor) => {
+        const reached = await askReach(transport, successor, [self, ...heard, ...unheard], signal);
+        const losesNone = [self, ...heard].every((id) => reached.includes(id));
+        return { successor, gained: losesNone ? unheard.filter((id) => reached.includes(id)) : [] };
+      }),
+    );
+    const [best] = offers.toSorted((one, other) => other.gained.length - one.gained.length);
+    if (best === undefined || best.gained.length === 0) return undefined;
+    // Only now, because a node that has answered the successor may just have returned from a stall.
+    const reachedHere = await reachedOf(transport, best.gained, signal);
+    return reachedHere.length < best.gained.length ? best : undefined;
+  }
+}
