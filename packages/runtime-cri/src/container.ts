@@ -11,7 +11,7 @@ import {
   type RunLogOptions,
   type RunStatus,
 } from "@revoada/fabric";
-import { readLog, type RunEnd } from "@revoada/fabric/runtime";
+import { isGroupPaused, readLog, resumeGroup, type RunEnd } from "@revoada/fabric/runtime";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import {
   findingsAnnotation,
@@ -28,7 +28,7 @@ import { commandStream } from "./cri/streams.ts";
 import { ExecSessions } from "./exec-sessions.ts";
 import { wasKilledForMemory } from "./oom-kills.ts";
 import type { PodLogs } from "./pod-logs.ts";
-import { killContainer, signalContainer } from "./watchdog/cgroup.ts";
+import { killContainer, signalContainer, unifiedGroupOf } from "./watchdog/cgroup.ts";
 import type { Watchdog } from "./watchdog/watchdog.ts";
 
 const maxTerminationMessageBytes = 4096;
@@ -42,6 +42,7 @@ export interface ContainerContext {
   readonly client: CriClient;
   readonly watchdog: Watchdog;
   readonly onExit: (status: RunStatus) => void;
+  readonly onNotice: (status: RunStatus) => void;
 }
 
 export interface ContainerFiles {
@@ -69,6 +70,8 @@ export class Container implements RunEnd {
   readonly #labels: Readonly<Record<string, string>>;
   readonly #exitListeners = new Set<() => void>();
   readonly #execs = new ExecSessions();
+  /** Its cgroup of version 2, if the watchdog guards it. */
+  readonly #group: string | undefined;
   #isStopping = false;
 
   /** Counts as running until `observe` or `refresh` finds otherwise. */
@@ -80,6 +83,7 @@ export class Container implements RunEnd {
     this.#files = files;
     this.#directory = join(files.logs.directory, status.metadata.name);
     this.#labels = status.labels;
+    this.#group = pid > 0 && context.watchdog.guarded().includes(this.id) ? unifiedGroupOf(this.id, pid) : undefined;
     this.status = {
       pod,
       program: status.metadata.name,
@@ -90,9 +94,29 @@ export class Container implements RunEnd {
       ...(image === undefined ? {} : { image }),
       imageId,
       ...(pid > 0 ? { pid } : {}),
+      ...(this.#isPaused() && { isPaused: true }),
       notes: [],
       ...(JSON.parse(status.annotations[findingsAnnotation] ?? "{}") as Partial<RunStatus>),
     };
+  }
+
+  /** The cgroup by which it can be paused. One that is stopping uses what is left of the session for that instead. */
+  get pauseGroup(): string | undefined {
+    return this.#isStopping ? undefined : this.#group;
+  }
+
+  /** Reports the beginning or the end of a pause. That of a container which is being killed ends with its exit. */
+  followPause(): void {
+    const { isPaused: wasPaused = false, ...status } = this.status;
+    if (this.isOver() || (wasPaused && (this.#isStopping || this.hasLostProcess()))) return;
+    if (this.#isPaused() === wasPaused) return;
+    this.status = wasPaused ? status : { ...status, isPaused: true };
+    this.#context.onNotice(this.status);
+  }
+
+  resume(): void {
+    if (this.pauseGroup !== undefined) resumeGroup(this.pauseGroup);
+    this.followPause();
   }
 
   isOver(): boolean {
@@ -126,8 +150,9 @@ export class Container implements RunEnd {
     if (this.isOver()) return;
     const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
     const cause = this.#causeOfExit(isOutOfMemory);
+    const { isPaused: _isPaused, ...status } = this.status;
     this.status = {
-      ...this.status,
+      ...status,
       state: "exited",
       exitCode,
       finishedMs: Math.floor(finishedAt / 1e6),
@@ -142,8 +167,12 @@ export class Container implements RunEnd {
   /** The kill at the end of the grace period goes to the cgroup, so it happens even if the runtime hangs. */
   async stop(options: { readonly graceMs: number; readonly signal?: string }): Promise<void> {
     if (this.isOver()) return;
+    this.followPause();
     this.#isStopping = true;
-    const graceMs = Math.min(options.graceMs, maxGraceMs);
+    const isPaused = this.status.isPaused === true;
+    // Before the runtime is asked: runc thaws a container once it has killed the first process.
+    if (isPaused) killContainer(this.id);
+    const graceMs = isPaused ? 0 : Math.min(options.graceMs, maxGraceMs);
     const { promise: finished, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(() => {
       killContainer(this.id);
@@ -214,8 +243,12 @@ export class Container implements RunEnd {
     await this.#context.client.call("ReopenContainerLog", { id: this.id });
   }
 
+  #isPaused(): boolean {
+    return this.#group !== undefined && isGroupPaused(this.#group);
+  }
+
   #causeOfExit(isOutOfMemory: boolean): RunStatus["cause"] {
-    if (this.#context.watchdog.release(this.id)) return "session-ended";
+    if (this.#context.watchdog.release(this.id) || this.status.isPaused === true) return "session-ended";
     if (isOutOfMemory) return "out-of-memory";
     return this.#isStopping ? "stopped" : undefined;
   }

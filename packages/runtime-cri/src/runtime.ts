@@ -37,6 +37,7 @@ import { RuntimeProcesses } from "./runtime-processes.ts";
 import { Sandbox, type SandboxContext } from "./sandbox.ts";
 import { unstageMounts } from "./staged-mounts.ts";
 import { readIfPresent, signalProcess } from "./watchdog/cgroup.ts";
+import { Pauses } from "./watchdog/pauses.ts";
 import { Watchdog } from "./watchdog/watchdog.ts";
 
 /** CRI has no exit events before containerd 1.7, so main processes are polled often and the runtime rarely. */
@@ -118,6 +119,8 @@ class Runtime implements CriRuntime {
   readonly #context: SandboxContext;
   readonly #sandboxes = new Map<string, Sandbox>();
   readonly #listeners = new Set<(status: RunStatus) => void>();
+  readonly #noticeListeners = new Set<(status: RunStatus) => void>();
+  readonly #pauses: Pauses;
   readonly #failures = new Map<string, string>();
   readonly #closed = new AbortController();
   /** A client of its own, so that a test pod does not queue behind the sandboxes of other pods. */
@@ -133,6 +136,7 @@ class Runtime implements CriRuntime {
     this.manifest = { name: "cri", engine: info.name, cdi: info.hasCdi === true, dockerOptions, ...features };
     this.info = info;
     this.#options = options;
+    this.#pauses = new Pauses(join(directory, "watchdog"));
     this.#context = {
       client,
       owner,
@@ -149,6 +153,7 @@ class Runtime implements CriRuntime {
       watchdog: new Watchdog(join(directory, "watchdog")),
       dns: options.dns ?? (() => ({ clusterServers: [], node: { servers: [], searches: [], options: [] } })),
       onExit: (status) => this.#listeners.forEach((listener) => listener(status)),
+      onNotice: (status) => this.#noticeListeners.forEach((listener) => listener(status)),
     };
   }
 
@@ -177,6 +182,8 @@ class Runtime implements CriRuntime {
       this.#every(processPollMs, "detect exits", async () => {
         for (const container of this.#running()) if (container.hasLostProcess()) await container.refresh();
       }),
+      this.#every(processPollMs, "detect pauses", async () => this.#running().forEach((one) => one.followPause())),
+      this.#every(processPollMs, "allow pauses", async () => this.#pauses.update(this.#running())),
       this.#every(processPollMs, "run the watchdog", () => watchdog.ensureRunning()),
       this.#every(processPollMs, "update the witness", async () => this.#updateWitness()),
       this.#every(relistMs, "list containers", () => this.#relist()),
@@ -248,6 +255,7 @@ class Runtime implements CriRuntime {
     const sandbox = this.#sandboxes.get(pod);
     await sandbox?.remove();
     this.#sandboxes.delete(pod);
+    this.#pauses.forget(pod);
     await this.setPatience(pod, 0);
     this.#announcePorts(sandbox);
   }
@@ -256,9 +264,13 @@ class Runtime implements CriRuntime {
     return [...this.#sandboxes.values()].map((sandbox) => sandbox.held());
   }
 
-  onExit(listener: (status: RunStatus) => void): () => void {
+  onExit(listener: (status: RunStatus) => void, onNotice?: (status: RunStatus) => void): () => void {
     this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    if (onNotice !== undefined) this.#noticeListeners.add(onNotice);
+    return () => {
+      this.#listeners.delete(listener);
+      if (onNotice !== undefined) this.#noticeListeners.delete(onNotice);
+    };
   }
 
   async *logs(pod: string, program: string, options: RunLogOptions, signal: AbortSignal): AsyncGenerator<AgentFrame> {
@@ -313,6 +325,16 @@ class Runtime implements CriRuntime {
   async setPatience(pod: string, patienceMs: number): Promise<void> {
     const containers = [...(this.#sandboxes.get(pod)?.containers.values() ?? [])].map(({ id }) => id);
     this.#context.watchdog.setPatience(pod, patienceMs, containers);
+  }
+
+  async allowPause(pod: string, limitMs: number): Promise<void> {
+    if (this.#sandboxes.has(pod)) this.#pauses.allow(pod, limitMs);
+    this.#pauses.update(this.#running());
+  }
+
+  async resume(pod: string): Promise<void> {
+    this.#context.watchdog.assertSession();
+    for (const container of this.#sandboxes.get(pod)?.running() ?? []) container.resume();
   }
 
   hostPorts(): ReturnType<CriRuntime["hostPorts"]> {

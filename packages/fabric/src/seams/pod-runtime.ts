@@ -163,6 +163,8 @@ export interface RunStatus {
   readonly signal?: string;
   /** Set if the program did not exit by itself. */
   readonly cause?: "stopped" | "out-of-memory" | "session-ended";
+  /** True while the run is paused for lack of a session: see {@link RuntimeWatchdog.allowPause}. */
+  readonly isPaused?: boolean;
   /** The number of processes killed after the main process exited. */
   readonly leftBehind?: number;
   /** True once log rotation has deleted output. */
@@ -302,7 +304,7 @@ export interface RuntimeLifecycle {
   pods(): Promise<readonly HeldPod[]>;
   /**
    * Calls `listener` when a run exits, and with undefined if exits may have been missed: call `pods()` then. `onNotice`
-   * reports changes of a running program, such as `hasLostLogs`.
+   * reports changes of a running program, such as `hasLostLogs` and `isPaused`.
    */
   onExit(listener: (status: RunStatus | undefined) => void, onNotice?: (status: RunStatus) => void): () => void;
 }
@@ -344,6 +346,13 @@ export interface RuntimeWatchdog extends Pick<RuntimeLifecycle, "manifest"> {
    * running programs and later ones, also after this process has ended. Without this method they stop with the session.
    */
   setPatience?(pod: string, patienceMs: number): Promise<void>;
+  /**
+   * Has the pod's exclusive programs paused instead of stopped when the session and their patience run out, if the machine can. That too holds after
+   * this process has ended. Only `resume` ends a pause, not a new session. After `limitMs`, and on `stop`, they are killed without running again.
+   */
+  allowPause?(pod: string, limitMs: number): Promise<void>;
+  /** Lets the pod's paused programs run on, and reports that before it resolves. Rejects with `RUNTIME_SESSION_ENDED` without a session. */
+  resume?(pod: string): Promise<void>;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 
 /** The file's text; empty if it does not exist, as when a process exits between two reads. */
 export function readIfPresent(path: string): string {
@@ -23,6 +23,15 @@ export function processesOf(containerId: string): readonly number[] {
     .map(Number);
 }
 
+/** The directory of a container's own cgroup of version 2, given one of its processes. Undefined if it has none, as in a virtual machine. */
+export function unifiedGroupOf(containerId: string, pid: number): string | undefined {
+  const unified = new RegExp(`^0::(.*${cgroupPattern(containerId)})`, "m");
+  const path = unified.exec(readIfPresent(`/proc/${pid}/cgroup`))?.[1];
+  if (path === undefined) return undefined;
+  // The second is where systemd mounts it beside version 1.
+  return [`/sys/fs/cgroup${path}`, `/sys/fs/cgroup/unified${path}`].find((directory) => existsSync(directory));
+}
+
 export function signalProcess(pid: number, signal: string): void {
   try {
     process.kill(pid, signal);
@@ -41,12 +50,11 @@ export function signalContainer(containerId: string, signal: string): void {
 /** Kills every process in a container's cgroup. */
 export function killContainer(containerId: string): void {
   const pids = processesOf(containerId);
-  if (pids.length === 0) return;
-  const unified = new RegExp(`^0::(.*${cgroupPattern(containerId)})`, "m");
-  const path = unified.exec(readIfPresent(`/proc/${pids[0]}/cgroup`))?.[1];
+  if (pids[0] === undefined) return;
+  const group = unifiedGroupOf(containerId, pids[0]);
   try {
     // Unlike signals to single processes, this cannot miss a concurrent fork.
-    if (path !== undefined) return writeFileSync(`/sys/fs/cgroup${path}/cgroup.kill`, "1", { flag: "r+" });
+    if (group !== undefined) return writeFileSync(`${group}/cgroup.kill`, "1", { flag: "r+" });
   } catch {
     // cgroup v1, or Linux before 5.14.
   }

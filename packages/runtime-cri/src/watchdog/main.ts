@@ -1,21 +1,24 @@
 /**
- * The watchdog process: stops exclusive containers at the session's deadline, even if both the daemon and the container runtime hang or are gone. It is also
+ * The watchdog process: stops or pauses exclusive containers at the session's deadline, even if both the daemon and the container runtime hang or are gone. It is also
  * the witness that the node's containers run.
  *
  * Its directory holds `deadlines` (when to send SIGTERM and SIGKILL, in `hrtime` nanoseconds), `pid` (the watchdog in charge) and one file per container in
- * `guarded/`, which is empty until the watchdog stops that container. `patience` has the milliseconds by which containers outlast the deadlines, and
- * `witness` the node and the main processes of its containers; both are JSON.
+ * `guarded/`, which is empty until the watchdog stops that container. `patience` has the milliseconds by which containers outlast the deadlines, `pauses`
+ * the containers that are paused instead, and `witness` the node and the main processes of its containers; all three are JSON.
  */
 import { existsSync, readdirSync, renameSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Witness, type WitnessedNode } from "@revoada/fabric/runtime";
+import { isGroupPaused, pauseGroup, Witness, type WitnessedNode } from "@revoada/fabric/runtime";
 import { killContainer, readIfPresent, signalContainer } from "./cgroup.ts";
+import type { Pause } from "./pauses.ts";
 
 const tickMs = 100;
 const directory = process.argv[2] as string;
 /** When to kill each container that got SIGTERM. A later extension of the session does not revoke this. */
 const expired = new Map<string, bigint>();
+/** When the pause of each container began. Only the daemon ends one. */
+const pausedSince = new Map<string, bigint>();
 
 const witness = new Witness(() => undefined);
 
@@ -27,9 +30,31 @@ function readJson<Content>(name: string): Partial<Content> {
   }
 }
 
-function enforce(id: string, termNs: bigint, killNs: bigint, patienceMs: number | null): void {
+function nanoseconds(durationMs: number): bigint {
+  return BigInt(Math.floor(durationMs)) * 1_000_000n;
+}
+
+/** Kills a paused container at its limit. `overdueSinceNs` is its deadline, if that has passed. Returns false if it is not paused. */
+function keepPaused(id: string, { group, limitMs }: Pause, overdueSinceNs: bigint | undefined): boolean {
   const nowNs = process.hrtime.bigint();
-  const patienceNs = BigInt(Math.floor(patienceMs ?? 0)) * 1_000_000n;
+  // Frozen again at every tick, in case a backup was just thawing it.
+  if (!(overdueSinceNs === undefined ? isGroupPaused(group) : pauseGroup(group))) {
+    pausedSince.delete(id);
+    return false;
+  }
+  const sinceNs = pausedSince.get(id) ?? overdueSinceNs ?? nowNs;
+  pausedSince.set(id, sinceNs);
+  if (nowNs >= sinceNs + nanoseconds(limitMs)) {
+    expired.set(id, nowNs);
+    truncateSync(join(directory, "guarded", id), 1);
+  }
+  return true;
+}
+
+function enforce(id: string, termNs: bigint, killNs: bigint, patienceMs: number | null, pause: Pause | undefined): void {
+  const nowNs = process.hrtime.bigint();
+  const patienceNs = nanoseconds(patienceMs ?? 0);
+  const isOverdue = patienceMs !== null && nowNs >= termNs + patienceNs;
   const marker = join(directory, "guarded", id);
   const dueNs = expired.get(id);
   if (dueNs !== undefined) {
@@ -38,7 +63,9 @@ function enforce(id: string, termNs: bigint, killNs: bigint, patienceMs: number 
   } else if (readIfPresent(marker) !== "") {
     // The previous watchdog has sent SIGTERM already.
     expired.set(id, nowNs);
-  } else if (patienceMs !== null && nowNs >= termNs + patienceNs) {
+  } else {
+    const isPaused = pause !== undefined && keepPaused(id, pause, isOverdue ? termNs + patienceNs : undefined);
+    if (isPaused || !isOverdue) return;
     expired.set(id, killNs + patienceNs);
     // A sparse byte needs no free disk space.
     truncateSync(marker, 1);
@@ -55,10 +82,12 @@ while (readIfPresent(join(directory, "pid")) === String(process.pid)) {
   const guarded = readdirSync(join(directory, "guarded"));
   const [termNs = 0n, killNs = 0n] = readIfPresent(join(directory, "deadlines")).split(" ").map(BigInt);
   const patience = guarded.length === 0 ? {} : readJson<Record<string, number | null>>("patience");
+  const pauses = guarded.length === 0 ? {} : readJson<Record<string, Pause>>("pauses");
+  for (const id of pausedSince.keys()) if (!guarded.includes(id)) pausedSince.delete(id);
   for (const id of guarded) {
     try {
       const { [id]: patienceMs = 0 } = patience;
-      enforce(id, termNs, killNs, patienceMs);
+      enforce(id, termNs, killNs, patienceMs, pauses[id]);
     } catch {
       // The marker was removed meanwhile or cannot be written. The kill follows regardless.
     }

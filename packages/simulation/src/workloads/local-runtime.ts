@@ -21,12 +21,14 @@ const socketMs = 0.1;
 /** Fails to start on every machine. */
 export const unstartableCommand = "unstartable";
 
-function statusOf({ pod, program, run, state, startedMs, finishedMs, exitCode, cause }: RunRecord): RunStatus {
+function statusOf(record: RunRecord): RunStatus {
+  const { pod, program, run, state, startedMs, finishedMs, exitCode, cause, isPaused } = record;
   return {
     ...{ pod, program, run, state, startedMs, notes: [] },
     ...(finishedMs === undefined ? {} : { finishedMs }),
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(cause === undefined ? {} : { cause }),
+    ...(isPaused === undefined ? {} : { isPaused }),
   };
 }
 
@@ -49,7 +51,7 @@ export class LocalRuntime implements PodRuntime {
   readonly #clock: MachineClock;
   readonly #supervisor: SupervisorProcess;
   readonly #isBroken: () => boolean;
-  readonly #listeners = new Set<(status: RunStatus | undefined) => void>();
+  readonly #listeners = new Set<(status: RunStatus) => void>();
 
   constructor(clock: MachineClock, supervisor: SupervisorProcess, isBroken: () => boolean, spec: RuntimeSpec) {
     const { images } = spec;
@@ -121,7 +123,8 @@ export class LocalRuntime implements PodRuntime {
     }));
   }
 
-  onExit(listener: (status: RunStatus | undefined) => void): () => void {
+  onExit(onExit: (status: RunStatus) => void, onNotice?: (status: RunStatus) => void): () => void {
+    const listener = (status: RunStatus): void => (status.state === "exited" ? onExit(status) : onNotice?.(status));
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -132,6 +135,14 @@ export class LocalRuntime implements PodRuntime {
 
   async setPatience(pod: string, patienceMs: number): Promise<void> {
     await this.#call(async () => this.#supervisor.keeper.setPatience(pod, patienceMs));
+  }
+
+  async allowPause(pod: string, limitMs: number): Promise<void> {
+    await this.#call(async () => this.#supervisor.keeper.allowPause(pod, limitMs));
+  }
+
+  async resume(pod: string): Promise<void> {
+    await this.#call(async () => this.#supervisor.keeper.resume(pod));
   }
 
   async *logs(): AsyncGenerator<never> {

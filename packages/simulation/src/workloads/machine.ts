@@ -158,6 +158,7 @@ export class Machine {
       held: this.#held,
       exitBehaviourOf: () => this.#exitBehaviour(),
       onStart: (spec) => monitor.started(facts(spec)),
+      onPause: (spec, isPaused) => (isPaused ? monitor.paused(facts(spec)) : monitor.resumed(facts(spec))),
       onEnd: (spec, cause) => monitor.ended(facts(spec), cause === "session-ended"),
     });
     this.startDaemon();

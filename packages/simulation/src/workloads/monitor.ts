@@ -27,10 +27,14 @@ export class Monitor {
   readonly #nowMs: () => number;
   readonly #isFrozen: (machine: string) => boolean;
   readonly #running = new Map<string, ProgramFacts>();
+  /** The paused runs, and whether their program has started elsewhere since. They do not count as running. */
+  readonly #paused = new Map<string, { readonly facts: ProgramFacts; isReplaced: boolean }>();
   /** Machines that ran each program so far. */
   readonly #homes = new Map<string, string>();
   /** The uids of pods that were stopped at their session's deadline. */
   readonly #expired = new Set<string>();
+  /** How the pauses so far have ended. */
+  readonly pauses = { resumed: 0, killed: 0 };
   /** True while no program may start or end. */
   isSteady = false;
   /** The first violated invariant. */
@@ -60,6 +64,27 @@ export class Monitor {
     if (before !== undefined && before !== machine) this.#totals.moves += 1;
     this.#homes.set(identity, machine);
     this.#totals.starts += 1;
+    for (const one of this.#paused.values()) one.isReplaced ||= identityOf(one.facts.pod) === identity;
+    this.check();
+  }
+
+  paused(facts: ProgramFacts): void {
+    const { machine, pod, run } = facts;
+    this.#trace.record(this.#nowMs(), machine, `pauses ${pod}`);
+    this.#running.delete(`${machine} ${run}`);
+    // A machine that was frozen as a whole pauses its programs late.
+    const isReplaced = this.#running.values().some((other) => identityOf(other.pod) === identityOf(pod));
+    this.#paused.set(`${machine} ${run}`, { facts, isReplaced });
+  }
+
+  resumed(facts: ProgramFacts): void {
+    const { machine, pod, run } = facts;
+    this.#trace.record(this.#nowMs(), machine, `resumes ${pod}`);
+    if (this.#paused.get(`${machine} ${run}`)?.isReplaced === true)
+      this.fail("never-twice", `${pod} resumed on ${machine}, although another had taken its place`);
+    this.#paused.delete(`${machine} ${run}`);
+    this.#running.set(`${machine} ${run}`, facts);
+    this.pauses.resumed += 1;
     this.check();
   }
 
@@ -68,12 +93,14 @@ export class Monitor {
     if (isByDeadline) this.#expired.add(uid);
     this.#trace.record(this.#nowMs(), machine, `ended ${pod}${isByDeadline ? " at the session's deadline" : ""}`);
     if (isByDeadline) this.#totals.deadlines += 1;
+    if (this.#paused.delete(`${machine} ${run}`)) this.pauses.killed += 1;
     this.#running.delete(`${machine} ${run}`);
   }
 
   /** Everything on a machine has ended at once. */
   lost(machine: string): void {
     for (const [key, one] of this.#running) if (one.machine === machine) this.#running.delete(key);
+    for (const [key, { facts }] of this.#paused) if (facts.machine === machine) this.#paused.delete(key);
   }
 
   /** Records the first violation. It is not thrown, because the code under test would catch it. */

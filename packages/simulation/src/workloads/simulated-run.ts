@@ -11,31 +11,37 @@ export interface ExitBehaviour {
   readonly mayEnd: () => boolean;
 }
 
+export interface RunListener {
+  readonly onExit: (record: RunRecord) => void;
+  /** Called when a pause begins or ends. */
+  readonly onNotice: (record: RunRecord) => void;
+}
+
 /** How long after SIGKILL the last process has gone. */
 const killMs = 2;
 
-/** A simulated run, which only starts and exits. */
+/** A simulated run, which only starts, pauses and exits. */
 export class SimulatedRun implements SupervisedRun {
   readonly spec: StartRun;
   readonly #clock: MachineClock;
   readonly #exitBehaviour: ExitBehaviour;
-  readonly #onExit: (record: RunRecord) => void;
+  readonly #listener: RunListener;
   readonly #waiting: (() => void)[] = [];
   #record: RunRecord;
   #killAtMs = Number.POSITIVE_INFINITY;
   #cause: RunRecord["cause"];
 
-  constructor(spec: StartRun, clock: MachineClock, exitBehaviour: ExitBehaviour, onExit: (record: RunRecord) => void) {
+  constructor(spec: StartRun, clock: MachineClock, exitBehaviour: ExitBehaviour, listener: RunListener) {
     const { pod, program, run, logDirectory } = spec;
     this.spec = spec;
     this.#clock = clock;
     this.#exitBehaviour = exitBehaviour;
-    this.#onExit = onExit;
+    this.#listener = listener;
     const startedMs = clock.wallMs();
     const process = { pid: 1, startTicks: "", groups: [], unenforced: [] };
     this.#record = { pod, program, run, state: "running", startedMs, logDirectory, ...process };
     clock.schedule(exitBehaviour.endsAfterMs, () => {
-      if (exitBehaviour.mayEnd()) this.#endIn(0, 1);
+      if (exitBehaviour.mayEnd() && this.#record.isPaused !== true) this.#endIn(0, 1);
     });
   }
 
@@ -49,6 +55,10 @@ export class SimulatedRun implements SupervisedRun {
 
   stop(graceMs: number, _signal: string, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {
     if (this.#record.state === "exited") return Promise.resolve();
+    if (this.#record.isPaused === true) {
+      this.#cause = "session-ended";
+      this.#endIn(killMs, 137);
+    }
     if (this.#cause === undefined && graceMs > 0) this.#endIn(this.#exitBehaviour.termMs, 0);
     this.#cause ??= cause;
     const killAtMs = this.#clock.monotonicMs() + graceMs;
@@ -59,16 +69,33 @@ export class SimulatedRun implements SupervisedRun {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
+  pause(): boolean {
+    if (this.#record.isPaused !== true) this.#setPaused(true);
+    return this.#record.isPaused === true;
+  }
+
+  resume(): void {
+    if (this.#record.isPaused === true) this.#setPaused(false);
+  }
+
   async input(): Promise<void> {
     // Simulated programs ignore their input.
+  }
+
+  #setPaused(isPaused: boolean): void {
+    if (this.#record.state === "exited" || this.#cause !== undefined) return;
+    const { isPaused: _before, ...record } = this.#record;
+    this.#record = isPaused ? { ...record, isPaused } : record;
+    this.#listener.onNotice(this.#record);
   }
 
   #endIn(delayMs: number, exitCode: number): void {
     this.#clock.schedule(delayMs, () => {
       if (this.#record.state === "exited") return;
       const cause = this.#cause === undefined ? {} : { cause: this.#cause };
-      this.#record = { ...this.#record, state: "exited", finishedMs: this.#clock.wallMs(), exitCode, ...cause };
-      this.#onExit(this.#record);
+      const { isPaused: _isPaused, ...record } = this.#record;
+      this.#record = { ...record, state: "exited", finishedMs: this.#clock.wallMs(), exitCode, ...cause };
+      this.#listener.onExit(this.#record);
       for (const resolve of this.#waiting) resolve();
     });
   }

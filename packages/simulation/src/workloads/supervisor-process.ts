@@ -11,6 +11,7 @@ export interface SupervisorDependencies {
   readonly held: Map<string, { readonly pod: RunPod; readonly network: PodNetwork }>;
   readonly exitBehaviourOf: (spec: StartRun) => ExitBehaviour;
   readonly onStart: (spec: StartRun) => void;
+  readonly onPause: (spec: StartRun, isPaused: boolean) => void;
   readonly onEnd: (spec: StartRun, cause: RunRecord["cause"]) => void;
 }
 
@@ -21,7 +22,7 @@ export class SupervisorProcess {
   readonly held: SupervisorDependencies["held"];
   #notify: (record: RunRecord) => void = () => undefined;
 
-  constructor({ host, rate, held, exitBehaviourOf, onStart, onEnd }: SupervisorDependencies) {
+  constructor({ host, rate, held, exitBehaviourOf, onStart, onPause, onEnd }: SupervisorDependencies) {
     this.clock = new MachineClock(host, rate);
     this.held = held;
     this.keeper = new RunKeeper({
@@ -31,15 +32,21 @@ export class SupervisorProcess {
       },
       begin: (spec) => {
         onStart(spec);
-        return new SimulatedRun(spec, this.clock, exitBehaviourOf(spec), (record) => {
-          onEnd(spec, record.cause);
-          this.#notify(record);
+        return new SimulatedRun(spec, this.clock, exitBehaviourOf(spec), {
+          onExit: (record) => {
+            onEnd(spec, record.cause);
+            this.#notify(record);
+          },
+          onNotice: (record) => {
+            onPause(spec, record.isPaused === true);
+            this.#notify(record);
+          },
         });
       },
     });
   }
 
-  /** Reports exits to this daemon instead of the previous one. */
+  /** Reports exits and pauses to this daemon instead of the previous one. */
   connect(tell: (record: RunRecord) => void): void {
     this.#notify = tell;
   }

@@ -146,6 +146,7 @@ export interface NodeAgent extends AsyncDisposable {
 }
 
 const noSessions: SingletonGuard = {
+  hasSession: () => false,
   admit: async () => ({ obstacle: "this node has no sessions, which singleton pods need" }),
   isValid: () => false,
   release: async () => undefined,
@@ -355,7 +356,11 @@ class RunningAgent implements NodeAgent {
       singletons: this.#session ?? noSessions,
       workers: () => this.#workers.all(),
       hasPredecessor: (pod) => this.#workers.hasPredecessor(pod),
-      wasFrozen: (uid, sinceMs) => this.#freezer.wasFrozen(this.#workers.get(uid), sinceMs),
+      isCopied: (uid) => this.#freezer.wasFrozen(this.#workers.get(uid)),
+      wasFrozen: (uid, sinceMs) => {
+        const worker = this.#workers.get(uid);
+        return this.#freezer.wasFrozen(worker, sinceMs) || worker?.pause.wasPaused(sinceMs) === true;
+      },
       backOff: { ...defaultBackOff, ...backOff },
       report: (uid) => this.#report(uid),
       recordEvent: (event) => this.#events.record(event),

@@ -44,6 +44,10 @@ export class NodeSession implements SingletonGuard {
     this.patience.changed();
   }
 
+  hasSession(): boolean {
+    return this.lease.isOpen;
+  }
+
   isReturning(): boolean {
     return this.lease.isReturning;
   }

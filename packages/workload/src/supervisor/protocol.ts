@@ -46,6 +46,7 @@ export interface RunRecord {
   readonly signal?: string;
   /** Set if the supervisor or the OOM killer ended the run. */
   readonly cause?: "stopped" | "out-of-memory" | "session-ended";
+  readonly isPaused?: boolean;
   /** The number of processes killed after the main process exited. */
   readonly leftBehind?: number;
   /** True once output was deleted to make room for newer output. */
@@ -82,6 +83,9 @@ export type SupervisorRequest =
   | { readonly verb: "session"; readonly untilNs: string; readonly graceMs?: number }
   /** The pod's exclusive programs outlast the session by this time; null for ever. Since version 3. */
   | { readonly verb: "patience"; readonly pod: string; readonly patienceMs: number | null }
+  /** The pod's exclusive programs are paused instead of stopped, for at most this time. Earlier supervisors refuse it. */
+  | { readonly verb: "allow-pause"; readonly pod: string; readonly limitMs: number }
+  | { readonly verb: "resume"; readonly pod: string }
   /** Answers for this node while a program runs. Since version 3. */
   | { readonly verb: "witness"; readonly node: WitnessedNode }
   /** Stops everything, and ends the supervisor. */

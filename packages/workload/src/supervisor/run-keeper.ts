@@ -19,6 +19,10 @@ export interface SupervisedRun {
   begun(): Promise<void>;
   /** Resolves once no process of the run is left. A later call can only shorten the grace period. */
   stop(graceMs: number, signal: NodeJS.Signals, cause?: "stopped" | "session-ended"): Promise<void>;
+  /** Freezes the run until `resume`; `stop` then kills it at once. Returns false if it cannot be frozen, or is starting or stopping. Idempotent. */
+  pause?(): boolean;
+  /** Does nothing unless the run is paused. */
+  resume?(): void;
   /** Writes to standard input with backpressure, or closes it if `data` is undefined. */
   input(data: Buffer | undefined): Promise<void>;
 }
@@ -30,6 +34,10 @@ export class RunKeeper {
   readonly #session: Session;
   /** The pods that outlast the session, each with its later deadline. */
   readonly #patient = new Map<string, { readonly patienceMs: number; readonly session: Session }>();
+  /** By pod: for how long its programs may be paused. */
+  readonly #pauseLimitsMs = new Map<string, number>();
+  /** By paused pod: cancels the kill at the limit. */
+  readonly #paused = new Map<string, () => void>();
   #deadline: { readonly untilNs: bigint; readonly graceMs?: number | undefined } = { untilNs: 0n };
   /** By pod, then by program: the newest run. */
   readonly #pods = new Map<string, Map<string, SupervisedRun>>();
@@ -78,9 +86,10 @@ export class RunKeeper {
 
   /** Kills the pod's programs and forgets the pod. */
   async remove(pod: string): Promise<void> {
-    const programs = this.#pods.get(pod);
-    await Promise.all([...(programs?.values() ?? [])].map((run) => run.stop(0, "SIGKILL")));
+    await Promise.all(this.#runsOf(pod).map((run) => run.stop(0, "SIGKILL")));
     this.#pods.delete(pod);
+    this.#pauseLimitsMs.delete(pod);
+    this.#endPause(pod);
     this.#patient.get(pod)?.session.cancel();
     this.#patient.delete(pod);
   }
@@ -111,6 +120,22 @@ export class RunKeeper {
     this.#extendPatient(pod);
   }
 
+  /** Has the pod's exclusive programs paused instead of stopped, and killed after `limitMs`. */
+  allowPause(pod: string, limitMs: number): void {
+    if (this.#pods.has(pod)) this.#pauseLimitsMs.set(pod, limitMs);
+  }
+
+  /** Lets the pod's paused programs run on. */
+  resume(pod: string): void {
+    if (!this.#session.isOpen()) throw new RefusedRequest("RUNTIME_SESSION_ENDED", "the node's session has expired");
+    for (const run of this.#runsOf(pod)) run.resume?.();
+    this.#endPause(pod);
+  }
+
+  #runsOf(pod: string): readonly SupervisedRun[] {
+    return [...(this.#pods.get(pod)?.values() ?? [])];
+  }
+
   #extendPatient(pod: string): void {
     const { patienceMs = Infinity, session } = this.#patient.get(pod) ?? {};
     const { untilNs, graceMs } = this.#deadline;
@@ -118,7 +143,26 @@ export class RunKeeper {
   }
 
   #expire(pod: string, graceMs: number): void {
-    for (const run of this.#pods.get(pod)?.values() ?? [])
-      if (run.spec.exclusive) void run.stop(graceMs, "SIGTERM", "session-ended");
+    const limitMs = this.#pauseLimitsMs.get(pod);
+    const runs = this.#runsOf(pod).filter(({ spec }) => spec.exclusive);
+    // The timer of an earlier pause is left if that ended with a kill.
+    if (!runs.some(({ record }) => record.isPaused === true)) this.#endPause(pod);
+    for (const run of runs) {
+      const isPaused = limitMs !== undefined && run.pause?.() === true;
+      if (!isPaused) void run.stop(graceMs, "SIGTERM", "session-ended");
+      else if (!this.#paused.has(pod)) this.#killPausedAfter(pod, limitMs);
+    }
+  }
+
+  #killPausedAfter(pod: string, limitMs: number): void {
+    const cancel = this.#time.schedule(limitMs, () => {
+      for (const run of this.#runsOf(pod)) if (run.record.isPaused === true) void run.stop(0, "SIGKILL");
+    });
+    this.#paused.set(pod, cancel);
+  }
+
+  #endPause(pod: string): void {
+    this.#paused.get(pod)?.();
+    this.#paused.delete(pod);
   }
 }

@@ -2,6 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
+import { pauseGroup, resumeGroup } from "@revoada/fabric/runtime";
 import { type ControlGroup, type ControlGroups, sendSignal } from "./control-groups.ts";
 import { launch } from "./launch.ts";
 import { LogFile, type LogLimits, type LogStream } from "./log-file.ts";
@@ -12,6 +13,9 @@ import type { SupervisedRun } from "./run-keeper.ts";
 
 /** How long output may still arrive after the last process of a run was killed. */
 const drainMs = 2_000;
+
+/** A backup that was thawing the run may have missed the beginning of a pause. */
+const freezeAgainMs = 250;
 
 /** Reading pauses when this much output awaits the disk. */
 const maxUnwrittenBytes = 256 * 1024;
@@ -52,6 +56,7 @@ export class ProgramRun implements SupervisedRun {
   #killAtMs = Number.POSITIVE_INFINITY;
   #isMainOver = false;
   #hasBegun = false;
+  #isPaused = false;
 
   /** Starts the program, or throws without leaving a process. */
   constructor(spec: StartRun, dependencies: RunDependencies) {
@@ -61,7 +66,7 @@ export class ProgramRun implements SupervisedRun {
     const mark = markOf(dependencies.instance, spec);
     this.#log = new LogFile(spec.logDirectory, run, dependencies.logLimits, () => {
       this.#record = { ...this.#record, hasLostLogs: true };
-      dependencies.onNotice(this.#record);
+      dependencies.onNotice(this.record);
     });
     this.#group = dependencies.groups?.group(`${pod}/${program}`);
     const unenforced = this.#group?.limit(limits) ?? namesOf(limits);
@@ -96,6 +101,7 @@ export class ProgramRun implements SupervisedRun {
   }
 
   get record(): RunRecord {
+    if (this.#isPaused) return { ...this.#record, isPaused: true };
     return this.#hasBegun ? this.#record : { ...this.#record, isStarting: true };
   }
 
@@ -111,6 +117,11 @@ export class ProgramRun implements SupervisedRun {
 
   stop(graceMs: number, signal: NodeJS.Signals, cause: "stopped" | "session-ended" = "stopped"): Promise<void> {
     if (this.#record.state === "exited") return Promise.resolve();
+    if (this.#isPaused) {
+      this.#cause = "session-ended";
+      this.#kill();
+      return new Promise((resolve) => this.#waiting.push(resolve));
+    }
     const isFirst = this.#cause === undefined;
     if (isFirst || cause === "session-ended") this.#cause = cause;
     if (isFirst && graceMs > 0 && !this.#isMainOver) {
@@ -125,6 +136,28 @@ export class ProgramRun implements SupervisedRun {
       else this.#kill();
     }
     return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  pause(): boolean {
+    if (this.#isPaused) return true;
+    const group = this.#group?.directories[0];
+    if (group === undefined || !this.#hasBegun || this.#isEnding || !pauseGroup(group)) return false;
+    this.#isPaused = true;
+    setTimeout(() => this.#isPaused && !this.#isEnding && pauseGroup(group), freezeAgainMs);
+    this.#dependencies.onNotice(this.record);
+    return true;
+  }
+
+  resume(): void {
+    const group = this.#group?.directories[0];
+    if (group === undefined || !this.#isPaused || this.#isEnding) return;
+    resumeGroup(group);
+    this.#isPaused = false;
+    this.#dependencies.onNotice(this.record);
+  }
+
+  get #isEnding(): boolean {
+    return this.#cause !== undefined || this.#isMainOver;
   }
 
   #kill(): void {
@@ -192,6 +225,7 @@ export class ProgramRun implements SupervisedRun {
   #finish(code: number | null, signal: NodeJS.Signals | null): void {
     const isOutOfMemory = (this.#group?.memoryKills() ?? 0) > 0 && (signal === "SIGKILL" || code !== 0);
     const cause = this.#cause ?? (isOutOfMemory ? "out-of-memory" : undefined);
+    this.#isPaused = false;
     this.#removeGroup(1);
     this.#record = {
       ...this.#record,

@@ -94,6 +94,10 @@ export class Supervisor {
         return this.#keeper.extendSession(BigInt(request.untilNs), request.graceMs);
       case "patience":
         return this.#keeper.setPatience(request.pod, request.patienceMs ?? Infinity);
+      case "allow-pause":
+        return this.#keeper.allowPause(request.pod, request.limitMs);
+      case "resume":
+        return this.#keeper.resume(request.pod);
       case "witness":
         this.#node = request.node;
         return this.#updateWitness();

@@ -1,8 +1,10 @@
 /** Freezes programs with the freezer of cgroup v2. Unlike that of v1 it lets SIGKILL through, so a frozen singleton still ends with its session. */
 import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { access, constants, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, PodRuntimeError, type RunStatus } from "@revoada/fabric";
+import { isGroupPaused, pauseMarker } from "@revoada/fabric/runtime";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
 import { sleepOrThrow } from "@revoada/fabric/util";
 import { groupsOfRun, parseHierarchies } from "../../core/agent/control-group-files.ts";
@@ -10,11 +12,11 @@ import { groupsOfRun, parseHierarchies } from "../../core/agent/control-group-fi
 const heartbeatMs = 2_000;
 const settleMs = 30_000;
 
-/** Freezes its arguments, and thaws them when its input ends or stays silent: when the daemon is done, dead or hung. */
+/** Freezes its arguments, and thaws them when its input ends or stays silent: when the daemon is done, dead or hung. Paused ones stay frozen. */
 const guardScript = `trap '' TERM HUP INT PIPE
 for group; do echo 1 >"$group/cgroup.freeze"; done
 while [ -n "$(timeout -s KILL 20 head -c 1)" ]; do :; done
-for group; do echo 0 >"$group/cgroup.freeze"; done`;
+for group; do [ -d "$group/${pauseMarker}" ] || echo 0 >"$group/cgroup.freeze"; done`;
 
 const unlessGone = unlessCode("ENOENT", "ESRCH", "ENODEV");
 
@@ -50,12 +52,15 @@ async function areFrozen(groups: readonly string[]): Promise<boolean> {
   return events.every((text) => text === undefined || /^(frozen 1|populated 0)$/m.test(text));
 }
 
+/** Synchronous, so that a pause hardly begins between the check and the write. Runtimes freeze once more for that case. */
+async function thawUnlessPaused(group: string): Promise<void> {
+  if (!isGroupPaused(group)) writeFileSync(join(group, "cgroup.freeze"), "0", { flag: "r+" });
+}
+
 /** Thaws the groups that `record` lists, and deletes it. If one fails, the others are thawed and the record is kept. */
 export async function thawRecorded(record: string): Promise<void> {
   const groups = (await read(record))?.split("\n").filter(Boolean) ?? [];
-  const results = await Promise.allSettled(
-    groups.map((group) => writeFile(join(group, "cgroup.freeze"), "0", { flag: "r+" })),
-  );
+  const results = await Promise.allSettled(groups.map(thawUnlessPaused));
   for (const result of results) if (result.status === "rejected") unlessGone(result.reason);
   await rm(record, { force: true });
 }

@@ -21,7 +21,9 @@ export interface Admission {
 
 /** Decides whether a singleton pod may run on this node. */
 export interface SingletonGuard {
-  /** Called before each start. */
+  /** True while singletons may start. */
+  hasSession(): boolean;
+  /** Called before each start, and before a pause ends. */
   admit(pod: Pod): Promise<SingletonVerdict>;
   /** Called right before the start. False once the session has ended, because another node may have claimed the pod since. */
   isValid(admission: Admission): boolean;
@@ -68,7 +70,9 @@ export interface PodDependencies {
   readonly singletons: SingletonGuard;
   /** True while programs of a deleted pod may still use one of this pod's volume claims. */
   readonly hasPredecessor: (pod: Pod) => boolean;
-  /** True if a pod is frozen, or was after `sinceMs` on the monotonic clock. */
+  /** True while a pod is frozen for a backup. */
+  readonly isCopied: (uid: string) => boolean;
+  /** True if a pod is frozen for a backup or paused, or was after `sinceMs` on the monotonic clock. */
   readonly wasFrozen: (uid: string, sinceMs?: number) => boolean;
   /** The workers of all pods on this node. */
   readonly workers: () => readonly Neighbour[];

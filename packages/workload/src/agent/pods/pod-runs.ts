@@ -12,7 +12,7 @@ export class PodRuns {
   readonly #uid: string;
   readonly #clock: Clock;
   readonly #meter: PodMeter;
-  readonly #onChange: (run: RunStatus) => void;
+  readonly #onChange: (run: RunStatus, before: RunStatus) => void;
   readonly #latest = new Map<string, RunStatus>();
   readonly #runtimes = new Map<string, PodRuntime>();
   /** Exits that arrived before the runtime answered the start. */
@@ -24,7 +24,7 @@ export class PodRuns {
     recovered: readonly RecoveredPod[],
     clock: Clock,
     meter: PodMeter,
-    onChange: (run: RunStatus) => void,
+    onChange: (run: RunStatus, before: RunStatus) => void,
   ) {
     this.#uid = uid;
     this.#clock = clock;
@@ -72,7 +72,7 @@ export class PodRuns {
     const known = this.#latest.get(run.program);
     if (known?.run === run.run && known.state === "running") {
       this.#latest.set(run.program, run);
-      this.#onChange(run);
+      this.#onChange(run, known);
     } else if (run.state === "exited" && this.#starting.size > 0) this.#earlyExits.set(run.program, run);
   }
 

@@ -32,6 +32,7 @@ import { PodMeter } from "../metrics/pod-meter.ts";
 import { recordInterrupted, withInterruptions } from "./interrupted-runs.ts";
 import type { PodDependencies } from "./pod-dependencies.ts";
 import { PodImages } from "./pod-images.ts";
+import { PodPause } from "./pod-pause.ts";
 import { PodRuns, type RecoveredPod } from "./pod-runs.ts";
 import { MachineFaultError } from "./start-check.ts";
 import { PluginVolumes } from "../volumes/plugin-volumes.ts";
@@ -75,6 +76,7 @@ function withStartBlocked(status: PodStatus, isBlocked: boolean): PodStatus {
 export abstract class PodWorker {
   readonly uid: string;
   readonly runs: PodRuns;
+  readonly pause: PodPause = new PodPause(this);
   readonly meter: PodMeter;
   readonly dependencies: PodDependencies;
   /** Undefined if this node lacks the pod's runtime. */
@@ -120,7 +122,9 @@ export abstract class PodWorker {
     this.#network = recovered.find(({ runtime }) => runtime === this.runtime)?.network;
     this.meter = new PodMeter(dependencies, recovered.length === 0);
     const held = recovered.map((one) => withInterruptions(this.directory, one));
-    this.runs = new PodRuns(this.uid, held, dependencies.clock, this.meter, (run) => {
+    this.runs = new PodRuns(this.uid, held, dependencies.clock, this.meter, (run, before) => {
+      this.pause.changed();
+      if (run.state === "running" && run.isPaused !== before.isPaused) return;
       // A program that exits with 0 because of a shutdown has not finished its work.
       if (this.closed.aborted || (dependencies.shutdown.aborted && !this.#isTerminating)) return;
       this.#images.onRun(this.#pod, run);
@@ -176,6 +180,12 @@ export abstract class PodWorker {
     return this.#pod;
   }
 
+  /** That of the claim under which a singleton's programs were started. After a restart, only the stored pod has it. */
+  get fencingToken(): number | undefined {
+    const stored = this.#pod.metadata.annotations?.[fencingTokenAnnotation];
+    return this.#fencingToken ?? (stored === undefined ? undefined : Number(stored));
+  }
+
   get network(): PodNetwork | undefined {
     return this.#network;
   }
@@ -216,15 +226,17 @@ export abstract class PodWorker {
   }
 
   /** Resolves once the programs have stopped. Those of a deleted pod are stopping already, and no hook may run twice. */
-  shutDown(graceMs: number): Promise<void> {
-    if (this.#isTerminating) return this.#terminated.promise;
-    this.#isHalting = true;
+  async shutDown(graceMs: number): Promise<void> {
+    const isTerminating = this.#isTerminating;
+    this.#isHalting ||= !isTerminating;
     try {
-      recordInterrupted(this.directory, this.runs.running());
+      if (!isTerminating) recordInterrupted(this.directory, this.runs.running());
     } catch (error) {
       this.dependencies.logger.warn("failed to record a shutdown", { pod: this.#pod.metadata.name, error });
     }
-    return this.halt(graceMs);
+    // A paused program can neither run a hook nor handle a signal.
+    if (this.pause.isPaused) await this.pause.kill();
+    return isTerminating ? this.#terminated.promise : this.halt(graceMs);
   }
 
   /** Unmounts the volumes of plugins, unless a program has outlived the shutdown. */
@@ -255,6 +267,7 @@ export abstract class PodWorker {
     if (this.deleted.aborted && this.graceMs < previousGraceMs) this.#stopWithin(this.graceMs);
     if (pod.metadata.deletionTimestamp !== undefined) this.#onDeleted();
     if (isSingletonPod(pod)) this.dependencies.singletons.changed();
+    this.pause.changed();
     this.wake();
   }
 
@@ -342,6 +355,7 @@ export abstract class PodWorker {
       ),
     );
     this.#setStartBlocked(false);
+    this.pause.changed();
     return run;
   }
 
@@ -370,13 +384,15 @@ export abstract class PodWorker {
     const admission = isSingletonPod(pod) ? await singletons.admit(pod) : undefined;
     if (admission !== undefined && "obstacle" in admission)
       throw new PodRuntimeError("RUNTIME_SESSION_ENDED", admission.obstacle);
+    // The token of the paused programs is still needed.
+    if (this.pause.isPaused) throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the pod is paused");
     this.#fencingToken = admission?.fencingToken;
     const assertAdmitted = (): void => {
       if (this.#stage !== "active" || this.closed.aborted)
         throw new PodRuntimeError("RUNTIME_POD_NOT_FOUND", `pod ${pod.metadata.name} has finished`);
       if (this.dependencies.shutdown.aborted && !this.#isTerminating)
         throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the machine is shutting down");
-      if (this.dependencies.wasFrozen(this.uid) && !this.deleted.aborted)
+      if (this.dependencies.isCopied(this.uid) && !this.deleted.aborted)
         throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the pod is frozen while its volumes are copied");
       if (admission !== undefined && !singletons.isValid(admission))
         throw new PodRuntimeError("RUNTIME_SESSION_ENDED", "the node's session ended while the pod was prepared");
@@ -484,7 +500,8 @@ export abstract class PodWorker {
 
   async #loop(): Promise<void> {
     this.#isBusy = true;
-    while (this.#isDirty && !this.closed.aborted) {
+    // A paused pod is left as it is, so that one that was deleted meanwhile can still stop cleanly. The end of the pause wakes this loop.
+    while (this.#isDirty && !this.closed.aborted && !this.pause.isPaused) {
       this.#isDirty = false;
       this.#cancelWake();
       try {

@@ -59,7 +59,7 @@ export class PodWorkers {
     this.#workers.delete(uid);
   }
 
-  /** Reports exits that happened between `recover` and `add`. */
+  /** Reports exits and pauses that happened between `recover` and `add`. */
   resync(): void {
     for (const runtime of this.#dependencies.runtimes) void this.#resync(runtime);
   }
@@ -104,7 +104,7 @@ export class PodWorkers {
         .get(known.pod)
         ?.find(({ program, run }) => program === known.program && run === known.run);
       const run = found ?? { ...known, state: "exited", exitCode: 137, finishedMs };
-      if (run.state === "exited") this.#workers.get(known.pod)?.runs.observe(run);
+      if (run.state === "exited" || run.isPaused !== known.isPaused) this.#workers.get(known.pod)?.runs.observe(run);
     }
   }
 }

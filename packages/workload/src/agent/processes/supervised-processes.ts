@@ -462,6 +462,14 @@ export class SupervisedProcesses implements ProcessRuntime {
     return this.#requestIfKnown({ verb: "patience", pod, patienceMs: patienceMs === Infinity ? null : patienceMs });
   }
 
+  allowPause(pod: string, limitMs: number): Promise<void> {
+    return this.#requestIfKnown({ verb: "allow-pause", pod, limitMs });
+  }
+
+  async resume(pod: string): Promise<void> {
+    await this.#client.request({ verb: "resume", pod });
+  }
+
   async shutdown({ graceMs }: { readonly graceMs: number }): Promise<void> {
     await this.#client.request({ verb: "shutdown", graceMs });
     await this[Symbol.asyncDispose]();

@@ -62,6 +62,13 @@ export class VolumeUses {
     return "waiting";
   }
 
+  /** True if the node still has the grants of all volumes that the pod has mounted. */
+  async areGranted(uid: string): Promise<boolean> {
+    const { objects, nodeName, signal } = this.#options;
+    const stored = await objects.get({ kind: "Node", name: nodeName }, { consistency: "linearizable", signal });
+    return (this.#held.get(uid) ?? []).every((name) => stored !== undefined && this.#isGranted(stored, name));
+  }
+
   /** Nothing of the pod may be mounted any more. Does not wait for a quorum. */
   async release(uid: string): Promise<void> {
     this.#wanted.delete(uid);

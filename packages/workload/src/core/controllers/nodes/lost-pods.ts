@@ -18,6 +18,7 @@ import { type Moment, Plan } from "../plan.ts";
 import { describeWait, releaseIfStopped } from "./claim-release.ts";
 import type { LossReason } from "./loss-reasons.ts";
 import { forbidsOverlap, isSwitchedOff, jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
+import { awaitsDaemon } from "./pause.ts";
 
 const component = "node-controller";
 /** How long a pod that was created for an absent node waits for it, as in Kubernetes. */
@@ -116,7 +117,7 @@ function releaseOrphans(view: ClusterView, node: string, plan: Plan): void {
  * Handles the pods of a node that does not answer.
  *
  * A pod is replaced if another node can run it and its manifest does not ask to wait; a singleton only once it must have stopped. While the
- * daemon restarts, that applies to singletons alone. No pod waits for a removed node, except a singleton that may still run.
+ * daemon restarts, that applies only to singletons that are not paused. No pod waits for a removed node, except a singleton that may still run.
  */
 export function reconcileLostPods(view: ClusterView, node: string, moment: Moment): Plan {
   const plan = new Plan(moment);
@@ -133,6 +134,7 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     const pod = object as Pod;
     const { creationTimestamp, deletionTimestamp } = pod.metadata;
     if (standing === "restarting" && (!isSingletonPod(pod) || view.sessions.has(node))) continue;
+    if (standing === "restarting" && !isPodFinished(pod) && awaitsDaemon(view, pod)) continue;
     const waitUntilMs =
       isUnknown || isPinnedReplacement(pod) ? (timeOf(creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
     if (!plan.hasWaited(waitUntilMs, unknownNodeWaitMs)) continue;

@@ -1,4 +1,5 @@
 import { withPatience } from "../../../contract/patience.ts";
+import { withPause } from "../../../contract/pause.ts";
 import { isSingletonPod, singletonGroupAnnotation } from "../../../contract/pod-marks.ts";
 import { controllerOf } from "../../../helpers/objects.ts";
 import { isPodActive } from "../../../helpers/pods.ts";
@@ -7,6 +8,7 @@ import { areSessionsCurrent, type ClusterView } from "../../engine/cluster-view.
 import type { Task } from "../../engine/tasks.ts";
 import { type Moment, Plan } from "../plan.ts";
 import { jobOf, toleratedMs, whyImmovable } from "./mobility.ts";
+import { mayPause } from "./pause.ts";
 
 function patienceMsOf(view: ClusterView, pod: Pod): number {
   // A controller of an earlier release would not wait for it.
@@ -18,11 +20,11 @@ function patienceMsOf(view: ClusterView, pod: Pod): number {
   return toleratedMs(pod) ?? (jobOf(view, pod) === undefined ? 0 : view.sessionTimings.restartMs);
 }
 
-/** Offers a singleton the time for which no replacement would start anyway. */
+/** Offers a singleton the time for which no replacement would start anyway, and a pause after that if its volumes allow one. */
 export function reconcilePatience(pod: Pod, view: ClusterView, moment: Moment): Plan {
   const plan = new Plan(moment);
   if (!isSingletonPod(pod) || !isPodActive(pod) || pod.spec.nodeName === undefined) return plan;
-  const next = withPatience(pod, patienceMsOf(view, pod));
+  const next = withPause(withPatience(pod, patienceMsOf(view, pod)), mayPause(view, pod));
   if (next !== pod) plan.put(next);
   return plan;
 }
