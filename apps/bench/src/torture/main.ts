@@ -8,6 +8,7 @@ import { say } from "../host.ts";
 import { runRewrites } from "../pools/rewrites.ts";
 import { upgradePools } from "../pools/upgrade.ts";
 import { runCampaign } from "../standby/campaign.ts";
+import { outagesMs, runSwitchOutages } from "../standby/switch.ts";
 import { killPrimaries } from "../volumes/patroni.ts";
 import { testPredictions } from "../what-if/campaign.ts";
 import { burst } from "./burst.ts";
@@ -15,7 +16,7 @@ import { diskFaults, type DiskVerdict, torturedByDisk } from "./disk.ts";
 import { spread, torturedByKills } from "./kills.ts";
 import { bounded, copyLogs, inScratch, wholeNumber } from "./scratch.ts";
 
-const kinds = ["kills", "disk", "burst", "patroni", "volumes", "rewrites", "pool-upgrade", "what-if", "apps"] as const;
+const kinds = ["kills", "disk", "burst", "patroni", "volumes", "switch", "rewrites", "pool-upgrade", "what-if", "apps"] as const;
 
 const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture rewrites [--rewrites N] [--kills N] [--logs DIRECTORY] [--seed N]
@@ -23,6 +24,7 @@ const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture burst [--callers N] [--rounds N]
        pnpm torture patroni [--kills N]
        pnpm torture volumes [--kills N] [--cuts N] [--power-cuts N] [--moves N] [--damages N] [--blackouts N] [--logs DIRECTORY] [--seed N]
+       pnpm torture switch [--logs DIRECTORY]
        pnpm torture what-if [--clusters N] [--parallel N] [--logs DIRECTORY] [--seed N]
        pnpm torture apps [--kills N] [--logs DIRECTORY]
        pnpm torture disk [${diskFaults.join(" | ")}]...`;
@@ -191,6 +193,19 @@ async function volumes(flags: Flags, signal: AbortSignal): Promise<boolean> {
   return findings.length === 0;
 }
 
+async function switchOutages(flags: Flags, signal: AbortSignal): Promise<boolean> {
+  const logs = flags.logs ?? (await mkdtemp(join(tmpdir(), "revoada-switch-logs-")));
+  say(`the logs will be kept in ${logs}`);
+  const { answersMs, rows } = await inScratch(
+    "switch",
+    (directory) => runSwitchOutages({ directory, outagesMs, signal, say }).finally(() => copyLogs(directory, logs)),
+    () => flags.keep,
+  );
+  say(`from the switch to the next commit: ${spread(answersMs)}`);
+  say(`verdict: one process and one connection throughout, and all ${rows} acknowledged rows are there`);
+  return true;
+}
+
 async function rewriteDatabases(flags: Flags, signal: AbortSignal): Promise<boolean> {
   const seed = wholeNumber("seed", flags.seed, { from: 0, to: 2 ** 32 - 1 });
   const rewrites = wholeNumber("rewrites", flags.rewrites, { from: 1, to: 10_000 });
@@ -263,6 +278,7 @@ async function main(): Promise<void> {
   await bounded(maxMinutes, (signal) => {
     if (kind === "patroni") return patroni(values, signal);
     if (kind === "volumes") return volumes(values, signal);
+    if (kind === "switch") return switchOutages(values, signal);
     if (kind === "rewrites") return rewriteDatabases(values, signal);
     if (kind === "pool-upgrade") return poolUpgrade(values, signal);
     if (kind === "what-if") return whatIf(values, signal);
