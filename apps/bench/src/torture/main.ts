@@ -16,7 +16,18 @@ import { diskFaults, type DiskVerdict, torturedByDisk } from "./disk.ts";
 import { spread, torturedByKills } from "./kills.ts";
 import { bounded, copyLogs, inScratch, wholeNumber } from "./scratch.ts";
 
-const kinds = ["kills", "disk", "burst", "patroni", "volumes", "switch", "rewrites", "pool-upgrade", "what-if", "apps"] as const;
+const kinds = [
+  "kills",
+  "disk",
+  "burst",
+  "patroni",
+  "volumes",
+  "switch",
+  "rewrites",
+  "pool-upgrade",
+  "what-if",
+  "apps",
+] as const;
 
 const usage = `usage: pnpm torture kills [--kills N] [--all N] [--seed N]
        pnpm torture rewrites [--rewrites N] [--kills N] [--logs DIRECTORY] [--seed N]

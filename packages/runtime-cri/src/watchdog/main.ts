@@ -51,7 +51,13 @@ function keepPaused(id: string, { group, limitMs }: Pause, overdueSinceNs: bigin
   return true;
 }
 
-function enforce(id: string, termNs: bigint, killNs: bigint, patienceMs: number | null, pause: Pause | undefined): void {
+function enforce(
+  id: string,
+  termNs: bigint,
+  killNs: bigint,
+  patienceMs: number | null,
+  pause: Pause | undefined,
+): void {
   const nowNs = process.hrtime.bigint();
   const patienceNs = nanoseconds(patienceMs ?? 0);
   const isOverdue = patienceMs !== null && nowNs >= termNs + patienceNs;

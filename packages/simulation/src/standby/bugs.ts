@@ -1,4 +1,5 @@
 import type { PlantedBug } from "../planted-bug.ts";
+import { earlyThaw } from "../workloads/bugs.ts";
 
 const loss = ["bounded-loss", "stated-loss", "prefix"];
 
@@ -79,6 +80,18 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     'reason !== ""',
     "false",
   ),
+  earlyThaw,
+  {
+    title: "controllers do not wait for the daemon of a paused pod",
+    breaks: ["resumes"],
+    patches: [
+      {
+        file: "workload/src/core/controllers/nodes/lost-pods.ts",
+        text: "awaitsDaemon(view, pod)",
+        replacement: "false",
+      },
+    ],
+  },
 ];
 
 /** The planted bugs of the simulator of standby volumes. */

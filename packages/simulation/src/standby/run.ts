@@ -9,7 +9,8 @@ import { WorkloadWorld } from "../workloads/world.ts";
 import { Scenario } from "./scenario.ts";
 
 export type StandbyRunResult = Outcome<
-  Record<"writes" | "losses" | "setAside" | "powerLosses" | "cuts", number> & Scenario["totals"]
+  Record<"writes" | "losses" | "setAside" | "powerLosses" | "cuts" | "resumed" | "killedPaused", number> &
+    Scenario["totals"]
 >;
 
 /** Runs one seed of the workload simulation with a standby volume. Violations are returned, not thrown. */
@@ -24,8 +25,17 @@ export async function runStandbySeed({
   const scenario = new Scenario(world);
   const result = (): StandbyRunResult => {
     const { history, setAside } = scenario.storage;
-    const { powerLosses, cuts } = world.totals;
-    const totals = { writes: history.latest, losses: history.losses, setAside, powerLosses, cuts, ...scenario.totals };
+    const { powerLosses, cuts, resumed, killedPaused } = world.totals;
+    const totals = {
+      writes: history.latest,
+      losses: history.losses,
+      setAside,
+      powerLosses,
+      cuts,
+      resumed,
+      killedPaused,
+      ...scenario.totals,
+    };
     return { seed, totals, traceHash: world.trace.digest(), virtualMs: world.time.monotonicMs() };
   };
   try {

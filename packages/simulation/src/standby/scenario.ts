@@ -2,6 +2,7 @@ import { InvariantViolation } from "../violation.ts";
 import { injectFault } from "../workloads/chaos.ts";
 import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
+import { interruptSession } from "./interruptions.ts";
 import { VolumeOperator } from "./operator.ts";
 import { cutPower, fallBehind } from "./power-cut.ts";
 import { Storage, writerPod } from "./storage.ts";
@@ -12,6 +13,7 @@ const failoverMs = 30_000;
 const replacementMs = 180_000;
 /** After a power cut of all machines, the primary has this long to return. */
 const primaryWaitMs = 180_000;
+const resumeMs = 10_000;
 /** For two checks of the leader, and a copy. */
 const settleMs = 30_000;
 
@@ -35,6 +37,7 @@ export class Scenario {
     await this.#operator.apply();
     await this.#injectFaults(chaosMs);
     await this.#heal();
+    await this.#pauseWriter();
     const ending = this.#world.random.pick(["loss", "full", "blackout", "blackout"] as const);
     if (ending === "full") await this.#fillStandbys();
     await (ending === "blackout" ? this.#losePrimaryInBlackout() : this.#losePrimary());
@@ -61,6 +64,18 @@ export class Scenario {
       const machine = (random.chance(0.5) ? this.#writer : undefined) ?? random.pick(world.members);
       await injectFault(world, machine, random.below(random.pick([8_000, 30_000, 30_000])));
     }
+  }
+
+  async #pauseWriter(): Promise<void> {
+    const world = this.#world;
+    await this.#require("runs-again", "the writer does not run", () => this.#writer !== undefined, recoveryMs);
+    const machine = this.#writer as Machine;
+    const { resumed } = world.totals;
+    await interruptSession(world, machine, this.#operator.maxLossMs);
+    const hasResumed = (): boolean => world.totals.resumed > resumed && this.#writer === machine;
+    await this.#require("resumes", "the writer was not resumed", hasResumed, resumeMs);
+    await world.pass(10_000);
+    await this.#requireCopies(replacementMs);
   }
 
   async #restartAll(): Promise<void> {

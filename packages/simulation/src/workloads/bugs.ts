@@ -3,6 +3,20 @@ import type { PlantedBug } from "../planted-bug.ts";
 const twice = ["never-twice"];
 const stuck = ["runs-or-reported"];
 
+/** Also planted in the simulator of standby volumes. */
+export const earlyThaw: Omit<PlantedBug, "number"> = {
+  title: "a paused singleton is thawed by a new session alone",
+  breaks: twice,
+  patches: [
+    {
+      file: "workload/src/supervisor/run-keeper.ts",
+      text: "    this.#session.extend(untilNs, graceMs);\n",
+      replacement:
+        "    this.#session.extend(untilNs, graceMs);\n    if (this.isSessionOpen()) for (const pod of this.#paused.keys()) this.resume(pod);\n",
+    },
+  ],
+};
+
 const bugs: readonly Omit<PlantedBug, "number">[] = [
   {
     title: "a replacement does not wait for the end of the former pod",
@@ -209,6 +223,18 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
         file: "topology/src/reactor/limits.ts",
         text: "(overrides.forgetAfterMs ?? deadNodeMs) !== undefined",
         replacement: "true",
+      },
+    ],
+  },
+  earlyThaw,
+  {
+    title: "a paused singleton stays paused",
+    breaks: ["runs-again", ...stuck],
+    patches: [
+      {
+        file: "workload/src/agent/pods/pod-pause.ts",
+        text: "if (this.isPaused && !this.#isSettling) void this.#settle();",
+        replacement: "",
       },
     ],
   },

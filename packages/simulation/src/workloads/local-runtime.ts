@@ -39,6 +39,8 @@ function unsupported(): Promise<never> {
 export interface RuntimeSpec {
   /** The images that it has, if it runs containers instead of processes. It reaches no registry. */
   readonly images?: ReadonlySet<string> | undefined;
+  /** Pauses every singleton for at most this time, and not only those on standby volumes. */
+  readonly pauseLimitMs?: number | undefined;
   /** The memory that a pod of this name uses. */
   readonly usedBytesOf?: (pod: string) => number;
 }
@@ -98,7 +100,13 @@ export class LocalRuntime implements PodRuntime {
       throw new PodRuntimeError("RUNTIME_IMAGE_NEVER_PULL", `image "${image}" is not present`);
     const command = { file: "", args: [], environment: {}, workingDirectory: "/", mounts: [], scratch: "" };
     const spec = { pod, program: name, run, command, limits, logDirectory: "", stdin, exclusive };
-    return statusOf(await this.#call(() => this.#supervisor.keeper.start(spec)));
+    const { keeper } = this.#supervisor;
+    const { pauseLimitMs } = this.#spec;
+    return this.#call(async () => {
+      const record = await keeper.start(spec);
+      if (pauseLimitMs !== undefined) keeper.allowPause(pod, pauseLimitMs);
+      return statusOf(record);
+    });
   }
 
   async stop(pod: string, program: string, { graceMs }: { readonly graceMs: number }): Promise<void> {

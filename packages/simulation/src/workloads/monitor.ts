@@ -33,8 +33,6 @@ export class Monitor {
   readonly #homes = new Map<string, string>();
   /** The uids of pods that were stopped at their session's deadline. */
   readonly #expired = new Set<string>();
-  /** How the pauses so far have ended. */
-  readonly pauses = { resumed: 0, killed: 0 };
   /** True while no program may start or end. */
   isSteady = false;
   /** The first violated invariant. */
@@ -70,6 +68,7 @@ export class Monitor {
 
   paused(facts: ProgramFacts): void {
     const { machine, pod, run } = facts;
+    if (this.isSteady) this.fail("left-alone", `${pod} was paused on ${machine} after a short fault`);
     this.#trace.record(this.#nowMs(), machine, `pauses ${pod}`);
     this.#running.delete(`${machine} ${run}`);
     // A machine that was frozen as a whole pauses its programs late.
@@ -84,7 +83,7 @@ export class Monitor {
       this.fail("never-twice", `${pod} resumed on ${machine}, although another had taken its place`);
     this.#paused.delete(`${machine} ${run}`);
     this.#running.set(`${machine} ${run}`, facts);
-    this.pauses.resumed += 1;
+    this.#totals.resumed += 1;
     this.check();
   }
 
@@ -93,7 +92,7 @@ export class Monitor {
     if (isByDeadline) this.#expired.add(uid);
     this.#trace.record(this.#nowMs(), machine, `ended ${pod}${isByDeadline ? " at the session's deadline" : ""}`);
     if (isByDeadline) this.#totals.deadlines += 1;
-    if (this.#paused.delete(`${machine} ${run}`)) this.pauses.killed += 1;
+    if (this.#paused.delete(`${machine} ${run}`)) this.#totals.killedPaused += 1;
     this.#running.delete(`${machine} ${run}`);
   }
 

@@ -32,6 +32,8 @@ export async function runWorkloadSeed(options: WorkloadRunOptions): Promise<Work
     directory,
     startsAlone: random.chance(0.2),
     hasPressure: seed % 5 === 4,
+    // Short enough for some faults to outlast it.
+    pauseLimitMs: seed % 4 === 1 ? 15_000 : undefined,
     ...(logger === undefined ? {} : { logger }),
   });
   const result = (): WorkloadRunResult => ({

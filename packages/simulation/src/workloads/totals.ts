@@ -6,6 +6,8 @@ export const workloadEvents = [
   "moves",
   "deadlines",
   "needlessRestarts",
+  "resumed",
+  "killedPaused",
   "powerLosses",
   "daemonKills",
   "plannedRestarts",

@@ -35,6 +35,8 @@ export interface WorldOptions {
   readonly startsAlone?: boolean;
   /** Pods are also preempted, and evicted for lack of memory. */
   readonly hasPressure?: boolean;
+  /** Every singleton is paused for at most this time, instead of stopped. */
+  readonly pauseLimitMs?: number | undefined;
   /** Default: three to five equal machines, of which three are masters. */
   readonly machines?: readonly MachineSpec[];
   readonly logger?: Logger;
@@ -114,7 +116,7 @@ export class WorkloadWorld {
     const dependencies = { ...shared, logger: failingOnDefects((...fault) => this.monitor.fail(...fault), logger) };
     for (const [index, spec] of specs.entries()) {
       const id = parseNodeId((index + 1).toString(16).padStart(64, "0"));
-      this.#machines.set(spec.name, new Machine(spec, id, dependencies));
+      this.#machines.set(spec.name, new Machine({ ...spec, pauseLimitMs: options.pauseLimitMs }, id, dependencies));
     }
     const clock = new MachineClock(time.host("operator"), 1);
     this.operator = new Operator(new NodeCatalog("operator", clock, log, network), random.fork("operator"));
