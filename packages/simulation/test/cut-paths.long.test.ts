@@ -202,6 +202,14 @@ describe("a leader that is cut from one replica", { timeout: 60_000 }, () => {
     expect(await longestGapMs(kit, learner, () => kit.cut(leader, learner))).toBeLessThan(6_000);
   });
 
+  test("hands over for a worker without a replica too", async () => {
+    const { clock, nodes, cut, leader } = await formed(7);
+    const worker = nodes.find((node) => node.status().role === "outsider")!;
+    cut(nodes[0], worker);
+    await clock.advanceAsync(5_000);
+    expect(nodes.slice(1, 3)).toContain(leader());
+  });
+
   test("hands over in time under the datacenter strategy", async () => {
     const kit = await formed(5, prescribedDatacenter());
     const [leader, node] = kit.nodes;

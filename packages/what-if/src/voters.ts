@@ -2,6 +2,7 @@
 import { isFabricError, type NodeId, type Protocol, type ServiceCluster, type ServiceHost } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { cutPairs } from "@revoada/fabric/unstable/paths";
 
 /** An empty request. The answer is a key of {@link weaknesses} in UTF-8, or empty. */
 export const voteProtocol: Protocol = { name: "/revoada/can-vote/1", channel: "gossip" };
@@ -33,9 +34,16 @@ async function askVoter({ transport }: VoterHost, id: NodeId): Promise<string> {
   return Buffer.from(answer ?? (await ask())).toString();
 }
 
+function isCut({ nodes }: VoterHost, one: NodeId, other: NodeId | undefined): boolean {
+  return one !== other && cutPairs(nodes).some((pair) => pair.nodes.every(({ id }) => id === one || id === other));
+}
+
+/** A cut path is no weakness of either end: the prediction counts it only if the quorum would depend on it. */
 async function weaknessOf(host: VoterHost, id: NodeId): Promise<string | undefined> {
+  if (isCut(host, id, host.node.id)) return undefined;
   try {
     const answer = id === host.node.id ? ownWeakness(host.cluster) : await askVoter(host, id);
+    if (answer === "no-leader" && isCut(host, id, host.nodes.leader())) return undefined;
     return answer === "" ? undefined : (weaknesses.get(answer) ?? "cannot vote");
   } catch (error) {
     if (!isFabricError(error)) throw error;

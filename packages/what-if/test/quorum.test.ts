@@ -1,3 +1,4 @@
+import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
 import { expect, test } from "vitest";
 import { assess, reportOf } from "../src/risks/report.ts";
 import { app, downIn, idOf, TestCluster } from "./cluster.ts";
@@ -45,5 +46,48 @@ test("a full disk is a risk if the quorum would depend on its voter", async () =
   expect(reportOf(assess(predictions), new Map())).toMatchObject({
     summary: expect.stringContaining("would not survive the loss of b"),
     risks: [{ message: expect.stringContaining("writes of new data"), remedy: "free disk space on c" }],
+  });
+});
+
+/** Gives all voters their results: each path works, except those between the given pairs. */
+function probe(cluster: TestCluster, voters: readonly string[], ...cuts: readonly string[]): void {
+  for (const from of voters) {
+    const isCut = (to: string): boolean => cuts.includes(from + to) || cuts.includes(to + from);
+    const results = voters.map((to) => [idOf(to), isCut(to) ? "silent" : "works"] as const);
+    cluster.facts.set(from, { [pathsKey]: encodePaths(new Map(results)) });
+  }
+}
+
+test("a quorum survives only if the remaining voters reach each other", async () => {
+  const cluster = await TestCluster.of();
+  probe(cluster, ["a", "b", "c"], "bc");
+  expect(await cluster.lose("a")).toMatchObject({
+    quorum: { remains: false, remaining: ["b", "c"] },
+    outages: [
+      {
+        cause: expect.stringContaining("the remaining voters b and c do not reach each other: packets"),
+        remedy: "repair the path between b and c: see revoada network check",
+      },
+    ],
+  });
+  expect(await cluster.lose("b")).toMatchObject({ survives: true, unknowns: [] });
+});
+
+test("a path that was not probed is listed as not known", async () => {
+  const cluster = await TestCluster.of();
+  probe(cluster, ["a", "b"]);
+  expect((await cluster.lose("a")).unknowns).toEqual(["whether b reaches c: c runs an earlier release"]);
+});
+
+test("a voter that no leader would reach loses its pods", async () => {
+  const names = ["a", "b", "c", "d", "e"];
+  const cluster = await TestCluster.of(names, 5);
+  await cluster.apply(app("db", { kind: "StatefulSet", on: "e" }));
+  probe(cluster, names, "be", "ce");
+  expect((await cluster.lose("a")).programs).toEqual([]);
+  probe(cluster, names, "be", "ce", "de");
+  expect(await cluster.lose("a")).toMatchObject({
+    quorum: { remains: true },
+    programs: [{ outcome: "moves", from: "e" }],
   });
 });

@@ -3,6 +3,7 @@
  *
  * @packageDocumentation
  */
+export { agentStartedKey, lostSessionOf, sessionEndedReason } from "./contract/lost-session.ts";
 export {
   diskPressureTaint, memoryPressureTaint, nodeProblemKeys, notReadyRuntimeKey, notReadyTaint, unreachableTaint,
 } from "./contract/node-problems.ts";

@@ -18,6 +18,7 @@ const causes = {
   silent: "it was silent",
   stopped: "it had announced a restart",
   disk: "it had lost its data",
+  session: "its daemon ran, but did not renew its session; it may have been cut from the leader",
 };
 
 function duration(ms: number): string {
@@ -59,10 +60,11 @@ function inOrder(steps: IncidentText["steps"]): IncidentText["steps"] {
 
 function stepsOf(incident: Incident, names: string): IncidentText["steps"] {
   const { kind, cause, lostMs, noticedMs, restoredMs, awaits, blocks, programs, omittedPrograms = 0 } = incident;
+  const verdict = cause === "session" ? "taken for lost" : "declared dead";
   const observed = [
     { text: kind === "quorum" ? "quorum lost" : `last heartbeat of ${names}`, atMs: lostMs },
-    { text: `${names} declared dead${cause === undefined ? "" : `: ${causes[cause]}`}`, atMs: noticedMs },
-    { text: "quorum back", atMs: restoredMs },
+    { text: `${names} ${verdict}${cause === undefined ? "" : `: ${causes[cause]}`}`, atMs: noticedMs },
+    { text: kind === "quorum" ? "quorum back" : `${names} has a session again`, atMs: restoredMs },
   ];
   const steps: IncidentText["steps"] = [
     ...observed.filter(({ atMs }) => atMs !== undefined),
@@ -86,7 +88,8 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
   // A time before the loss comes from another leader's clock.
   const after = (atMs: number | undefined): string =>
     atMs === undefined || fromMs === undefined || atMs < fromMs ? "" : ` after ${duration(atMs - fromMs)}`;
-  const subject = kind === "quorum" ? "quorum lost" : `${names} ${cause === "stopped" ? cause : "lost"}`;
+  const fate = cause === "stopped" ? cause : cause === "session" ? "lost its session" : "lost";
+  const subject = kind === "quorum" ? "quorum lost" : `${names} ${fate}`;
   const firstSeen = lostMs !== undefined ? "" : noticedMs === undefined ? ", evicted" : ", noticed";
   const parts = [fromMs === undefined ? subject : `${subject}${firstSeen} at ${formatTime(fromMs)}`];
   if (kind === "quorum") parts.push(`without ${names}`);

@@ -1,4 +1,4 @@
-import { type NodeId, shortId } from "../ids.ts";
+import type { NodeId } from "../ids.ts";
 
 /** The gossip key of a node's results. Every node that answers probes has it, so its absence shows an earlier release. */
 export const pathsKey: string = "paths";
@@ -18,9 +18,14 @@ const outcomes = ["works", "down", "silent", "refused", "rejected", "small-only"
  */
 export type ProbeOutcome = (typeof outcomes)[number];
 
+/** Whole ids of eight voters would not fit into a gossiped value. */
+function entryOf(id: NodeId, outcome: ProbeOutcome): string {
+  return `${id.slice(-12)}=${outcome}`;
+}
+
 /** The value of {@link pathsKey}. Paths that are not known are left out. */
 export function encodePaths(results: ReadonlyMap<NodeId, ProbeOutcome>): string {
-  const entries = [...results].map(([id, outcome]) => `${shortId(id)}=${outcome}`);
+  const entries = [...results].map(([id, outcome]) => entryOf(id, outcome));
   return [version, ...entries.toSorted()].join(" ");
 }
 
@@ -28,5 +33,5 @@ export function encodePaths(results: ReadonlyMap<NodeId, ProbeOutcome>): string 
 export function outcomeIn(facts: ReadonlyMap<string, string>, to: NodeId): ProbeOutcome | undefined {
   const [given, ...entries] = facts.get(pathsKey)?.split(" ") ?? [];
   if (given !== version) return undefined;
-  return outcomes.find((outcome) => entries.includes(`${shortId(to)}=${outcome}`));
+  return outcomes.find((outcome) => entries.includes(entryOf(to, outcome)));
 }

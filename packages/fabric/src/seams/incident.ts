@@ -58,13 +58,16 @@ export interface Incident {
     readonly role?: Role | undefined;
     readonly replica?: ReplicaKind | undefined;
   }[];
-  /** `closed`: its connections were closed. `silent`: its heartbeats ended. `stopped`: it announced a restart and stayed away. `disk`: it lost its data. */
-  readonly cause?: "closed" | "silent" | "stopped" | "disk" | undefined;
+  /**
+   * `closed`: its connections were closed. `silent`: its heartbeats ended. `stopped`: it announced a restart and stayed away. `disk`: it lost its data.
+   * `session`: its daemon ran, but did not renew its session.
+   */
+  readonly cause?: "closed" | "silent" | "stopped" | "disk" | "session" | undefined;
   /** The node's last heartbeat, or when the quorum ended. */
   readonly lostMs?: number | undefined;
-  /** When gossip declared the node dead. */
+  /** When gossip declared the node dead, or the controllers took it for lost. */
   readonly noticedMs?: number | undefined;
-  /** When the quorum was back. The return of a node is among the blocks. */
+  /** When the quorum or the session was back. The return of an evicted node is among the blocks. */
   readonly restoredMs?: number | undefined;
   /** What the formation or the quorum waits for. */
   readonly awaits?: string | undefined;

@@ -17,7 +17,7 @@ import { askReach, reachedOf, serveReach } from "./reach.ts";
 export interface LeaderMoverOptions {
   readonly transport: Messenger;
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status" | "transferLeadership">;
-  readonly membership: Pick<Membership, "view">;
+  readonly membership: Pick<Membership, "view" | "silence">;
   readonly formation: () => Formation;
   /** False while this node's replica is stalled, or it cannot follow the declaration. */
   readonly isFit: () => boolean;
@@ -34,7 +34,8 @@ const firstMoveWaitMs = 10_000;
 const maxMoveWaitMs = 600_000;
 
 /**
- * Hands the leadership to a voter that reaches a replica which this leader does not. That replica could neither write nor renew its session.
+ * Hands the leadership to a voter that reaches a node which this leader does not. Such a replica could neither write nor renew its session, and no
+ * node could report on its standby volumes.
  *
  * The successor must also reach all that this leader does, so moves end by themselves while the cuts stay as they are. For cuts that come and go,
  * each node waits twice as long after each of its moves.
@@ -91,11 +92,12 @@ export class LeaderMover {
   async #look(): Promise<void> {
     const { consensus, clock, logger } = this.#options;
     const status = consensus.status();
-    const unheard = this.#unheard(status);
+    if (status.role !== "leader") return;
+    const { heard, unheard } = this.#contacts(status);
     if (unheard.length === 0) this.#lastSearch = undefined;
     if (unheard.length === 0 || !this.#isSearchDue(unheard)) return;
     const waitMs = this.#lastSearch?.unheard === unheard.join() ? 2 * this.#lastSearch.waitMs : lookMs;
-    const found = await this.#findSuccessor(status, unheard);
+    const found = await this.#findSuccessor(status, heard, unheard);
     const nowMs = clock.monotonicMs();
     this.#lastSearch = { unheard: unheard.join(), atMs: nowMs, waitMs: Math.min(maxSearchWaitMs, waitMs) };
     const { role, term } = consensus.status();
@@ -110,14 +112,17 @@ export class LeaderMover {
     this.#lastMove = { atMs: nowMs, waitMs: isCalm ? firstMoveWaitMs : Math.min(maxMoveWaitMs, 2 * last.waitMs) };
   }
 
-  /** The replicas that this node leads and does not hear, although gossip does not hold them dead. */
-  #unheard({ role, progress }: ConsensusStatus): readonly NodeId[] {
-    if (role !== "leader") return [];
-    const isLive = (id: NodeId): boolean => {
-      const status = this.#options.membership.view().members.get(id)?.status;
-      return status === "alive" || status === "suspect";
-    };
-    return [...progress].filter(([id, { silentMs }]) => silentMs > silenceMs && isLive(id)).map(([id]) => id);
+  /** The live members that this leader should hear: all replicas, and the others whose heartbeats it gets. */
+  #contacts({ id: self, progress }: ConsensusStatus): Readonly<Record<"heard" | "unheard", readonly NodeId[]>> {
+    const { membership } = this.#options;
+    const heard: NodeId[] = [];
+    const unheard: NodeId[] = [];
+    for (const { id, status } of membership.view().members.values()) {
+      if (id === self || (status !== "alive" && status !== "suspect")) continue;
+      const silentMs = progress.get(id)?.silentMs ?? membership.silence?.(id).silentMs;
+      if (silentMs !== undefined) (silentMs > silenceMs ? unheard : heard).push(id);
+    }
+    return { heard, unheard };
   }
 
   #isSearchDue(unheard: readonly NodeId[]): boolean {
@@ -128,12 +133,12 @@ export class LeaderMover {
   }
 
   async #findSuccessor(
-    { id: self, progress, configuration }: ConsensusStatus,
+    { id: self, configuration }: ConsensusStatus,
+    heard: readonly NodeId[],
     unheard: readonly NodeId[],
   ): Promise<{ readonly successor: NodeId; readonly gained: readonly NodeId[] } | undefined> {
     const { transport } = this.#options;
     const { signal } = this.#abort;
-    const heard = [...progress].filter(([, { silentMs }]) => silentMs <= silenceMs).map(([id]) => id);
     const candidates = configuration.voters.map(({ id }) => id).filter((id) => id !== self && heard.includes(id));
     const offers = await Promise.all(
       candidates.map(async (successor) => {

@@ -23,6 +23,7 @@ import { retry, type TaskContext } from "@revoada/workload/controller";
 import { withRuntimeProblem } from "@revoada/workload/conventions";
 import { claimRefsOf } from "@revoada/workload/pods";
 import {
+  agentStartedKey,
   type Node,
   nodeProblemKeys,
   notReadyRuntimeKey,
@@ -219,6 +220,7 @@ export class PodRunner implements AsyncDisposable {
       port: this.#kubelet.port,
       announce: (problem, message) => this.#announce(problem, message),
     });
+    this.#options.cluster.gossip().set(agentStartedKey, "1");
     if (this.#runtimes.hasAny) this.#watchReadiness();
   }
 

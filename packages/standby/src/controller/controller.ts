@@ -7,6 +7,7 @@ import type { Peers } from "../peers.ts";
 import { recordRef } from "../records.ts";
 import { ClusterCache, typed } from "./cluster-cache.ts";
 import type { ControllerContext } from "./context.ts";
+import { hasLostSession, membersOf } from "./members.ts";
 import { Observer } from "./observer.ts";
 import { awaitsVolume, provision } from "./provision.ts";
 import { reconcile } from "./reconcile.ts";
@@ -22,6 +23,7 @@ export class Controller {
   readonly #volumes: WorkQueue;
   readonly #claims: WorkQueue;
   #awaySinceMs = new Map<string, number>();
+  #sessionless: ReadonlySet<string> = new Set();
 
   constructor(
     host: StandbyHost,
@@ -30,10 +32,18 @@ export class Controller {
   ) {
     const { objects, clock, logger, nodes, signal } = host;
     const events = new EventWriter(objects, clock, logger);
+    const cache = new ClusterCache(host);
     const context: ControllerContext = {
       ...host,
-      cache: new ClusterCache(host),
-      peers,
+      cache,
+      // A primary without a session would never close its term, so it counts as silent.
+      peers: {
+        reports: (names, record) =>
+          peers.reports(
+            [...names].filter((name) => !hasLostSession(cache, name)),
+            record,
+          ),
+      },
       sessionTtlMs,
       handOver,
       awayMs: (node) => clock.monotonicMs() - (this.#awaySinceMs.get(node) ?? clock.monotonicMs()),
@@ -67,14 +77,16 @@ export class Controller {
 
   #onObject(stored: CatalogObject): void {
     const { kind, namespace, name } = stored.ref;
+    if (kind === "Node" && hasLostSession(this.#context.cache, name) !== this.#sessionless.has(name)) this.#onNodes();
     if (kind === "PersistentVolumeClaim" && awaitsVolume(typed(stored).object))
       this.#claims.add(`${namespace}/${name}`);
     for (const id of this.#context.cache.idsAffectedBy(stored)) if (id !== undefined) this.#volumes.add(id);
   }
 
   #onNodes(): void {
-    const { nodes, clock, cache } = this.#context;
-    const away = nodes.list().filter(({ isAlive }) => !isAlive);
+    const { clock, cache } = this.#context;
+    const away = membersOf(this.#context).filter(({ isAlive }) => !isAlive);
+    this.#sessionless = new Set(away.map(({ name }) => name).filter((name) => hasLostSession(cache, name)));
     this.#awaySinceMs = new Map(away.map(({ name }) => [name, this.#awaySinceMs.get(name) ?? clock.monotonicMs()]));
     for (const { ref } of cache.informer.ofKind(standbyKind.kind)) this.#volumes.add(ref.name);
   }

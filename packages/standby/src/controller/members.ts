@@ -1,7 +1,15 @@
 /** Describes the members of the cluster as places for one volume. */
+import type { ClusterNode } from "@revoada/fabric";
 import { claimsOf, isTrusted } from "@revoada/pod-host/volumes";
 import { nodeOfClaim, type StorageClass, storageClassRef } from "@revoada/workload/conventions";
-import { controllerOf, isPodActive, type Node, type PersistentVolume, type Pod } from "@revoada/workload/objects";
+import {
+  controllerOf,
+  isPodActive,
+  lostSessionOf,
+  type Node,
+  type PersistentVolume,
+  type Pod,
+} from "@revoada/workload/objects";
 import { isInTopology, whyNotOn } from "@revoada/workload/unstable/volumes";
 import { obstaclesOf, type Placements } from "../core/obstacles.ts";
 import type { VolumeRecord } from "../core/record.ts";
@@ -9,6 +17,16 @@ import { lostAfterMs, type Member } from "../core/situation.ts";
 import type { ClusterCache } from "./cluster-cache.ts";
 import type { ControllerContext } from "./context.ts";
 import type { VolumeHistory } from "./volume-history.ts";
+
+/** True for a node that the controllers take for lost although gossip holds it alive. It may still answer, but runs no pod of a volume. */
+export function hasLostSession(cache: ClusterCache, name: string): boolean {
+  return lostSessionOf(cache.get<Node>({ kind: "Node", name })?.object) !== undefined;
+}
+
+/** The members, of which those that have lost their session are not alive. */
+export function membersOf({ cache, nodes }: Pick<ControllerContext, "cache" | "nodes">): readonly ClusterNode[] {
+  return nodes.list().map((node) => (hasLostSession(cache, node.name) ? { ...node, isAlive: false } : node));
+}
 
 /** The other standby volumes of these pods that would pass to their replacements. */
 export function companionsOf(cache: ClusterCache, pods: readonly Pod[], id: string): readonly string[] {
@@ -46,7 +64,7 @@ export function isEligible(node: Node | undefined, storageClass: StorageClass | 
 }
 
 function placementsOf({ cache, nodes }: ControllerContext, { primary }: VolumeRecord): Placements {
-  const alive = nodes.list().filter(({ isAlive }) => isAlive);
+  const alive = membersOf({ cache, nodes }).filter(({ isAlive }) => isAlive);
   return {
     nodes: alive.flatMap(({ name }) => cache.get<Node>({ kind: "Node", name })?.object ?? []),
     index: cache,
@@ -78,7 +96,7 @@ export function membersFor(
   const obstacles = obstaclesOf(record, placements);
   const durationsMs = history.obstacles.update([...obstacles.keys()], clock.monotonicMs());
   const storageClass = cache.get<StorageClass>(storageClassRef(volume))?.object;
-  const members = context.nodes.list().map(({ id: nodeId, name, isAlive }): Member => {
+  const members = membersOf(context).map(({ id: nodeId, name, isAlive }): Member => {
     const node = cache.get<Node>({ kind: "Node", name })?.object;
     const absence = context.awayMs(name) < lostAfterMs ? "away" : "lost";
     const obstacle = obstacles.get(name);

@@ -13,8 +13,15 @@ import { affectedVolumes, forecastVolumes } from "./volumes.ts";
 import { World } from "./world.ts";
 
 async function predictLoss(baseline: Baseline, lost: ReadonlySet<string>): Promise<Prediction> {
-  const { forecast: quorum, formation, outage, diskOutage, unknowns } = controlPlaneAfter(baseline.snapshot, lost);
-  using world = new World(baseline, lost, formation);
+  const {
+    forecast: quorum,
+    formation,
+    outage,
+    diskOutage,
+    unknowns,
+    stranded = [],
+  } = controlPlaneAfter(baseline.snapshot, lost);
+  using world = new World(baseline, new Set([...lost, ...stranded]), formation);
   const ending = [...baseline.pods.values()].filter(
     (one) => lost.has(one.node) && (belongsToMachine(one.pod) || needsNoReplacement(one, world.objects)),
   );

@@ -12,6 +12,7 @@ import { applyTransition, needsApproval, replicasOf } from "@revoada/fabric/form
 import { type Observation, topologyByName, topologyReactor, type TopologyReactor } from "@revoada/topology";
 import type { Outage, QuorumForecast } from "../prediction.ts";
 import type { Snapshot } from "../snapshot.ts";
+import { VoterLinks } from "./voter-links.ts";
 
 /** The control plane after a loss. */
 export interface ControlPlane {
@@ -22,6 +23,8 @@ export interface ControlPlane {
   /** Present if the controllers would run, but new data would be refused. */
   readonly diskOutage?: Outage | undefined;
   readonly unknowns: readonly string[];
+  /** The names of the voters that would not reach the leader, and so lose their sessions. */
+  readonly stranded?: readonly string[];
 }
 
 const maxRounds = 12;
@@ -73,6 +76,17 @@ function quorumOutage(
     ...{ id: "quorum", kind: "quorum", subject: "the quorum", reason: "no-quorum" },
     cause: [count, ...weaknesses].join("; "),
     remedy: remedyFor(snapshot, voters, lost),
+  };
+}
+
+/** Enough voters would remain, but none would reach a majority. */
+function pathOutage(links: VoterLinks, remaining: readonly NodeId[]): Outage {
+  const cuts = links.cutsAmong(remaining);
+  const pairs = cuts.map(({ nodes: [one, other] }) => `${one.name} and ${other.name}`);
+  return {
+    ...{ id: "quorum/paths", kind: "quorum", subject: "the quorum", reason: "no-quorum" },
+    cause: `the remaining voters ${pairs.join(", ")} do not reach each other: ${cuts[0]?.cause}`,
+    remedy: `repair the path between ${pairs[0]}: see revoada network check`,
   };
 }
 
@@ -175,13 +189,18 @@ export function controlPlaneAfter(snapshot: Snapshot, names: ReadonlySet<string>
   const isAble = (id: NodeId): boolean => !lost.has(id) && weaknessOf(snapshot, id) === undefined;
   const namesOf = (ids: readonly NodeId[]): readonly string[] => ids.map((id) => nameOf(snapshot, id)).toSorted();
   const seated = replicasOf(snapshot.formation, "voter");
-  const failing = [seated, ...(snapshot.logVoters ?? [])].find((set) => set.filter(isAble).length < majorityOf(set));
+  const sets = [seated, ...(snapshot.logVoters ?? [])];
+  const failing = sets.find((set) => set.filter(isAble).length < majorityOf(set));
   const voters = failing ?? seated;
   const remaining = voters.filter(isAble);
   const votes = { voters: namesOf(voters), remaining: namesOf(remaining), needed: majorityOf(voters) };
-  const leader = remaining.find((id) => id === snapshot.leader) ?? remaining[0];
+  const links = new VoterLinks(snapshot);
+  const electable = remaining.filter((id) =>
+    sets.every((set) => links.reachedBy(id, set.filter(isAble)).length >= majorityOf(set)),
+  );
+  const leader = links.likelyLeader(electable, remaining);
   if (failing !== undefined || leader === undefined) {
-    const outage = quorumOutage(snapshot, voters, remaining.length, lost);
+    const outage = failing ? quorumOutage(snapshot, voters, remaining.length, lost) : pathOutage(links, remaining);
     return {
       forecast: { ...votes, remains: false, votersAfter: votes.voters },
       formation: snapshot.formation,
@@ -198,8 +217,12 @@ export function controlPlaneAfter(snapshot: Snapshot, names: ReadonlySet<string>
   return {
     forecast: { ...votes, remains: true, votersAfter: namesOf(replicasOf(formation, "voter")), awayMs },
     formation,
+    stranded: namesOf(remaining.filter((id) => links.reachedBy(leader, [id]).length === 0)),
     outage: hasMaster ? undefined : noMaster,
     diskOutage: diskOutage(snapshot, remaining, votes.needed),
-    unknowns: reactor === undefined ? ["how the cluster's own topology hands on roles and votes"] : [],
+    unknowns: [
+      ...links.unknowns(leader, remaining),
+      ...(reactor === undefined ? ["how the cluster's own topology hands on roles and votes"] : []),
+    ],
   };
 }

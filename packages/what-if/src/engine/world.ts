@@ -1,6 +1,6 @@
 import { type ClusterNode, type FaceControllerContext, type Formation, silentLogger } from "@revoada/fabric";
 import { seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
-import { isPodActive, isPodReady, type Pod, type Service } from "@revoada/workload/objects";
+import { isPodActive, isPodReady, lostSessionOf, type Node, type Pod, type Service } from "@revoada/workload/objects";
 import type { Baseline } from "./baseline.ts";
 import { CatalogCopy } from "./catalog-copy.ts";
 
@@ -28,9 +28,11 @@ export class World implements Disposable {
     this.baseline = baseline;
     this.index = baseline.index;
     this.lost = lost;
+    const hasSession = (name: string): boolean =>
+      lostSessionOf(this.index.usable({ kind: "Node", name }) as Node | undefined) === undefined;
     this.nodes = snapshot.nodes.map(({ silence: _silence, ...node }) => ({
       ...node,
-      isAlive: node.isAlive && !lost.has(node.name),
+      isAlive: node.isAlive && !lost.has(node.name) && hasSession(node.name),
     }));
     this.#alive = new Set(this.nodes.filter(({ isAlive }) => isAlive).map(({ name }) => name));
     this.objects = new CatalogCopy(baseline.objects, snapshot.revision, baseline.codec);

@@ -1,7 +1,9 @@
 import type { ClusterNodes } from "@revoada/fabric";
+import { voterPaths } from "@revoada/fabric/unstable/paths";
 
-/** Changes with the formation, the leader, and the liveness or disk level of any node. */
+/** Changes with the formation, the leader, the paths between voters, and the liveness or disk level of any node. */
 export function nodesVersion(nodes: ClusterNodes): string {
   const alive = nodes.list().flatMap(({ name, isAlive, facts }) => (isAlive ? [name, facts.get("disk")] : []));
-  return [nodes.formation().generation, nodes.leader(), ...alive].join();
+  const paths = voterPaths(nodes).map(({ result }) => result);
+  return [nodes.formation().generation, nodes.leader(), ...alive, ...paths].join();
 }

@@ -157,6 +157,7 @@ export class WorkloadDriver implements AsyncDisposable {
       { catalog: this.#objects, from, ignores: (object) => mirror.ignores(object) },
       { catalog: this.#keys, from },
     );
+    this.#members.sessions.restart();
     inbox.nodesChanged();
     engine.add(expiry);
     return { state, engine, mirror, inbox, list };
@@ -227,7 +228,8 @@ export class WorkloadDriver implements AsyncDisposable {
       if (engine.isIdle && !engine.hasEvents && !list.isScanning) {
         this.#sessionFailures.clear();
         this.#reportFailures(engine);
-        await inbox.wait(Math.min(maxWaitMs, Math.max(1, Math.min(untilEpochMs, nextMs - wallMs))));
+        const untilLossMs = this.#members.sessions.dueMs - clock.monotonicMs();
+        await inbox.wait(Math.min(maxWaitMs, Math.max(1, Math.min(untilEpochMs, untilLossMs, nextMs - wallMs))));
         continue;
       }
       const startMs = clock.monotonicMs();
@@ -265,7 +267,8 @@ export class WorkloadDriver implements AsyncDisposable {
     for (const name of state.patience.keys())
       if (!state.sessions.has(name) && !state.sessionlessSinceMs.has(name))
         state.sessionlessSinceMs.set(name, this.#context.clock.monotonicMs());
-    if (inbox.takeNodesChanged()) this.#members.apply(state, engine, this.#context.clock.wallMs());
+    if (inbox.takeNodesChanged()) this.#members.apply(state, engine, this.#context.clock);
+    else this.#members.followSessions(state, engine, this.#context.clock);
   }
 
   #reportFailures(engine: Engine): void {

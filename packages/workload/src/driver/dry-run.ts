@@ -128,7 +128,7 @@ export class ControllerDryRun implements Disposable {
     const members = new Members(nodes);
     // Otherwise all members would count as new, and every singleton would be reconciled.
     this.#state.members = members.read(index);
-    members.apply(this.#state, this.#engine, clock.wallMs());
+    members.apply(this.#state, this.#engine, clock);
   }
 
   get view(): ClusterView {

@@ -1,5 +1,6 @@
-import type { ClusterNodes, ObjectChange } from "@revoada/fabric";
+import type { Clock, ClusterNodes, ObjectChange } from "@revoada/fabric";
 import { apiPortsOf } from "../contract/address-pool.ts";
+import { agentStartedKey } from "../contract/lost-session.ts";
 import { nodeProblemKeys, notReadyRuntimeKey } from "../contract/node-problems.ts";
 import { isMemberNode, providerPrefix } from "../contract/registered-node.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";
@@ -9,6 +10,7 @@ import type { Engine } from "../core/engine/engine.ts";
 import type { ObjectIndex } from "../core/engine/object-index.ts";
 import { scheduling } from "../core/engine/triggers.ts";
 import type { Node } from "../types/core.ts";
+import { LostSessions } from "./lost-sessions.ts";
 
 /** True if an agent registered a Node under a name that `members` does not have for it. */
 export function isNewRegistration(
@@ -26,16 +28,31 @@ export function isNewRegistration(
 
 /** Follows the members of the formation. */
 export class Members {
+  readonly sessions: LostSessions;
   readonly #nodes: ClusterNodes;
+  /** As gossip sees them. */
+  #gossiped: ReadonlyMap<string, ClusterMember> = new Map();
 
   constructor(nodes: ClusterNodes) {
     this.#nodes = nodes;
+    this.sessions = new LostSessions(nodes);
+  }
+
+  /** Applies the members again if one has lost its session, or has one again. */
+  followSessions(state: ClusterState, engine: Engine, clock: Clock): void {
+    if (this.sessions.update(this.#gossiped, state, clock.monotonicMs())) this.apply(state, engine, clock);
   }
 
   /** Puts the present members into the state, and queues the tasks that depend on them. */
-  apply(state: ClusterState, engine: Engine, wallMs: number): void {
+  apply(state: ClusterState, engine: Engine, clock: Clock): void {
+    const wallMs = clock.wallMs();
     const before = state.members;
-    state.members = this.read(state.index);
+    this.#gossiped = this.read(state.index);
+    this.sessions.update(this.#gossiped, state, clock.monotonicMs());
+    const members = new Map(this.#gossiped);
+    for (const [name, member] of members)
+      if (this.sessions.lost.has(name)) members.set(name, { ...member, isAlive: false, hasLostSession: true });
+    state.members = members;
     const nodes = this.#nodes.list();
     state.silences = new Map(nodes.map(({ id, silence }) => [id, silence]));
     if (before.size !== state.members.size || before.keys().some((name) => !state.members.has(name)))
@@ -76,6 +93,7 @@ export class Members {
         id,
         name: known,
         isAlive,
+        hasAgent: facts.get(agentStartedKey) === "1",
         addresses,
         zone: record?.zone ?? facts.get("zone") ?? "default",
         version: record?.version ?? facts.get("version") ?? "",

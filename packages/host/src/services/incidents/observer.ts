@@ -39,6 +39,8 @@ export class Observer {
   readonly outages: (Outage & { readonly restoredMs: number })[] = [];
   /** The members that have not started with the cluster. The recorder removes them. */
   readonly absences: Map<NodeId, Absence> = new Map();
+  /** The names of the Nodes that may be marked as lost for their session. */
+  readonly sessionless: Set<string> = new Set();
   readonly #context: IncidentContext;
   /** Of nodes that are not evicted yet. */
   readonly #deaths = new Map<NodeId, Sighting>();

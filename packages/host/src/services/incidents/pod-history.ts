@@ -4,7 +4,7 @@ import { type CatalogEntry, isFabricError, type PrivateCatalog, type Revision } 
 import { findResourceRef, resourceRange } from "@revoada/fabric/objects";
 import { defaultFormats, storedObjectCodec } from "@revoada/format";
 import { storedFault, usableObject } from "@revoada/workload/controller";
-import { isPodReady, type Pod } from "@revoada/workload/objects";
+import { isPodReady, type KubernetesObject, type Pod } from "@revoada/workload/objects";
 import { type Entry, isWaiting } from "./core/entry.ts";
 import { programOf, type SeenPod } from "./core/programs.ts";
 import type { RevisionTimes } from "./core/revision-times.ts";
@@ -26,17 +26,23 @@ function mentions({ value }: CatalogEntry, names: readonly string[]): boolean {
   return names.some((name) => bytes.includes(name));
 }
 
-function podOf({ key, value, modRevision: revision, createRevision }: CatalogEntry): Pod | undefined {
+/** Undefined for bytes that are no valid object. */
+export function objectOfEntry<Type extends KubernetesObject>({
+  key,
+  value,
+  modRevision: revision,
+  createRevision,
+}: CatalogEntry): Type | undefined {
   try {
     const ref = findResourceRef(key);
     const stored = ref && { ref, revision, createRevision, value: codec.decode(value, ref) };
-    return stored === undefined || storedFault(stored) !== undefined ? undefined : usableObject<Pod>(stored);
+    return stored === undefined || storedFault(stored) !== undefined ? undefined : usableObject<Type>(stored);
   } catch {
     return undefined;
   }
 }
 
-function unlessCompacted(error: unknown): undefined {
+export function unlessCompacted(error: unknown): undefined {
   if (!isFabricError(error, "CATALOG_COMPACTED", "CATALOG_FUTURE_REVISION")) throw error;
 }
 
@@ -50,7 +56,7 @@ async function scan(
     const page = { ...allPods, start, revision: revision as Revision, limit: pageSize, count: false };
     const { entries, more } = await catalog.range(page, stale);
     for (const stored of entries) {
-      const pod = mayMatter(stored) ? podOf(stored) : undefined;
+      const pod = mayMatter(stored) ? objectOfEntry<Pod>(stored) : undefined;
       if (pod !== undefined) found.push({ stored, pod });
     }
     if (!more) return found;
@@ -87,7 +93,7 @@ async function readiness(
       .catch(unlessCompacted);
     if (read === undefined) break;
     const [before] = read.entries;
-    const pod = before && podOf(before);
+    const pod = before && objectOfEntry<Pod>(before);
     if (before === undefined || pod === undefined || !isPodReady(pod) || runsOf(pod) !== runsOf(present))
       return { revision, atMs: times.timeOf(revision) };
     revision = before.modRevision;

@@ -6,11 +6,13 @@ import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
 import { withAbsence } from "./core/absence.ts";
 import { withBlocks, withSeal, withVote } from "./core/blocks.ts";
 import { appended, awaitsReport, bounded, type Entry, isWaiting, justEnded } from "./core/entry.ts";
+import { awaitsSession } from "./core/lost-session.ts";
 import { withNeeds } from "./core/needs.ts";
 import { reportMs, withLostPods, withPods } from "./core/programs.ts";
 import { incidentOwner, incidentProtocol, type Testimony } from "./names.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
 import { podsAt, podsOfWaiting, untilPodChange } from "./pod-history.ts";
+import { withSessionLosses } from "./session-history.ts";
 import { IncidentStore, type Journal, sealHeightsOf } from "./store.ts";
 
 const askTimeoutMs = 500;
@@ -59,6 +61,7 @@ export class Recorder {
       await this.#recordNextLosses();
       if (!isRecorder()) return;
       await this.#recordAbsences();
+      await this.#recordSessionLosses();
       await this.#recordLosses();
     } catch (error) {
       const isPassing = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
@@ -71,7 +74,8 @@ export class Recorder {
     const { id, nodes, lostMs, restoredMs } = outage;
     const before = await this.#store.read({ signal: this.#context.signal });
     const isKnown = before.entries.some(
-      (one) => one.id === id || ((one.restoredMs ?? 0) > lostMs && (one.lostMs ?? 0) < restoredMs),
+      (one) =>
+        one.id === id || (one.kind === "quorum" && (one.restoredMs ?? 0) > lostMs && (one.lostMs ?? 0) < restoredMs),
     );
     if (await this.#wasCutOff(outage)) this.#observer.times.forget();
     else if (!isKnown) {
@@ -122,6 +126,14 @@ export class Recorder {
     }
   }
 
+  async #recordSessionLosses(): Promise<void> {
+    const before = await this.#store.read({ signal: this.#context.signal });
+    const entries = await withSessionLosses(before.entries, this.#context, this.#observer);
+    if (entries === before.entries) return;
+    const after = { ...before, entries: bounded(entries, this.#maxIncidents) };
+    if (!(await this.#write(before, after, new Map()))) this.#wake();
+  }
+
   async #recordLosses(): Promise<void> {
     const { cluster, nodes, clock, signal } = this.#context;
     const catalog = cluster.catalog();
@@ -138,9 +150,9 @@ export class Recorder {
     for (const entry of timed)
       listed.push(withVote(isNew(entry) ? await this.#withLostPods(entry, listed) : entry, formation));
     const pods = await podsOfWaiting(catalog, this.#observer.times, listed);
-    const members = nodes
-      .list()
-      .map((one) => ({ ...one, isAlive: one.isAlive && formation.nodes.get(one.id)?.state !== "failed" }));
+    const sessionless = new Set(listed.filter(awaitsSession).map((entry) => entry.nodes[0]?.id));
+    const isLost = (id: NodeId): boolean => formation.nodes.get(id)?.state === "failed" || sessionless.has(id);
+    const members = nodes.list().map((one) => ({ ...one, isAlive: one.isAlive && !isLost(one.id) }));
     const now = { formation, pods, nodes: members, wallMs: clock.wallMs() };
     const entries = withPods(listed, now).map((entry) => withNeeds(entry, now));
     const restMs = Math.min(maxRestMs, restFactor * (clock.monotonicMs() - startedMs));

@@ -7,6 +7,7 @@ import { retentionDefaults } from "../../defaults.ts";
 import { cursorKey, incidentOwner, incidentProtocol } from "./names.ts";
 import { type IncidentContext, Observer } from "./observer.ts";
 import type { Recorder } from "./recorder.ts";
+import { SessionWatch } from "./session-watch.ts";
 
 /** What this node has seen of outages. */
 export const observerKey: ServiceKey<Promise<Observer>> = serviceKey("revoada.incident-observer");
@@ -32,6 +33,7 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
   const { cluster, nodes, transport, clock, signal } = context;
   const { machine, consensus } = cluster.replica();
   const catalog = cluster.catalog();
+  const sessions = new SessionWatch(context, observer.sessionless, onChange);
   let cancelPoll: (() => void) | undefined;
   let sealedHeight: number | undefined;
   let situation = "";
@@ -39,6 +41,7 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
     cancelPoll?.();
     if (!cluster.isRunning()) return;
     if (observer.look()) cancelPoll = clock.schedule(quorumPollMs, look);
+    sessions.setActive(isRecorder(context));
     // Most changes in gossip concern no incident.
     const now = [
       nodes.formation().generation,
@@ -63,6 +66,7 @@ function observe(context: IncidentContext, observer: Observer, onChange: () => v
     nodes.onChange(look),
     consensus.onChange(look),
     () => cancelPoll?.(),
+    () => sessions.setActive(false),
     transport.handle(incidentProtocol, {
       onRequest: async (node) =>
         Buffer.from(JSON.stringify(observer.testify(Buffer.from(node.subarray(0, 64)).toString()))),
@@ -89,7 +93,7 @@ function recordIncidents(context: IncidentContext, maxIncidents: number): Observ
     if (cluster.formation().nodes.get(transport.localId)?.limitedTo !== undefined) return false;
     if (observer.outages.length > 0 || recorder?.hasPending === true) return true;
     if (!isRecorder(context)) return false;
-    if (observer.absences.size > 0) return true;
+    if (observer.absences.size > 0 || observer.sessionless.size > 0) return true;
     const key = privateKey(incidentOwner, cursorKey);
     return observer.hasSeenLoss || (await cluster.catalog().get(key, { consistency: "stale" })) !== undefined;
   };

@@ -1,4 +1,5 @@
 import { replicasOf } from "@revoada/fabric/formation";
+import { cutPairs } from "@revoada/fabric/unstable/paths";
 import type { CoreContext } from "../../service.ts";
 
 /** What to do while this node reaches no quorum. Undefined if it reaches one. */
@@ -11,6 +12,9 @@ export function quorumRemedy({ cluster, nodes }: CoreContext): string | undefine
   const { quorum } = cluster.replica().consensus.status();
   // A node without a replica has only gossip to go by.
   if (cluster.replica().holdsReplica() ? quorum : needed <= 0) return undefined;
+  const [cut] = cutPairs(nodes);
+  if (cut !== undefined)
+    return `The voters ${cut.nodes.map(({ name }) => name).join(" and ")} do not reach each other: ${cut.cause}.`;
   const names = nodes.list().flatMap(({ id, name }) => (missing.includes(id) ? name : []));
   return needed <= 0
     ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."

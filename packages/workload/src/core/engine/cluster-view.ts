@@ -12,7 +12,12 @@ import type { ObjectIndex } from "./object-index.ts";
 export interface ClusterMember {
   readonly id: NodeId;
   readonly name: string;
+  /** Gossip holds it alive, and it has not lost its session. */
   readonly isAlive: boolean;
+  /** Its daemon runs, but has taken no new session in time. */
+  readonly hasLostSession?: boolean;
+  /** It has announced that its agent runs. */
+  readonly hasAgent?: boolean;
   readonly addresses: readonly string[];
   readonly zone: string;
   readonly rack?: string;
@@ -69,7 +74,7 @@ export interface ClusterView {
 }
 
 /**
- * `restarting`: without a daemon for now, with its pods running or not known to be gone. `lost`: a member that is dead or cannot manage its pods.
+ * `restarting`: without a daemon for now, with its pods running or not known to be gone. `lost`: a member that is dead, has lost its session, or cannot manage its pods.
  * `removed`: not a member.
  */
 export type NodeStanding = "alive" | "restarting" | "lost" | "removed";

@@ -60,7 +60,8 @@ function withEviction(entries: readonly Entry[], block: ExcerptBlock, observatio
   const eviction = opened(block, observations);
   const last = entries.findLast(({ kind, nodes }) => kind === "node" && nodes[0]?.id === block.node);
   const wasBack = observations.sightingOf(block)?.isUnheard === false;
-  if (last === undefined || last.blocks.length > 0 || wasBack) return appended(entries, eviction);
+  if (last === undefined || last.blocks.length > 0 || last.cause === "session" || wasBack)
+    return appended(entries, eviction);
   if (block.timeMs - (last.noticedMs ?? 0) > powerCutMs && !last.pods.some(isWaiting))
     return appended(entries, eviction);
   const { nodes, blocks, isRoleVacant } = eviction;

@@ -51,7 +51,8 @@ export function withLostPods(entry: Entry, all: readonly Pod[], earlier: readonl
   const isAwaited = ({ metadata: { namespace = "default", name } }: Pod): boolean =>
     awaited.some((one) => one.namespace === namespace && (one.replacement ?? one.pod) === name);
   const isStarting = ({ metadata }: Pod): boolean =>
-    (timeOf(metadata.creationTimestamp) ?? 0) + startMs > (entry.blocks[0]?.timeMs ?? 0);
+    (timeOf(metadata.creationTimestamp) ?? 0) + startMs >
+    (entry.blocks[0]?.timeMs ?? (entry.cause === "session" ? entry.noticedMs : 0) ?? 0);
   // A machine that shuts down stops its pods before it goes.
   const wasShutDown = ({ status }: Pod): boolean =>
     entry.cause === "stopped" &&

@@ -60,16 +60,18 @@ function isPinnedReplacement(pod: Pod): boolean {
   );
 }
 
-/** Adds the way out to a wait that has no end. A node that is lost only for its runtime is not gone. */
+/** Adds the way out to a wait that has no end. A node that is lost only for its runtime or its session is not gone. */
 function endless(view: ClusterView, node: string, message: string): string {
-  return view.members.get(node)?.isAlive === true ? message : `${splitRemedy(message).cause}. ${ifGone(node)}`;
+  const member = view.members.get(node);
+  if (member?.hasLostSession === true) return splitRemedy(message).cause;
+  return member?.isAlive === true ? message : `${splitRemedy(message).cause}. ${ifGone(node)}`;
 }
 
 /** Why a pod is not replaced although its node does not answer. Undefined if it is to be replaced. */
 function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string | undefined {
   const isSingleton = isSingletonPod(pod);
   const isDeleted = pod.metadata.deletionTimestamp !== undefined;
-  const silent = `node ${node} does not answer`;
+  const silent = `node ${node} ${view.members.get(node)?.hasLostSession ? "has lost its session" : "does not answer"}`;
   if (!isDeleted && controllerOf(pod)?.kind === "DaemonSet") return silent;
   if (!isDeleted && controllerOf(pod) === undefined) return endless(view, node, silent);
   const immovable = isDeleted ? whyVolumeStays(view, pod) : whyImmovable(view, pod);

@@ -1,3 +1,4 @@
+import { sessionEndedReason } from "../../../contract/lost-session.ts";
 import {
   diskPressureTaint,
   memoryPressureTaint,
@@ -27,6 +28,11 @@ const unschedulableTaint = "node.kubernetes.io/unschedulable";
 /** Tells CSI tooling that controllers attach this node's volumes. */
 const attachAnnotation = "volumes.kubernetes.io/controller-managed-attach-detach";
 const silence = { status: "Unknown", reason: "NodeStatusUnknown", message: "the node does not answer" } as const;
+const lostSession = {
+  status: "Unknown",
+  reason: sessionEndedReason,
+  message: "the daemon runs, but does not renew its session; it may be cut from the leader",
+} as const;
 
 /** kubectl shows the part after the prefix as the node's role. */
 function roleLabel(role: string): string {
@@ -95,9 +101,10 @@ function specOf(node: Node | undefined, member: ClusterMember, standing: NodeSta
 
 function readyCondition(
   node: Node | undefined,
-  { isAlive, notReady }: ClusterMember,
+  { isAlive, hasLostSession, notReady }: ClusterMember,
   standing: NodeStanding,
 ): Condition {
+  if (hasLostSession === true) return { type: "Ready", ...lostSession };
   const problem = isAlive ? runtimeProblemOf(node) : undefined;
   if (problem !== undefined) return { type: "Ready", status: "False", reason: "RuntimeUnavailable", message: problem };
   if (notReady !== undefined) return { type: "Ready", status: "False", reason: "CannotStartPods", message: notReady };
