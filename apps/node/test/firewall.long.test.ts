@@ -1,9 +1,10 @@
 /** Judges rules that the real nft and iptables have listed, each in a network namespace of its own. */
 import { execFileSync, spawnSync } from "node:child_process";
+import { parseIptables } from "@revoada/pod-network/unstable/host-firewall";
 import { describe, expect, test } from "vitest";
 import type { NodeConfig } from "../src/config/node-config.ts";
 import { judgeFirewalls } from "../src/doctor/firewall/check.ts";
-import { parseIptables } from "../src/doctor/firewall/iptables.ts";
+
 import { parseNftables } from "../src/doctor/firewall/nftables.ts";
 
 const addresses = [{ link: "eth0", address: "192.0.2.11", cidr: "192.0.2.11/24" }];

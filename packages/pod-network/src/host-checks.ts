@@ -1,7 +1,10 @@
 import { release } from "node:os";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { run, succeeds } from "./command.ts";
+import { parseIptables } from "./core/host-firewall/iptables.ts";
+import { type Packet, tableDropping } from "./core/host-firewall/packet-filter.ts";
 import { bridgeName } from "./core/nft-table.ts";
+import { listIptables } from "./host-firewall/iptables.ts";
 
 /** What kube-proxy demands for its nftables mode. */
 const minimum = { linux: "5.13", nft: "1.0.1" };
@@ -31,16 +34,36 @@ export async function whyTooOld(linux: string = release()): Promise<string | und
 interface ListedChain {
   readonly family: string;
   readonly table: string;
+  readonly name: string;
   readonly hook?: string;
   readonly policy?: string;
 }
 
+/** Packets of a pod to a pod on another node, and the other way. */
+function podPackets(range: string, device: string): readonly Packet[] {
+  const pod = range.replace(/\d+\/\d+$/, "2");
+  const packet = { hook: "forward", protocol: "tcp", source: pod, destination: pod, port: 443 } as const;
+  return [
+    { ...packet, inLink: bridgeName, outLink: device, isTranslated: false },
+    { ...packet, inLink: device, outLink: bridgeName, isTranslated: false },
+  ];
+}
+
 /**
- * The nftables table of a firewall that drops forwarded packets by default and mentions neither the bridge nor the pod range. An `accept` in this
- * package's table could not overrule it.
+ * The table of a firewall that seems to drop the forwarded packets of pods. An `accept` in this package's table could not overrule it. `device` is the
+ * link to other nodes.
+ *
+ * The rules of iptables are followed. Any other table counts if it drops by default, and mentions neither the bridge nor the pod range.
  */
-export function droppingFirewall(range: string): Promise<string | undefined> {
-  return droppingTable("forward", [bridgeName, range]);
+export async function droppingFirewall(range: string, device = ""): Promise<string | undefined> {
+  const tables = (await listIptables("filter")).map(({ name, listing }) => parseIptables(name, listing));
+  for (const packet of podPackets(range, device)) {
+    const table = tableDropping(tables, packet, true);
+    if (table !== undefined) return table.name;
+  }
+  const followed = new Set(tables.map(({ name }) => `${name} FORWARD`));
+  const others = (await listChains()).filter(({ family, table, name }) => !followed.has(`${family} ${table} ${name}`));
+  return firstDropping(others, "forward", [bridgeName, range]);
 }
 
 /** The first nftables table that drops IPv4 packets at a hook by default, and whose rules mention none of `exceptions`. */
@@ -48,8 +71,20 @@ export async function droppingTable(
   at: "forward" | "input",
   exceptions: readonly string[],
 ): Promise<string | undefined> {
+  return firstDropping(await listChains(), at, exceptions);
+}
+
+async function listChains(): Promise<readonly ListedChain[]> {
   const { nftables } = JSON.parse(await run("nft --json list chains")) as { nftables: { chain?: ListedChain }[] };
-  for (const { family, table, hook, policy } of nftables.flatMap(({ chain }) => chain ?? [])) {
+  return nftables.flatMap(({ chain }) => chain ?? []);
+}
+
+async function firstDropping(
+  chains: readonly ListedChain[],
+  at: "forward" | "input",
+  exceptions: readonly string[],
+): Promise<string | undefined> {
+  for (const { family, table, hook, policy } of chains) {
     // firewalld ends its chain with a rule instead of a policy.
     const drops = hook === at && (policy === "drop" || table === "firewalld");
     if (!drops || (family !== "ip" && family !== "inet")) continue;

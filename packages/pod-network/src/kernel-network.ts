@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type DnsRules, InvalidValueError } from "@revoada/fabric";
 import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
+import { attachPods } from "./bridge-ports.ts";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
 import { isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
@@ -17,6 +18,7 @@ import { DnsServer } from "./dns-server.ts";
 import { Firewall } from "./firewall.ts";
 import { removeFloatingAddresses } from "./floating-links.ts";
 import { droppingFirewall, whyTooOld } from "./host-checks.ts";
+import { DockerRules, removeDockerRules } from "./host-firewall/docker.ts";
 import { readLoopbackListeners } from "./host-listeners.ts";
 import {
   findUnderlay,
@@ -81,6 +83,7 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
   await removeFloatingAddresses();
   routeLoopback(false);
   await new Firewall(directory).remove();
+  await removeDockerRules();
   await new (await import("./policies/saved-tables.ts")).SavedTables(directory).remove();
   await removeLinks();
   await rm(directory, { recursive: true, force: true });
@@ -97,6 +100,7 @@ export class KernelNetwork implements AsyncDisposable {
   readonly #owner: string;
   readonly #firewall: Firewall;
   readonly #guard: PortGuard;
+  readonly #docker: DockerRules;
   readonly #cache = new RuleCache();
   #wireGuard: WireGuardLink | undefined;
   #unreachable: ReadonlyMap<string, string> = new Map();
@@ -119,6 +123,7 @@ export class KernelNetwork implements AsyncDisposable {
     this.#owner = createHash("sha256").update(resolve(options.directory)).digest("hex").slice(0, 12);
     this.#firewall = new Firewall(options.directory);
     this.#guard = new PortGuard(options);
+    this.#docker = new DockerRules(options.logger);
   }
 
   /** Defined once pods can start. The second name server is another node's, in case this one crashes. */
@@ -126,7 +131,7 @@ export class KernelNetwork implements AsyncDisposable {
     return this.#ready;
   }
 
-  /** The nftables table of a host firewall that seems to drop the packets of pods, as of the last `recheck`. */
+  /** The table of a host firewall that seems to drop the packets of pods, as of the `sync` after the last `recheck`. */
   get droppingTable(): string | undefined {
     return this.#droppingTable;
   }
@@ -165,8 +170,9 @@ export class KernelNetwork implements AsyncDisposable {
     if (hasChanged) await this.#install(topology);
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
     const services = withoutPodsOf(cutOff, state.services);
-    const withheld = await this.#guard.review(state, range);
-    this.#rules = { ...state, services, self, range, withheld, dnsAddress: dnsServiceAddress(services) };
+    const hostPorts = await this.#docker.yieldHostPorts(state.hostPorts);
+    const withheld = await this.#guard.review({ ...state, hostPorts }, range);
+    this.#rules = { ...state, services, hostPorts, self, range, withheld, dnsAddress: dnsServiceAddress(services) };
     try {
       await this.#applyRules(this.#rules);
     } finally {
@@ -189,7 +195,6 @@ export class KernelNetwork implements AsyncDisposable {
     this.#applied = "";
     await this.#firewall.verify();
     await this.#wireGuard?.checkSessions();
-    this.#droppingTable = await droppingFirewall(formatCidr(this.#range)).catch(ignore("the hint is optional"));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -265,6 +270,11 @@ export class KernelNetwork implements AsyncDisposable {
       if (cniDirectory !== undefined) await removeEmptyResults();
     }
     await syncBridge(topology);
+    await attachPods(resolve(directory, "leases"));
+    await this.#docker.sync();
+    this.#droppingTable = await droppingFirewall(formatCidr(this.#range), topology.device).catch(
+      ignore("the hint is optional"),
+    );
     if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));
   }
 

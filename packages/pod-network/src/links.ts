@@ -133,8 +133,15 @@ export interface Topology {
 export async function syncBridge({ owner, self, mtu }: Topology): Promise<void> {
   await enableForwarding();
   const cidr = `${gatewayOf(self)}/${self.pods.bits}`;
-  const commands = linkCommands(await ipJson("address"), bridgeName, "bridge nf_call_iptables 1", cidr, mtu);
-  await batch("ip", [...commands, `link set ${bridgeName} alias ${owner}`]);
+  const type = "bridge nf_call_iptables 1";
+  const links = await ipJson<Link>("-details address");
+  // The CNI plugin makes a missing bridge itself, with another MAC address than the one that running pods know.
+  const isUnclaimed = links.some(({ ifname, ifalias }) => ifname === bridgeName && ifalias === undefined);
+  await batch("ip", [
+    ...linkCommands(links, bridgeName, type, cidr, mtu),
+    ...(isUnclaimed ? [`link set ${bridgeName} address ${macOf(gatewayOf(self))} type ${type}`] : []),
+    `link set ${bridgeName} alias ${owner}`,
+  ]);
 }
 
 /** The VXLAN link exists only while a peer needs it. Each end has the first address of its node's pod range. */

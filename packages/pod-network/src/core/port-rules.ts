@@ -4,9 +4,9 @@ import type { Chain } from "./nft-table.ts";
 import type { NetworkNode } from "./nodes.ts";
 import { type Backend, backendsOf, type Service, type ServicePort } from "./services.ts";
 
-/** A bit of the packet mark that kube-proxy, CNI's portmap and Tailscale do not use. */
+/** A bit of the packet mark that kube-proxy, CNI's portmap and Tailscale do not use. The connection's mark keeps it, for the host's firewall. */
 export const masqueradeBit = "0x1000";
-const masquerade = `meta mark set meta mark | ${masqueradeBit}`;
+const masquerade = `meta mark set meta mark | ${masqueradeBit} ct mark set ct mark | ${masqueradeBit}`;
 
 /** A port of this node that leads to one of its pods. */
 export interface HostPort {

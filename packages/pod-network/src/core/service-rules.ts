@@ -102,14 +102,24 @@ function baseChains(input: RuleInput): Map<string, Chain> {
       ...dnsAddresses.flatMap((address) =>
         ["udp", "tcp"].map((protocol) => `ip daddr ${address} ${protocol} dport 53 dnat to ${dnsServer}`),
       ),
+      `ip daddr != ${input.self.address} ip daddr . meta l4proto . th dport vmap @addresses`,
+    ],
+  });
+  chains.set("own-ports", {
+    rules: [
+      "ip daddr 127.0.0.0/8 accept",
       "ip daddr . meta l4proto . th dport vmap @addresses",
       "fib daddr type local meta l4proto . th dport vmap @node-ports",
     ],
   });
-  chains.set("nat-prerouting", { hook: "type nat hook prerouting priority -100", rules: ["goto services"] });
-  chains.set("nat-output", {
-    hook: "type nat hook output priority -100",
-    rules: ["ip daddr . meta l4proto . th dport vmap @loopback", "goto services"],
+  // The first translation wins. Docker's has the priority -100 and takes a port on all local addresses, also on floating ones and on the gateway.
+  // So the cluster's addresses come before it, and the ports of the machine's own address after it.
+  chains.set("nat-prerouting", { hook: "type nat hook prerouting priority -110", rules: ["goto services"] });
+  chains.set("nat-output", { hook: "type nat hook output priority -110", rules: ["goto services"] });
+  chains.set("own-prerouting", { hook: "type nat hook prerouting priority -90", rules: ["goto own-ports"] });
+  chains.set("own-output", {
+    hook: "type nat hook output priority -90",
+    rules: ["ip daddr . meta l4proto . th dport vmap @loopback", "goto own-ports"],
   });
   // Runs before address translation, when replies to loopback still have the gateway's address.
   chains.set("guard-loopback", {

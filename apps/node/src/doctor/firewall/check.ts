@@ -1,36 +1,31 @@
 /** Follows the packets that a node depends on through the rules of the machine's firewalls. */
-import { hasProgram, outputOf, readIfPresent } from "../../service/system.ts";
+import { listIptables, type Packet, parseIptables, type Table, tableDropping, withDockerRules } from "@revoada/pod-network/unstable/host-firewall";
+import { hasProgram, outputOf } from "../../service/system.ts";
 import { contains, type HostAddress, hostAddresses } from "../../setup/host-address.ts";
 import { failed, type Finding, needsRoot, orOk, warning } from "../finding.ts";
 import { type Subject, usesPodNetwork } from "../subject.ts";
-import { parseIptables } from "./iptables.ts";
-import { type Need, needsOf, originsOf, ownAddress } from "./needs.ts";
+import { hasPodNetwork, type Need, needsOf, originsOf, ownAddress, transitNeeds } from "./needs.ts";
 import { type Backend, parseNftables } from "./nftables.ts";
-import { forwardingRemedy, openingRemedy } from "./remedies.ts";
-import { type Packet, type Table, tableDropping } from "./rules.ts";
+import { forwardingRemedy, openingRemedy, transitRemedy } from "./remedies.ts";
 
 interface Firewalls {
   readonly tables: readonly Table[];
   readonly backends: readonly Backend[];
 }
 
-function readFirewalls(): Firewalls {
-  const listing = outputOf("nft", "--json", "list", "ruleset");
-  if (listing === undefined) throw new Error("nft list ruleset failed");
-  const { tables, backends } = parseNftables(listing);
+async function readFirewalls(subject: Subject): Promise<Firewalls> {
+  const ruleset = outputOf("nft", "--json", "list", "ruleset");
+  if (ruleset === undefined) throw new Error("nft list ruleset failed");
+  const { tables, backends } = parseNftables(ruleset);
   // nft does not show the extensions of iptables.
-  const complete = tables.map((table) => {
-    const isOpaque = table.name === "ip filter" && table.listing.includes('"xt"');
-    const rules = isOpaque ? outputOf("iptables-nft", "--list-rules") : undefined;
-    return rules === undefined ? table : parseIptables(table.name, rules);
-  });
-  // Asking for a table that is not loaded would load it.
-  const isLoaded = readIfPresent("/proc/net/ip_tables_names")?.includes("filter") === true;
-  const legacy = isLoaded ? outputOf("iptables-legacy", "--list-rules") : undefined;
-  return {
-    tables: legacy === undefined ? complete : [...complete, parseIptables("iptables-legacy", legacy)],
-    backends,
-  };
+  const isPlain = (name: string): boolean =>
+    tables.some((table) => table.name === name && !/"xt"|"DOCKER-USER"/.test(table.listing));
+  // A node adds its rules to Docker's chain by itself, also one that has yet to start.
+  const ofIptables = (await listIptables("filter"))
+    .filter(({ name }) => !isPlain(name))
+    .map(({ name, listing }) => parseIptables(name, hasPodNetwork(subject) ? withDockerRules(listing) : listing));
+  const others = tables.filter((table) => !ofIptables.some(({ name }) => name === table.name));
+  return { tables: [...others, ...ofIptables], backends };
 }
 
 /** Only what certainly cuts pods off from each other is a failure. */
@@ -54,6 +49,27 @@ function checkForwarding(subject: Subject, own: HostAddress, tables: readonly Ta
     return [(isFatal ? failed : warning)(detail, forwardingRemedy(table.listing, pods.network))];
   }
   return [];
+}
+
+/** A node passes the clients of its floating addresses and node ports on to processes, and to `hostNetwork` pods, on other machines. */
+function checkTransit(needs: readonly Need[], own: HostAddress, table: Table): readonly Finding[] {
+  const route = { hook: "forward", source: own.address, inLink: own.link, outLink: own.link } as const;
+  const closed = needs.flatMap((need) => {
+    const { protocol, ports, origin } = need;
+    const isDropped = (destination: string): boolean =>
+      ports.some((port) => tableDropping([table], { ...route, protocol, destination, port, isTranslated: true }));
+    return origin.samples
+      .filter(isDropped)
+      .map((address) => ({ ...need, network: contains(origin.network, address) ? origin.network : address }));
+  });
+  return Array.from(
+    Map.groupBy(closed, ({ network }) => network),
+    ([network, group]) =>
+      warning(
+        `the table "${table.name}" drops forwarded packets, so clients cannot reach the Services of hosts in ${network} through this one`,
+        transitRemedy(table.listing, network, group),
+      ),
+  );
 }
 
 /** The networks, or single nodes outside them, to which a table closes the ports. */
@@ -107,14 +123,16 @@ export function judgeFirewalls(
   const own = ownAddress(subject, addresses);
   if (own === undefined) return [];
   const needs = needsOf(subject, own, backends);
+  const transit = hasPodNetwork(subject) ? transitNeeds(subject, own, backends) : [];
   return [
     ...(usesPodNetwork(subject.config) ? checkForwarding(subject, own, tables) : []),
+    ...tables.flatMap((table) => checkTransit(transit, own, table)),
     ...tables.flatMap((table) => checkInput(needs, own, table)),
   ];
 }
 
-export function checkFirewall(subject: Subject): readonly Finding[] {
+export async function checkFirewall(subject: Subject): Promise<readonly Finding[]> {
   if (!subject.isRoot) return [needsRoot("read the firewall")];
   if (!hasProgram("nft")) return [{ state: "skipped", detail: "nft is missing", remedy: "apt install nftables" }];
-  return orOk(judgeFirewalls(subject, readFirewalls()), "found none that drops the cluster's packets");
+  return orOk(judgeFirewalls(subject, await readFirewalls(subject)), "found none that drops the cluster's packets");
 }

@@ -1,11 +1,11 @@
 /** The connections that a node must accept. */
 import { splitAddress } from "@revoada/fabric/util";
 import { defaultListen, defaultPodRange } from "@revoada/host/client";
-import { chooseAddress, type HostAddress, networkOf } from "../../setup/host-address.ts";
+import type { Packet } from "@revoada/pod-network/unstable/host-firewall";
+import { chooseAddress, contains, type HostAddress, networkOf } from "../../setup/host-address.ts";
 import { portsOf } from "../ports.ts";
 import { httpsOf, type Subject, usesPodNetwork } from "../subject.ts";
 import type { Backend } from "./nftables.ts";
-import type { Packet } from "./rules.ts";
 
 /** Where connections come from. */
 export interface Origin {
@@ -16,7 +16,7 @@ export interface Origin {
   readonly link: string;
 }
 
-/** Ports that must be open to an origin. */
+/** Ports that must be open to an origin. For packets that pass through, `origin` is their destination. */
 export interface Need {
   readonly protocol: Packet["protocol"];
   /** One port, or the ends of a range. */
@@ -68,7 +68,7 @@ export function originsOf(
 }
 
 /** A node without containers joins the pod network for the sake of floating addresses. */
-function hasPodNetwork({ config, hasPool }: Subject): boolean {
+export function hasPodNetwork({ config, hasPool }: Subject): boolean {
   return usesPodNetwork(config) || (hasPool && config.podNetwork !== "off");
 }
 
@@ -100,6 +100,10 @@ function fixedNeeds(subject: Subject, own: HostAddress): readonly Need[] {
   return needs;
 }
 
+function isProcessPort(port: number): boolean {
+  return processPorts[0] <= port && port <= processPorts[1];
+}
+
 function runsProcesses({ config }: Subject): boolean {
   return (config.processes ?? "off") !== "off";
 }
@@ -108,7 +112,6 @@ function runsProcesses({ config }: Subject): boolean {
 function serviceNeeds(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
   const { local, nodes, pods, anywhere } = originsOf(subject, own);
   const purpose = "Services of processes";
-  const isProcessPort = (port: number): boolean => processPorts[0] <= port && port <= processPorts[1];
   const onHost = backends.filter(({ address }) => address === own.address);
   const targets: Omit<Need, "origin">[] = [
     ...(runsProcesses(subject) ? protocols.map((protocol) => ({ protocol, ports: processPorts, purpose })) : []),
@@ -134,6 +137,25 @@ function serviceNeeds(subject: Subject, own: HostAddress, backends: readonly Bac
     needs.push({ ...target, origin: local }, { ...target, origin: anywhere, behind: externalPort });
   }
   return needs;
+}
+
+/** The ports of other machines to which this node passes the clients of Services. Such packets have no pod's address. */
+export function transitNeeds(subject: Subject, own: HostAddress, backends: readonly Backend[]): readonly Need[] {
+  const { local, pods } = originsOf(subject, own);
+  const base = { purpose: "Services", origin: local, isTranslated: true };
+  const elsewhere = backends.filter(
+    ({ address, externalPort }) =>
+      externalPort !== undefined && address !== own.address && !contains(pods.network, address),
+  );
+  return [
+    ...(runsProcesses(subject) ? protocols.map((protocol) => ({ ...base, protocol, ports: processPorts })) : []),
+    ...elsewhere.map(({ protocol, address, port }) => ({
+      ...base,
+      protocol,
+      ports: isProcessPort(port) ? processPorts : [port],
+      origin: { ...local, samples: [address] },
+    })),
+  ];
 }
 
 /** `backends` are those of all Services. */

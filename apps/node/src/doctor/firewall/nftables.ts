@@ -1,6 +1,6 @@
 /** Reads what `nft --json list ruleset` prints; see libnftables-json(5). */
 import { ipv4Number } from "@revoada/fabric/util";
-import { type Chain, type Condition, isInNetwork, type Packet, type Rule, type Table, type Verdict } from "./rules.ts";
+import { type Chain, type Condition, isInNetwork, type Packet, type Rule, type Table, type Verdict } from "@revoada/pod-network/unstable/host-firewall";
 
 /** What a rule reads of a packet. */
 interface Selector {

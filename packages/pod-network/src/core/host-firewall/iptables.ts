@@ -1,5 +1,6 @@
 /** Reads what `iptables --list-rules` prints; see iptables-extensions(8). */
-import { type Chain, type Condition, isInNetwork, type Packet, type Table, type Verdict } from "./rules.ts";
+import { masqueradeBit } from "../port-rules.ts";
+import { type Chain, type Condition, isInNetwork, type Packet, type Table, type Verdict } from "./packet-filter.ts";
 
 type Test = (packet: Packet, value: string) => boolean;
 
@@ -26,7 +27,7 @@ const tests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ["--state", hasState],
   ["--dst-type", ({ hook }, value) => value.includes(hook === "input" ? "LOCAL" : "UNICAST")],
   ["--tcp-flags", (_, value) => value.endsWith(" SYN")],
-  ["--mark", () => false],
+  ["--mark", ({ isTranslated }, value) => isTranslated && value === `${masqueradeBit}/${masqueradeBit}`],
   ["-m", always],
   ["--comment", always],
   ["--limit", always],

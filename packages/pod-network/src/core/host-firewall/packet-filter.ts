@@ -1,5 +1,5 @@
 /** A model of a packet filter that is exact enough to tell whether the first packet of a connection gets through. */
-import { contains } from "../../setup/host-address.ts";
+import { contains, isAddress, parseCidr } from "../ipv4.ts";
 
 /** The first IPv4 packet of a connection, after address translation. */
 export interface Packet {
@@ -18,15 +18,18 @@ export interface Packet {
 /** Undefined if the model cannot tell. */
 export type Condition = (packet: Packet) => boolean | undefined;
 
+/** What a rule does with a packet. */
 export type Verdict =
   | { readonly type: "accept" | "drop" | "return" }
   | { readonly type: "jump" | "goto"; readonly chain: string };
 
+/** It applies if all its conditions hold. */
 export interface Rule {
   readonly conditions: readonly Condition[];
   readonly verdict: Verdict;
 }
 
+/** Rules in their order. */
 export interface Chain {
   /** Set if the kernel enters the chain by itself. */
   readonly hook?: string | undefined;
@@ -44,7 +47,8 @@ export interface Table {
 
 /** `network` is an address, or one with a prefix length. */
 export function isInNetwork(address: string, network: string): boolean {
-  return contains(network.includes("/") ? network : `${network}/32`, address);
+  const cidr = parseCidr(network.includes("/") ? network : `${network}/32`);
+  return cidr !== undefined && isAddress(address) && contains(cidr, address);
 }
 
 /** `isHopeful` decides a doubtful rule for the packet. Otherwise such a rule does not apply. */
