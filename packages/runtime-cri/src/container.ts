@@ -5,6 +5,7 @@ import { join } from "node:path";
 import {
   type AgentFrame,
   type AgentStream,
+  isFabricError,
   PodRuntimeError,
   type RunExecOptions,
   type RunLimits,
@@ -24,12 +25,14 @@ import {
 import { execCommand } from "./core/exec-command.ts";
 import { containerState, type ContainerStatus } from "./core/messages.ts";
 import { type CriClient, ignoreNotFound } from "./cri/client.ts";
+import { type Exit, exitFromShim } from "./cri/shim.ts";
 import { commandStream } from "./cri/streams.ts";
 import { ExecSessions } from "./exec-sessions.ts";
 import { wasKilledForMemory } from "./oom-kills.ts";
 import type { PodLogs } from "./pod-logs.ts";
 import { killContainer, signalContainer, unifiedGroupOf } from "./watchdog/cgroup.ts";
 import type { Watchdog } from "./watchdog/watchdog.ts";
+import { exitOfZombie } from "./zombies.ts";
 
 const maxTerminationMessageBytes = 4096;
 /** How long the runtime may take to confirm an exit after the grace period. */
@@ -37,10 +40,14 @@ const stopTimeoutMs = 30_000;
 /** Keeps timers below their overflow at 2^31 ms. */
 const maxGraceMs = 2 ** 30;
 const killedExitCode = 137;
+/** After this, the exit of a container is found out without the runtime. */
+const statusTimeoutMs = 2_000;
 
 export interface ContainerContext {
   readonly client: CriClient;
   readonly watchdog: Watchdog;
+  /** Where containerd records the shims of containers. */
+  readonly stateDirectories: readonly string[];
   readonly onExit: (status: RunStatus) => void;
   readonly onNotice: (status: RunStatus) => void;
 }
@@ -133,19 +140,50 @@ export class Container implements RunEnd {
     return this.status.pid !== undefined && !existsSync(`/proc/${this.status.pid}`);
   }
 
+  /** True if the main process has exited, and the shim has not collected it. */
+  isZombie(): boolean {
+    return this.status.pid !== undefined && exitOfZombie(this.status.pid) !== undefined;
+  }
+
+  /** Rejects if the runtime does not answer, unless the container is known to have exited anyway. */
   async refresh(): Promise<void> {
-    await this.observe(await this.#context.client.call("ContainerStatus", { id: this.id }).catch(ignoreNotFound));
+    const options = { timeoutMs: statusTimeoutMs };
+    try {
+      await this.observe(
+        await this.#context.client.call("ContainerStatus", { id: this.id }, options).catch(ignoreNotFound),
+      );
+    } catch (error) {
+      const exit = isFabricError(error, "RUNTIME_UNAVAILABLE") ? await this.#exitWithoutRuntime() : undefined;
+      if (exit === undefined) throw error;
+      // In a shared PID namespace, other processes outlive the main one until the runtime ends them.
+      killContainer(this.id);
+      await this.#end(exit);
+    }
   }
 
   /** Records and reports an exit, once. Undefined means that the container was removed from the runtime. */
   async observe(response: ContainerStatus | undefined): Promise<void> {
-    if (response !== undefined && response.status.state !== containerState.exited) return;
+    if (response === undefined) return this.#end(undefined);
+    const { state, exitCode, finishedAt, reason } = response.status;
+    if (state === containerState.exited)
+      await this.#end({ exitCode, finishedMs: Math.floor(finishedAt / 1e6) }, reason);
+  }
+
+  async #exitWithoutRuntime(): Promise<Exit | undefined> {
+    const { pid } = this.status;
+    const exit = pid === undefined ? undefined : exitOfZombie(pid);
+    return (
+      exit ?? exitFromShim(this.#context.stateDirectories, this.id).catch(ignore("the runtime's failure is reported"))
+    );
+  }
+
+  async #end(exit: Exit | undefined, reason = ""): Promise<void> {
     const message = await readTerminationMessage(
       this.#files.message,
       join(this.#directory, `${this.status.run}.message`),
     );
-    const { exitCode = killedExitCode, finishedAt = Date.now() * 1e6, reason } = response?.status ?? {};
-    const isUnexplained = response !== undefined && exitCode === killedExitCode && !this.#isStopping;
+    const { exitCode = killedExitCode, finishedMs = Date.now() } = exit ?? {};
+    const isUnexplained = exit !== undefined && exitCode === killedExitCode && !this.#isStopping;
     const isOutOfMemory = reason === "OOMKilled" || (isUnexplained && (await wasKilledForMemory(this.id)));
     if (this.isOver()) return;
     const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
@@ -155,7 +193,7 @@ export class Container implements RunEnd {
       ...status,
       state: "exited",
       exitCode,
-      finishedMs: Math.floor(finishedAt / 1e6),
+      finishedMs,
       ...(signal === undefined ? {} : { signal }),
       ...(cause === undefined ? {} : { cause }),
       ...(message === "" ? {} : { message }),

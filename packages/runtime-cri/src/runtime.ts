@@ -145,6 +145,7 @@ class Runtime implements CriRuntime {
       logger: options.logger ?? silentLogger,
       hostAddress: options.address,
       isContainerd: info.name === "containerd",
+      stateDirectories: info.stateDirectories ?? [],
       hasUnifiedMemory: readIfPresent("/sys/fs/cgroup/cgroup.controllers").split(/\s/).includes("memory"),
       cgroupParent: { cgroupfs: cgroupOf(owner), systemd: "revoada.slice", default: "" }[
         info.cgroupDriver ?? "default"
@@ -179,9 +180,7 @@ class Runtime implements CriRuntime {
       };
     const { logFileBytes = 10 * 1024 * 1024 } = this.#options;
     this.#loops = [
-      this.#every(processPollMs, "detect exits", async () => {
-        for (const container of this.#running()) if (container.hasLostProcess()) await container.refresh();
-      }),
+      this.#every(processPollMs, "detect exits", () => this.#detectExits()),
       this.#every(processPollMs, "detect pauses", async () => this.#running().forEach((one) => one.followPause())),
       this.#every(processPollMs, "allow pauses", async () => this.#pauses.update(this.#running())),
       this.#every(processPollMs, "run the watchdog", () => watchdog.ensureRunning()),
@@ -376,6 +375,14 @@ class Runtime implements CriRuntime {
     const node = this.#options.witness;
     const pids = this.#running().flatMap(({ status }) => status.pid ?? []);
     if (node !== undefined) this.#context.watchdog.witness(node, pids);
+  }
+
+  /** All at once, because each may wait for a runtime that hangs. Only then is it worth looking for zombies. */
+  async #detectExits(): Promise<void> {
+    const ended = this.#running().filter(
+      (container) => container.hasLostProcess() || (this.problem !== undefined && container.isZombie()),
+    );
+    await Promise.all(ended.map((container) => container.refresh()));
   }
 
   /** Finds containers and sandboxes that ended unnoticed. Judges only what existed before the lists were requested. */

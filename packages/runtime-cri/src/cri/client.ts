@@ -56,6 +56,10 @@ function routeOf(method: Method): Pick<GrpcCall, "service" | "method" | "metadat
 /** Each of these runs several programs, such as the CNI plugins. Dozens at once starve the daemon of CPU, which causes elections. */
 const expensiveMethods: readonly Method[] = ["RunPodSandbox", "StopPodSandbox"];
 
+/** A runtime answers these from memory. Every start and removal of a pod begins with one, so none waits long for a runtime that hangs. */
+const quickMethods: readonly Method[] = ["ListPodSandbox", "ListContainers"];
+const quickTimeoutMs = 5_000;
+
 const grpcStatus = { ok: 0, notFound: 5, unimplemented: 12 } as const;
 
 /** Bounds of one call. */
@@ -90,6 +94,7 @@ export class CriClient implements Disposable {
     using _slot = expensiveMethods.includes(method) ? await this.#slots.take() : undefined;
     const [requestType, responseType] = messageTypes[method];
     const call = {
+      ...(quickMethods.includes(method) ? { timeoutMs: quickTimeoutMs } : {}),
       ...options,
       ...routeOf(method),
       request: this.#types.lookupType(requestType),

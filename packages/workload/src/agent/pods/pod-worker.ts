@@ -103,6 +103,8 @@ export abstract class PodWorker {
   #isStartBlocked = false;
   /** False while no runtime was asked to start a program of the pod. */
   #mayHaveStarted: boolean;
+  /** The programs whose latest start has not succeeded. A runtime that hangs may still carry it out. */
+  readonly #unconfirmed = new Set<string>();
   /** The longest grace period that is left to the pod. */
   #maxGraceMs = Number.POSITIVE_INFINITY;
   readonly #images: PodImages;
@@ -345,6 +347,7 @@ export abstract class PodWorker {
   /** Starts a program of the prepared pod. */
   async startRun(runtime: PodRuntime, spec: RunSpec, options: RunStartOptions): Promise<RunStatus> {
     this.#mayHaveStarted = true;
+    this.#unconfirmed.add(spec.name);
     const run = await this.#watchStart(
       runtime,
       this.#images.start(
@@ -354,6 +357,7 @@ export abstract class PodWorker {
         (message) => this.event("Warning", "ImageChanged", message, spec.name),
       ),
     );
+    this.#unconfirmed.delete(spec.name);
     this.#setStartBlocked(false);
     this.pause.changed();
     return run;
@@ -460,7 +464,10 @@ export abstract class PodWorker {
       await removeDirectory(this.directory);
     } catch (error) {
       // A machine that cannot start a pod often cannot clean up after it either, and the replacement waits for the claim.
-      if (!this.#mayHaveStarted && this.#isOrphan) await this.#releaseClaim();
+      if (this.#isOrphan && this.#unconfirmed.size === 0 && this.runs.running().length === 0) {
+        if (this.#mayHaveStarted) await this.#unmount();
+        await this.#releaseClaim();
+      }
       throw error;
     }
     await this.#releaseClaim();
