@@ -105,8 +105,9 @@ test("a missing program fails only if the node needs it", () => {
 
 test.for([
   ["table inet firewalld {", "firewall-cmd"],
-  ["chain FORWARD { jump ufw-before-forward", "ufw route allow to 10.9.0.0/16"],
+  ["chain ufw-user-input {", "ufw route allow to 10.9.0.0/16"],
   ["-P FORWARD DROP", "iptables -I FORWARD -s 10.9.0.0/16"],
+  ["-A FORWARD -j DOCKER-USER\n-A FORWARD -j ufw-before-forward", "iptables -I DOCKER-USER -s 10.9.0.0/16"],
   ["table inet filter { chain forward {", "nftables.conf"],
 ] as const)("the remedy for %s uses that firewall's own tool", ([rules, remedy]) => {
   expect(forwardingRemedy(rules, "10.9.0.0/16")).toContain(remedy);

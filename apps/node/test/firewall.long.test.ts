@@ -122,14 +122,22 @@ describe.skipIf(spawnSync("unshare", ["--net", "sh", "-c", "nft list ruleset && 
       iptables -A INPUT -p tcp --dport 22 -m comment --comment 'not 7400 -j ACCEPT' -j ACCEPT
       iptables -A INPUT -j LOG; iptables -A INPUT -j REJECT; iptables -A FORWARD -j REJECT`;
       const findings = judge(iptables(rules));
-      expect(findings.map(({ state }) => state)).toEqual(["failed", "warning", "warning"]);
+      expect(findings.map(({ state }) => state)).toEqual(["failed", "warning", "warning", "warning"]);
       const commands = findings.map((finding) => (finding.state === "ok" ? "" : finding.remedy.split(", also")[0]));
       expect(judge(iptables([rules, ...commands].join("\n")))).toEqual([]);
     });
 
+    const forwardWall = (rule: string) =>
+      `table ip wall { chain forward { type filter hook forward priority 0; policy drop; ${rule}; }; }`;
+
+    test("that forwards only the packets of pods keeps clients from the processes of other machines", () => {
+      const rules = `${pods}; ip daddr 10.244.0.0/16 accept`;
+      expect(judge(nft(forwardWall(rules)))).toMatchObject([{ remedy: expect.stringContaining("ct status dnat") }]);
+      expect(judge(nft(forwardWall(`${rules}; ct status dnat accept`)))).toEqual([]);
+    });
+
     test("that may or may not forward the packets of pods does not stop init", () => {
-      const forward = (rule: string) =>
-        judge(nft(`table ip wall { chain forward { type filter hook forward priority 0; policy drop; ${rule}; }; }`));
+      const forward = (rule: string) => judge(nft(forwardWall(rule)), { processes: "off" });
       expect(forward('iifname "docker0" accept')).toMatchObject([{ state: "failed" }]);
       expect(forward("ip dscp cs0 accept")).toMatchObject([{ state: "warning" }]);
       expect(forward(pods)).toMatchObject([{ state: "warning", detail: expect.stringContaining("clients") }]);

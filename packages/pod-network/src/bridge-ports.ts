@@ -23,6 +23,9 @@ export async function attachPods(leaseDirectory: string): Promise<void> {
   const { attachments } = await new Attachments(leaseDirectory).read();
   const commands = attachments
     .filter(({ link }) => loose.has(link))
-    .flatMap(({ link }) => [`link set ${link} master ${bridgeName} up`, `link set ${link} type bridge_slave hairpin on`]);
+    .flatMap(({ link }) => [
+      `link set ${link} master ${bridgeName} up`,
+      `link set ${link} type bridge_slave hairpin on`,
+    ]);
   await batch("ip", commands);
 }

@@ -39,7 +39,7 @@ test.skipIf(inKernel().status !== 0)(
   () => {
     const program = `const { droppingFirewall, whyTooOld } = await import(process.argv[1]);
       const found = [await whyTooOld("4.18.0-553.el8")];
-      for (const command of ["flush ruleset", "table ip filter { chain FORWARD { type filter hook forward priority 0; policy drop; }; }", "add rule ip filter FORWARD iifname revoada0 accept"]) {
+      for (const command of ["flush ruleset", "table inet wall { chain forward { type filter hook forward priority 0; policy drop; }; }", "add rule inet wall forward iifname revoada0 accept"]) {
         child_process.execFileSync("nft", [command]);
         found.push(await droppingFirewall("10.244.0.0/16"));
       }
@@ -52,6 +52,6 @@ test.skipIf(inKernel().status !== 0)(
       import.meta.dirname + "/../src/host-checks.ts",
     ];
     const { stdout, stderr } = spawnSync("unshare", ["--net", ...node], { encoding: "utf8" });
-    expect(stdout.trim(), stderr).toBe('[null,null,"ip filter",null]');
+    expect(stdout.trim(), stderr).toBe('[null,null,"inet wall",null]');
   },
 );

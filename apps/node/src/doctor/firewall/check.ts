@@ -1,5 +1,12 @@
 /** Follows the packets that a node depends on through the rules of the machine's firewalls. */
-import { listIptables, type Packet, parseIptables, type Table, tableDropping, withDockerRules } from "@revoada/pod-network/unstable/host-firewall";
+import {
+  listIptables,
+  type Packet,
+  parseIptables,
+  type Table,
+  tableDropping,
+  withDockerRules,
+} from "@revoada/pod-network/unstable/host-firewall";
 import { hasProgram, outputOf } from "../../service/system.ts";
 import { contains, type HostAddress, hostAddresses } from "../../setup/host-address.ts";
 import { failed, type Finding, needsRoot, orOk, warning } from "../finding.ts";

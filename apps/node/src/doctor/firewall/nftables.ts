@@ -1,6 +1,14 @@
 /** Reads what `nft --json list ruleset` prints; see libnftables-json(5). */
 import { ipv4Number } from "@revoada/fabric/util";
-import { type Chain, type Condition, isInNetwork, type Packet, type Rule, type Table, type Verdict } from "@revoada/pod-network/unstable/host-firewall";
+import {
+  type Chain,
+  type Condition,
+  isInNetwork,
+  type Packet,
+  type Rule,
+  type Table,
+  type Verdict,
+} from "@revoada/pod-network/unstable/host-firewall";
 
 /** What a rule reads of a packet. */
 interface Selector {

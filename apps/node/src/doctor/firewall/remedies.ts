@@ -6,8 +6,8 @@ const atBoot = "also in the file that restores your rules at boot, such as /etc/
 
 function toolOf(rules: string): "firewalld" | "ufw" | "iptables" | "nftables" {
   if (rules.includes("firewalld")) return "firewalld";
-  // Its other chains stay when it is turned off.
-  if (rules.includes("ufw-user-")) return "ufw";
+  // Other chains of ufw stay when it is turned off.
+  if (rules.includes("ufw-user-input")) return "ufw";
   return /INPUT|FORWARD/.test(rules) ? "iptables" : "nftables";
 }
 

@@ -52,7 +52,9 @@ function withJumps(owners: readonly string[]): readonly string[] {
 /** The listing of the table `filter` without this package's rules. */
 export function withoutDockerRules(listing: string): string {
   const isOwn = (line: string): boolean =>
-    line === `-N ${ownChain}` || line.startsWith(`-A ${ownChain} `) || (line.startsWith(`-A ${userChain} `) && isOwnJump(line));
+    line === `-N ${ownChain}` ||
+    line.startsWith(`-A ${ownChain} `) ||
+    (line.startsWith(`-A ${userChain} `) && isOwnJump(line));
   return listing
     .split("\n")
     .filter((line) => !isOwn(line))
@@ -85,7 +87,9 @@ export function restoreScript(currentListing: string, nextListing: string): stri
     ...rulesIn(userChain, current)
       .filter(isOwnJump)
       .map((rule) => `-D ${userChain} ${rule}`),
-    ...rulesIn(userChain, next).flatMap((rule, index) => (isOwnJump(rule) ? `-I ${userChain} ${index + 1} ${rule}` : [])),
+    ...rulesIn(userChain, next).flatMap((rule, index) =>
+      isOwnJump(rule) ? `-I ${userChain} ${index + 1} ${rule}` : [],
+    ),
     ...(next.includes(`-N ${ownChain}`) ? [] : [`-X ${ownChain}`]),
   ];
   return ["*filter", ...commands, "COMMIT", ""].join("\n");
