@@ -43,6 +43,7 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
   ...daemons("network-policies", "node-problems", "nomad-docker", "prometheus", "shutdown", "wireguard", "workloads"),
+  ...daemons("beside-docker"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",
   "apps/bench/test/nfs.long.test.ts",

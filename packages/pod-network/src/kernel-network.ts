@@ -83,9 +83,9 @@ export async function removeKernelNetwork(directory: string): Promise<void> {
   await removeFloatingAddresses();
   routeLoopback(false);
   await new Firewall(directory).remove();
-  await removeDockerRules();
   await new (await import("./policies/saved-tables.ts")).SavedTables(directory).remove();
   await removeLinks();
+  await removeDockerRules();
   await rm(directory, { recursive: true, force: true });
 }
 

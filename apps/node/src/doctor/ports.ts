@@ -8,6 +8,8 @@ import type { NodeConfig } from "../config/node-config.ts";
 import { failed, type Finding, ok, orOk } from "./finding.ts";
 import { type Subject, usesPodNetwork } from "./subject.ts";
 
+export const dnsPort = 10_053;
+
 export interface Port {
   readonly host: string;
   readonly port: number;
@@ -84,12 +86,14 @@ async function checkPort(wanted: Port): Promise<readonly Finding[]> {
   return [failed(`${portName(wanted)} is in use`, remedy)];
 }
 
-/** The bridge's address may not exist yet. An unusual loopback address collides with the same servers: those that listen everywhere. */
+/**
+ * The bridge's address may not exist yet. An unusual loopback address collides with the same servers: those that listen everywhere. Queries to port 53
+ * are redirected, so a name server of the host or of Docker may have that.
+ */
 async function checkDnsPort(): Promise<readonly Finding[]> {
-  if ((await whyUnavailable({ host: "127.0.53.53", port: 53, protocol: "udp" })) !== "EADDRINUSE") return [];
-  const remedy =
-    "bind that server to its own addresses; for dnsmasq, set bind-interfaces and except-interface=revoada0";
-  return [failed("a name server has 53/udp on all addresses, and cluster DNS needs it on one", remedy)];
+  if ((await whyUnavailable({ host: "127.0.53.53", port: dnsPort, protocol: "udp" })) !== "EADDRINUSE") return [];
+  const remedy = `bind the program that "ss -lnp --udp sport = ${dnsPort}" shows to its own addresses`;
+  return [failed(`${dnsPort}/udp is in use on all addresses, and cluster DNS needs it on one`, remedy)];
 }
 
 export async function checkPorts({ config, isRunning, status }: Subject): Promise<readonly Finding[]> {

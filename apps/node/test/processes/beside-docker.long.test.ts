@@ -118,6 +118,13 @@ describe.skipIf(obstacle !== undefined)("a cluster beside Docker", () => {
     expect(cluster.node("a").log()).toContain("a pod does not get its host port");
   });
 
+  test("doctor accepts a new node although Docker has port 53 and drops forwarded packets", async () => {
+    const flags = `--data-dir ${cluster.b.directory}/unused --listen ${addresses.b}:7500 --containers auto`;
+    const report = await cluster.b.run("sh", "-c", `${program.join(" ")} doctor ${flags} || true`);
+    expect(report).toMatch(/^ok +firewall/m);
+    expect(report).not.toContain("53/udp");
+  });
+
   test("Docker's unpublished ports stay closed to pods, and the machine forwards nothing for others", async () => {
     const format = "--format={{.NetworkSettings.IPAddress}}";
     const container = (await dockers.a.docker("inspect", format, "old")).trim();
@@ -179,7 +186,10 @@ describe.skipIf(obstacle !== undefined)("a cluster beside Docker", () => {
   test("a node that leaves takes its rules along, and no other", async () => {
     const before = (await dockers.b.iptables("-S")).split("\n");
     expect(before).toContain("-N REVOADA");
-    await cluster.revoada("b", "leave");
+    // Another machine must take its vote.
+    const token = await cluster.ask("a", (node) => node.createToken({}));
+    await cluster.up("router", "--join", token, "--pod-network", "off");
+    await eventually(() => cluster.revoada("b", "leave"));
     const others = before.filter((line) => !line.includes("REVOADA"));
     await eventually(async () => expect((await dockers.b.iptables("-S")).split("\n")).toEqual(others));
     expect(await visit(addresses.b)).toBe("docker-b");

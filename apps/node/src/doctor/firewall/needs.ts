@@ -3,7 +3,7 @@ import { splitAddress } from "@revoada/fabric/util";
 import { defaultListen, defaultPodRange } from "@revoada/host/client";
 import type { Packet } from "@revoada/pod-network/unstable/host-firewall";
 import { chooseAddress, contains, type HostAddress, networkOf } from "../../setup/host-address.ts";
-import { portsOf } from "../ports.ts";
+import { dnsPort, portsOf } from "../ports.ts";
 import { httpsOf, type Subject, usesPodNetwork } from "../subject.ts";
 import type { Backend } from "./nftables.ts";
 
@@ -35,7 +35,6 @@ const protocols = ["tcp", "udp"] as const;
 const processPorts = [20_000, 29_999] as const;
 const nodePorts = [30_000, 32_767] as const;
 const kubeletPort = 10_250;
-const dnsPort = 10_053;
 const mdnsPort = 5353;
 
 /** The address at which other machines reach the node. Undefined if they do not. */
