@@ -10,11 +10,13 @@ import { type CatalogObject, isFabricError } from "@revoada/fabric";
 import { messageOf } from "@revoada/fabric/util";
 import { type FaceControllerContext, InvalidObjects, WorkQueue } from "@revoada/workload/controller";
 import { isPodFinished } from "@revoada/workload/objects";
+import { networkTaint } from "@revoada/workload/unstable/paths";
 import { isFields } from "./decode.ts";
 import { isSystem } from "./job/spec.ts";
 import { apiGroup, objectName, scoped } from "./names.ts";
 import { storageTables } from "./scheduler/claims.ts";
 import { watchDeployment } from "./scheduler/deployments.ts";
+import { leaveBrokenNetworks } from "./scheduler/broken-networks.ts";
 import { drainNodes } from "./scheduler/drain.ts";
 import { redateJob, redateNodes } from "./scheduler/future-times.ts";
 import { collectGarbage } from "./scheduler/garbage.ts";
@@ -26,7 +28,7 @@ import { scheduleJob } from "./scheduler/schedule.ts";
 import { createDefaults } from "./state/defaults.ts";
 import { deriveJob } from "./state/derive.ts";
 import type { RowChange } from "./state/mirror.ts";
-import { hasEnded, isOpen } from "./state/records.ts";
+import { type ClientNode, hasEnded, isOpen } from "./state/records.ts";
 import { Store, type StoreContext } from "./state/store.ts";
 import { jobKey, objectKey, ownerKey, schemas, tableNames } from "./state/tables.ts";
 import type { Transaction } from "./state/transaction.ts";
@@ -39,6 +41,7 @@ const nodeSteps: readonly Step[] = [
   ["NodeRegistration", syncNodes],
   ["NodeRegistration", redateNodes],
   ["NodeDrain", drainNodes],
+  ["AllocationUpdateDesiredStatus", leaveBrokenNetworks],
 ];
 const manifestSteps: readonly Step[] = [["JobRegistered", applyManifest]];
 const jobSteps: readonly Step[] = [
@@ -50,6 +53,11 @@ const jobSteps: readonly Step[] = [
   ["EvaluationUpdated", deriveJob],
   ["JobBatchDeregistered", collectGarbage],
 ];
+
+/** What the node's steps do next depends on its allocations. */
+function isTroubled(node: ClientNode | undefined): boolean {
+  return node?.silence === "lost" || node?.taints.includes(networkTaint.key) === true;
+}
 
 class Controller {
   readonly #context: StoreContext;
@@ -150,7 +158,7 @@ class Controller {
         else this.#waiting.delete(row.ID);
         return this.#jobs.add(ownerKey(row));
       case "allocations":
-        if (this.#draining.size > 0 || state.get("nodes", row.NodeID)?.silence === "lost") this.#nodes.add("all");
+        if (this.#draining.size > 0 || isTroubled(state.get("nodes", row.NodeID))) this.#nodes.add("all");
         return this.#jobs.add(ownerKey(row));
       case "deployments":
       case "services":

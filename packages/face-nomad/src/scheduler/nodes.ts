@@ -7,6 +7,7 @@ import {
   parseQuantity,
   unreachableTaint,
 } from "@revoada/workload/objects";
+import { networkTaint } from "@revoada/workload/unstable/paths";
 import { type Fields, mapValues } from "../decode.ts";
 import { apiGroup, formatUuid, nomadVersion, region } from "../names.ts";
 import { type ClientNode, isLive, newRecord } from "../state/records.ts";
@@ -136,7 +137,8 @@ function describe(tx: Transaction, source: Node, current: ClientNode | undefined
       // The other built-in taints repeat the status and the eligibility.
       .filter(({ key }) => key === diskPressureTaint || !key.startsWith("node.kubernetes.io/"))
       .map(({ key }) => key)
-      .concat(brokenRuntime === undefined ? [] : `${notReadyTaint}=${brokenRuntime}`),
+      .concat(brokenRuntime === undefined ? [] : `${notReadyTaint}=${brokenRuntime}`)
+      .concat(spec?.taints?.some(({ key }) => key === networkTaint.key) ? networkTaint.key : []),
   };
 }
 

@@ -1,6 +1,7 @@
 // Chooses the node for one allocation: filter by constraints, check capacity, then score.
 import { demandOf } from "@revoada/workload/pods";
 import { isPodFinished, notReadyTaint, reachedPort } from "@revoada/workload/objects";
+import { networkTaint } from "@revoada/workload/unstable/paths";
 import { imageScore } from "./images.ts";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";
@@ -108,7 +109,10 @@ export function mismatch(job: Job, group: TaskGroup, node: ClientNode): string |
 export function taintAgainst(group: TaskGroup, node: ClientNode): string | undefined {
   const prefix = `${notReadyTaint}=`;
   const runtimes: readonly string[] = group.Tasks.map(({ Driver }) => (Driver === "docker" ? "cri" : "process"));
-  return node.taints.find((taint) => !taint.startsWith(prefix) || runtimes.includes(taint.slice(prefix.length)));
+  return node.taints.find((taint) => {
+    if (taint === networkTaint.key) return runtimes.includes("cri");
+    return !taint.startsWith(prefix) || runtimes.includes(taint.slice(prefix.length));
+  });
 }
 
 /** Why a node cannot take one more allocation of a group. */

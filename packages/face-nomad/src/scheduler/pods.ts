@@ -78,7 +78,7 @@ export function taskVariablePaths(job: string, group: string, task: string): rea
   return [[], [job], [job, group], [job, group, task]].map((parts) => ["nomad/jobs", ...parts].join("/"));
 }
 
-function usesHostNetwork(group: TaskGroup): boolean {
+export function usesHostNetwork(group: TaskGroup): boolean {
   return runtimeOf(group) === "process" || group.Tasks.some((task) => driverConfig(task).network_mode === "host");
 }
 

@@ -2,6 +2,7 @@ import type { Clock, ClusterNodes, ObjectChange } from "@revoada/fabric";
 import { apiPortsOf } from "../contract/address-pool.ts";
 import { agentStartedKey } from "../contract/lost-session.ts";
 import { nodeProblemKeys, notReadyRuntimeKey } from "../contract/node-problems.ts";
+import { PodPaths } from "../contract/pod-paths.ts";
 import { isMemberNode, providerPrefix } from "../contract/registered-node.ts";
 import { mobilityTasks } from "../core/controllers/nodes/patience.ts";
 import type { ClusterState } from "../core/engine/cluster-state.ts";
@@ -11,6 +12,7 @@ import type { ObjectIndex } from "../core/engine/object-index.ts";
 import { scheduling } from "../core/engine/triggers.ts";
 import type { Node } from "../types/core.ts";
 import { LostSessions } from "./lost-sessions.ts";
+import { NetworkFaults } from "./network-faults.ts";
 
 /** True if an agent registered a Node under a name that `members` does not have for it. */
 export function isNewRegistration(
@@ -32,6 +34,7 @@ export class Members {
   readonly #nodes: ClusterNodes;
   /** As gossip sees them. */
   #gossiped: ReadonlyMap<string, ClusterMember> = new Map();
+  readonly #networkFaults = new NetworkFaults();
 
   constructor(nodes: ClusterNodes) {
     this.#nodes = nodes;
@@ -52,6 +55,8 @@ export class Members {
     const members = new Map(this.#gossiped);
     for (const [name, member] of members)
       if (this.sessions.lost.has(name)) members.set(name, { ...member, isAlive: false, hasLostSession: true });
+    for (const [name, networkWaitMs] of this.#networkFaults.update(members, wallMs))
+      members.set(name, { ...(members.get(name) as ClusterMember), networkWaitMs });
     state.members = members;
     const nodes = this.#nodes.list();
     state.silences = new Map(nodes.map(({ id, silence }) => [id, silence]));
@@ -81,8 +86,10 @@ export class Members {
         names.set(id.slice(providerPrefix.length), object.metadata.name);
     }
     const { nodes } = this.#nodes.formation();
+    const listed = this.#nodes.list();
+    const paths = new PodPaths(listed, { nodes });
     const members = new Map<string, ClusterMember>();
-    for (const { id, name, isAlive, addresses, facts } of this.#nodes.list()) {
+    for (const { id, name, isAlive, addresses, facts } of listed) {
       // The next key of a rotation has no role until it takes the place of the previous one.
       const record = nodes.get(nodes.get(id)?.succeeds ?? id);
       const rack = facts.get("rack");
@@ -103,6 +110,7 @@ export class Members {
         notReadyRuntime: facts.get(notReadyRuntimeKey) || undefined,
         diskPressure: facts.get(nodeProblemKeys.diskPressure) || undefined,
         memoryPressure: facts.get(nodeProblemKeys.memoryPressure) || undefined,
+        networkFault: paths.blameOf(name),
         ...(rack === undefined ? {} : { rack }),
       });
     }

@@ -33,6 +33,10 @@ export interface ClusterMember {
   readonly diskPressure?: string | undefined;
   /** How little memory it has left, by its own report. */
   readonly memoryPressure?: string | undefined;
+  /** Why probes blame it for a failing pod network. */
+  readonly networkFault?: string | undefined;
+  /** How long its pods stay through that fault. */
+  readonly networkWaitMs?: number | undefined;
 }
 
 /** The value of a private key. Its revision is 0 until it is written. */

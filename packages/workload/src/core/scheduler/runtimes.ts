@@ -1,4 +1,5 @@
 import { dockerOptionsAnnotation, dockerOptionsHandler } from "../../contract/docker-options.ts";
+import { networkTaint } from "../../contract/network-fault.ts";
 import { notReadyTaint } from "../../contract/node-problems.ts";
 import { isBuiltInRuntime, runtimeOfPod } from "../../contract/pod-marks.ts";
 import type { Node, Taint } from "../../types/core.ts";
@@ -26,8 +27,10 @@ export function hasRuntimeFor(pod: PodTemplateSpec, node: Node, index: Pick<Obje
   );
 }
 
-/** True if a taint of the node is about a broken runtime that the pod does not use. */
+/** True if a taint of the node is about a broken runtime or pod network that the pod does not use. */
 export function concernsOtherRuntime({ key, value }: Taint, pod: Pick<Pod, "spec">, { status }: Node): boolean {
+  if (key === networkTaint.key && value === networkTaint.value)
+    return pod.spec.hostNetwork === true || runtimeOfPod(pod) === "process";
   if (key !== notReadyTaint || !value) return false;
   const name = runtimeOfPod(pod);
   const isRuntime = isBuiltInRuntime(name) || status?.runtimeHandlers?.some((one) => one?.name === name) === true;

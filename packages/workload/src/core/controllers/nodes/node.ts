@@ -1,4 +1,5 @@
 import { sessionEndedReason } from "../../../contract/lost-session.ts";
+import { networkCondition, networkReasons, networkTaint } from "../../../contract/network-fault.ts";
 import {
   diskPressureTaint,
   memoryPressureTaint,
@@ -76,6 +77,12 @@ function withValue(taint: Taint, value: string | undefined, now: string): Taint 
   return { key: taint.key, effect: taint.effect, timeAdded: now, ...(value === undefined ? {} : { value }) };
 }
 
+function hasForeignNetworkTaint(node: Node | undefined): boolean {
+  return (
+    node?.spec?.taints?.some(({ key, value }) => key === networkTaint.key && value !== networkTaint.value) === true
+  );
+}
+
 function specOf(node: Node | undefined, member: ClusterMember, standing: NodeStanding, now: string): NodeSpec {
   const isCordoned = (member.record?.flags ?? []).length > 0;
   const wasCordoned = node?.metadata.annotations?.[cordonAnnotation] !== undefined;
@@ -87,8 +94,13 @@ function specOf(node: Node | undefined, member: ClusterMember, standing: NodeSta
     [diskPressureTaint, member.diskPressure !== undefined],
     [memoryPressureTaint, member.memoryPressure !== undefined],
   ]);
+  const values = new Map([[notReadyTaint, member.notReadyRuntime]]);
+  if (!hasForeignNetworkTaint(node)) {
+    own.set(networkTaint.key, member.networkFault !== undefined);
+    values.set(networkTaint.key, networkTaint.value);
+  }
   const taints = taintsOf(node, own, now).map((taint) =>
-    taint.key === notReadyTaint ? withValue(taint, member.notReadyRuntime, now) : taint,
+    values.has(taint.key) ? withValue(taint, values.get(taint.key), now) : taint,
   );
   const { unschedulable: _, taints: __, ...rest } = node?.spec ?? {};
   return {
@@ -123,6 +135,7 @@ function readyCondition(
 const pressureEvents: Readonly<Record<string, readonly [start: string, end: string]>> = {
   MemoryPressure: ["NodeHasInsufficientMemory", "NodeHasSufficientMemory"],
   DiskPressure: ["NodeHasDiskPressure", "NodeHasNoDiskPressure"],
+  NetworkUnavailable: ["NodeNetworkUnavailable", "NodeNetworkAvailable"],
 };
 
 function pressureCondition(resource: string, message: string | undefined, standing: NodeStanding): Condition {
@@ -132,17 +145,33 @@ function pressureCondition(resource: string, message: string | undefined, standi
   return { type, status: "False", reason: `${resource}Sufficient`, message: "the node reports no pressure" };
 }
 
+/** Exists from the first fault on. Until then the condition belongs to a network plugin, if to anyone. */
+function networkConditions(node: Node | undefined, member: ClusterMember, plan: Plan): readonly Condition[] {
+  const type = networkCondition;
+  const { networkFault, networkWaitMs = Infinity } = member;
+  const before = conditionOf(node?.status?.conditions, type);
+  const hasFailed = Object.values(networkReasons).includes(before?.reason ?? "");
+  if (networkFault === undefined)
+    return hasFailed ? [{ type, status: "False", reason: "NoFaultFound", message: "no probe blames the node" }] : [];
+  const sinceMs = (hasFailed ? timeOf(before?.lastTransitionTime) : undefined) ?? plan.moment.wallMs;
+  const hasLasted = plan.hasWaited(sinceMs + networkWaitMs, networkWaitMs);
+  const reason = hasLasted ? networkReasons.lasting : networkReasons.recent;
+  return [{ type, status: "True", reason, message: `${networkFault}: see revoada network check` }];
+}
+
 function conditionsOf(
   node: Node | undefined,
   member: ClusterMember,
   standing: NodeStanding,
-  now: string,
+  plan: Plan,
 ): readonly Condition[] {
+  const now = timestamp(plan.moment.wallMs);
   const own = [
     pressureCondition("Memory", member.memoryPressure, standing),
     pressureCondition("Disk", member.diskPressure, standing),
     // A kubelet, too, has no threshold for process ids unless it is given one.
     pressureCondition("PID", undefined, standing),
+    ...networkConditions(node, member, plan),
     readyCondition(node, member, standing),
   ];
   let conditions = node?.status?.conditions ?? [];
@@ -202,7 +231,7 @@ export function reconcileNode(
       addresses: [{ type: "Hostname", address: member.name }],
       ...node?.status,
       ...(allocatable && { allocatable: withExtendedResources(allocatable, extendedAllocatableOf(node)) }),
-      conditions: conditionsOf(node, member, standing, now),
+      conditions: conditionsOf(node, member, standing, plan),
     },
   };
   if (node !== undefined && isSame(node, next)) return plan;

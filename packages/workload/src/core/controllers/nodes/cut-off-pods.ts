@@ -1,0 +1,63 @@
+/** Moves pods away from a node whose pod network keeps failing. */
+import { hasLastingNetworkFault, networkTaint } from "../../../contract/network-fault.ts";
+import { controllerOf } from "../../../helpers/objects.ts";
+import { isPodActive } from "../../../helpers/pods.ts";
+import { timeOf } from "../../../helpers/time.ts";
+import type { Node, Taint } from "../../../types/core.ts";
+import type { Pod } from "../../../types/pod.ts";
+import type { ClusterView } from "../../engine/cluster-view.ts";
+import { claimRefsOf } from "../../engine/pod-claims.ts";
+import { tolerates } from "../../scheduler/filters.ts";
+import { concernsOtherRuntime } from "../../scheduler/runtimes.ts";
+import type { Plan } from "../plan.ts";
+import { movableNow, toleratedMs } from "./mobility.ts";
+
+/** How often a pod that has to stay looks for another node. */
+const recheckMs = 5_000;
+
+/** A Job may need no network, and would lose its work. Other controllers may have no other place for the pod. */
+function isReplaceable(pod: Pod): boolean {
+  return ["ReplicaSet", "ReplicationController", "StatefulSet"].includes(controllerOf(pod)?.kind ?? "");
+}
+
+/** The pods that share claims, directly or through others. A volume can follow its pods only once all of them have left. */
+function groupByClaims(pods: readonly Pod[]): readonly (readonly Pod[])[] {
+  const groups = new Set<{ readonly pods: Pod[]; readonly claims: Set<string> }>();
+  for (const pod of pods) {
+    const claims = new Set(claimRefsOf(pod).map(({ namespace, name }) => `${namespace}/${name}`));
+    const joined = [...groups].filter((group) => !group.claims.isDisjointFrom(claims));
+    for (const group of joined) groups.delete(group);
+    groups.add({
+      pods: [...joined.flatMap((group) => group.pods), pod],
+      claims: joined.reduce((all, group) => all.union(group.claims), claims),
+    });
+  }
+  return Array.from(groups, (group) => group.pods);
+}
+
+/** The wall time at which the pods of a group leave. Infinity if they stay. */
+function dueMsOf(group: readonly Pod[], node: Node, taint: Taint): number {
+  const isAffected = group.some((pod) => !concernsOtherRuntime(taint, pod, node));
+  const mustStay = group.some((pod) => !isReplaceable(pod) || tolerates(pod.spec.tolerations, taint));
+  if (!isAffected || mustStay) return Infinity;
+  return (timeOf(taint.timeAdded) ?? Infinity) + Math.max(...group.map((pod) => toleratedMs(pod) ?? 0));
+}
+
+/** The pods that are to be evicted now. Each has a place on another node. */
+export function cutOffPods(node: Node, view: ClusterView, plan: Plan): ReadonlySet<Pod> {
+  const { name } = node.metadata;
+  const { wallMs } = plan.moment;
+  const taint = node.spec?.taints?.find(({ key }) => key === networkTaint.key);
+  // The Node may be a moment behind its member.
+  const isCurrent = view.members.get(name)?.networkFault !== undefined;
+  if (taint === undefined || !isCurrent || !hasLastingNetworkFault(node)) return new Set();
+  const pods = Array.from(view.index.podsOnNode(name), ({ object }) => object as Pod).filter(isPodActive);
+  const due = groupByClaims(pods).filter((group) => {
+    const dueMs = dueMsOf(group, node, taint);
+    // A Job that keeps its group here may end.
+    plan.again(dueMs > wallMs && dueMs < Infinity ? dueMs : wallMs + recheckMs);
+    return dueMs <= wallMs;
+  });
+  const movable = movableNow(view, due.flat(), wallMs);
+  return new Set(due.filter((group) => group.every((pod) => movable.has(pod))).flat());
+}
