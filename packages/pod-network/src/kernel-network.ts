@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { join, resolve } from "node:path";
@@ -8,8 +9,9 @@ import { ignore, unlessMissing } from "@revoada/fabric/unstable/failures";
 import { attachPods } from "./bridge-ports.ts";
 import { cniFileName, removeEmptyLeases, removeEmptyResults, writeCniConfig } from "./cni-config.ts";
 import { run } from "./command.ts";
-import { isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
+import { avoidingPodsOf, isCompatible, whyCutOff, withoutPodsOf } from "./core/cut-off.ts";
 import { type Cidr, formatCidr, isLoopback, isWithin, overlaps, parseCidr } from "./core/ipv4.ts";
+import { layoutOf, type NetworkLayout } from "./core/layout.ts";
 import { gatewayOf, type NetworkNode, readNodes, type RoutingMode } from "./core/nodes.ts";
 import { type HostPort, type PortRules, RuleCache } from "./core/port-rules.ts";
 import { dnsPort, dnsServiceAddress, type RuleInput, serviceRules } from "./core/service-rules.ts";
@@ -33,6 +35,7 @@ import {
 import type { NetworkState } from "./node-port-proxy.ts";
 import { claimPodRange, nodeRangeBits } from "./pod-range.ts";
 import { PortGuard, type PortGuardOptions } from "./port-guard.ts";
+import { type DirectRoutes, readDirectRoutes, writeDirectRoutes } from "./route-trial.ts";
 import type { WireGuardOptions } from "./wireguard-keys.ts";
 import type { WireGuardLink } from "./wireguard-link.ts";
 
@@ -63,6 +66,10 @@ export interface KernelNetworkState extends NetworkState {
   readonly upstreams: readonly string[];
   /** The hosts, rewrites and stub domains of cluster DNS. Pass the same object while they are unchanged. */
   readonly dnsRules?: DnsRules | undefined;
+  /** Live nodes whose pods do not answer probes from here. Services use those pods only if they have no others. */
+  readonly avoidedNodes?: ReadonlySet<string> | undefined;
+  /** Forwarded like `hostPorts`, but not reported as used. */
+  readonly probePorts?: readonly HostPort[] | undefined;
 }
 
 /** Why {@link KernelNetwork} cannot work on this host; undefined if it can. Leaves the host as it was. */
@@ -108,6 +115,8 @@ export class KernelNetwork implements AsyncDisposable {
   #dns: { readonly host: string; readonly server: DnsServer } | undefined;
   /** The topology that the kernel has, as JSON. */
   #applied = "";
+  #layout: NetworkLayout | undefined;
+  #directRoutes: DirectRoutes | undefined;
   #droppingTable: string | undefined;
   #rules: (RuleInput & NetworkState) | undefined;
   #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
@@ -146,9 +155,25 @@ export class KernelNetwork implements AsyncDisposable {
     return this.#unreachable;
   }
 
+  /** Defined once the routes are installed. */
+  get layout(): NetworkLayout | undefined {
+    return this.#layout;
+  }
+
+  get directRoutes(): DirectRoutes {
+    return this.#directRoutes ?? "settled";
+  }
+
+  /** Records what probes have found. The next `sync` changes the routes. */
+  async setDirectRoutes(state: DirectRoutes): Promise<void> {
+    await writeDirectRoutes(this.#options.directory, state);
+    this.#directRoutes = state;
+  }
+
   /** Applies what has changed. On a node without a range, it claims one and expects another call with the updated Node. Calls must not overlap. */
   async sync(state: KernelNetworkState): Promise<void> {
-    const { node, objects, mode, signal } = this.#options;
+    const { node, objects, signal } = this.#options;
+    const mode = await this.#chooseMode();
     const range = this.#range;
     const underlay = (this.#underlay ??= await findUnderlay(node.address, range, this.#owner));
     const nodes = readNodes(state.nodes).filter(({ pods }) => isWithin(pods, range));
@@ -169,9 +194,11 @@ export class KernelNetwork implements AsyncDisposable {
       JSON.stringify(topology) !== this.#applied || (mode === "wireguard" && this.encryption === undefined);
     if (hasChanged) await this.#install(topology);
     if (this.#dns?.host !== gatewayOf(self)) await this.#serveDns(self, state);
-    const services = withoutPodsOf(cutOff, state.services);
-    const hostPorts = await this.#docker.yieldHostPorts(state.hostPorts);
-    const withheld = await this.#guard.review({ ...state, hostPorts }, range);
+    const avoided = peers.filter(({ name }) => state.avoidedNodes?.has(name));
+    const services = avoidingPodsOf(avoided, withoutPodsOf(cutOff, state.services), state.deadNodes);
+    const podPorts = await this.#docker.yieldHostPorts(state.hostPorts);
+    const withheld = await this.#guard.review({ ...state, hostPorts: podPorts }, range);
+    const hostPorts = [...(state.probePorts ?? []), ...podPorts];
     this.#rules = { ...state, services, hostPorts, self, range, withheld, dnsAddress: dnsServiceAddress(services) };
     try {
       await this.#applyRules(this.#rules);
@@ -179,7 +206,7 @@ export class KernelNetwork implements AsyncDisposable {
       // A name resolves only after its rules exist: a connection that starts before them is never translated, and hangs.
       await this.#serveDns(self, state);
     }
-    const alive = peers.filter(({ name }) => !state.deadNodes.has(name));
+    const alive = peers.filter((peer) => !state.deadNodes.has(peer.name) && !avoided.includes(peer));
     const standby = alive.find(({ pods }) => pods.base > self.pods.base) ?? alive[0];
     this.#ready = {
       podRange: formatCidr(self.pods),
@@ -187,6 +214,7 @@ export class KernelNetwork implements AsyncDisposable {
     };
     // Last, so that an unreachable peer does not keep pods from starting.
     if (hasChanged) await this.#connect(topology);
+    if (hasChanged) this.#layout = layoutOf(self, peers, mtu);
     this.#applied = JSON.stringify(topology);
   }
 
@@ -205,6 +233,15 @@ export class KernelNetwork implements AsyncDisposable {
     if (this.#rules !== undefined && dnsStandby !== undefined)
       await this.#applyRules({ ...this.#rules, dnsStandby }).catch(ignore("pods use their second name server"));
     await this.#stopDns();
+  }
+
+  async #chooseMode(): Promise<RoutingMode> {
+    const { mode, directory } = this.#options;
+    if (this.#directRoutes === undefined) {
+      const isNew = !existsSync(join(directory, receiptName));
+      this.#directRoutes = mode === "auto" ? await readDirectRoutes(directory, isNew) : "settled";
+    }
+    return this.#directRoutes === "failed" ? "vxlan" : mode;
   }
 
   async #loadWireGuard(): Promise<WireGuardLink | undefined> {
@@ -262,6 +299,7 @@ export class KernelNetwork implements AsyncDisposable {
     const { directory, cniDirectory } = this.#options;
     if (this.#ready === undefined) {
       await mkdir(directory, { recursive: true });
+      await writeDirectRoutes(directory, this.directRoutes);
       await writeFile(
         join(directory, receiptName),
         cniDirectory === undefined ? "" : resolve(cniDirectory, cniFileName),

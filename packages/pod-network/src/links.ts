@@ -58,7 +58,7 @@ export function addressesOf(link: Link | undefined): readonly string[] {
 }
 
 /** Derived from the address, so that nodes need not exchange MAC addresses. */
-function macOf(address: string): string {
+export function macOf(address: string): string {
   return ["02", "72", ...address.split(".").map((part) => Number(part).toString(16).padStart(2, "0"))].join(":");
 }
 

@@ -25,3 +25,17 @@ export function withoutPodsOf(nodes: readonly NetworkNode[], services: readonly 
     service.endpoints.every(isReachable) ? service : { ...service, endpoints: service.endpoints.filter(isReachable) },
   );
 }
+
+/** Like {@link withoutPodsOf}, but a Service keeps them unless another endpoint is ready: the probe may be wrong about its port. */
+export function avoidingPodsOf(
+  nodes: readonly NetworkNode[],
+  services: readonly Service[],
+  deadNodes: ReadonlySet<string>,
+): readonly Service[] {
+  if (nodes.length === 0) return services;
+  return withoutPodsOf(nodes, services).map((reduced, at) => {
+    const hasOthers = reduced.endpoints.some(({ node, state }) => state === "ready" && !deadNodes.has(node));
+    // A client of a headless Service looks for a certain pod.
+    return hasOthers && !reduced.isHeadless ? reduced : (services[at] ?? reduced);
+  });
+}

@@ -5,6 +5,13 @@ import { list, text } from "../core/fields.ts";
 import { isAddress } from "../core/ipv4.ts";
 import { bridgeName } from "../core/nft-table.ts";
 import type { Attachment } from "../core/policies/pod-index.ts";
+import { macOf } from "../links.ts";
+import { probeLease, probeLink } from "../probes/probe-lease.ts";
+
+/** The node's probe is attached like a pod, and no policy selects it. */
+function probeAttachment(address: string): Attachment {
+  return { uid: probeLink, namespace: "", link: probeLink, mac: macOf(address), address };
+}
 
 async function readAttachment(file: string, address: string): Promise<Attachment | undefined> {
   const cached: unknown = JSON.parse(await readFile(join(resultDirectory, file), "utf8"));
@@ -39,7 +46,10 @@ export class Attachments {
       const lease = await readFile(join(this.#directory, address), "utf8").catch(ifAbsent);
       if (lease === undefined) continue;
       const file = [networkName, ...lease.trim().split(/\s+/)].join("-");
-      const attachment = this.#known.get(file) ?? (await readAttachment(file, address).catch(ifAbsent));
+      const attachment =
+        lease === probeLease
+          ? probeAttachment(address)
+          : (this.#known.get(file) ?? (await readAttachment(file, address).catch(ifAbsent)));
       if (attachment === undefined) unknown.push(address);
       else found.set(file, attachment);
     }
