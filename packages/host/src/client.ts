@@ -12,6 +12,8 @@ export type { NetworkPolicyReport, RuntimeReport } from "@revoada/pod-host";
 export {
   type AddressOrder,
   type AddressReport,
+  type NetworkReport,
+  type PathLine,
   checkAddressPool,
   type MoveProgress,
   type PodOrder,

@@ -34,7 +34,8 @@ export type OutageReason =
   | "shared-volume"
   | "no-copy"
   | "needs-consent"
-  | "no-holder";
+  | "no-holder"
+  | "network";
 
 /** Whether the cluster could still decide anything. */
 export interface QuorumForecast {

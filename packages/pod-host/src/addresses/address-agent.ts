@@ -10,6 +10,7 @@ import type { RuntimeReport } from "../programs.ts";
 import { AddressHost } from "./address-host.ts";
 import { AddressKeeper } from "./address-keeper.ts";
 import { AddressLog } from "./address-log.ts";
+import { AddressPaths } from "./address-paths.ts";
 import { catalogPorts, claimRef } from "./catalog-ports.ts";
 import { readClaim } from "./core/claim.ts";
 import {
@@ -29,6 +30,7 @@ import {
   successorRank,
 } from "./core/offers.ts";
 import { maxPoolSize } from "./core/pool.ts";
+import { probesKey } from "./core/probes.ts";
 import { reachCheckMs, reachPenalty, YieldDelay } from "./core/reach.ts";
 import type { Situation } from "./keeper-ports.ts";
 import type { AddressOptions } from "./options.ts";
@@ -52,6 +54,8 @@ export interface AgentSources {
   forwarding(): Forwarding | undefined;
   /** Called whenever the machine has been checked: true if it can hold an address of the pool. */
   onChecked(isAble: boolean): void;
+  /** Called after each update, with the addresses that this node answers for. */
+  onHeld(addresses: readonly string[]): void;
 }
 
 function hasPodOn({ endpoints }: Service, name: string): boolean {
@@ -64,6 +68,7 @@ export class AddressAgent implements AsyncDisposable {
   readonly #sources: AgentSources;
   readonly #host: AddressHost;
   readonly #log: AddressLog;
+  readonly #paths: AddressPaths;
   readonly #keepers = new Map<string, AddressKeeper>();
   readonly #gossiped = new Map<string, string>();
   /** The addresses that stay on their link while the node restarts. */
@@ -85,6 +90,14 @@ export class AddressAgent implements AsyncDisposable {
     this.#sources = sources;
     this.#host = new AddressHost(context, options);
     this.#log = new AddressLog(context);
+    this.#paths = new AddressPaths(context, {
+      links: this.#host.links,
+      pool: () => sources.pool().addresses,
+      used: () => this.used(),
+      holderOf: (address) => this.#holderOf(address),
+      servicesOn: (address) => this.#services.get(address) ?? [],
+      onResults: () => this.refresh(),
+    });
     this.#unsubscribe = context.nodes.onChange(() => this.refresh());
     const task = { ...context, signal: this.#stop.signal };
     void retry("failed to check the links for floating addresses", task, async () => {
@@ -98,6 +111,7 @@ export class AddressAgent implements AsyncDisposable {
     void retry("failed to ask the witnesses of floating addresses", task, async () => {
       while (!task.signal.aborted) await Promise.all([this.#checkLinks(), sleep(reachCheckMs, task)]);
     });
+    void retry("failed to probe the floating addresses", task, () => this.#paths.prober.run(task));
   }
 
   refresh(): void {
@@ -186,13 +200,16 @@ export class AddressAgent implements AsyncDisposable {
     this.#services = Map.groupBy(balancers, ({ loadBalancerIps }) => loadBalancerIps[0]);
     metrics.gauge("revoada_address_pending_services", this.#services.get(undefined)?.length ?? 0);
     const addresses = pool.addresses.slice(0, maxPoolSize);
-    const problems = this.used().map((one) => [this.#positionOf(one), this.#problemOf(one)] as const);
     this.#members = nodes.list();
+    this.#paths.update(this.#members);
+    const problems = this.used().map((one) => [this.#positionOf(one), this.#problemOf(one)] as const);
     this.#isSoleVoter = replicasOf(nodes.formation(), "voter").join() === node.id;
     this.#gossip(scoresKey, addresses.map((one) => (this.#yielded ? 0 : this.#score(one))).join(""));
     this.#gossip(statesKey, addresses.map((one) => states[this.#log.stateOf(one)]).join(""));
     this.#gossip(problemsKey, encodeProblems(this.#host.whyNone(addresses), problems));
     this.#gossip(outlooksKey, addresses.map((one) => outlooks.indexOf(this.#outlookOf(one))).join(""));
+    this.#gossip(probesKey, this.#paths.probes(addresses));
+    this.#sources.onHeld(addresses.filter((one) => this.#isHeld(one)));
     const { members } = nodes.membership();
     this.#suspects = new Set(this.#members.map(({ id }) => id).filter((id) => members.get(id)?.status !== "alive"));
     for (const address of this.used())
@@ -236,8 +253,7 @@ export class AddressAgent implements AsyncDisposable {
     const claim = readClaim(informer.get(claimRef(address))?.value["spec"]);
     const candidates = this.#candidates(address);
     const score = this.#score(address);
-    const fitness = this.#fitness(address);
-    const isOutranked = candidates.some((one) => one.id !== id && this.#fitness(address, one) > fitness);
+    const isOutranked = this.#isOutranked(address, candidates);
     const { reach } = this.#host.linkStateOf(address);
     return {
       claim,
@@ -250,6 +266,20 @@ export class AddressAgent implements AsyncDisposable {
       isHolderSuspect: claim !== undefined && this.#suspects.has(claim.nodeId),
       ignoresWitnesses: this.#sources.pool().witness === "none",
     };
+  }
+
+  /** A difference that only failing paths make has to last first. */
+  #isOutranked(address: string, candidates: readonly ClusterNode[]): boolean {
+    const fitness = this.#fitness(address);
+    const better = candidates.filter(
+      (one) => one.id !== this.#context.node.id && this.#fitness(address, one) > fitness,
+    );
+    const isPlain = better.some((one) => this.#plainFitness(address, one) > this.#plainFitness(address));
+    return this.#paths.mayYield(address, better.length > 0 && !isPlain && this.#isHeld(address)) || isPlain;
+  }
+
+  #isHeld(address: string): boolean {
+    return ["held", "unleased"].includes(this.#log.stateOf(address));
   }
 
   #positionOf(address: string): number {
@@ -283,20 +313,27 @@ export class AddressAgent implements AsyncDisposable {
     if (!isAble || this.#log.stateOf(address) === "failed") return 0;
     // An API counts double: its users can repair the rest.
     const faults = 2 * this.#apiFaults(address).length + this.#forwardingFaults(address).length;
-    return Math.max(1, fullScore - faults - reachPenalty[this.#host.linkStateOf(address).reach]);
+    const penalty = reachPenalty[this.#host.linkStateOf(address).reach] + this.#paths.penaltyOf(address);
+    return Math.max(1, fullScore - faults - penalty);
   }
 
   #outlookOf(address: string): Outlook {
     const { reach } = this.#host.linkStateOf(address);
     if (reach === "cut" || this.#host.whyUnrouted(address) !== undefined) return "unreachable";
     if (this.#services.has(address) && this.#forwardingFaults(address).length > 0) return "unreachable";
+    if (this.#paths.faultOf(address) !== undefined) return "unreachable";
     const { wanted, missing } = this.#apiPorts(address);
     if (wanted.length > 0 && missing.length === wanted.length) return "unreachable";
     return reach === "whole" ? "served" : "doubtful";
   }
 
-  /** By default this node's. Pods are counted from one view for all nodes: by gossip, the first to notice a loss would seem the worst. */
+  /** By default this node's. */
   #fitness(address: string, other?: ClusterNode): number {
+    return this.#plainFitness(address, other) - this.#paths.costOf(address, (other ?? this.#context.node).name);
+  }
+
+  /** Without the paths. Pods are counted from one view for all nodes: by gossip, the first to notice a loss would seem the worst. */
+  #plainFitness(address: string, other?: ClusterNode): number {
     const score = other === undefined ? this.#score(address) : scoreOf(other, this.#positionOf(address));
     return score - this.#podFaults(address, (other ?? this.#context.node).name).length;
   }
@@ -309,6 +346,7 @@ export class AddressAgent implements AsyncDisposable {
       this.#host.whyUnrouted(address) ??
       this.#apiFaults(address)[0] ??
       this.#forwardingFaults(address)[0] ??
+      this.#paths.faultOf(address) ??
       this.#podFaults(address, this.#context.node.name)[0]
     );
   }

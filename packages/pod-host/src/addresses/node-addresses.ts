@@ -20,6 +20,8 @@ export class NodeAddresses implements AsyncDisposable {
   pool: AddressPool = readAddressPool(undefined);
   /** Whether this node may get an address, and so has to forward Services in the kernel. Undefined until that is known. */
   needsForwarding: boolean | undefined;
+  /** The addresses that this node answers for. */
+  held: readonly string[] = [];
   agent: AddressAgent | undefined;
   readonly #stop = new AbortController();
   readonly #onChange: () => void;
@@ -28,7 +30,7 @@ export class NodeAddresses implements AsyncDisposable {
   #forwarding: Forwarding | undefined;
   #loading: Promise<void> | undefined;
 
-  /** Without `options` the node holds no address. `onChange` is called when the pool or `needsForwarding` has changed. */
+  /** Without `options` the node holds no address. `onChange` is called when the pool, `held` or `needsForwarding` has changed. */
   constructor(context: PodHostNeeds, options: AddressOptions | undefined, onChange: () => void) {
     const { signal } = this.#stop;
     this.#onChange = onChange;
@@ -111,6 +113,11 @@ export class NodeAddresses implements AsyncDisposable {
       informer,
       pool: () => this.pool,
       forwarding: () => this.#forwarding,
+      onHeld: (held) => {
+        if (held.join() === this.held.join()) return;
+        this.held = held;
+        this.#onChange();
+      },
       onChecked: (isAble) => {
         if (this.needsForwarding === isAble) return;
         this.needsForwarding = isAble;

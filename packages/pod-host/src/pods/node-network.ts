@@ -8,6 +8,7 @@ import {
   type RunPod,
 } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { Notifier } from "@revoada/fabric/util";
 import {
   type HostPort,
   KernelNetwork,
@@ -27,8 +28,10 @@ import { changedRef, Informer, isDecodable, sleep, type TaskContext, WorkQueue }
 import { apiPortsOf } from "@revoada/workload/conventions";
 import { metricsFact } from "@revoada/workload/metrics";
 import { type Pod, runtimeOfPod } from "@revoada/workload/objects";
+import { probePortOf } from "../addresses/core/probes.ts";
 import type { NodeAddresses } from "../addresses/node-addresses.ts";
 import type { PodHostNeeds } from "../needs.ts";
+import { PodProber } from "../paths/pod-prober.ts";
 import { NodePolicies, type NodePoliciesOptions } from "../policies/node-policies.ts";
 import type { RuntimeReport } from "../programs.ts";
 import { CustomDnsWatch } from "./custom-dns.ts";
@@ -50,17 +53,18 @@ const selectors = [
   { group: "discovery.k8s.io", kind: "EndpointSlice" },
 ];
 
-export interface NodeNetworkOptions extends TaskContext, Pick<PodHostNeeds, "signer" | "deriveKey" | "metrics"> {
+export interface NodeNetworkOptions
+  extends TaskContext, Pick<PodHostNeeds, "cluster" | "signer" | "deriveKey" | "metrics"> {
   readonly node: { readonly name: string; readonly address: string };
   readonly config: PodNetworkOptions;
   /** Addresses of this node that no Service may take. */
   readonly reserved: readonly string[];
   readonly objects: ObjectCatalog;
-  readonly nodes: Pick<ClusterNodes, "list" | "onChange">;
+  readonly nodes: Pick<ClusterNodes, "list" | "onChange" | "formation" | "leader">;
   readonly directory: string;
   /** Undefined on a node without a container runtime. */
   readonly cniDirectory: string | undefined;
-  readonly addresses: Pick<NodeAddresses, "pool" | "needsForwarding" | "forwarded">;
+  readonly addresses: Pick<NodeAddresses, "pool" | "needsForwarding" | "forwarded" | "held">;
   readonly policies: Pick<NodePoliciesOptions, "catalog" | "mode" | "isWorker" | "localPods">;
   readonly hostPorts: () => readonly HostPort[];
 }
@@ -86,6 +90,10 @@ export class NodeNetwork implements AsyncDisposable {
   readonly #endpoints: EndpointsWatch;
   readonly #queue: WorkQueue;
   #kernel: KernelNetwork | undefined;
+  #prober: PodProber | undefined;
+  /** The probes' endpoint that the rules lead to. */
+  #forwardedProbe: PodProber["endpoint"];
+  readonly #synced = new Notifier();
   #proxy: NodePortProxy | undefined;
   #proxyReason: string | undefined;
   #customDns: CustomDnsWatch | undefined;
@@ -112,6 +120,8 @@ export class NodeNetwork implements AsyncDisposable {
       const delayMs = await (this.#syncing = this.#trySync());
       this.#reportForwarding();
       this.policies.refresh();
+      this.#startProber();
+      this.#synced.notify();
       await sleep(pauseMs, options);
       return delayMs;
     });
@@ -203,9 +213,30 @@ export class NodeNetwork implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#unsubscribe();
     await this.#syncing;
+    await this.#prober?.[Symbol.asyncDispose]();
     await this.policies[Symbol.asyncDispose]();
     this.#proxy?.[Symbol.dispose]();
     await this.#kernel?.[Symbol.asyncDispose]();
+  }
+
+  #startProber(): void {
+    const kernel = this.#kernel;
+    if (kernel?.layout === undefined || this.#options.signal.aborted) return;
+    this.#prober ??= new PodProber({
+      ...this.#options,
+      name: this.#options.node.name,
+      kernel,
+      applyRules: async () => {
+        this.refresh();
+        await this.#synced.until(() => this.#forwardedProbe === this.#prober?.endpoint, this.#options.signal);
+        await this.policies.catchUp();
+      },
+      repair: () => {
+        this.#checkedMs = -Infinity;
+        this.refresh();
+      },
+      onChange: () => this.refresh(),
+    });
   }
 
   #upstreams(): readonly string[] {
@@ -314,8 +345,12 @@ export class NodeNetwork implements AsyncDisposable {
     await this.#proxy?.sync(state);
     const upstreams = this.#kernel === undefined ? undefined : this.#upstreams();
     this.#hasNoUpstreams = upstreams?.length === 0;
+    const probe = this.#prober?.endpoint;
+    const probePort = probePortOf(members.find(({ name }) => name === node.name) ?? { addresses: [] });
     await this.#kernel?.sync({
       ...state,
+      avoidedNodes: this.#prober?.avoidedNodes,
+      probePorts: probe?.hostPorts(this.#options.addresses.held, probePort),
       hostPorts: hostPorts(),
       reserved: [
         ...members.flatMap((one) => daemonAddresses(one, this.#options.addresses.pool.apiAddress)),
@@ -324,6 +359,7 @@ export class NodeNetwork implements AsyncDisposable {
       upstreams: upstreams ?? [],
       dnsRules: this.#customDns?.rules,
     });
+    this.#forwardedProbe = probe;
     if (this.#kernel !== undefined)
       this.#options.metrics.gauge("revoada_pod_network_unreachable_nodes", this.#kernel.unreachable.size);
   }

@@ -35,6 +35,9 @@ import { NodeAddresses } from "../addresses/node-addresses.ts";
 import { registryKey } from "../keys.ts";
 import { KubeletListener } from "../kubelet/listener.ts";
 import type { PodHostNeeds } from "../needs.ts";
+import { pathFacts } from "../paths/core/network-report.ts";
+import { pathProblems } from "../paths/core/problems.ts";
+import type { NetworkReport } from "../paths/report.ts";
 import type { PolicyMode } from "../policies/policy-mode.ts";
 import type { NetworkPolicyReport, RuntimeReport } from "../programs.ts";
 import { isTrusted } from "../volumes/context.ts";
@@ -110,6 +113,7 @@ export class PodRunner implements AsyncDisposable {
       this.#fileSystems.problem(this.#optionalDirectories()),
     ];
     return [
+      ...pathProblems(pathFacts(nodes), node.name),
       ...this.#addresses.problems(),
       ...announcedProblems(nodes.list(), nodes.formation(), node.id),
       ...own.filter((message) => message !== undefined).map(podsProblem),
@@ -141,6 +145,10 @@ export class PodRunner implements AsyncDisposable {
     if (this.#agent === undefined)
       throw new PodRuntimeError("RUNTIME_UNAVAILABLE", "the node's runtimes have not started");
     await this.#agent.whileFrozen(...call);
+  }
+
+  async checkNetwork(signal: AbortSignal): Promise<NetworkReport> {
+    return (await import("../paths/check-network.ts")).checkNetwork(this.#options, this.#addresses.pool, signal);
   }
 
   networkPolicies(): NetworkPolicyReport {
@@ -309,6 +317,7 @@ export class PodRunner implements AsyncDisposable {
     const module = await import("./node-network.ts");
     this.#network = await module.NodeNetwork.start({
       ...this.#context,
+      cluster: this.#options.cluster,
       config,
       objects,
       nodes,

@@ -32,6 +32,7 @@ export function workloadService(options: WorkloadOptions): ServiceInstance<PodHo
     methods: [
       ...podMethods(agents),
       ...volumeMethods,
+      { name: "network.check", answer: async (_, { signal }) => (await started.promise).pods.checkNetwork(signal) },
       {
         name: "networkPolicy.set",
         audit: { input: auditFields("mode") },

@@ -98,6 +98,14 @@ export class NodePolicies implements AsyncDisposable {
     }
   }
 
+  /** Resolves once the rules know all that is on the bridge now. Rejects when the signal aborts. */
+  async catchUp(): Promise<void> {
+    const { directory, signal } = this.#options;
+    if (this.#enforcer === undefined && !hasPolicyRules(directory)) return;
+    const request = this.#request();
+    await this.#passed.until(() => this.#applied >= request, signal);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#running;
   }

@@ -1,11 +1,12 @@
 /** What becomes of the floating addresses. */
 import { fieldOf } from "@revoada/fabric/util";
-import { claimKind, forecastAddress, readClaim } from "@revoada/pod-host/unstable/address-forecast";
+import { type AddressFate, claimKind, forecastAddress, readClaim } from "@revoada/pod-host/unstable/address-forecast";
 import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import { hasLabels, type Service } from "@revoada/workload/objects";
 import type { Forecast, QuorumForecast } from "../prediction.ts";
 import type { Move } from "./moves.ts";
-import type { Outages } from "./outages.ts";
+import { networkRemedy } from "./network.ts";
+import type { Obstacle, Outages } from "./outages.ts";
 import type { World } from "./world.ts";
 
 function servicesOn({ index }: World, address: string): readonly Service[] {
@@ -27,6 +28,15 @@ function missedPrograms(world: World, services: readonly Service[], moves: reado
     .map(({ program }) => program.id);
 }
 
+function obstacleOf({ obstacle, cause }: Exclude<AddressFate, { readonly holder: string }>): Obstacle {
+  if (obstacle === "network") return { reason: "network", cause, remedy: networkRemedy };
+  const remedy =
+    obstacle === "witnesses"
+      ? "name a host outside the cluster, such as the router: revoada address set --witness ADDRESS"
+      : "put a second machine on its network that serves the same: see revoada address list";
+  return { reason: "no-holder", cause, remedy };
+}
+
 export function forecastAddresses(
   world: World,
   quorum: QuorumForecast,
@@ -43,18 +53,21 @@ export function forecastAddresses(
     const local = services.filter(({ spec }) => spec?.externalTrafficPolicy === "Local");
     const missingPods = (node: string): number =>
       local.filter((one) => world.backendsOf(one)?.every(({ spec }) => spec.nodeName !== node)).length;
-    const fate = forecastAddress({ address, pool, claim, nodes: world.nodes, hasQuorum: quorum.remains, missingPods });
+    const backends = (node: string): readonly (readonly string[])[] =>
+      services.map((one) => {
+        const nodes = world.backendsOf(one)?.map(({ spec }) => spec.nodeName ?? "") ?? [];
+        return local.includes(one) ? nodes.filter((name) => name === node) : nodes;
+      });
+    const { nodes, paths } = world;
+    const hasQuorum = quorum.remains;
+    const fate = forecastAddress({ address, pool, claim, nodes, hasQuorum, missingPods, paths, backends });
     const thing = { id: `address/${address}`, subject: `address ${address}`, from: claim.holder };
     if ("holder" in fate)
       return fate.holder === claim.holder
         ? []
         : [{ ...thing, outcome: "moves", to: fate.holder, awayMs: suspectedMs + fate.takeoverMs }];
-    const remedy =
-      fate.obstacle === "witnesses"
-        ? "name a host outside the cluster, such as the router: revoada address set --witness ADDRESS"
-        : "put a second machine on its network that serves the same: see revoada address list";
     const inherited = outages.inherited("quorum", ...missedPrograms(world, local, moves));
-    outages.add("address", thing, inherited ?? { reason: "no-holder", cause: fate.cause, remedy });
+    outages.add("address", thing, inherited ?? obstacleOf(fate));
     return [{ ...thing, outcome: "down" }];
   });
 }

@@ -11,6 +11,7 @@ import {
 import type { PlacedPod } from "./baseline.ts";
 import type { DryRun } from "./dry-run.ts";
 import { activePod, instanceKey } from "./moves.ts";
+import { networkRemedy } from "./network.ts";
 import { placementFailure } from "./nomad.ts";
 import type { Obstacle } from "./outages.ts";
 import { programOf } from "./program.ts";
@@ -29,6 +30,7 @@ const remedies: readonly (readonly [RegExp, string])[] = [
   [/free ports/, "free its host port on another machine, or add a machine"],
   [/anti-affinity|topology spread/, "make its rule for spreading a preference, or add a machine"],
   [/untolerated taint \{(?!node\.kubernetes\.io)/, "give it a toleration, or remove the taint from another node"],
+  [/network-unavailable/, networkRemedy],
   [/pressure/, "free memory or disk space on the other machines: see revoada health"],
   [/attacher|volume/, "make the volume available on another machine, and run its driver there"],
 ];

@@ -4,6 +4,7 @@ import { forecastAddresses } from "./addresses.ts";
 import { type Baseline, baselineOf, type PredictOptions } from "./baseline.ts";
 import { DryRun } from "./dry-run.ts";
 import { movesOf } from "./moves.ts";
+import { networkUnknowns } from "./network.ts";
 import { needsNoReplacement } from "./nomad.ts";
 import { Outages } from "./outages.ts";
 import { belongsToMachine } from "./program.ts";
@@ -45,7 +46,7 @@ async function predictLoss(baseline: Baseline, lost: ReadonlySet<string>): Promi
     survives: outages.all.length === 0,
     ...{ quorum, programs, addresses, volumes },
     outages: outages.all,
-    unknowns: [...unknowns, ...baseline.unknowns, ...world.unknowns],
+    unknowns: [...unknowns, ...baseline.unknowns, ...world.unknowns, ...networkUnknowns(world)],
   };
 }
 

@@ -27,6 +27,7 @@ import {
 } from "@revoada/workload/unstable/dry-run";
 import { binaryKey, requiredSources } from "../sources.ts";
 import { lostFileServer } from "./file-servers.ts";
+import { missingNetwork } from "./network.ts";
 import type { Obstacle } from "./outages.ts";
 import type { World } from "./world.ts";
 
@@ -145,6 +146,7 @@ export function startObstacle(world: World, { sessions }: ControllerDryRun["view
       remedy: `run revoada health on ${name}`,
     };
   return (
+    missingNetwork(world, pod, name) ??
     missingSource(world, pod) ??
     lostFileServer(world, pod) ??
     missingVolume(world, pod, node) ??

@@ -1,6 +1,7 @@
 import { type ClusterNode, type FaceControllerContext, type Formation, silentLogger } from "@revoada/fabric";
 import { seededRandom, type VirtualClock, virtualClock } from "@revoada/fabric/memory";
 import { isPodActive, isPodReady, lostSessionOf, type Node, type Pod, type Service } from "@revoada/workload/objects";
+import { PodPaths } from "@revoada/workload/unstable/paths";
 import type { Baseline } from "./baseline.ts";
 import { CatalogCopy } from "./catalog-copy.ts";
 
@@ -13,6 +14,8 @@ export class World implements Disposable {
   readonly index: Baseline["index"];
   readonly lost: ReadonlySet<string>;
   readonly nodes: readonly ClusterNode[];
+  /** What today's probes say about the remaining nodes. */
+  readonly paths: PodPaths;
   readonly objects: CatalogCopy;
   readonly clock: VirtualClock;
   /** For the controllers that run in it. */
@@ -34,6 +37,7 @@ export class World implements Disposable {
       ...node,
       isAlive: node.isAlive && !lost.has(node.name) && hasSession(node.name),
     }));
+    this.paths = new PodPaths(this.nodes, formation);
     this.#alive = new Set(this.nodes.filter(({ isAlive }) => isAlive).map(({ name }) => name));
     this.objects = new CatalogCopy(baseline.objects, snapshot.revision, baseline.codec);
     this.clock = virtualClock({ wallMs: snapshot.wallMs });

@@ -1,9 +1,12 @@
 import type { ClusterNodes } from "@revoada/fabric";
 import { voterPaths } from "@revoada/fabric/unstable/paths";
+import { podPathsKey } from "@revoada/workload/unstable/paths";
 
-/** Changes with the formation, the leader, the paths between voters, and the liveness or disk level of any node. */
+/** Changes with the formation, the leader, the probed paths, and the liveness or disk level of any node. */
 export function nodesVersion(nodes: ClusterNodes): string {
-  const alive = nodes.list().flatMap(({ name, isAlive, facts }) => (isAlive ? [name, facts.get("disk")] : []));
+  const alive = nodes
+    .list()
+    .flatMap(({ name, isAlive, facts }) => (isAlive ? [name, facts.get("disk"), facts.get(podPathsKey)] : []));
   const paths = voterPaths(nodes).map(({ result }) => result);
   return [nodes.formation().generation, nodes.leader(), ...alive, ...paths].join();
 }

@@ -6,8 +6,10 @@
 import type { ClusterNode } from "@revoada/fabric";
 import { hostOf } from "@revoada/fabric/util";
 import type { AddressPool } from "@revoada/workload/conventions";
+import { PodPaths } from "@revoada/workload/unstable/paths";
 import type { Claim } from "./claim.ts";
 import { linksKey, outlookOf, problemAt, rankNodes, scoreOf } from "./offers.ts";
+import { agreementMs, type Backends, pathCost, unreachedServices } from "./path-moves.ts";
 import { goneMs, probeMs, witnessesNeeded } from "./tenure.ts";
 
 export { claimKind, readClaim } from "./claim.ts";
@@ -21,12 +23,16 @@ export interface AddressLoss {
   readonly hasQuorum: boolean;
   /** How many Services on the address need a pod on the node, and would have none there. */
   readonly missingPods: (node: string) => number;
+  /** Between the remaining nodes. By default none fails. */
+  readonly paths?: PodPaths;
+  /** Where the node would send the visitors of the address. */
+  readonly backends?: (node: string) => Backends;
 }
 
 /** `takeoverMs` counts from when the former holder is suspected. */
 export type AddressFate =
   | { readonly holder: string; readonly takeoverMs: number }
-  | { readonly obstacle: "quorum" | "witnesses" | "nodes"; readonly cause: string };
+  | { readonly obstacle: "quorum" | "witnesses" | "nodes" | "network"; readonly cause: string };
 
 function hasWitnesses(role: "holder" | "successor", { claim: { witnesses }, nodes }: AddressLoss): boolean {
   const silent = nodes
@@ -35,17 +41,21 @@ function hasWitnesses(role: "holder" | "successor", { claim: { witnesses }, node
   return witnesses.filter((one) => !silent.includes(one)).length >= witnessesNeeded(role, witnesses.length);
 }
 
-/** The node that would serve an address, or why none would. */
-export function forecastAddress(loss: AddressLoss): AddressFate {
-  const { address, pool, claim, hasQuorum, missingPods } = loss;
+function nextHolder(loss: Required<AddressLoss>): AddressFate {
+  const { address, pool, claim, hasQuorum, missingPods, paths, backends } = loss;
   const alive = loss.nodes.filter(({ isAlive }) => isAlive);
-  const isHolderAlive = alive.some(({ name }) => name === claim.holder);
-  if (isHolderAlive && (hasQuorum || hasWitnesses("holder", loss))) return { holder: claim.holder, takeoverMs: 0 };
+  const position = pool.addresses.indexOf(address);
+  const fitnessOf = (node: ClusterNode): number =>
+    scoreOf(node, position) - missingPods(node.name) - pathCost(paths, node.name, backends(node.name));
+  const [best] = rankNodes(alive, position, fitnessOf);
+  const holder = alive.find(({ name }) => name === claim.holder);
+  if (holder !== undefined && (hasQuorum || hasWitnesses("holder", loss))) {
+    const yields = hasQuorum && !paths.isWhole && best !== undefined && fitnessOf(best) > fitnessOf(holder);
+    return yields ? { holder: best.name, takeoverMs: agreementMs } : { holder: holder.name, takeoverMs: 0 };
+  }
   if (!hasQuorum) return { obstacle: "quorum", cause: "no node may hold it without a quorum" };
   if (pool.witness !== "none" && !hasWitnesses("successor", loss))
     return { obstacle: "witnesses", cause: `too few of its witnesses (${claim.witnesses.join(", ")}) would answer` };
-  const position = pool.addresses.indexOf(address);
-  const [best] = rankNodes(alive, position, (node) => scoreOf(node, position) - missingPods(node.name));
   if (best === undefined || outlookOf(best, position) === "unreachable")
     return {
       obstacle: "nodes",
@@ -54,4 +64,15 @@ export function forecastAddress(loss: AddressLoss): AddressFate {
   if (missingPods(best.name) > 0)
     return { obstacle: "nodes", cause: `node ${best.name} would hold it, and has no pod of its Service` };
   return { holder: best.name, takeoverMs: goneMs + probeMs };
+}
+
+/** The node that would serve an address, or why none would. */
+export function forecastAddress(given: AddressLoss): AddressFate {
+  const loss = { paths: new PodPaths([], { nodes: new Map() }), backends: (_: string): Backends => [], ...given };
+  const fate = nextHolder(loss);
+  if (!("holder" in fate) || unreachedServices(loss.paths, fate.holder, loss.backends(fate.holder)) === 0) return fate;
+  return {
+    obstacle: "network",
+    cause: `node ${fate.holder} would hold it, and does not reach the pods of its Service`,
+  };
 }

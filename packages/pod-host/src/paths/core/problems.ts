@@ -1,0 +1,43 @@
+/** How `health` shows the probes of the pod network. Those of voters and of floating addresses have their own problems. */
+import type { ServiceProblem } from "@revoada/fabric";
+import { type Diagnosis, diagnose, diagnoseForwarding, type PathFacts } from "./causes.ts";
+
+const maxNamedPairs = 3;
+
+interface FailingPair extends Diagnosis {
+  readonly nodes: readonly [string, string];
+}
+
+function problem(text: string, failsHealth: boolean): ServiceProblem {
+  return { subject: "network", message: `${text}. See: revoada network check`, failsHealth };
+}
+
+function failingPairs(facts: PathFacts): readonly FailingPair[] {
+  const { paths } = facts;
+  const forwarding = paths.names.filter((name) => !paths.dropsLocally(name));
+  return forwarding.flatMap((one) =>
+    paths.cutsOf(one).flatMap((other): FailingPair[] => {
+      if (other < one || !forwarding.includes(other)) return [];
+      const outcomes = [paths.outcome(one, other), paths.outcome(other, one)];
+      const outcome = outcomes.find((found) => found !== undefined && found !== "works");
+      return outcome === undefined ? [] : [{ nodes: [one, other], ...diagnose(facts, one, other, outcome) }];
+    }),
+  );
+}
+
+/** One problem for each node that does not forward, and one for each other cause. Workers cannot fail the health of others by their own word. */
+export function pathProblems(facts: PathFacts, self: string): readonly ServiceProblem[] {
+  const { paths } = facts;
+  if (paths.isWhole) return [];
+  const isTrusted = (node: string): boolean => node === self || !paths.isWorker(node);
+  const dropping = paths.names
+    .filter((node) => paths.dropsLocally(node))
+    .map((node) => problem(diagnoseForwarding(paths, node).cause, [node, ...paths.accusersOf(node)].some(isTrusted)));
+  const cut = [...Map.groupBy(failingPairs(facts), ({ cause }) => cause)].map(([cause, pairs]) => {
+    const named = pairs.slice(0, maxNamedPairs).map(({ nodes }) => nodes.join(" and "));
+    const more = pairs.length > named.length ? `, and ${pairs.length - named.length} more pairs` : "";
+    const text = `pods do not reach each other between ${named.join(", ")}${more}: ${cause}; ${pairs[0]?.remedy}`;
+    return problem(text, pairs.flatMap(({ nodes }) => nodes).some(isTrusted));
+  });
+  return [...dropping, ...cut];
+}

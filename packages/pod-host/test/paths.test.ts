@@ -1,0 +1,197 @@
+import type { ClusterNode, Formation } from "@revoada/fabric";
+import { encodePathReport, type PathOutcome, PodPaths, podPathsKey } from "@revoada/workload/unstable/paths";
+import { describe, expect, test } from "vitest";
+import { pathCost, PathMoves } from "../src/addresses/core/path-moves.ts";
+import { encodeProbes, failedAskers, probesKey } from "../src/addresses/core/probes.ts";
+import { networkReport, pathFacts } from "../src/paths/core/network-report.ts";
+import { missesUntilFailure, PathTracker } from "../src/paths/core/path-tracker.ts";
+import { pathProblems } from "../src/paths/core/problems.ts";
+import { RouteChoice } from "../src/paths/core/route-choice.ts";
+import { chooseTargets } from "../src/paths/core/targets.ts";
+
+const responderOf = (name: string) => `10.244.${name.codePointAt(0)}.254`;
+
+/** `failing` has paths such as `ab`, as `a` reports them. `aa` is its own forwarding. */
+function clusterOf(names: string, failing: string, { workers = "", route = "direct", earlier = "" } = {}) {
+  const list = names.split("").map((name) => {
+    const outcomes = names.split("").map((to): [string, PathOutcome] => {
+      const lost = name === to ? "local" : (route as PathOutcome);
+      return [responderOf(to), failing.split(" ").includes(name + to) ? lost : "works"];
+    });
+    const value = encodePathReport({
+      responder: { address: responderOf(name), mtu: 1450 },
+      outcomes: new Map(outcomes),
+    });
+    const facts = new Map(earlier.includes(name) ? [] : [[podPathsKey, value]]);
+    return { id: name, name, addresses: ["192.0.2.1:7400"], isAlive: true, facts } as unknown as ClusterNode;
+  });
+  const records = list.map(({ id }) => [
+    id,
+    { replica: "none", limitedTo: workers.includes(id) ? "worker" : undefined },
+  ]);
+  const formation = { nodes: new Map(records as never) } as unknown as Formation;
+  return { list: () => list, formation: () => formation, paths: new PodPaths(list, formation) };
+}
+
+describe("the results of probes", () => {
+  const resultsOf = (probes: string) => {
+    const tracker = new PathTracker();
+    return probes.replaceAll(/./g, (probe) => {
+      tracker.record("b", probe === "+" ? "works" : "silent", 3);
+      return { works: "+", silent: "x", "small-only": "s", unknown: "?" }[tracker.resultOf("b") ?? "unknown"];
+    });
+  };
+
+  test("a path fails after three misses in a row, and works again after two answers in a row", () => {
+    expect(resultsOf("+xx+xxx+x++")).toBe("++++++xxxx+");
+  });
+
+  test("a path that has never answered is not known until it fails", () => {
+    expect(resultsOf("xxx")).toBe("??x");
+  });
+
+  test("with a slow failure detector, a path fails only after a dead machine is known to be dead", () => {
+    const membership = { failureDetectorTimeoutMs: 2_000, suspicionMs: 10_000 };
+    expect(missesUntilFailure({ membership } as never) * 2_000).toBeGreaterThan(12_000);
+  });
+});
+
+describe("in a large cluster", () => {
+  const peers = Array.from({ length: 99 }, (_, at) => `n${at}`);
+  const choose = (round: number, accusers: Record<string, string[]> = {}, isVoter = false) =>
+    chooseTargets({
+      ...{ self: "self", peers, round, isVoter },
+      paths: { accusersOf: (node) => accusers[node] ?? [] },
+      isSuspect: (peer) => peer === "n50",
+    });
+
+  test("a node asks few others in a round, and all of them in time", () => {
+    const rounds = peers.map((_, round) => Object.values(choose(round)).flat());
+    expect(Math.max(...rounds.map(({ length }) => length))).toBe(8);
+    expect(new Set(rounds.flat()).size).toBe(99);
+  });
+
+  test("a node asks those that do not reach it, and a voter also those that others do not reach", () => {
+    const accusers = { self: ["n20"], n30: ["n29"] };
+    expect(choose(0, accusers).steady.slice(6)).toEqual(["n50", "n20"]);
+    expect(choose(0, accusers, true).steady.slice(6)).toEqual(["n50", "n20", "n30"]);
+  });
+
+  test("the report of a node whose paths all fail fits into gossip", () => {
+    const accusers = { self: peers };
+    const outcomes = ["self", ...choose(0, accusers).steady].map(
+      (_, at) => [`100.100.${100 + at}.254`, "vxlan"] as const,
+    );
+    const responder = { address: "100.100.100.254", mtu: 65_485 };
+    const value = encodePathReport({ responder, outcomes: new Map(outcomes), note: "é".repeat(600) });
+    expect(Buffer.byteLength(value)).toBeLessThanOrEqual(512);
+    expect(value.match(/=v/g)).toHaveLength(outcomes.length);
+  });
+});
+
+describe("direct routes", () => {
+  const next = (choice: RouteChoice, current: "untried" | "failed" | "settled", failing: string, nowMs = 0) => {
+    const route = current === "failed" ? "vxlan" : "direct";
+    const layout = { peers: new Map([["b", { route }]]) } as never;
+    return choice.next(current, "a", layout, clusterOf("ab", failing, { route }).paths, nowMs);
+  };
+
+  test.for([
+    ["are settled once they work", "untried", "", "settled"],
+    ["give way to VXLAN if both ends find them dead", "untried", "ab ba", "failed"],
+    ["stay while the other end may still lack its route", "untried", "ab", "untried"],
+    ["stay if the other end does not forward at all", "untried", "ab ba bb", "untried"],
+    ["that have worked are never given up", "settled", "ab ba", "settled"],
+  ] as const)("%s", ([, current, failing, expected]) => {
+    expect(next(new RouteChoice(), current, failing)).toBe(expected);
+  });
+
+  test("are tried again after a minute only if VXLAN fails too", () => {
+    const after = (failing: string) => {
+      const choice = new RouteChoice();
+      return [0, 59_000, 60_000].map((nowMs) => next(choice, "failed", failing, nowMs));
+    };
+    expect(after("ab ba")).toEqual(["failed", "failed", "untried"]);
+    expect(after("")).toEqual(["failed", "failed", "failed"]);
+  });
+});
+
+describe("health", () => {
+  const problemsOf = (...cluster: Parameters<typeof clusterOf>) => pathProblems(pathFacts(clusterOf(...cluster)), "a");
+
+  test("a node that does not forward is one problem, whatever paths fail with it", () => {
+    expect(problemsOf("abc", "bb ab ba bc cb")).toEqual([
+      { subject: "network", message: expect.stringContaining("b does not forward"), failsHealth: true },
+    ]);
+  });
+
+  test("workers fail the health of others only if one of those agrees", () => {
+    expect(problemsOf("abc", "ba", { workers: "b" })).toEqual([]);
+    expect(problemsOf("abc", "bc cb", { workers: "bc" })).toMatchObject([{ failsHealth: false }]);
+    expect(problemsOf("abc", "ab ba", { workers: "b" })).toMatchObject([{ failsHealth: true }]);
+  });
+});
+
+test("the report shows a node of an earlier release, and an address that nobody asks, as not known", () => {
+  const used = [{ address: "192.0.2.100", position: 0, holder: "a" }];
+  const { paths } = networkReport(clusterOf("ab", "", { earlier: "b" }), new Set(["a", "b"]), used);
+  expect(paths.map(({ from = "-", to, result }) => `${from} ${to} ${result}`)).toEqual([
+    "a a works",
+    "a b unknown",
+    "b a unknown",
+    "b b unknown",
+    "- 192.0.2.100 unknown",
+  ]);
+});
+
+describe("floating addresses", () => {
+  /** The nodes that cost least as the holder of a Service with pods on `pods`. */
+  const bestOf = (failing: string, pods: (holder: string) => string) => {
+    const { paths } = clusterOf("abc", failing);
+    const costs = paths.names.map((name) => pathCost(paths, name, [pods(name).split("")]));
+    return paths.names.filter((_, at) => costs[at] === Math.min(...costs)).join("");
+  };
+
+  test.for([
+    ["the node that reaches both ends of a cut", "ab ba", () => "b", "c"],
+    ["that node also if each has an ingress controller", "ab ba", (holder: string) => holder, "c"],
+    ["a node that forwards", "bb ab ba bc cb", () => "b", "ac"],
+    ["a node that is cut off, while the only pod is there", "ab ba bc cb", () => "b", "b"],
+    ["any node if all paths fail", "ab ba bc cb ac ca", () => "b", "abc"],
+  ] as const)("belong on %s", ([, failing, pods, expected]) => {
+    expect(bestOf(failing, pods)).toBe(expected);
+  });
+
+  test("each further move for a path waits twice as long, until there has been none for ten minutes", () => {
+    const moves = new PathMoves();
+    const waitFrom = (startMs: number) => {
+      moves.mayYield(false, startMs);
+      let seconds = 0;
+      while (!moves.mayYield(true, startMs + seconds * 1_000)) seconds += 1;
+      return seconds;
+    };
+    expect([0, 60_000, 120_000, 800_000].map(waitFrom)).toEqual([5, 10, 20, 5]);
+  });
+
+  test("a node on which an address did not answer is avoided for longer each time", () => {
+    const moves = new PathMoves();
+    moves.penalize(0);
+    expect([59_000, 60_000].map((nowMs) => moves.isPenalized(nowMs))).toEqual([true, false]);
+    moves.penalize(100_000);
+    expect([219_000, 220_000].map((nowMs) => moves.isPenalized(nowMs))).toEqual([true, false]);
+  });
+
+  test("an address is unanswered only if no node reaches it, and not only by the word of workers", () => {
+    const askers = (results: Record<string, "works" | "silent">) =>
+      failedAskers(
+        0,
+        Object.entries(results).map(
+          ([name, result]) => ({ name, isAlive: true, facts: new Map([[probesKey, encodeProbes([result])]]) }) as never,
+        ),
+        { isWorker: (name) => name === "worker" },
+      );
+    expect(askers({ a: "silent", worker: "silent" })).toEqual(["a", "worker"]);
+    expect(askers({ a: "silent", b: "works" })).toEqual([]);
+    expect(askers({ worker: "silent" })).toEqual([]);
+  });
+});
