@@ -10,6 +10,7 @@ import {
   notReadyTaint,
   unreachableTaint,
 } from "@revoada/workload/objects";
+import { networkTaint } from "@revoada/workload/unstable/paths";
 
 /** The taints that the cluster sets and lifts by itself. An operator's cordons and taints are meant to stay. */
 const passingTaints = new Set([unreachableTaint, notReadyTaint, diskPressureTaint, memoryPressureTaint]);
@@ -68,7 +69,7 @@ function whyNotSchedulable(member: MemberStatusLine, node: Node | undefined): st
   if (node?.status?.capacity === undefined) return "has not registered yet";
   const ready = conditionOf(node.status.conditions, "Ready");
   if (ready?.status !== "True") return `is not ready: ${ready?.message ?? "the controllers have not seen it yet"}`;
-  const taint = node.spec?.taints?.find(({ key }) => passingTaints.has(key));
+  const taint = node.spec?.taints?.find(({ key, value }) => passingTaints.has(key) || value === networkTaint.value);
   return taint && `has the taint ${taint.key}`;
 }
 

@@ -25,6 +25,7 @@ import { imageCommands } from "./commands/image.ts";
 import { incidentsCommand } from "./commands/incidents.ts";
 import { riskCommands } from "./commands/risk.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
+import { networkCommands } from "./commands/network.ts";
 import { networkPolicyCommands } from "./commands/network-policy.ts";
 import { leaveCommand, nodeRemoveCommand, nodeRestrictCommand } from "./commands/node.ts";
 import { operatorCommands } from "./commands/operator.ts";
@@ -136,6 +137,7 @@ export const commands: readonly CommandSpec[] = [
   chainCosignCommand,
   ...operatorCommands,
   ...addressCommands,
+  ...networkCommands,
   kubeconfigCommand,
   manifestCommand,
   ...credentialCommands,

@@ -1,5 +1,6 @@
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { messageOf } from "@revoada/fabric/util";
+import type { NetworkReport } from "@revoada/host/client";
 import { connectNode } from "../client.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { unitName } from "../service/install.ts";
@@ -12,6 +13,7 @@ import { checkFirewall } from "./firewall/check.ts";
 import { checkCgroups, checkKernel } from "./kernel.ts";
 import { checkNetwork } from "./network.ts";
 import { checkNode } from "./node.ts";
+import { checkPaths } from "./paths.ts";
 import { checkPorts } from "./ports.ts";
 import { checkPrograms } from "./programs.ts";
 import { checkStandby } from "./standby.ts";
@@ -26,6 +28,7 @@ const checks: Record<CheckName, (subject: Subject) => readonly Finding[] | Promi
   sync: checkSync,
   clock: checkClock,
   network: checkNetwork,
+  paths: checkPaths,
   ports: checkPorts,
   firewall: checkFirewall,
   programs: checkPrograms,
@@ -45,8 +48,11 @@ export async function findSubject(config: NodeConfig): Promise<Subject> {
     .call("address.list", null, { signal })
     .catch(ignore("the node may have no quorum"));
   const { pool = [] } = (addresses ?? {}) as { readonly pool?: readonly string[] };
+  const network = (await node?.control
+    .call("network.check", null, { signal })
+    .catch(ignore("the node may run an earlier release"))) as NetworkReport | undefined;
   const isRunning = node !== undefined || isActive(unitName);
-  return { config, status, isRunning, isRoot: process.getuid?.() === 0, hasPool: pool.length > 0 };
+  return { config, status, network, isRunning, isRoot: process.getuid?.() === 0, hasPool: pool.length > 0 };
 }
 
 /** Runs checks, and leaves the machine as it was. One that breaks does not hide the others. */

@@ -6,6 +6,7 @@ export const checkNames = [
   "sync",
   "clock",
   "network",
+  "paths",
   "ports",
   "firewall",
   "programs",

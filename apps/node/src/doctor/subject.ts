@@ -1,5 +1,5 @@
 import { fieldOf } from "@revoada/fabric/util";
-import type { NodeStatus } from "@revoada/host/client";
+import type { NetworkReport, NodeStatus } from "@revoada/host/client";
 import type { NodeConfig } from "../config/node-config.ts";
 import { hasProgram } from "../service/system.ts";
 
@@ -10,6 +10,7 @@ export interface Subject {
   readonly isRunning: boolean;
   /** Undefined if the node does not run, or belongs to another user. */
   readonly status: NodeStatus | undefined;
+  readonly network?: NetworkReport | undefined;
   readonly hasPool: boolean;
 }
 
