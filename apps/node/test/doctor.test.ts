@@ -10,6 +10,7 @@ import { forwardingRemedy } from "../src/doctor/firewall/remedies.ts";
 import { checkBridgeFamily, checkCgroups, checkKernel } from "../src/doctor/kernel.ts";
 import { needsOf } from "../src/doctor/firewall/needs.ts";
 import { checkNetwork } from "../src/doctor/network.ts";
+import { checkPaths } from "../src/doctor/paths.ts";
 import { checkPorts } from "../src/doctor/ports.ts";
 import { checkPrograms } from "../src/doctor/programs.ts";
 import type { Subject } from "../src/doctor/subject.ts";
@@ -111,4 +112,15 @@ test.for([
   ["table inet filter { chain forward {", "nftables.conf"],
 ] as const)("the remedy for %s uses that firewall's own tool", ([rules, remedy]) => {
   expect(forwardingRemedy(rules, "10.9.0.0/16")).toContain(remedy);
+});
+
+test("paths that are not known are not called working, and each cause of failures is one finding", () => {
+  const check = (...results: readonly ("works" | "fails" | "unknown")[]) => {
+    const paths = results.map((result) => ({ kind: "pods", from: "a", to: "b", result, cause: "why" }) as const);
+    return checkPaths({ ...planned(), network: { paths, unlisted: 0 } }).map(({ state }) => state);
+  };
+  expect(check("works", "works")).toEqual(["ok"]);
+  expect(check("works", "unknown")).toEqual(["skipped"]);
+  expect(check("fails", "unknown", "fails")).toEqual(["failed"]);
+  expect(checkPaths(planned())).toEqual([]);
 });

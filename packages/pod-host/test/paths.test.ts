@@ -162,6 +162,12 @@ describe("floating addresses", () => {
     expect(bestOf(failing, pods)).toBe(expected);
   });
 
+  test("one without Services leaves a node that does not forward, and stays at a cut", () => {
+    const costsOf = (failing: string) => ["a", "b"].map((name) => pathCost(clusterOf("abc", failing).paths, name, []));
+    expect(costsOf("bb ab ba bc cb")).toEqual([0, 1]);
+    expect(costsOf("bc cb")).toEqual([0, 0]);
+  });
+
   test("each further move for a path waits twice as long, until there has been none for ten minutes", () => {
     const moves = new PathMoves();
     const waitFrom = (startMs: number) => {

@@ -155,6 +155,29 @@ describe("a node that is blamed", () => {
     expect(before?.spec.nodeName).toBe("b");
   });
 
+  test("keeps a pod that shares its claim with one that stays", async () => {
+    const storage = { accessModes: ["ReadWriteMany"], storageClassName: "" };
+    const volume = {
+      ...{ apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "data" } },
+      spec: { ...storage, capacity: { storage: "1Gi" }, nfs: { server: "192.0.2.9", path: "/srv" } },
+    };
+    const claim = {
+      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", namespace: "default" } },
+      spec: { ...storage, resources: { requests: { storage: "1Gi" } } },
+    };
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+    const placesBeside = async (partner: Partial<PodSpec>) => {
+      await using cluster = await setUp(volume, claim, app("shop", { volumes }), app("tool", { volumes, ...partner }));
+      expect(await cluster.places()).toBe("bb");
+      report(cluster.nodes, onlyB);
+      await cluster.pass(40);
+      return await cluster.places();
+    };
+    expect(await placesBeside({ nodeSelector: { "kubernetes.io/hostname": "b" } })).toBe("bb");
+    expect(await placesBeside({ hostNetwork: true })).toBe("bb");
+    expect(await placesBeside({})).toMatch(/^[ac]{2}$/);
+  });
+
   test("a taint of that key that somebody else has set stays", async () => {
     await using cluster = await setUp();
     const taints = [{ key: "node.kubernetes.io/network-unavailable", effect: "NoSchedule" }] as const;

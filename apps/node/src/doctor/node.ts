@@ -18,8 +18,10 @@ export function checkNode({ status, isRunning, isRoot }: Subject): readonly Find
   );
   const isListed = (message: string): boolean =>
     condition !== "forming" && faces.some(({ error, problem }) => error !== undefined && problem === message);
-  for (const { message } of status.problems ?? [])
-    if (!isListed(message)) problems.push(warning(message, "revoada health shows when it is repaired"));
+  // The check of the paths has those of the network.
+  for (const { subject, message } of status.problems ?? [])
+    if (subject !== "network" && !isListed(message))
+      problems.push(warning(message, "revoada health shows when it is repaired"));
   if (condition === "forming")
     problems.push(warning(awaits ?? "the cluster is forming", "run revoada join on the other machines"));
   if (condition === "degraded") problems.push(warning(`degraded: ${reason}`, "revoada health names the cause"));

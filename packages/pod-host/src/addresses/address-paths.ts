@@ -83,9 +83,10 @@ export class AddressPaths {
     if (hasServices && this.#paths.dropsLocally(name)) return "the node does not forward packets";
     const askers = this.#unanswered.get(address);
     if (askers !== undefined) return `it does not answer the probes of ${askers.join(", ")}`;
-    if (this.#paths.isWhole || unreachedServices(this.#paths, name, this.#backends(address, name)) === 0)
-      return undefined;
-    return "the node reaches none of the pods of a Service";
+    // The pods may be elsewhere by the time that another node gets the address.
+    if (this.#paths.isWhole || this.#sources.holderOf(address)?.name !== name) return undefined;
+    const unreached = unreachedServices(this.#paths, name, this.#backends(address, name));
+    return unreached === 0 ? undefined : "the node reaches none of the pods of a Service";
   }
 
   #backends(address: string, holder: string): Backends {

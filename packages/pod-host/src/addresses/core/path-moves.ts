@@ -14,8 +14,10 @@ export function unreachedServices(paths: PodPaths, node: string, backends: Backe
  * reach, because an ingress controller there passes visitors on to them. If all paths fail, only the node's own forwarding counts.
  */
 export function pathCost(paths: PodPaths, node: string, backends: Backends): number {
-  if (paths.isWhole || backends.length === 0) return 0;
-  if (!paths.hasWorkingPath) return paths.dropsLocally(node) ? backends.length : 0;
+  if (paths.isWhole) return 0;
+  // An address of the APIs alone needs no forwarding, but can be probed only on a node that forwards.
+  if (backends.length === 0 || !paths.hasWorkingPath)
+    return paths.dropsLocally(node) ? Math.max(1, backends.length) : 0;
   const lost = paths.cutsOf(node).filter((other) => paths.blameOf(other) === undefined);
   return unreachedServices(paths, node, backends) + lost.length / (paths.names.length + 1);
 }

@@ -37,9 +37,9 @@ function groupByClaims(pods: readonly Pod[]): readonly (readonly Pod[])[] {
 
 /** The wall time at which the pods of a group leave. Infinity if they stay. */
 function dueMsOf(group: readonly Pod[], node: Node, taint: Taint): number {
-  const isAffected = group.some((pod) => !concernsOtherRuntime(taint, pod, node));
-  const mustStay = group.some((pod) => !isReplaceable(pod) || tolerates(pod.spec.tolerations, taint));
-  if (!isAffected || mustStay) return Infinity;
+  const mustStay = (pod: Pod): boolean =>
+    !isReplaceable(pod) || concernsOtherRuntime(taint, pod, node) || tolerates(pod.spec.tolerations, taint);
+  if (group.some(mustStay)) return Infinity;
   return (timeOf(taint.timeAdded) ?? Infinity) + Math.max(...group.map((pod) => toleratedMs(pod) ?? 0));
 }
 
