@@ -1,5 +1,5 @@
 import { InvariantViolation } from "../violation.ts";
-import { injectFault } from "../workloads/chaos.ts";
+import { cutPath, injectFault } from "../workloads/chaos.ts";
 import type { Machine } from "../workloads/machine.ts";
 import type { WorkloadWorld } from "../workloads/world.ts";
 import { interruptSession } from "./interruptions.ts";
@@ -20,7 +20,7 @@ const settleMs = 30_000;
 /** A standby volume in the world of the workload simulation. */
 export class Scenario {
   readonly storage: Storage;
-  readonly totals = { fullStandbys: 0, blackoutsProven: 0, blackoutsUnproven: 0 };
+  readonly totals = { fullStandbys: 0, cutPrimaries: 0, blackoutsProven: 0, blackoutsUnproven: 0 };
   readonly #world: WorkloadWorld;
   readonly #operator: VolumeOperator;
 
@@ -38,9 +38,9 @@ export class Scenario {
     await this.#injectFaults(chaosMs);
     await this.#heal();
     await this.#pauseWriter();
-    const ending = this.#world.random.pick(["loss", "full", "blackout", "blackout"] as const);
+    const ending = this.#world.random.pick(["loss", "cut", "full", "blackout", "blackout"] as const);
     if (ending === "full") await this.#fillStandbys();
-    await (ending === "blackout" ? this.#losePrimaryInBlackout() : this.#losePrimary());
+    await (ending === "blackout" ? this.#losePrimaryInBlackout() : this.#losePrimary(ending === "cut"));
   }
 
   get #writer(): Machine | undefined {
@@ -151,18 +151,36 @@ export class Scenario {
     this.storage.history.isExcused = false;
   }
 
-  async #losePrimary(): Promise<void> {
+  /** A primary that is only cut from the leader stays alive in gossip. */
+  async #losePrimary(isCut: boolean): Promise<void> {
     const world = this.#world;
-    world.note("world", "loses the primary for good");
-    this.#writer?.powerOff();
+    const primary = this.#writer;
+    world.note("world", `loses the primary for good${isCut ? ", by a cut from the leader" : ""}`);
+    if (isCut && primary !== undefined) await this.#cutFromLeader(primary);
+    else primary?.powerOff();
     if (this.#operator.maxLossMs === 0) {
       await world.pass(failoverMs);
       this.storage.history.isExcused = true;
       await this.#operator.acceptLoss();
     }
-    await this.#require("fails-over", "no standby took over", () => this.#writer !== undefined, failoverMs);
+    await this.#require(
+      "fails-over",
+      "no standby took over",
+      () => ![undefined, primary].includes(this.#writer),
+      failoverMs,
+    );
     await world.pass(1_000);
+    if (isCut) primary?.powerOff();
     await this.#requireCopies(settleMs);
+  }
+
+  async #cutFromLeader({ name }: Machine): Promise<void> {
+    const world = this.#world;
+    if (world.log.leader?.name === name) world.elect();
+    await world.pass(settleMs);
+    world.movesLeader = false;
+    cutPath(world, name, world.log.leader?.name ?? "");
+    this.totals.cutPrimaries += 1;
   }
 
   #requireCopies(withinMs: number): Promise<void> {

@@ -32,6 +32,12 @@ const mistakes = [
     text: "lostWritesMs: record?.untoldLossMs ?? 0",
     replacement: "lostWritesMs: 0",
   },
+  {
+    title: "the remaining voters are taken to reach each other",
+    file: "voter-links.ts",
+    text: "this.#cuts = cutPairs(nodes);",
+    replacement: "this.#cuts = cutPairs(nodes).slice(0, 0);",
+  },
 ];
 
 /** Predictors that promise too much. */

@@ -5,6 +5,7 @@ import type { Prediction } from "@revoada/what-if";
 import { predict, takeSnapshot } from "@revoada/what-if/unstable/engine";
 import { type KubernetesObject, type Node, objectOf, type Pod, refOf, valueOf } from "@revoada/workload/objects";
 import { Storage } from "../standby/storage.ts";
+import { cutPath } from "../workloads/chaos.ts";
 import { type DaemonParts, type MachineSpec, memoryReserveBytes } from "../workloads/machine.ts";
 import { noWorkloadTotals } from "../workloads/totals.ts";
 import { WorkloadWorld } from "../workloads/world.ts";
@@ -131,10 +132,18 @@ export class RandomCluster {
     const victim = random.pick([random.pick(alive), ...this.running.map(({ machine }) => machine)]);
     if (weakness === "cordons" || weakness === "taints")
       for (const name of alive) if (random.chance(0.7)) await this.#changeNode(name, (node) => closed(node, weakness));
+    if (weakness === "cutPath") await this.#cutVoters();
     this.storage.links.blocksCopies = weakness === "staleCopies";
     await world.pass(1_000 + random.below(weakness === "staleCopies" ? 1.5 * maxLossMs : 5_000));
     if (weakness !== "wholeZone") return [victim];
     return machines.filter(({ zone }) => zone === world.machine(victim).spec.zone).map(({ name }) => name);
+  }
+
+  /** The leader hands over if it is one of the pair. */
+  async #cutVoters(): Promise<void> {
+    const [one = "", other = ""] = this.#random.shuffle(this.world.network.masters);
+    cutPath(this.world, one, other);
+    await this.world.pass(15_000);
   }
 
   /** Its machine dies around the time of the first copy. */

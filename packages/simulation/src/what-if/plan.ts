@@ -12,6 +12,7 @@ export const weaknesses = [
   "missingRuntime",
   "staleCopies",
   "firstSeconds",
+  "cutPath",
 ] as const;
 
 export type Weakness = (typeof weaknesses)[number];

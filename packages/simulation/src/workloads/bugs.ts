@@ -238,6 +238,17 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
       },
     ],
   },
+  {
+    title: "a node without a session is not lost while gossip holds it alive",
+    breaks: stuck,
+    patches: [
+      {
+        file: "workload/src/driver/lost-sessions.ts",
+        text: "if (dueMs <= nowMs) lost.add(name);",
+        replacement: "if (dueMs <= nowMs) continue;",
+      },
+    ],
+  },
 ];
 
 /** The planted bugs of the workload simulator. */

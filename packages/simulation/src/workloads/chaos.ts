@@ -66,6 +66,30 @@ function cut({ world, machine, durationMs }: Strike): boolean {
   return true;
 }
 
+/** After this long, the transport closes a connection that is not answered, and no new one comes about. */
+const halfOpenMs = 5_000;
+
+/** Cuts the path between two machines, at first perhaps one way only, until the returned function is called. */
+export function cutPath({ network, random, time }: WorkloadWorld, one: string, other: string): () => void {
+  const [from = one, to = other] = random.shuffle([one, other]);
+  const repairs = [network.cutPath(from, to)];
+  const cancel = time.schedule(random.pick([0, halfOpenMs]), () => repairs.push(network.cutPath(to, from)));
+  return () => {
+    cancel();
+    for (const repair of repairs) repair();
+  };
+}
+
+/** Mostly the path to the leader, which may or may not hand over. */
+function pathCut({ world, machine, durationMs }: Strike): boolean {
+  const { random } = world;
+  const other = (random.chance(0.7) ? world.log.leader?.name : undefined) ?? random.pick(world.members).name;
+  if (other === machine.name) return false;
+  world.movesLeader = random.chance(0.3);
+  world.time.schedule(durationMs, cutPath(world, machine.name, other));
+  return true;
+}
+
 /** No machine reaches any other. */
 export function networkOutage({ world, durationMs }: Strike): boolean {
   world.network.outages += 1;
@@ -123,6 +147,7 @@ const faults: readonly (readonly [event: WorkloadEvent, weight: number, fault: F
   ["stalls", 3, stall],
   ["daemonStalls", 3, daemonStall],
   ["cuts", 6, cut],
+  ["pathCuts", 6, pathCut],
   ["networkOutages", 2, networkOutage],
   ["slowNetworks", 2, slowNetwork],
   ["slowDisks", 2, slowDisk],

@@ -3,6 +3,7 @@ import { prescribedHomelab } from "@revoada/fabric";
 import { quorum3m } from "@revoada/topology";
 import { FormationModel, modelNode } from "@revoada/topology/testing";
 import { InvariantViolation } from "../violation.ts";
+import { cutPath } from "./chaos.ts";
 import type { Machine } from "./machine.ts";
 import type { WorkloadEvent } from "./totals.ts";
 import type { WorkloadWorld } from "./world.ts";
@@ -11,7 +12,7 @@ const settleMs = 150_000;
 const stepMs = 2_000;
 const weekMs = 7 * 86_400_000;
 /** How a pod's status says that a machine is the obstacle. */
-const machineReport = /cannot start pods|does not answer|waiting for node|not-ready/;
+const machineReport = /cannot start pods|does not answer|lost its session|waiting for node|not-ready/;
 
 function runningPods(world: WorkloadWorld, program: string): readonly string[] {
   return world.monitor.pods(world.members.map(({ name }) => name)).filter((pod) => pod.startsWith(`${program}-`));
@@ -122,10 +123,28 @@ async function switchOffForWeeks(world: WorkloadWorld): Promise<boolean> {
   return true;
 }
 
+/** A machine with programs is cut from the leader alone, which does not hand over. Gossip holds it alive. */
+async function cutFromLeader(world: WorkloadWorld): Promise<boolean> {
+  const leader = world.log.leader?.name;
+  const others = world.members.filter(({ name }) => name !== leader);
+  if (leader === undefined || others.length < 2) return false;
+  const machine = others.find(({ name }) => world.runs("db-0", name)) ?? world.random.pick(others);
+  const dependents = dependentsOf(world, machine);
+  world.note(machine.name, `is cut from ${leader}`);
+  world.movesLeader = false;
+  const repair = cutPath(world, machine.name, leader);
+  await world.pass(20_000);
+  await expectRunning(world, dependents);
+  repair();
+  await expectRunning(world);
+  return true;
+}
+
 const faults: readonly (readonly [WorkloadEvent, (world: WorkloadWorld) => Promise<boolean>])[] = [
   ["brokenMachines", breakMachine],
   ["wrongClocks", misleadClock],
   ["absences", switchOffForWeeks],
+  ["lostSessions", cutFromLeader],
 ];
 
 /** Injects one lasting fault into a healthy cluster, and ends it. The seeds take the faults in turn. */

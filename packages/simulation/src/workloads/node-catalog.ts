@@ -84,7 +84,7 @@ export class NodeCatalog implements Omit<DutyCatalog, "compact"> {
   async *#follow(source: AsyncIterable<WatchBatch>): AsyncGenerator<WatchBatch, void, undefined> {
     for await (const batch of source) {
       do await this.#pause(Math.max(1, this.#lagMs()));
-      while (!this.#network.hasMajority(this.#name));
+      while (!this.#log.isFollowedBy(this.#name));
       yield batch;
     }
   }
@@ -97,7 +97,7 @@ export class NodeCatalog implements Omit<DutyCatalog, "compact"> {
   /** The revision of the local replica, which stops advancing during a partition. */
   #knownRevision(): Revision {
     const nowMs = this.clock.host.monotonicMs();
-    if (this.#network.hasMajority(this.#name)) this.#connectedAtMs = nowMs;
+    if (this.#log.isFollowedBy(this.#name)) this.#connectedAtMs = nowMs;
     // A restore discards the history of every replica.
     const floor = this.#log.reader.compactedRevision();
     return Math.max(floor, this.#log.revisionAt(this.#connectedAtMs - maxLagMs)) as Revision;
@@ -132,19 +132,18 @@ export class NodeCatalog implements Omit<DutyCatalog, "compact"> {
   /** One request on its way to the leader and back. */
   #attempt<T>(leader: Leader, act: (front: CatalogFront) => Promise<T>, limitMs: number): Promise<Answer<T>> {
     const { host } = this.clock;
-    const isOpen = (): boolean => this.#network.isOpen(this.#name, leader.name);
     const delayMs = (): number => this.#network.delayMs(this.#name, leader.name);
     return new Promise((resolve) => {
       const giveUp = host.schedule(limitMs, () => resolve("lost"));
       const answer = (one: Answer<T>): void => {
         host.input(delayMs(), () => {
-          if (!isOpen()) return;
+          if (!this.#network.isOpen(leader.name, this.#name)) return;
           giveUp();
           resolve(one);
         });
       };
       leader.host.input(delayMs(), () => {
-        if (!isOpen()) return;
+        if (!this.#network.isOpen(this.#name, leader.name)) return;
         act(leader.front).then(
           (value) => answer({ value }),
           (error: unknown) => answer({ error }),

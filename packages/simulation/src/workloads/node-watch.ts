@@ -11,7 +11,8 @@ import {
 } from "@revoada/fabric";
 import type { VirtualHost } from "@revoada/fabric/memory";
 import type { WitnessAnswer } from "@revoada/fabric/runtime";
-import { nodeProblemKeys } from "@revoada/workload/objects";
+import { encodePaths, pathsKey } from "@revoada/fabric/unstable/paths";
+import { agentStartedKey, nodeProblemKeys } from "@revoada/workload/objects";
 import type { Network } from "./network.ts";
 
 /** The ground truth behind the simulated failure detector. */
@@ -46,6 +47,8 @@ export class NodeWatch implements ClusterNodes {
   readonly #peers: Peers;
   readonly #leader: (() => string | undefined) | undefined;
   readonly #heardMs = new Map<string, number>();
+  /** When any machine that this one hears last heard each. */
+  readonly #heardOfMs = new Map<string, number>();
   readonly #startFaults = new Map<string, string | undefined>();
   readonly #listeners = new Set<() => void>();
   #known = "";
@@ -88,7 +91,8 @@ export class NodeWatch implements ClusterNodes {
   /** Asks a machine's supervisor whether its programs run. */
   ask(id: string, timeoutMs: number): Promise<WitnessAnswer> {
     const name = this.#peers.names().find((one) => this.#peers.idOf(one) === id);
-    const isReached = name !== undefined && this.#network.isConnected(this.#self, name);
+    const isReached =
+      name !== undefined && this.#network.isConnected(this.#self, name) && !this.#network.isPathCut(this.#self, name);
     const answer = isReached ? this.#peers.witness(name) : "silent";
     const delayMs = isReached && answer !== "silent" ? this.#network.delayMs(this.#self, name) : timeoutMs;
     return new Promise((resolve) => void this.#host.input(delayMs, () => resolve(answer)));
@@ -106,6 +110,8 @@ export class NodeWatch implements ClusterNodes {
       addresses: [],
       isAlive: this.#isAlive(name),
       facts: new Map([
+        [agentStartedKey, "1"],
+        [pathsKey, this.#pathsFrom(name)],
         [nodeProblemKeys.notReady, this.#startFaults.get(name) ?? ""],
         [nodeProblemKeys.memoryPressure, this.#peers.memoryPressure(name)],
       ]),
@@ -121,10 +127,19 @@ export class NodeWatch implements ClusterNodes {
     throw new FabricError("FACE_UNAVAILABLE", "the simulator does not support node orders");
   }
 
+  /** The results of a voter's probes. */
+  #pathsFrom(name: string): string {
+    const { masters } = this.#network;
+    const others = masters.includes(name) ? masters.filter((other) => other !== name) : [];
+    const outcomeOf = (other: string) => (this.#network.isPathCut(name, other) ? "silent" : "works");
+    return encodePaths(new Map(others.map((other) => [this.#peers.idOf(other), outcomeOf(other)])));
+  }
+
+  /** As in gossip, a machine that another one hears stays alive. */
   #isAlive(name: string): boolean {
     if (name === this.#self) return true;
     if (this.#peers.isMistaken(name)) return false;
-    return this.#silentMs(name) < suspicionMs && !this.#peers.isClosed(name);
+    return this.#lookedMs - (this.#heardOfMs.get(name) ?? 0) < suspicionMs && !this.#peers.isClosed(name);
   }
 
   /** Time in which this process was paused does not count: it has not looked. */
@@ -134,9 +149,12 @@ export class NodeWatch implements ClusterNodes {
 
   #look(): void {
     this.#lookedMs = this.#host.monotonicMs();
-    for (const name of this.#peers.names())
-      if (this.#network.isOpen(this.#self, name) && this.#peers.isResponsive(name)) {
-        this.#heardMs.set(name, this.#host.monotonicMs());
+    const responsive = this.#peers.names().filter((name) => this.#peers.isResponsive(name));
+    const heard = responsive.filter((name) => this.#network.isOpen(name, this.#self));
+    for (const name of heard) this.#heardMs.set(name, this.#lookedMs);
+    for (const name of responsive)
+      if (heard.some((other) => this.#network.isOpen(name, other))) {
+        this.#heardOfMs.set(name, this.#lookedMs);
         this.#startFaults.set(name, this.#peers.startFault(name));
       }
     const known = this.list()

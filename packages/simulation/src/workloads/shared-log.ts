@@ -70,6 +70,12 @@ export class SharedLog {
     return this.#network.isOpen(name, leader.name) ? leader : undefined;
   }
 
+  /** True while new entries reach a machine. One that is cut from the leader gets none, as a replica would not. */
+  isFollowedBy(name: string): boolean {
+    if (this.#leader !== undefined && this.#network.isPathCut(name, this.#leader.name)) return false;
+    return this.#network.hasMajority(name) || this.leaderFor(name) !== undefined;
+  }
+
   /** The newest revision that a replica knew at a time. */
   revisionAt(atMs: number): Revision {
     return this.#revisions.findLast((one) => one.atMs <= atMs)?.revision ?? this.reader.revision();
@@ -117,7 +123,7 @@ export class SharedLog {
   spread(isListening: (name: string) => boolean): void {
     const leader = this.#leader;
     for (const name of this.#believed.keys()) {
-      const isReached = leader !== undefined && this.#network.isOpen(name, leader.name) && isListening(name);
+      const isReached = leader !== undefined && this.#network.isOpen(leader.name, name) && isListening(name);
       if (isReached && name !== leader.name) this.#believed.delete(name);
     }
     for (const listener of this.#listeners) listener();

@@ -14,6 +14,7 @@ export const workloadEvents = [
   "stalls",
   "daemonStalls",
   "cuts",
+  "pathCuts",
   "networkOutages",
   "slowNetworks",
   "slowDisks",
@@ -36,6 +37,7 @@ export const workloadEvents = [
   "brokenMachines",
   "wrongClocks",
   "absences",
+  "lostSessions",
 ] as const;
 
 export type WorkloadEvent = (typeof workloadEvents)[number];

@@ -68,6 +68,8 @@ export class WorkloadWorld {
   readonly #mistaken = new Set<string>();
   /** True after fault injection has ended. */
   isCalm = false;
+  /** Whether a leader that is cut from a machine hands over to a master that is not. A real one cannot always. */
+  movesLeader = true;
   /** Set it before the machines boot. */
   startVolumes: ((parts: DaemonParts) => DaemonVolumes) | undefined;
   onRestore: (() => void) | undefined;
@@ -201,11 +203,11 @@ export class WorkloadWorld {
   }
 
   /** Elects another leader if possible. */
-  elect(): void {
+  elect(mayLead: (name: string) => boolean = () => true): void {
     const candidates = this.network.masters
       .map((name) => this.machine(name))
       .filter(({ name, isResponsive }) => isResponsive && this.network.hasMajority(name));
-    const leaders = candidates.flatMap(({ leader }) => leader ?? []);
+    const leaders = candidates.filter(({ name }) => mayLead(name)).flatMap(({ leader }) => leader ?? []);
     const others = leaders.filter(({ name }) => name !== this.log.leader?.name);
     if (leaders.length === 0) return;
     const leader = this.random.pick(others.length === 0 ? leaders : others);
@@ -218,7 +220,10 @@ export class WorkloadWorld {
     const { leader } = this.log;
     const isLeading =
       leader !== undefined && this.network.hasMajority(leader.name) && this.machine(leader.name).isResponsive;
+    const reachesAll = (master: string): boolean =>
+      !this.members.some(({ name }) => this.network.isPathCut(master, name));
     if (!isLeading) this.elect();
+    else if (this.movesLeader && !reachesAll(leader.name)) this.elect(reachesAll);
     this.log.spread((name) => this.machine(name).isResponsive);
     this.time.schedule(electionMs + this.random.below(electionMs), () => this.#holdElections());
   }
