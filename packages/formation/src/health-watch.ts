@@ -3,7 +3,6 @@ import { replicasOf } from "@revoada/fabric/formation";
 import type { FailingTask } from "@revoada/fabric/unstable/failures";
 import { memberKeys } from "@revoada/topology";
 import { publishedDuties, publishKey } from "./gossip-keys.ts";
-import { describeCutPaths } from "./paths/cut-paths.ts";
 
 export interface HealthWatchOptions {
   readonly consensus: Pick<Consensus<Uint8Array, Uint8Array>, "status">;
@@ -37,8 +36,6 @@ export interface Findings {
   readonly failingTasks?: readonly { readonly node: NodeId; readonly task: string; readonly error?: string }[];
   /** Voters that gossip holds dead. One that announced a restart, or was not heard of yet, gets some time to appear. */
   readonly deadVoters?: readonly NodeId[];
-  /** A sentence for each pair of live voters that lastingly do not reach each other. */
-  readonly cutPaths?: readonly string[];
 }
 
 const sampleMs = 1_000;
@@ -109,7 +106,6 @@ export class HealthWatch {
           .filter(({ task }) => task !== ""),
       ],
       deadVoters: replicasOf(this.#options.formation(), "voter").filter((id) => this.#isLost(id, view)),
-      cutPaths: describeCutPaths(formation(), view),
     };
   }
 

@@ -23,7 +23,7 @@ import type { DiskReport } from "./disk-space.ts";
 import type { Findings, SlowDisk } from "./health-watch.ts";
 
 /**
- * `forming`: there are not yet enough nodes for the first formation; `degraded`: a loss has not been replaced, two voters do not reach each other, or this node needs an operator;
+ * `forming`: there are not yet enough nodes for the first formation; `degraded`: a loss has not been replaced, or this node needs an operator;
  * `no-quorum`: writes cannot commit.
  */
 export type ClusterCondition = "forming" | "healthy" | "degraded" | "no-quorum";
@@ -193,7 +193,6 @@ function degradedBy(input: ConditionInput): string | undefined {
     ([id, { state }]) => state === "failed" || findings?.deadVoters?.includes(id) === true,
   ).length;
   if (failed > 0) return `${failed} of ${voters.length} voters ${failed === 1 ? "is" : "are"} down and not replaced`;
-  if (findings?.cutPaths?.[0] !== undefined) return findings.cutPaths.join(". ");
   const seats = quorumSizeOf(strategy);
   // On the way to another declaration the seats are still being filled.
   if (voters.length < seats && formation.declared?.pending === undefined)

@@ -8,7 +8,7 @@ import {
   shortId,
 } from "@revoada/fabric";
 import { memoryNetwork, seededRandom, virtualClock } from "@revoada/fabric/memory";
-import { voterPaths } from "@revoada/fabric/unstable/paths";
+import { cutPairs, voterPaths } from "@revoada/fabric/unstable/paths";
 import { emptyTotals, Monitor, SimulatedNode } from "@revoada/simulation";
 import { cluster3mnw, meshAllPeers } from "@revoada/topology";
 import { describe, expect, test } from "vitest";
@@ -58,23 +58,28 @@ async function formed(size = 3, strategy = prescribedHomelab()) {
     }
     return [...seen];
   };
-  const alarms = () =>
-    nodes.flatMap((node) => (node.isUp() ? (node.cluster().running().healthWatch.findings().cutPaths ?? []) : []));
+  const alarms = () => nodes.flatMap((node) => (node.isUp() ? alarmsOf(node) : []));
   return { clock, network, nodes, cut, leader, term, during, alarms };
 }
 
-function pathsSeenBy(node: SimulatedNode) {
+function nodesSeenBy(node: SimulatedNode) {
   const cluster = node.cluster();
   const list = [...cluster.gossip().view().members.values()].map(({ id, status, addresses, keys }) => ({
     ...{ id, name: shortId(id), addresses, facts: keys },
     isAlive: status === "alive" || status === "suspect",
   }));
-  return voterPaths({ formation: () => cluster.formation(), list: () => list });
+  return { formation: () => cluster.formation(), list: () => list };
+}
+
+const pathsSeenBy = (node: SimulatedNode) => voterPaths(nodesSeenBy(node));
+
+function alarmsOf(node: SimulatedNode): readonly string[] {
+  return cutPairs(nodesSeenBy(node)).map(({ nodes: [one, other], cause }) => `${one.name} and ${other.name}: ${cause}`);
 }
 
 function alarmOf(one: SimulatedNode, other: SimulatedNode, cause: string): string {
   const names = [one.id, other.id].map(shortId).toSorted().join(" and ");
-  return `the voters ${names} do not reach each other: ${cause}`;
+  return `${names}: ${cause}`;
 }
 
 describe("the paths between voters", { timeout: 60_000 }, () => {
@@ -86,7 +91,7 @@ describe("the paths between voters", { timeout: 60_000 }, () => {
     expect(nodes[0].status().lastIndex).toBe(lastIndex);
   });
 
-  test("fail between two followers that are cut, and degrade every node until they heal", async () => {
+  test("fail between two followers that are cut, in the view of every node, until they heal", async () => {
     const { clock, network, nodes, cut, term } = await formed();
     const [, one, other] = nodes;
     const termBefore = term();
@@ -94,13 +99,13 @@ describe("the paths between voters", { timeout: 60_000 }, () => {
     await clock.advanceAsync(20_000);
     const reason = alarmOf(one, other, "packets to the peer port are lost; check firewalls and routes");
     for (const node of nodes) {
-      expect(node.cluster().health()).toMatchObject({ condition: "degraded", reason });
+      expect(alarmsOf(node)).toEqual([reason]);
       const failing = pathsSeenBy(node).filter(({ result }) => result !== "works");
       expect(failing.map(({ from }) => from).toSorted()).toEqual([one.id, other.id].toSorted());
     }
     network.heal();
     await clock.advanceAsync(7_000);
-    for (const node of nodes) expect(node.cluster().health().condition).toBe("healthy");
+    for (const node of nodes) expect(pathsSeenBy(node).filter(({ result }) => result !== "works")).toEqual([]);
     expect(term()).toBe(termBefore);
   });
 

@@ -217,8 +217,7 @@ export class CutMachines implements AsyncDisposable {
   async #untilSound(): Promise<void> {
     const [first = ""] = this.names;
     const volume = async () => JSON.parse(await this.revoada(first, "volume", "ls", "--json")).volumes[0] as VolumeLine;
-    for (const name of this.names)
-      await expect.poll(() => this.node(name).ask((node) => node.health())).toMatchObject({ condition: "healthy" });
+    for (const name of this.names) await expect.poll(() => this.revoada(name, "health")).toMatch(/condition +healthy/);
     await expect.poll(volume).toMatchObject({ copies: [{ ageMs: expect.toSatisfy((ageMs) => ageMs < 6_000) }] });
   }
 

@@ -27,6 +27,7 @@ describe.skipIf(!(await canCutMachines()))("a machine that is cut from the leade
     const pair = [leader, home].toSorted().join(" and ");
     for (const name of [leader, "d"])
       await expect.poll(() => machines.revoada(name, "health")).toContain(`${pair} do not reach each other: packets`);
+    expect(await machines.revoada(third, "health")).toContain("needs attention");
     expect(await machines.leader()).toBe(third);
     expect(await machines.revoada(leader, "what-if", third)).toContain(`${pair} do not reach each other`);
     await machines.untilSteady(0, 2_000);

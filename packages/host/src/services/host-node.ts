@@ -23,6 +23,7 @@ import type { HostedNode, NodeService } from "./released/types.ts";
 import { removalService } from "./removal/service.ts";
 import { snapshotService } from "./snapshots/service.ts";
 import { withWayBack } from "./snapshots/way-back.ts";
+import { voterPathsService } from "./voter-paths.ts";
 
 /** What a node is made of, and how it comes to its cluster. */
 export interface NodeOptions extends CoreOptions {
@@ -73,6 +74,7 @@ export async function hostNode(options: NodeOptions, parts: HostParts): Promise<
         addressService(),
         snapshotService(options.snapshots),
         removalService(),
+        voterPathsService(),
         diskService(),
         failingTasksService(),
         failingFacesService(),

@@ -12,9 +12,7 @@ export function quorumRemedy({ cluster, nodes }: CoreContext): string | undefine
   const { quorum } = cluster.replica().consensus.status();
   // A node without a replica has only gossip to go by.
   if (cluster.replica().holdsReplica() ? quorum : needed <= 0) return undefined;
-  const [cut] = cutPairs(nodes);
-  if (cut !== undefined)
-    return `The voters ${cut.nodes.map(({ name }) => name).join(" and ")} do not reach each other: ${cut.cause}.`;
+  if (cutPairs(nodes).length > 0) return "Repair the paths between the voters. To see them, run: revoada network check";
   const names = nodes.list().flatMap(({ id, name }) => (missing.includes(id) ? name : []));
   return needed <= 0
     ? "A majority of the voters is alive and has no leader yet. If that lasts, run revoada health on each voter."
