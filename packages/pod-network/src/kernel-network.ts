@@ -145,6 +145,11 @@ export class KernelNetwork implements AsyncDisposable {
     return this.#droppingTable;
   }
 
+  /** The host ports that pods do not get, because Docker publishes them. */
+  get portsOfDocker(): readonly number[] {
+    return this.#docker.yielded;
+  }
+
   /** What encrypts pod traffic; undefined while there is no WireGuard link. */
   get encryption(): "kernel" | "wireguard-go" | undefined {
     return this.#wireGuard?.implementation;

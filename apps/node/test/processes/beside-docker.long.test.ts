@@ -115,7 +115,8 @@ describe.skipIf(obstacle !== undefined)("a cluster beside Docker", () => {
     await expectRightApps();
     expect(await onAll(forwardPolicy)).toEqual(["DROP", "DROP", "DROP"]);
     for (const name of names) expect(await cluster.revoada(name, "status")).not.toContain("firewall");
-    expect(cluster.node("a").log()).toContain("a pod does not get its host port");
+    expect((await cluster.node("a").run("health", 1)).out).toContain(`change either port (${ports.contestedHostPort})`);
+    await eventually(() => cluster.node("a").run("network check"));
   });
 
   test("doctor accepts a new node although Docker has port 53 and drops forwarded packets", async () => {

@@ -169,6 +169,13 @@ export class NodeNetwork implements AsyncDisposable {
     };
   }
 
+  /** Visitors of such a port would get another app. */
+  portProblem(): string | undefined {
+    const ports = this.#kernel?.portsOfDocker ?? [];
+    if (ports.length === 0) return undefined;
+    return `Docker publishes a pod's hostPort on this machine, and gets its visitors: change either port (${ports.join(", ")})`;
+  }
+
   /** Rejects while the pod cannot get an address. */
   async assertReady({ hostNetwork }: RunPod): Promise<void> {
     const { clock, signal } = this.#options;

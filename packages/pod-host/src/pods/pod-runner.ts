@@ -111,6 +111,7 @@ export class PodRunner implements AsyncDisposable {
     const own = [
       this.#isStartOverdue ? this.#runtimes.stuck() : undefined,
       this.#fileSystems.problem(this.#optionalDirectories()),
+      this.#network?.portProblem(),
     ];
     return [
       ...pathProblems(pathFacts(nodes), node.name),

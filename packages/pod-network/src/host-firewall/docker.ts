@@ -38,6 +38,11 @@ export class DockerRules {
     this.#logger = logger;
   }
 
+  /** The host ports of pods that Docker has kept. */
+  get yielded(): readonly number[] {
+    return [...this.#yielded];
+  }
+
   /** Adds, repairs or removes this package's rules in the chain `DOCKER-USER`. Never rejects, because Services must be updated without them too. */
   async sync(): Promise<void> {
     try {
