@@ -60,12 +60,28 @@ async function copyVerifyAndMove(guest: Guest): Promise<void> {
   assert.match(await revoada("volume verify photos"), /sound, and equal to the primary/);
 }
 
+/** Stalls the only voter until the kernel has frozen the pod, and then kills it. systemd starts it again. */
+async function pauseAndResume(guest: Guest): Promise<void> {
+  const pid = await guest.ask("pgrep --exact --full '.*sleep 100000'");
+  const group = await guest.ask(`sed 's|^0::|/sys/fs/cgroup|' /proc/${pid}/cgroup`);
+  const isFrozen = async (): Promise<boolean> => /^frozen 1$/m.test(await guest.ask(`cat ${group}/cgroup.events`));
+  const revoada = `REVOADA_DATA_DIR=${home}/a revoada`;
+  await eventually(() => guest.ask(`${revoada} get pod album-0 -o yaml | grep revoada.dev/pause-limit`));
+  await guest.run("systemctl kill --kill-whom main --signal STOP node-a");
+  await eventually(async () => assert.ok(await isFrozen()));
+  await guest.run("systemctl kill --kill-whom main --signal KILL node-a");
+  await eventually(async () => assert.ok(!(await isFrozen())), 600_000);
+  await eventually(() => guest.ask(`${revoada} exec album-0 -- cksum /mnt/first`));
+  assert.equal(await guest.ask("pgrep --exact --full '.*sleep 100000'"), pid);
+}
+
 /** Leaves the machine as it was, so that the getting-started page can go on. */
 export async function standby(guest: Guest): Promise<void> {
   await guest.run("uname -r; btrfs --version | sed -n 1p");
   try {
     await startNodes(guest);
     await copyVerifyAndMove(guest);
+    await pauseAndResume(guest);
   } catch (error) {
     await guest.run("journalctl --unit 'node-*' --lines 80 --output cat");
     throw error;

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { readIfPresent } from "../../src/watchdog/cgroup.ts";
+import { readIfPresent, unifiedGroupOf } from "../../src/watchdog/cgroup.ts";
 import { askWitness } from "@revoada/fabric/runtime";
 import { podRuntimeContract } from "@revoada/fabric/contract/pod-runtime";
 import { buildImage, CriClient, testImage } from "@revoada/runtime-cri/unstable/testing";
@@ -45,6 +45,25 @@ function volumeOn({ machine }: Fixture) {
     symlinkSync(base, source);
   };
   return { mount: { source, within, path: "/data", readOnly: false, isOfHost: false }, swap };
+}
+
+/** Starts a singleton whose two processes write whenever they run, and ends the session while the node is gone. Resolves once they are frozen. */
+async function startPaused(fixture: Fixture, limitMs: number) {
+  const { runtime, time, machine } = fixture;
+  const source = mkdtempSync(join(machine.directory, "beats-"));
+  const written = () => readIfPresent(join(source, "beats")).length;
+  const script = "beat() { while :; do echo >>/data/beats; sleep 0.01; done; }; beat & trap 'echo >>/data/beats' TERM; beat";
+  await runtime.extendSession(inSeconds(120));
+  const mounts = [{ source, path: "/data", readOnly: false, isOfHost: false }];
+  const { containerId = "", pid = 0 } = await fixture.start(script, { exclusive: true, mounts });
+  await runtime.allowPause?.(pod.id, limitMs);
+  await time.until(() => written() > 0);
+  const group = unifiedGroupOf(containerId, pid);
+  await runtime.extendSession(inSeconds(5.2));
+  await runtime[Symbol.asyncDispose]();
+  const isFrozen = () => readIfPresent(`${group}/cgroup.events`).includes("frozen 1");
+  await time.until(isFrozen);
+  return { pid, group, isFrozen, written, before: written() };
 }
 
 const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
@@ -307,6 +326,40 @@ const ownCases: Record<string, (fixture: Fixture) => Promise<void>> = {
       const { pod: ended, cause } = (await exit)!;
       assert.deepEqual([ended, cause], [id, "session-ended"]);
     }
+  },
+
+  async "a paused container outlasts its watchdog and a thaw, and runs on only when it is resumed"(fixture) {
+    const { pid, group, isFrozen, written } = await startPaused(fixture, 3_600_000);
+    for (const watchdog of fixture.pids("watchdog/main")) process.kill(watchdog, "SIGKILL");
+    const runtime = await fixture.reopen();
+    writeFileSync(`${group}/cgroup.freeze`, "0");
+    await fixture.time.until(isFrozen);
+    const before = written();
+    await assert.rejects(async () => runtime.resume?.(pod.id), { code: "RUNTIME_SESSION_ENDED" });
+    await runtime.extendSession(inSeconds(120));
+    await setTimeout(500);
+    const run = async () => (await runtime.pods())[0]?.runs[0];
+    assert.deepEqual([written(), (await run())?.isPaused], [before, true]);
+    await runtime.resume?.(pod.id);
+    await fixture.time.until(() => written() > before);
+    assert.deepEqual([(await run())?.pid, (await run())?.isPaused], [pid, undefined]);
+  },
+
+  async "a paused container is stopped at once, without running again"(fixture) {
+    const { written, before } = await startPaused(fixture, 3_600_000);
+    const runtime = await fixture.reopen();
+    await runtime.extendSession(inSeconds(120));
+    const exit = fixture.nextExit();
+    await runtime.stop(pod.id, "main", { graceMs: 3_600_000 });
+    assert.deepEqual([(await exit)?.cause, written()], ["session-ended", before]);
+  },
+
+  async "a paused container is killed at its limit while the node is gone, without running again"(fixture) {
+    const { written, before } = await startPaused(fixture, 1_000);
+    await fixture.time.until(() => fixture.processes("/data/beats") === 0);
+    assert.equal(written(), before);
+    const run = (await (await fixture.reopen()).pods())[0]?.runs[0];
+    assert.equal((run?.state === "exited" ? run : await fixture.nextExit())?.cause, "session-ended");
   },
 
   async "the watchdog confirms that containers run while the node is gone, and no longer than they do"(fixture) {
