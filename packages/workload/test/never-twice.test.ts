@@ -1,5 +1,6 @@
 import { seededRandom } from "@revoada/fabric/memory";
-import { type Event, fencingTokenVariable, type Pod, type StatefulSet } from "@revoada/workload/objects";
+import { claimRange } from "@revoada/workload/conventions";
+import { afterDeletion, type Event, fencingTokenVariable, type Pod, type StatefulSet } from "@revoada/workload/objects";
 import { describe, expect, test, vi } from "vitest";
 import type { VirtualRun } from "./support/virtual-runtime.ts";
 import { VirtualMachines } from "./support/virtual-machines.ts";
@@ -20,10 +21,10 @@ const database: StatefulSet = {
 };
 
 /** Starts the database and resolves with its first run. */
-async function start(cluster: VirtualMachines): Promise<VirtualRun> {
+async function start(cluster: VirtualMachines, set: StatefulSet = database): Promise<VirtualRun> {
   await cluster.takeDuty();
   await cluster.clock.advanceAsync(2_000);
-  await cluster.apply(database);
+  await cluster.apply(set);
   await cluster.until(async () => cluster.running("db-0").length === 1);
   return cluster.running("db-0")[0] as VirtualRun;
 }
@@ -210,4 +211,51 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])("nothing runs twice whatever happens to its 
     expect(cluster.overlaps()).toEqual([]);
   }
   await cluster.until(async () => cluster.running("db-0").length === 1, { withinMs: 180_000 });
+});
+
+describe("a paused program", () => {
+  const containers = [{ name: "main", command: ["db"], lifecycle: { preStop: { sleep: { seconds: 5 } } } }];
+  const template = { ...database.spec.template, spec: { containers } };
+
+  /** Cuts its machine off until just before the session ends. */
+  async function pause(cluster: VirtualMachines) {
+    const run = await start(cluster, { ...database, spec: { ...database.spec, template } });
+    const machine = cluster.machine(run.node);
+    const status = async () => (await machine.runtime.pods())[0]?.runs[0];
+    machine.runtime.isPausing = true;
+    await cluster.clock.advanceAsync(2_000);
+    machine.cutOff();
+    await cluster.until(async () => (await status())?.isPaused === true);
+    return { run, machine };
+  }
+
+  test("that is deleted meanwhile is resumed, and gets its grace period", async () => {
+    await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
+    const { run, machine } = await pause(cluster);
+    await cluster.change<Pod>(podRef, (pod) => afterDeletion(pod, cluster.clock.wallMs()));
+    machine.heal();
+    await cluster.clock.advanceAsync(25_000);
+    expect(run.toMs).toBeUndefined();
+    await replacement(cluster, run);
+    expect(cluster.overlaps()).toEqual([]);
+  });
+
+  test("is killed at a shutdown, which waits for none of its hooks", async () => {
+    await using cluster = new VirtualMachines(nodes, { ignoresTerm: () => true });
+    const { run, machine } = await pause(cluster);
+    void machine.shutDown();
+    await cluster.clock.advanceAsync(10);
+    expect(run.toMs).toBeDefined();
+  });
+
+  test("is killed if its claim was written anew, as after a restore", async () => {
+    await using cluster = new VirtualMachines(nodes);
+    const { run, machine } = await pause(cluster);
+    for (const { key, value } of (await cluster.keys.range(claimRange)).entries)
+      await cluster.keys.txn({ compare: [], then: [{ type: "put", key, value }], else: [] });
+    machine.heal();
+    await replacement(cluster, run);
+    expect((await cluster.list<Event>("Event")).map(({ reason }) => reason)).toContain("NotResumed");
+    expect(cluster.overlaps()).toEqual([]);
+  });
 });

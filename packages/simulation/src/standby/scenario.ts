@@ -13,6 +13,8 @@ const failoverMs = 30_000;
 const replacementMs = 180_000;
 /** After a power cut of all machines, the primary has this long to return. */
 const primaryWaitMs = 180_000;
+/** Longer than controllers wait for a crashed daemon. */
+const daemonWaitMs = 45_000;
 const resumeMs = 10_000;
 /** For two checks of the leader, and a copy. */
 const settleMs = 30_000;
@@ -156,6 +158,10 @@ export class Scenario {
     const world = this.#world;
     const primary = this.#writer;
     world.note("world", `loses the primary for good${isCut ? ", by a cut from the leader" : ""}`);
+    if (!isCut && world.random.chance(0.3)) {
+      primary?.killDaemon();
+      await world.pass(daemonWaitMs);
+    }
     if (isCut && primary !== undefined) await this.#cutFromLeader(primary);
     else primary?.powerOff();
     if (this.#operator.maxLossMs === 0) {

@@ -37,6 +37,8 @@ export class VirtualRuntime implements PodRuntime {
   readonly manifest = { name: "process", images: false, memoryLimits: true, containment: true, sessions: true };
   /** While set, every start fails with this message. */
   fault: string | undefined;
+  /** Pauses all singletons instead of stopping them, without a limit. */
+  isPausing = false;
   readonly storage: RuntimeStorage | undefined;
   readonly #images: VirtualImages | undefined;
   readonly #node: string;
@@ -45,6 +47,7 @@ export class VirtualRuntime implements PodRuntime {
   readonly #onRun: (run: VirtualRun) => void;
   readonly #pods = new Map<string, { readonly pod: RunPod; readonly runs: Map<string, HeldRun> }>();
   readonly #listeners = new Set<(status: RunStatus | undefined) => void>();
+  #onNotice: ((status: RunStatus) => void) | undefined;
   readonly #patience = new Map<string, number>();
   #stopAtMs = 0;
   #graceMs = 0;
@@ -111,6 +114,7 @@ export class VirtualRuntime implements PodRuntime {
   stop(id: string, program: string, { graceMs }: { readonly graceMs: number }): Promise<void> {
     const run = this.#pods.get(id)?.runs.get(program);
     if (run?.status.state !== "running") return Promise.resolve();
+    if (run.status.isPaused === true) return Promise.resolve(this.#end(run, 137));
     const delayMs = this.#ignoresTerm() ? graceMs : Math.min(graceMs, 20);
     return new Promise((resolve) => {
       run.waiting.push(resolve);
@@ -131,7 +135,8 @@ export class VirtualRuntime implements PodRuntime {
     }));
   }
 
-  onExit(listener: (status: RunStatus | undefined) => void): () => void {
+  onExit(listener: (status: RunStatus | undefined) => void, onNotice?: (status: RunStatus) => void): () => void {
+    this.#onNotice = onNotice;
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -147,6 +152,15 @@ export class VirtualRuntime implements PodRuntime {
     this.#enforce();
   }
 
+  async resume(pod: string): Promise<void> {
+    for (const run of this.#pods.get(pod)?.runs.values() ?? []) this.#setPaused(run, false);
+  }
+
+  #setPaused(run: HeldRun, isPaused: boolean): void {
+    run.status = { ...run.status, isPaused };
+    this.#onNotice?.(run.status);
+  }
+
   get isRunning(): boolean {
     return [...this.#pods.values()].some(({ runs }) => runs.values().some(({ status }) => status.state === "running"));
   }
@@ -159,6 +173,10 @@ export class VirtualRuntime implements PodRuntime {
       if (leftMs > 0) nextMs = Math.min(nextMs, leftMs);
       for (const [program, run] of leftMs > 0 ? [] : runs) {
         if (!run.spec.exclusive || run.status.state !== "running") continue;
+        if (this.isPausing) {
+          this.#setPaused(run, true);
+          continue;
+        }
         run.status = { ...run.status, cause: "session-ended" };
         void this.stop(pod.id, program, { graceMs: this.#graceMs });
       }
@@ -196,5 +214,6 @@ export class VirtualRuntime implements PodRuntime {
   statistics = async (): Promise<readonly []> => [];
   async [Symbol.asyncDispose](): Promise<void> {
     this.#listeners.clear();
+    this.#onNotice = undefined;
   }
 }

@@ -136,7 +136,10 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     const pod = object as Pod;
     const { creationTimestamp, deletionTimestamp } = pod.metadata;
     if (standing === "restarting" && (!isSingletonPod(pod) || view.sessions.has(node))) continue;
-    if (standing === "restarting" && !isPodFinished(pod) && awaitsDaemon(view, pod)) continue;
+    if (standing === "restarting" && !isPodFinished(pod) && awaitsDaemon(view, pod)) {
+      notReady(pod, "WaitingForSessionEnd", `paused while the daemon of node ${node} may return`, plan);
+      continue;
+    }
     const waitUntilMs =
       isUnknown || isPinnedReplacement(pod) ? (timeOf(creationTimestamp) ?? 0) + unknownNodeWaitMs : 0;
     if (!plan.hasWaited(waitUntilMs, unknownNodeWaitMs)) continue;
