@@ -255,6 +255,7 @@ describe("a paused program", () => {
       await cluster.keys.txn({ compare: [], then: [{ type: "put", key, value }], else: [] });
     machine.heal();
     await replacement(cluster, run);
+    await cluster.clock.advanceAsync(5_000);
     expect((await cluster.list<Event>("Event")).map(({ reason }) => reason)).toContain("NotResumed");
     expect(cluster.overlaps()).toEqual([]);
   });

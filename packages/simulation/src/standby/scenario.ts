@@ -161,6 +161,9 @@ export class Scenario {
     if (!isCut && world.random.chance(0.3)) {
       primary?.killDaemon();
       await world.pass(daemonWaitMs);
+      // It finds a paused writer that was replaced.
+      primary?.startDaemon();
+      await world.pass(resumeMs);
     }
     if (isCut && primary !== undefined) await this.#cutFromLeader(primary);
     else primary?.powerOff();

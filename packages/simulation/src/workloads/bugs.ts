@@ -229,7 +229,7 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
   earlyThaw,
   {
     title: "a paused singleton stays paused",
-    breaks: ["runs-again", ...stuck],
+    breaks: ["resumes"],
     patches: [
       {
         file: "workload/src/agent/pods/pod-pause.ts",

@@ -113,6 +113,10 @@ export class Monitor {
     return running.map(({ pod }) => pod).toSorted();
   }
 
+  pausedPods(): readonly string[] {
+    return [...this.#paused.values()].map(({ facts }) => facts.pod);
+  }
+
   /** Checks for duplicate singletons. */
   check(): void {
     const seen = new Map<string, ProgramFacts>();

@@ -6,6 +6,7 @@ import { seededRandom } from "@revoada/fabric/memory";
 import { type Outcome, violationOf } from "../outcome.ts";
 import { injectFaults } from "./chaos.ts";
 import { injectLastingFault } from "./lasting-faults.ts";
+import { injectPauses, pauseLimitMs } from "./pauses.ts";
 import { injectShortFaults } from "./short-faults.ts";
 import { noWorkloadTotals, type WorkloadTotals } from "./totals.ts";
 import { WorkloadWorld } from "./world.ts";
@@ -26,14 +27,14 @@ export async function runWorkloadSeed(options: WorkloadRunOptions): Promise<Work
   const totals = noWorkloadTotals();
   const directory = mkdtempSync(join(tmpdir(), "revoada-workloads-"));
   const random = seededRandom(seed);
+  const isPausing = seed % 4 === 1;
   const world = new WorkloadWorld({
     random,
     totals,
     directory,
     startsAlone: random.chance(0.2),
     hasPressure: seed % 5 === 4,
-    // Short enough for some faults to outlast it.
-    pauseLimitMs: seed % 4 === 1 ? 15_000 : undefined,
+    pauseLimitMs: isPausing ? pauseLimitMs : undefined,
     ...(logger === undefined ? {} : { logger }),
   });
   const result = (): WorkloadRunResult => ({
@@ -46,6 +47,7 @@ export async function runWorkloadSeed(options: WorkloadRunOptions): Promise<Work
     await world.found();
     await injectFaults(world, chaosMs);
     await world.heal();
+    if (isPausing) await injectPauses(world);
     await injectShortFaults(world);
     await injectLastingFault(world, seed);
     return result();
