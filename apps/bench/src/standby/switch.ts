@@ -10,12 +10,11 @@ import { postgres, query } from "./engines.ts";
 import { postgresProgram, standbyClass, statefulSet } from "./objects.ts";
 
 /** The first ends before the pause begins, and the next two before and with the session. */
-export const outagesMs: readonly number[] = [5, 8, 10, 15, 20, 30, 45, 60, 90, 120].map((seconds) => seconds * 1000);
+const outagesMs: readonly number[] = [5, 8, 10, 15, 20, 30, 45, 60, 90, 120].map((seconds) => seconds * 1000);
 
 /** The settings of {@link runSwitchOutages}. */
 export interface SwitchOptions {
   readonly directory: string;
-  readonly outagesMs: readonly number[];
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
 }
@@ -47,7 +46,7 @@ export async function runSwitchOutages(options: SwitchOptions): Promise<SwitchCa
   const first = await nextCommit(0);
   const identity = await identityOf(cluster.named(first.node));
   const answersMs: number[] = [];
-  for (const outageMs of options.outagesMs) {
+  for (const outageMs of outagesMs) {
     await cluster.untilCopied();
     await cluster.hub.run("ip", "link", "set", "hub", "down");
     await sleep(outageMs, undefined, { signal });

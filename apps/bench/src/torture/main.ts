@@ -8,7 +8,7 @@ import { say } from "../host.ts";
 import { runRewrites } from "../pools/rewrites.ts";
 import { upgradePools } from "../pools/upgrade.ts";
 import { runCampaign } from "../standby/campaign.ts";
-import { outagesMs, runSwitchOutages } from "../standby/switch.ts";
+import { runSwitchOutages } from "../standby/switch.ts";
 import { killPrimaries } from "../volumes/patroni.ts";
 import { testPredictions } from "../what-if/campaign.ts";
 import { burst } from "./burst.ts";
@@ -209,7 +209,13 @@ async function switchOutages(flags: Flags, signal: AbortSignal): Promise<boolean
   say(`the logs will be kept in ${logs}`);
   const { answersMs, rows } = await inScratch(
     "switch",
-    (directory) => runSwitchOutages({ directory, outagesMs, signal, say }).finally(() => copyLogs(directory, logs)),
+    async (directory) => {
+      try {
+        return await runSwitchOutages({ directory, signal, say });
+      } finally {
+        await copyLogs(directory, logs);
+      }
+    },
     () => flags.keep,
   );
   say(`from the switch to the next commit: ${spread(answersMs)}`);

@@ -68,7 +68,9 @@ describe.skipIf(obstacle !== undefined)("a container on a standby volume", () =>
 
   async function untilCopied(): Promise<void> {
     await until("a fresh copy", async () => {
-      const { volumes } = JSON.parse(await cluster.revoada(home, "volume", "ls", "--json")) as { volumes: VolumeLine[] };
+      const { volumes } = JSON.parse(await cluster.revoada(home, "volume", "ls", "--json")) as {
+        volumes: VolumeLine[];
+      };
       return volumes[0]?.copies?.some(({ ageMs = Infinity }) => ageMs < 5_000) === true;
     });
   }

@@ -52,7 +52,8 @@ async function startPaused(fixture: Fixture, limitMs: number) {
   const { runtime, time, machine } = fixture;
   const source = mkdtempSync(join(machine.directory, "beats-"));
   const written = () => readIfPresent(join(source, "beats")).length;
-  const script = "beat() { while :; do echo >>/data/beats; sleep 0.01; done; }; beat & trap 'echo >>/data/beats' TERM; beat";
+  const script =
+    "beat() { while :; do echo >>/data/beats; sleep 0.01; done; }; beat & trap 'echo >>/data/beats' TERM; beat";
   await runtime.extendSession(inSeconds(120));
   const mounts = [{ source, path: "/data", readOnly: false, isOfHost: false }];
   const { containerId = "", pid = 0 } = await fixture.start(script, { exclusive: true, mounts });

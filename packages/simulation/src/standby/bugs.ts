@@ -82,6 +82,18 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
   ),
   earlyThaw,
   {
+    title: "a paused singleton is thawed by a new session alone",
+    breaks: ["never-twice"],
+    patches: [
+      {
+        file: "workload/src/supervisor/run-keeper.ts",
+        text: "    this.#session.extend(untilNs, graceMs);\n",
+        replacement:
+          "    this.#session.extend(untilNs, graceMs);\n    if (this.isSessionOpen()) for (const pod of this.#paused.keys()) this.resume(pod);\n",
+      },
+    ],
+  },
+  {
     title: "controllers do not wait for the daemon of a paused pod",
     breaks: ["resumes"],
     patches: [

@@ -5,14 +5,14 @@ const stuck = ["runs-or-reported"];
 
 /** Also planted in the simulator of standby volumes. */
 export const earlyThaw: Omit<PlantedBug, "number"> = {
-  title: "a paused singleton is thawed by a new session alone",
+  title: "a paused singleton is thawed after a few seconds, as by a backup",
   breaks: twice,
   patches: [
     {
       file: "workload/src/supervisor/run-keeper.ts",
-      text: "    this.#session.extend(untilNs, graceMs);\n",
+      text: "    this.#paused.set(pod, cancel);",
       replacement:
-        "    this.#session.extend(untilNs, graceMs);\n    if (this.isSessionOpen()) for (const pod of this.#paused.keys()) this.resume(pod);\n",
+        "this.#paused.set(pod, cancel); this.#time.schedule(5_000, () => this.#runsOf(pod).forEach((run) => run.resume?.()));",
     },
   ],
 };
