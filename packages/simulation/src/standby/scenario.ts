@@ -13,8 +13,8 @@ const failoverMs = 30_000;
 const replacementMs = 180_000;
 /** After a power cut of all machines, the primary has this long to return. */
 const primaryWaitMs = 180_000;
-/** Longer than controllers wait for a crashed daemon. */
-const daemonWaitMs = 45_000;
+/** Controllers wait this much longer for a crashed daemon than for a dead machine. */
+const daemonWaitMs = 20_000;
 const resumeMs = 10_000;
 /** For two checks of the leader, and a copy. */
 const settleMs = 30_000;
@@ -158,15 +158,11 @@ export class Scenario {
     const world = this.#world;
     const primary = this.#writer;
     world.note("world", `loses the primary for good${isCut ? ", by a cut from the leader" : ""}`);
-    if (!isCut && world.random.chance(0.3)) {
-      primary?.killDaemon();
-      await world.pass(daemonWaitMs);
-      // It finds a paused writer that was replaced.
-      primary?.startDaemon();
-      await world.pass(resumeMs);
-    }
+    const isDaemonOnly = !isCut && world.random.chance(0.3);
     if (isCut && primary !== undefined) await this.#cutFromLeader(primary);
+    else if (isDaemonOnly) primary?.killDaemon();
     else primary?.powerOff();
+    if (isDaemonOnly) await world.pass(daemonWaitMs);
     if (this.#operator.maxLossMs === 0) {
       await world.pass(failoverMs);
       this.storage.history.isExcused = true;
@@ -180,6 +176,8 @@ export class Scenario {
     );
     await world.pass(1_000);
     if (isCut) primary?.powerOff();
+    // It finds a paused writer that was replaced.
+    if (isDaemonOnly) primary?.startDaemon();
     await this.#requireCopies(settleMs);
   }
 
