@@ -42,8 +42,16 @@ export const leftToFullRun: readonly string[] = [
   ...inPackage("runtime-cri", "containerd"),
   ...inPackage("workload", "damaged-objects", "large-plans", "pod-summaries", "scheduler-state"),
   ...daemons("compose-commands", "content", "home", "https", "https-settings", "ingress", "kubelet-port"),
-  ...daemons("all-cuts"),
-  ...daemons("network-policies", "node-problems", "nomad-docker", "prometheus", "shutdown", "wireguard", "workloads"),
+  ...daemons(
+    "all-cuts",
+    "network-policies",
+    "node-problems",
+    "nomad-docker",
+    "prometheus",
+    "shutdown",
+    "wireguard",
+    "workloads",
+  ),
   ...daemons("beside-docker"),
   // Further cases of volumes and backups.
   "apps/node/test/ways-back.long.test.ts",

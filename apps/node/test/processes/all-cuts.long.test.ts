@@ -78,3 +78,37 @@ describe.skipIf(!(await canCutMachines()))("a visitor of three machines", () => 
     expect(await machines.checkRecords(), "lost write").toBe(0);
   });
 });
+
+describe.skipIf(!(await canCutMachines()))("three voters and a worker without a replica", () => {
+  const voters = ["a", "b", "c"];
+
+  sharesCluster({
+    start: () => (machines = new CutMachines([...voters, "d"], "d")).start(),
+    logs: () => machines.logs(),
+    stop: () => machines[Symbol.asyncDispose](),
+  });
+
+  test("leave the app on the worker while that is cut from a leader that cannot hand over", async () => {
+    await machines.placeApp("d");
+    const before = await machines.pod();
+    const leader = await machines.leader();
+    const [one = "", other = ""] = voters.filter((name) => name !== leader);
+    await machines.cut([...bothWays(leader, "d"), ...bothWays(one, other)]);
+    report("leader-worker", { steadyAfterMs: Math.round(await machines.untilSteady(watchMs)) });
+    expect(await machines.leader()).toBe(leader);
+    expect(await machines.checkRecords(), "lost write").toBe(0);
+    expect((await machines.pod()).metadata.uid).toBe(before.metadata.uid);
+    expect(machines.logs()["d"]).not.toMatch(/session has expired|paus/);
+  });
+
+  test("name the MTU if only large packets are lost between two voters", async () => {
+    await machines.cut([]);
+    const leader = await machines.leader();
+    await expect.poll(() => machines.revoada(leader, "health")).not.toContain("reach each other");
+    const [one = "", other = ""] = voters.filter((name) => name !== leader);
+    await machines.cut(bothWays(one, other), 1_400);
+    const startMs = performance.now();
+    await expect.poll(() => machines.revoada(leader, "health")).toMatch(/do not reach each other: .*check the MTU/);
+    report("MTU", { namedAfterMs: Math.round(performance.now() - startMs) });
+  });
+});

@@ -94,12 +94,15 @@ const objects = [
 export class CutMachines implements AsyncDisposable {
   readonly names: readonly string[];
   readonly visitor: Visitor;
+  readonly #worker: string | undefined;
   readonly #directory = mkdtempSync(join(tmpdir(), "revoada-cuts-"));
   readonly #desk = new Machine(join(this.#directory, "desk"));
   readonly #machines: Readonly<Record<string, Machine>>;
 
-  constructor(names: readonly string[]) {
+  /** `worker` joins with a worker token, and so has no replica. */
+  constructor(names: readonly string[], worker?: string) {
     this.names = names;
+    this.#worker = worker;
     this.#machines = Object.fromEntries(names.map((name) => [name, new Machine(join(this.#directory, name))]));
     const run = (...command: readonly string[]): Promise<string> => this.#desk.run(...command, "--max-time", "1");
     this.visitor = new Visitor(run, `http://${floatingAddress}/cgi-bin/app`, "/dev/null");
@@ -121,7 +124,11 @@ export class CutMachines implements AsyncDisposable {
     );
     await untilReady(...this.names.slice(0, 3).map((name) => this.node(name)));
     for (const name of others.slice(2))
-      await this.#up(name, "--join", await this.node(first).ask((node) => node.createToken({})));
+      await this.#up(
+        name,
+        "--join",
+        await this.node(first).ask((node) => node.createToken(name === this.#worker ? { role: "worker" } : {})),
+      );
     await untilReady(...this.names.map((name) => this.node(name)));
     await this.node(first).ask(async (node) => {
       await node.control.call("address.set", toPlain({ pool: [floatingAddress] }));
@@ -168,10 +175,12 @@ export class CutMachines implements AsyncDisposable {
     await this.#untilSound();
   }
 
-  /** Replaces the earlier cuts. Each drops all IP packets, also those of pods. */
-  async cut(cuts: readonly Cut[]): Promise<void> {
+  /** Replaces the earlier cuts. Each drops the IP packets above a size, also those of pods. */
+  async cut(cuts: readonly Cut[], aboveBytes = 0): Promise<void> {
     const apply = (name: string): Promise<string> => {
-      const drops = cuts.filter(([, to]) => to === name).map(([from]) => `ether saddr 02:00:00:00:00:0${from} drop;`);
+      const drops = cuts
+        .filter(([, to]) => to === name)
+        .map(([from]) => `ether saddr 02:00:00:00:00:0${from} meta length > ${aboveBytes} drop;`);
       const chain = `chain in { type filter hook prerouting priority -400; ${drops.join(" ")} };`;
       return this.#machine(name).run("nft", `add table inet cut; delete table inet cut; table inet cut { ${chain} }`);
     };

@@ -1,5 +1,5 @@
 import { type ClusterNode, type ClusterNodes, type MemberStatus, type NodeRecord, shortId } from "@revoada/fabric";
-import { ifGone, nodeProblemKeys } from "@revoada/workload/objects";
+import { ifGone, lostSessionOf, type Node, nodeProblemKeys, objectOf } from "@revoada/workload/objects";
 import type { Condition, Machine } from "../protocol.ts";
 import type { Cache } from "./faces/face-reader.ts";
 import { labelsOf } from "./fields.ts";
@@ -13,6 +13,13 @@ function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: 
     .join("; ");
   const state = record?.flags.join(", ") || (why === "" ? "healthy" : "degraded");
   return { state, tone: state === "healthy" ? "good" : "warning", why };
+}
+
+/** For a node that gossip holds alive. */
+function lostSession({ name, isAlive }: ClusterNode, cache: Cache): Condition | undefined {
+  const stored = isAlive ? cache.get({ kind: "Node", name }) : undefined;
+  const ready = lostSessionOf(stored && objectOf<Node>(stored));
+  return ready && { state: "lost", tone: "bad", why: ready.message ?? "" };
 }
 
 const removed: Condition = { state: "removed", tone: "bad", why: "Join another machine to take its vote." };
@@ -42,7 +49,9 @@ export function readMachines(nodes: ClusterNodes, cache: Cache): readonly Machin
       name,
       addresses,
       isAlive,
-      ...(former.includes(node) ? removed : conditionOf(node, record, members.get(id)?.status)),
+      ...(former.includes(node)
+        ? removed
+        : (lostSession(node, cache) ?? conditionOf(node, record, members.get(id)?.status))),
       zone: facts.get("zone") ?? "",
       role: record?.state === "failed" ? "evicted" : (record?.role ?? record?.state ?? "joining"),
       replica: record?.replica ?? "none",

@@ -46,6 +46,7 @@ const limitMs = 240_000;
 
 /** The name in an id such as `program/pod/default/app-1-0`. */
 export function subjectOf({ id }: { readonly id: string }): string {
+  if (id === "quorum/paths") return "quorum";
   return /\/(app-\d+|vault)[^/]*$/.exec(id)?.[1] ?? id;
 }
 
