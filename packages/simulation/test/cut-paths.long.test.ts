@@ -283,8 +283,8 @@ test(
     for (const set of cutSets) {
       const ordered = nodes.toSorted((one, other) => Number(other === leader()) - Number(one === leader()));
       const cuts = directions.filter((_, bit) => (set >> bit) % 2 === 1);
-      const cutPairs = new Set(cuts.map((pair) => pair.toSorted().join()));
-      if (cutPairs.size === 3) continue;
+      const pairs = new Set(cuts.map(([from, to]) => from + to));
+      if (pairs.size === 3) continue;
       for (const [from, to] of cuts) network.cut(ordered[from]!.id, ordered[to]!.id);
       await clock.advanceAsync(8_000);
       const settled = { leader: leader()?.index, term: term() };

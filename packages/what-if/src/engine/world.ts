@@ -32,7 +32,7 @@ export class World implements Disposable {
     this.index = baseline.index;
     this.lost = lost;
     const hasSession = (name: string): boolean =>
-      lostSessionOf(this.index.usable({ kind: "Node", name }) as Node | undefined) === undefined;
+      lostSessionOf(this.index.usable<Node>({ kind: "Node", name })) === undefined;
     this.nodes = snapshot.nodes.map(({ silence: _silence, ...node }) => ({
       ...node,
       isAlive: node.isAlive && !lost.has(node.name) && hasSession(node.name),
