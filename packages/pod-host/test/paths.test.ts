@@ -12,7 +12,11 @@ import { chooseTargets } from "../src/paths/core/targets.ts";
 const responderOf = (name: string) => `10.244.${name.codePointAt(0)}.254`;
 
 /** `failing` has paths such as `ab`, as `a` reports them. `aa` is its own forwarding. */
-function clusterOf(names: string, failing: string, { workers = "", route = "direct", earlier = "" } = {}) {
+function clusterOf(
+  names: string,
+  failing: string,
+  { workers = "", route = "direct", earlier = "", routers = "" } = {},
+) {
   const list = names.split("").map((name) => {
     const outcomes = names.split("").map((to): [string, PathOutcome] => {
       const lost = name === to ? "local" : (route as PathOutcome);
@@ -20,6 +24,7 @@ function clusterOf(names: string, failing: string, { workers = "", route = "dire
     });
     const value = encodePathReport({
       responder: { address: responderOf(name), mtu: 1450 },
+      isRouter: routers.includes(name),
       outcomes: new Map(outcomes),
     });
     const facts = new Map(earlier.includes(name) ? [] : [[podPathsKey, value]]);
@@ -125,6 +130,20 @@ describe("health", () => {
     ]);
   });
 
+  test("a fault among nodes without containers is only a warning", () => {
+    expect(problemsOf("ab", "aa ab ba", { routers: "a" })).toMatchObject([{ failsHealth: false }]);
+    expect(problemsOf("ab", "ab ba", { routers: "ab" })).toMatchObject([{ failsHealth: false }]);
+    expect(problemsOf("ab", "ab ba", { routers: "a" })).toMatchObject([{ failsHealth: true }]);
+  });
+
+  test("a node that has switched to WireGuard before the others fails health, and is not blamed", () => {
+    const cluster = ["abc", "ab ba bc cb", { route: "unrouted" }] as const;
+    expect(problemsOf(...cluster)).toMatchObject([
+      { message: expect.stringContaining("WireGuard"), failsHealth: true },
+    ]);
+    expect(clusterOf(...cluster).paths.blameOf("b")).toBeUndefined();
+  });
+
   test("workers fail the health of others only if one of those agrees", () => {
     expect(problemsOf("abc", "ba", { workers: "b" })).toEqual([]);
     expect(problemsOf("abc", "bc cb", { workers: "bc" })).toMatchObject([{ failsHealth: false }]);
@@ -164,7 +183,7 @@ describe("floating addresses", () => {
 
   test("one without Services leaves a node that does not forward, and stays at a cut", () => {
     const costsOf = (failing: string) => ["a", "b"].map((name) => pathCost(clusterOf("abc", failing).paths, name, []));
-    expect(costsOf("bb ab ba bc cb")).toEqual([0, 1]);
+    expect(costsOf("bb ab ba bc cb")).toEqual([0, expect.toSatisfy((cost: number) => cost > 0)]);
     expect(costsOf("bc cb")).toEqual([0, 0]);
   });
 
@@ -179,12 +198,27 @@ describe("floating addresses", () => {
     expect([0, 60_000, 120_000, 800_000].map(waitFrom)).toEqual([5, 10, 20, 5]);
   });
 
+  /** Lets the probes fail at one holder after another, each for ten minutes. The result has the seconds for which `self` is avoided. */
+  function avoidedSeconds(self: string, holders: string, moves = new PathMoves(), startMs = 0): number {
+    let seconds = 0;
+    for (let second = 0; second < holders.length * 600; second += 1) {
+      const holder = holders[Math.floor(second / 600)];
+      const nowMs = startMs + second * 1_000;
+      if (moves.noteProbes(holder, "fails", nowMs) && holder === self) moves.penalize(nowMs);
+      seconds += Number(moves.isPenalized(nowMs));
+    }
+    return seconds;
+  }
+
   test("a node on which an address did not answer is avoided for longer each time", () => {
     const moves = new PathMoves();
-    moves.penalize(0);
-    expect([59_000, 60_000].map((nowMs) => moves.isPenalized(nowMs))).toEqual([true, false]);
-    moves.penalize(100_000);
-    expect([219_000, 220_000].map((nowMs) => moves.isPenalized(nowMs))).toEqual([true, false]);
+    expect(avoidedSeconds("a", "a", moves)).toBe(60);
+    moves.noteProbes("b", "works", 600_000);
+    expect(avoidedSeconds("a", "a", moves, 601_000)).toBe(120);
+  });
+
+  test("an address that answers nowhere is tried on three nodes, and then stays", () => {
+    expect(["a", "b", "c"].map((self) => avoidedSeconds(self, "abcabc"))).toEqual([60, 60, 0]);
   });
 
   test("an address is unanswered only if no node reaches it, and not only by the word of workers", () => {

@@ -219,7 +219,7 @@ export class KernelNetwork implements AsyncDisposable {
     };
     // Last, so that an unreachable peer does not keep pods from starting.
     if (hasChanged) await this.#connect(topology);
-    if (hasChanged) this.#layout = layoutOf(self, peers, mtu);
+    this.#layout = layoutOf(self, { peers, cutOff }, mtu);
     this.#applied = JSON.stringify(topology);
   }
 

@@ -47,6 +47,17 @@ describe.skipIf(spawnSync("unshare", ["--net", "sh", "-c", "iptables-nft -S && i
     expect(outcome.dropping).toBeUndefined();
   });
 
+  test("a copy of an owner's rate limit counts only our packets", () => {
+    const limit = "-m hashlimit --hashlimit-upto 5/sec --hashlimit-burst 10 --hashlimit-name web";
+    const outcome = syncAfter(...docker, `-A DOCKER-USER -s 10.0.0.0/8 -i eth0 -p tcp ${limit} -j RETURN`);
+    expect(rulesIn("DOCKER-USER", outcome)).toEqual([
+      `-s 10.0.0.0/8 -i eth0 -p tcp -m connmark --mark 0x1000/0x1000 ${limit} -j REVOADA`,
+      `-s 10.0.0.0/8 -i eth0 -o revoada0 -p tcp ${limit} -j REVOADA`,
+      `-s 10.0.0.0/8 -i eth0 -p tcp ${limit} -j RETURN`,
+      "-j REVOADA",
+    ]);
+  });
+
   test("the bridges of Docker 28, which has no RETURN in its chain, are left to Docker", () => {
     const outcome = syncAfter(...docker, "-N DOCKER-FORWARD", "-A DOCKER-FORWARD -i shop -j ACCEPT");
     expect(rulesIn("DOCKER-USER", outcome)).toEqual(["-j REVOADA"]);

@@ -178,6 +178,24 @@ describe("a node that is blamed", () => {
     expect(await placesBeside({})).toMatch(/^[ac]{2}$/);
   });
 
+  test("keeps the pods beside a database that cannot move, unless they do not reach it there either", async () => {
+    const service = {
+      ...{ apiVersion: "v1", kind: "Service", metadata: { name: "db", namespace: "default" } },
+      spec: { selector: { app: "db" }, ports: [{ port: 5432 }] },
+    };
+    await using cluster = await setUp(
+      service,
+      app("db", { nodeSelector: { "kubernetes.io/hostname": "b" } }),
+      app("web"),
+    );
+    report(cluster.nodes, onlyB);
+    await cluster.pass(60);
+    expect(await cluster.places()).toBe("bb");
+    report(cluster.nodes, `bb ${onlyB}`);
+    await cluster.pass(6);
+    expect(await cluster.places()).toMatch(/^b[ac]$/);
+  });
+
   test("a taint of that key that somebody else has set stays", async () => {
     await using cluster = await setUp();
     const taints = [{ key: "node.kubernetes.io/network-unavailable", effect: "NoSchedule" }] as const;

@@ -3,6 +3,7 @@ import { demandOf } from "@revoada/workload/pods";
 import { isPodFinished, notReadyTaint, reachedPort } from "@revoada/workload/objects";
 import { networkTaint } from "@revoada/workload/unstable/paths";
 import { imageScore } from "./images.ts";
+import { usesHostNetwork } from "./pods.ts";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";
 import { matchesGlob, portsOf } from "../job/spec.ts";
@@ -110,7 +111,7 @@ export function taintAgainst(group: TaskGroup, node: ClientNode): string | undef
   const prefix = `${notReadyTaint}=`;
   const runtimes: readonly string[] = group.Tasks.map(({ Driver }) => (Driver === "docker" ? "cri" : "process"));
   return node.taints.find((taint) => {
-    if (taint === networkTaint.key) return runtimes.includes("cri");
+    if (taint === networkTaint.key) return !usesHostNetwork(group);
     return !taint.startsWith(prefix) || runtimes.includes(taint.slice(prefix.length));
   });
 }

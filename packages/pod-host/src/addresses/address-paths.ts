@@ -1,16 +1,16 @@
 import type { ClusterNode } from "@revoada/fabric";
-import type { FloatingLinks, Service } from "@revoada/pod-network";
+import type { Endpoint, FloatingLinks, Service } from "@revoada/pod-network";
 import { PodPaths } from "@revoada/workload/unstable/paths";
 import type { PodHostNeeds } from "../needs.ts";
 import { AddressProber } from "./address-prober.ts";
 import { scoreOf } from "./core/offers.ts";
 import { type Backends, pathCost, PathMoves, unreachedServices } from "./core/path-moves.ts";
-import { encodeProbes, failedAskers, probePortOf } from "./core/probes.ts";
+import { encodeProbes, failedAskers, probeOf, probePortOf } from "./core/probes.ts";
 
 /** In a larger cluster, each address is asked by this many of the nodes that could hold it. */
 const maxAskers = 3;
-/** More than a missing pod costs. */
-const unansweredPenalty = 2;
+/** No more than a missing pod costs: only the probe may be at fault. */
+const unansweredPenalty = 1;
 
 export interface PathSources {
   readonly links: FloatingLinks;
@@ -43,15 +43,18 @@ export class AddressPaths {
     const { node, nodes, clock } = this.#context;
     if (members !== this.#members) this.#paths = new PodPaths(members, nodes.formation());
     this.#members = members;
-    const others = members.filter(({ id }) => id !== node.id);
     const nowMs = clock.monotonicMs();
     this.#unanswered = new Map();
     for (const address of this.#sources.used()) {
-      const isHolder = this.#sources.holderOf(address)?.id === node.id;
-      const askers = isHolder ? failedAskers(this.#sources.pool().indexOf(address), others, this.#paths) : [];
-      if (!this.#movesOf(address).noteProbes(askers.length > 0, nowMs)) continue;
-      // An API is reached without forwarding, whose failure is reported as such.
-      if (this.#sources.servicesOn(address).length === 0 && this.#paths.dropsLocally(node.name)) continue;
+      const holder = this.#sources.holderOf(address);
+      const position = this.#sources.pool().indexOf(address);
+      const others = members.filter((one) => one.isAlive && one.id !== holder?.id);
+      const askers = failedAskers(position, others, this.#paths);
+      const unproven = askers.length > 0 ? "fails" : "unknown";
+      const result = others.some((one) => probeOf(one, position) === "works") ? "works" : unproven;
+      if (!this.#movesOf(address).noteProbes(holder?.name, result, nowMs) || holder?.id !== node.id) continue;
+      // That explains the probes, and may not concern the visitors.
+      if (this.#paths.dropsLocally(node.name)) continue;
       this.#unanswered.set(address, askers);
       if (this.#paths.hasWorkingPath) this.#movesOf(address).penalize(nowMs);
     }
@@ -79,8 +82,10 @@ export class AddressPaths {
   /** Why visitors of the address would get no answer from this node. */
   faultOf(address: string): string | undefined {
     const { name } = this.#context.node;
-    const hasServices = this.#sources.servicesOn(address).length > 0;
-    if (hasServices && this.#paths.dropsLocally(name)) return "the node does not forward packets";
+    const isForwarded = (endpoint: Endpoint): boolean => endpoint.node !== name || this.#isPod(endpoint);
+    const needsForwarding = (): boolean =>
+      this.#sources.servicesOn(address).some(({ endpoints }) => endpoints.some(isForwarded));
+    if (this.#paths.dropsLocally(name) && needsForwarding()) return "the node does not forward packets";
     const askers = this.#unanswered.get(address);
     if (askers !== undefined) return `it does not answer the probes of ${askers.join(", ")}`;
     // The pods may be elsewhere by the time that another node gets the address.
@@ -91,9 +96,13 @@ export class AddressPaths {
 
   #backends(address: string, holder: string): Backends {
     return this.#sources.servicesOn(address).map(({ endpoints, isExternalLocal }) => {
-      const nodes = endpoints.filter(({ state }) => state === "ready").map(({ node }) => node);
-      return isExternalLocal ? nodes.filter((node) => node === holder) : nodes;
+      const usable = endpoints.filter(({ state, node }) => state === "ready" && (!isExternalLocal || node === holder));
+      return usable.every((endpoint) => this.#isPod(endpoint)) ? usable.map(({ node }) => node) : [];
     });
+  }
+
+  #isPod({ node, address }: Endpoint): boolean {
+    return this.#paths.isPodAddress(node, address);
   }
 
   #movesOf(address: string): PathMoves {

@@ -15,6 +15,8 @@ export interface PodProberOptions extends TaskContext, Pick<ServiceHost, "cluste
   readonly nodes: Pick<ServiceHost["nodes"], "list" | "formation" | "leader">;
   readonly name: string;
   readonly directory: string;
+  /** True on a node without a container runtime. */
+  readonly isRouter: boolean;
   readonly kernel: Pick<KernelNetwork, "layout" | "droppingTable" | "directRoutes" | "setDirectRoutes">;
   /** Resolves once the node's rules lead to the current endpoint and let its packets pass. */
   readonly applyRules: () => Promise<void>;
@@ -153,7 +155,7 @@ export class PodProber implements AsyncDisposable {
   }
 
   #publish({ address, mtu }: ProbeEndpoint, targets: readonly Target[]): void {
-    const { kernel, onChange } = this.#options;
+    const { kernel, isRouter, onChange } = this.#options;
     const outcomes = new Map<string, PathOutcome>();
     const avoided = new Set<string>();
     for (const { name, responder, route, key } of targets) {
@@ -164,7 +166,7 @@ export class PodProber implements AsyncDisposable {
     }
     const table = kernel.droppingTable;
     const note = table && `the firewall's table "${table}" drops forwarded packets`;
-    this.#gossip(encodePathReport({ responder: { address, mtu }, outcomes, note }));
+    this.#gossip(encodePathReport({ responder: { address, mtu }, isRouter, outcomes, note }));
     if (avoided.symmetricDifference(this.avoidedNodes).size === 0) return;
     this.avoidedNodes = avoided;
     onChange();

@@ -232,6 +232,7 @@ export class NodeNetwork implements AsyncDisposable {
     this.#prober ??= new PodProber({
       ...this.#options,
       name: this.#options.node.name,
+      isRouter: this.#options.cniDirectory === undefined,
       kernel,
       applyRules: async () => {
         this.refresh();

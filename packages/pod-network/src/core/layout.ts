@@ -3,7 +3,7 @@ import { isDirect, type NetworkNode } from "./nodes.ts";
 
 /** How the pods of another node are reached. */
 export interface PeerRoute {
-  readonly route: "direct" | "vxlan" | "wireguard";
+  readonly route: "direct" | "vxlan" | "wireguard" | "unrouted";
   /** True if the address is in that node's pod range. */
   owns(address: string): boolean;
 }
@@ -17,17 +17,25 @@ export interface NetworkLayout {
   readonly peers: ReadonlyMap<string, PeerRoute>;
 }
 
-function routeTo(self: NetworkNode, peer: NetworkNode): PeerRoute {
-  const plain = isDirect(self, peer) ? "direct" : "vxlan";
-  return {
-    route: self.mode === "wireguard" ? "wireguard" : plain,
-    owns: (address) => isAddress(address) && contains(peer.pods, address),
-  };
+function routeTo(self: NetworkNode, peer: NetworkNode): PeerRoute["route"] {
+  if (self.mode === "wireguard") return "wireguard";
+  return isDirect(self, peer) ? "direct" : "vxlan";
 }
 
-/** `peers` must be sorted by their pod range. */
-export function layoutOf(self: NetworkNode, peers: readonly NetworkNode[], mtu: number): NetworkLayout {
-  const later = peers.filter(({ pods }) => pods.base > self.pods.base);
-  const ring = [...later, ...peers.slice(0, peers.length - later.length)];
-  return { pods: self.pods, mtu, peers: new Map(ring.map((peer) => [peer.name, routeTo(self, peer)])) };
+/** `self` has routes to `peers`, and none to those that are `cutOff`. */
+export function layoutOf(
+  self: NetworkNode,
+  { peers, cutOff }: Record<"peers" | "cutOff", readonly NetworkNode[]>,
+  mtu: number,
+): NetworkLayout {
+  const distanceOf = ({ pods }: NetworkNode): number => (pods.base - self.pods.base) >>> 0;
+  const ring = [...peers, ...cutOff].toSorted((one, other) => distanceOf(one) - distanceOf(other));
+  const routes = ring.map((peer): [string, PeerRoute] => [
+    peer.name,
+    {
+      route: cutOff.includes(peer) ? "unrouted" : routeTo(self, peer),
+      owns: (address) => isAddress(address) && contains(peer.pods, address),
+    },
+  ]);
+  return { pods: self.pods, mtu, peers: new Map(routes) };
 }

@@ -5,7 +5,7 @@ import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import { hasLabels, type Service } from "@revoada/workload/objects";
 import type { Forecast, QuorumForecast } from "../prediction.ts";
 import type { Move } from "./moves.ts";
-import { networkRemedy } from "./network.ts";
+import { networkRemedy, usesPodNetwork } from "./network.ts";
 import type { Obstacle, Outages } from "./outages.ts";
 import type { World } from "./world.ts";
 
@@ -55,7 +55,8 @@ export function forecastAddresses(
       local.filter((one) => world.backendsOf(one)?.every(({ spec }) => spec.nodeName !== node)).length;
     const backends = (node: string): readonly (readonly string[])[] =>
       services.map((one) => {
-        const nodes = world.backendsOf(one)?.map(({ spec }) => spec.nodeName ?? "") ?? [];
+        const pods = world.backendsOf(one) ?? [];
+        const nodes = pods.every(usesPodNetwork) ? pods.map(({ spec }) => spec.nodeName ?? "") : [];
         return local.includes(one) ? nodes.filter((name) => name === node) : nodes;
       });
     const { nodes, paths } = world;

@@ -5,9 +5,13 @@ import type { World } from "./world.ts";
 
 export const networkRemedy = "repair the network: see revoada network check";
 
+export function usesPodNetwork(pod: Pod): boolean {
+  return pod.spec.hostNetwork !== true && runtimeOfPod(pod) !== "process";
+}
+
 /** The scheduler avoids such a node only while another one forwards. */
 export function missingNetwork({ paths }: World, pod: Pod, node: string): Obstacle | undefined {
-  if (!paths.dropsLocally(node) || pod.spec.hostNetwork === true || runtimeOfPod(pod) === "process") return undefined;
+  if (!paths.dropsLocally(node) || !usesPodNetwork(pod)) return undefined;
   return {
     reason: "network",
     cause: `it would go to node ${node}, which does not forward packets`,

@@ -1,17 +1,22 @@
 /**
- * What a node gossips about the pod network. The value has three lines: its responder's address and MTU, the outcomes by responder, and a note.
+ * What a node gossips about the pod network. The value has three lines: its responder's address and MTU with a dash if it runs no containers, the outcomes by responder, and a note.
  */
 
 /** A node of an earlier release lacks this key, and so does one outside the pod network. */
 export const podPathsKey: string = "pods.paths";
 
-/** `small-only`: packets of full size are lost. The others name the route on which all packets are lost; `local` leads to the node itself. */
-export type PathOutcome = "works" | "small-only" | "local" | "direct" | "vxlan" | "wireguard";
+/**
+ * `small-only`: packets of full size are lost. The others name the route on which all packets are lost; `local` leads to the node itself.
+ * `unrouted`: the settings or keys of the two nodes allow no route.
+ */
+export type PathOutcome = "works" | "small-only" | "local" | "direct" | "vxlan" | "wireguard" | "unrouted";
 
 /** One node's part of the probes. */
 export interface PathReport {
   /** Undefined while the node answers no probes. */
   readonly responder?: { readonly address: string; readonly mtu: number } | undefined;
+  /** True on a node that has no pods of its own, and only passes packets on. */
+  readonly isRouter?: boolean | undefined;
   /** By the address of the responder that was asked. Paths that are not known are left out. */
   readonly outcomes: ReadonlyMap<string, PathOutcome>;
   /** Why there is no responder, or what seems to drop packets on this machine. */
@@ -25,16 +30,17 @@ const letters: Readonly<Record<PathOutcome, string>> = {
   direct: "d",
   vxlan: "v",
   wireguard: "w",
+  unrouted: "u",
 };
 const outcomeByLetter = new Map(Object.entries(letters).map(([outcome, letter]) => [letter, outcome as PathOutcome]));
 const maxValueBytes = 512;
-const responderPattern = /^(\d{1,3}(?:\.\d{1,3}){3}) (\d{3,5})$/;
+const responderPattern = /^(\d{1,3}(?:\.\d{1,3}){3}) (\d{3,5})( -)?/;
 
 /** Has room for 16 outcomes. The note is cut to fit. */
-export function encodePathReport({ responder, outcomes, note = "" }: PathReport): string {
+export function encodePathReport({ responder, isRouter, outcomes, note = "" }: PathReport): string {
   const entries = [...outcomes].map(([address, outcome]) => `${address}=${letters[outcome]}`);
   const lines = [
-    responder === undefined ? "" : `${responder.address} ${responder.mtu}`,
+    responder === undefined ? "" : `${responder.address} ${responder.mtu}${isRouter === true ? " -" : ""}`,
     entries.toSorted().join(" "),
     note.replaceAll(/[^ -~]/g, " "),
   ];
@@ -44,7 +50,7 @@ export function encodePathReport({ responder, outcomes, note = "" }: PathReport)
 /** Leaves out whatever it does not understand. */
 export function parsePathReport(value: string): PathReport {
   const [first = "", entries = "", note = ""] = value.split("\n");
-  const [, address, mtu] = responderPattern.exec(first) ?? [];
+  const [, address, mtu, dash] = responderPattern.exec(first) ?? [];
   const outcomes = new Map<string, PathOutcome>();
   for (const [target = "", letter = ""] of entries.split(" ").map((entry) => entry.split("="))) {
     const outcome = outcomeByLetter.get(letter);
@@ -52,6 +58,7 @@ export function parsePathReport(value: string): PathReport {
   }
   return {
     responder: address === undefined ? undefined : { address, mtu: Number(mtu) },
+    isRouter: dash !== undefined,
     outcomes,
     note: note.replaceAll(/[^ -~]/g, " ") || undefined,
   };

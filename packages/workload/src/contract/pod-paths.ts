@@ -97,11 +97,20 @@ export class PodPaths {
     if (this.#reached.has(node)) return undefined;
     if (this.dropsLocally(node) && this.names.some((other) => this.outcome(other, other) === "works"))
       return "it does not forward the packets of pods";
-    const witnesses = this.accusersOf(node).filter((other) => this.#reached.has(other));
+    // The first node of a cluster that switches to WireGuard has no routes, and its pods are meant to stay.
+    const witnesses = this.accusersOf(node).filter(
+      (other) => this.#reached.has(other) && this.outcome(other, node) !== "unrouted",
+    );
     if (witnesses.length < 2 || witnesses.every((other) => this.isWorker(other))) return undefined;
     // Few and sorted, because the text is stored with the Node.
     const named = witnesses.toSorted().slice(0, maxNamedNodes).join(", ");
     return `its pods are not reached from ${named}${witnesses.length > maxNamedNodes ? " and others" : ""}`;
+  }
+
+  /** False for the address of a process or a `hostNetwork` pod, about which the probes say nothing. */
+  isPodAddress(node: string, address: string): boolean {
+    const subnetOf = (one: string): string => one.slice(0, one.lastIndexOf("."));
+    return subnetOf(this.#reports.get(node)?.responder?.address ?? "") === subnetOf(address);
   }
 
   /** False if what enters at `from` is known not to arrive at a pod of `to`. */

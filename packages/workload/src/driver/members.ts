@@ -111,6 +111,7 @@ export class Members {
         diskPressure: facts.get(nodeProblemKeys.diskPressure) || undefined,
         memoryPressure: facts.get(nodeProblemKeys.memoryPressure) || undefined,
         networkFault: paths.blameOf(name),
+        dropsLocally: paths.dropsLocally(name),
         ...(rack === undefined ? {} : { rack }),
       });
     }

@@ -27,8 +27,8 @@ async function run(invocation: Invocation, token: string | undefined): Promise<v
     sources: sourcesOf(invocation),
     token,
     pool: invocation.values("pool").flatMap((ranges) => ranges.split(",")),
-    // Whatever is wrong with the service, this command is about to start it.
-    checks: wantedChecks(invocation).filter((name) => name !== "node"),
+    // Whatever is wrong with the service, this command is about to start it. Paths may fail for other machines' sake.
+    checks: wantedChecks(invocation).filter((name) => name !== "node" && name !== "paths"),
     isDryRun: invocation.has("dry-run"),
     onFindings: (findings) => stdout.write(`${renderFindings(findings, painter(stdout, environment))}\n`),
     say: (line) => stdout.write(`${line}\n`),

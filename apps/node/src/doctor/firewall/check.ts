@@ -10,7 +10,7 @@ import {
 import { hasProgram, outputOf } from "../../service/system.ts";
 import { contains, type HostAddress, hostAddresses } from "../../setup/host-address.ts";
 import { failed, type Finding, needsRoot, orOk, warning } from "../finding.ts";
-import { type Subject, usesPodNetwork } from "../subject.ts";
+import type { Subject } from "../subject.ts";
 import { hasPodNetwork, type Need, needsOf, originsOf, ownAddress, transitNeeds } from "./needs.ts";
 import { type Backend, parseNftables } from "./nftables.ts";
 import { forwardingRemedy, openingRemedy, transitRemedy } from "./remedies.ts";
@@ -132,7 +132,7 @@ export function judgeFirewalls(
   const needs = needsOf(subject, own, backends);
   const transit = hasPodNetwork(subject) ? transitNeeds(subject, own, backends) : [];
   return [
-    ...(usesPodNetwork(subject.config) ? checkForwarding(subject, own, tables) : []),
+    ...(hasPodNetwork(subject) ? checkForwarding(subject, own, tables) : []),
     ...tables.flatMap((table) => checkTransit(transit, own, table)),
     ...tables.flatMap((table) => checkInput(needs, own, table)),
   ];

@@ -1,8 +1,11 @@
 /** When a failing path moves an address. */
 import type { PodPaths } from "@revoada/workload/unstable/paths";
 
-/** For each Service on an address, the nodes of the pods that a holder could send a visitor to. */
+/** For each Service on an address, the nodes of the pods that a holder could send a visitor to. Empty if one is outside the pod network. */
 export type Backends = readonly (readonly string[])[];
+
+/** Even an address that needs no forwarding can be probed only on a node that forwards. That counts less than a Service. */
+const notForwardingCost = 0.9;
 
 /** How many of the Services have pods, none of which the node reaches. */
 export function unreachedServices(paths: PodPaths, node: string, backends: Backends): number {
@@ -15,9 +18,8 @@ export function unreachedServices(paths: PodPaths, node: string, backends: Backe
  */
 export function pathCost(paths: PodPaths, node: string, backends: Backends): number {
   if (paths.isWhole) return 0;
-  // An address of the APIs alone needs no forwarding, but can be probed only on a node that forwards.
-  if (backends.length === 0 || !paths.hasWorkingPath)
-    return paths.dropsLocally(node) ? Math.max(1, backends.length) : 0;
+  if (paths.dropsLocally(node)) return unreachedServices(paths, node, backends) + notForwardingCost;
+  if (backends.length === 0 || !paths.hasWorkingPath) return 0;
   const lost = paths.cutsOf(node).filter((other) => paths.blameOf(other) === undefined);
   return unreachedServices(paths, node, backends) + lost.length / (paths.names.length + 1);
 }
@@ -49,6 +51,7 @@ export const agreementMs = 5_000;
 const maxYieldWaitMs = 5 * 60_000;
 /** The probes may still be about the former holder. */
 const newHolderMs = 3_000;
+const maxFailedHolders = 2;
 const firstPenaltyMs = 60_000;
 const maxPenaltyMs = 60 * 60_000;
 
@@ -58,7 +61,10 @@ export class PathMoves {
   readonly #penalty = new GrowingWait(firstPenaltyMs, maxPenaltyMs);
   #yieldAtMs: number | undefined;
   #hasYielded = false;
-  #unansweredSinceMs: number | undefined;
+  #failing: { readonly holder: string; readonly sinceMs: number } | undefined;
+  /** Since the address last answered. So is `#wasPenalized`. */
+  readonly #failedHolders = new Set<string>();
+  #wasPenalized = false;
   #penalizedUntilMs = -Infinity;
 
   /** Call regularly. `isOutranked` is true while this node holds the address, and another has better paths. */
@@ -70,15 +76,26 @@ export class PathMoves {
     return isDue;
   }
 
-  /** Call regularly. `isUnanswered` is true while this node holds the address, and the others' probes of it fail. True once that has lasted. */
-  noteProbes(isUnanswered: boolean, nowMs: number): boolean {
-    this.#unansweredSinceMs = isUnanswered ? (this.#unansweredSinceMs ?? nowMs) : undefined;
-    return this.#unansweredSinceMs !== undefined && nowMs - this.#unansweredSinceMs >= newHolderMs;
+  /** Call regularly, with what the other nodes have found at the present holder. True once their probes have failed there for a while. */
+  noteProbes(holder: string | undefined, result: "works" | "fails" | "unknown", nowMs: number): boolean {
+    if (result === "works") {
+      this.#failedHolders.clear();
+      this.#wasPenalized = false;
+    }
+    if (holder === undefined || result !== "fails") this.#failing = undefined;
+    else if (this.#failing?.holder !== holder) this.#failing = { holder, sinceMs: nowMs };
+    if (this.#failing === undefined || nowMs - this.#failing.sinceMs < newHolderMs) return false;
+    this.#failedHolders.add(this.#failing.holder);
+    return true;
   }
 
-  /** Nobody can probe a node that has given the address up. So it is avoided for a while, and longer each time. */
+  /**
+   * Nobody can probe a node that has given the address up. So it is avoided for a while, and longer each time. If the address fails at one holder
+   * after another, the fault is not theirs, and it stays.
+   */
   penalize(nowMs: number): void {
-    if (this.isPenalized(nowMs)) return;
+    if (this.#wasPenalized || this.#failedHolders.size > maxFailedHolders) return;
+    this.#wasPenalized = true;
     this.#penalizedUntilMs = nowMs + this.#penalty.lengthMs(nowMs);
     this.#penalty.use(nowMs);
   }

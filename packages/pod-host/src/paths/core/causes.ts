@@ -26,6 +26,10 @@ const byOutcome: Readonly<Record<Exclude<PathOutcome, "works" | "local">, Diagno
     cause: "VXLAN does not get through",
     remedy: "open UDP port 4789 between the machines, or set podNetwork: wireguard on all nodes",
   },
+  unrouted: {
+    cause: "only one of the two nodes uses WireGuard, or one lacks a signed key",
+    remedy: "give all nodes the same podNetwork, and restart revoada on them",
+  },
   wireguard: { cause: "WireGuard does not get through", remedy: "open UDP port 7398 between the machines" },
 };
 
@@ -46,7 +50,7 @@ export function diagnose(
   const { paths } = facts;
   const dropping = [to, from].find((node) => paths.dropsLocally(node));
   if (dropping !== undefined || outcome === "local") return diagnoseForwarding(paths, dropping ?? from);
-  if (outcome === "small-only") return byOutcome[outcome];
+  if (outcome === "small-only" || outcome === "unrouted") return byOutcome[outcome];
   if (facts.areDaemonsCut(from, to))
     return {
       cause: "the machines do not reach each other",

@@ -25,19 +25,27 @@ function failingPairs(facts: PathFacts): readonly FailingPair[] {
   );
 }
 
-/** One problem for each node that does not forward, and one for each other cause. Workers cannot fail the health of others by their own word. */
+/**
+ * One problem for each node that does not forward, and one for each other cause. Workers cannot fail the health of others by their own word. A fault
+ * among nodes without containers is a warning, because it may concern no traffic; if it does, that of an address fails health.
+ */
 export function pathProblems(facts: PathFacts, self: string): readonly ServiceProblem[] {
   const { paths } = facts;
   if (paths.isWhole) return [];
   const isTrusted = (node: string): boolean => node === self || !paths.isWorker(node);
+  const hasPods = (node: string): boolean => paths.reportOf(node)?.isRouter !== true;
   const dropping = paths.names
     .filter((node) => paths.dropsLocally(node))
-    .map((node) => problem(diagnoseForwarding(paths, node).cause, [node, ...paths.accusersOf(node)].some(isTrusted)));
+    .map((node) => {
+      const isSerious = hasPods(node) && [node, ...paths.accusersOf(node)].some(isTrusted);
+      return problem(diagnoseForwarding(paths, node).cause, isSerious);
+    });
   const cut = [...Map.groupBy(failingPairs(facts), ({ cause }) => cause)].map(([cause, pairs]) => {
     const named = pairs.slice(0, maxNamedPairs).map(({ nodes }) => nodes.join(" and "));
     const more = pairs.length > named.length ? `, and ${pairs.length - named.length} more pairs` : "";
     const text = `pods do not reach each other between ${named.join(", ")}${more}: ${cause}; ${pairs[0]?.remedy}`;
-    return problem(text, pairs.flatMap(({ nodes }) => nodes).some(isTrusted));
+    const isSerious = pairs.some(({ nodes }) => nodes.some(isTrusted) && nodes.some(hasPods));
+    return problem(text, isSerious);
   });
   return [...dropping, ...cut];
 }

@@ -6,6 +6,11 @@ import type { Listener } from "../used-ports.ts";
 const ownChain = "REVOADA";
 const userChain = "DOCKER-USER";
 const jump = `-j ${ownChain}`;
+const ofServices = `-m connmark --mark ${masqueradeBit}/${masqueradeBit}`;
+/** These count the packets that they see. */
+const statefulMatch = /(^| )-m (hashlimit|limit|recent|connlimit|quota|statistic|nfacct) /;
+/** The order in which iptables lists a rule. It checks the matches in that order, too. */
+const ruleParts = /^((?:(?:! )?-[sd] \S+ )*)((?:! )?-i \S+ )?((?:! )?-o \S+ )?((?:! )?-p \S+ )?(.*)$/;
 
 function rulesIn(chain: string, lines: readonly string[]): readonly string[] {
   const prefix = `-A ${chain} `;
@@ -36,15 +41,27 @@ function ownRules(lines: readonly string[]): readonly string[] {
     `-i ${bridgeName} -j ACCEPT`,
     `-o ${bridgeName} -j ACCEPT`,
     // A Service's client and its endpoint may both be on other machines.
-    `-m connmark --mark ${masqueradeBit}/${masqueradeBit} -j ACCEPT`,
+    `${ofServices} -j ACCEPT`,
   ];
+}
+
+/** The jumps for the packets that an owner's rule matches. A match that counts packets must not see Docker's twice. */
+function jumpsFor(matches: string): readonly string[] {
+  if (!statefulMatch.test(matches)) return [`${matches}${jump}`];
+  const [, addresses = "", from, to, protocol = "", rest = ""] = ruleParts.exec(matches) ?? [];
+  const ours = [
+    `${from ?? ""}${to ?? ""}${protocol}${ofServices} `,
+    ...(from === undefined ? [`-i ${bridgeName} ${to ?? ""}${protocol}`] : []),
+    ...(to === undefined ? [`${from ?? ""}-o ${bridgeName} ${protocol}`] : []),
+  ];
+  return ours.map((limit) => `${addresses}${limit}${rest}${jump}`);
 }
 
 /** Adds a jump wherever the owner's rules let a packet go on: before each `RETURN`, and at the end. So what the owner drops stays dropped. */
 function withJumps(owners: readonly string[]): readonly string[] {
   const rules = owners.flatMap((rule) => {
     const matches = /^(.* )?-j RETURN$/.exec(rule);
-    return matches === null ? [rule] : [`${matches[1] ?? ""}${jump}`, rule];
+    return matches === null ? [rule] : [...jumpsFor(matches[1] ?? ""), rule];
   });
   return owners.includes("-j RETURN") ? rules : [...rules, jump];
 }

@@ -35,6 +35,8 @@ export interface ClusterMember {
   readonly memoryPressure?: string | undefined;
   /** Why probes blame it for a failing pod network. */
   readonly networkFault?: string | undefined;
+  /** True if not even its own pods reach each other. */
+  readonly dropsLocally?: boolean | undefined;
   /** How long its pods stay through that fault. */
   readonly networkWaitMs?: number | undefined;
 }

@@ -43,6 +43,23 @@ function dueMsOf(group: readonly Pod[], node: Node, taint: Taint): number {
   return (timeOf(taint.timeAdded) ?? Infinity) + Math.max(...group.map((pod) => toleratedMs(pod) ?? 0));
 }
 
+/** The namespaces in which a pod behind a Service stays. Their other pods may need it, and reach it only from this node. */
+function anchoredNamespaces(
+  { index }: ClusterView,
+  node: Node,
+  taint: Taint,
+  leaving: ReadonlySet<Pod>,
+): ReadonlySet<string | undefined> {
+  const namespaces = new Set<string | undefined>();
+  for (const item of index.podsOnNode(node.metadata.name)) {
+    const pod = item.object as Pod;
+    const isElsewhereToo = controllerOf(pod)?.kind === "DaemonSet" || concernsOtherRuntime(taint, pod, node);
+    if (isPodActive(pod) && !leaving.has(pod) && !isElsewhereToo && index.selecting("/Service", item).length > 0)
+      namespaces.add(pod.metadata.namespace);
+  }
+  return namespaces;
+}
+
 /** The pods that are to be evicted now. Each has a place on another node. */
 export function cutOffPods(node: Node, view: ClusterView, plan: Plan): ReadonlySet<Pod> {
   const { name } = node.metadata;
@@ -59,5 +76,8 @@ export function cutOffPods(node: Node, view: ClusterView, plan: Plan): ReadonlyS
     return dueMs <= wallMs;
   });
   const movable = movableNow(view, due.flat(), wallMs);
-  return new Set(due.filter((group) => group.every((pod) => movable.has(pod))).flat());
+  const leaving = new Set(due.filter((group) => group.every((pod) => movable.has(pod))).flat());
+  if (view.members.get(name)?.dropsLocally === true) return leaving;
+  const anchored = anchoredNamespaces(view, node, taint, leaving);
+  return new Set(leaving.values().filter(({ metadata }) => !anchored.has(metadata.namespace)));
 }
