@@ -3,7 +3,6 @@ import { demandOf } from "@revoada/workload/pods";
 import { isPodFinished, notReadyTaint, reachedPort } from "@revoada/workload/objects";
 import { networkTaint } from "@revoada/workload/unstable/paths";
 import { imageScore } from "./images.ts";
-import { usesHostNetwork } from "./pods.ts";
 import { type Fields, mapValues, own } from "../decode.ts";
 import { resolveTarget, satisfies } from "../job/constraints.ts";
 import { matchesGlob, portsOf } from "../job/spec.ts";
@@ -22,7 +21,7 @@ import { jobKey } from "../state/tables.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { claimFilter } from "./claims.ts";
 import { coreMHz, mebibyte, propertiesOf } from "./nodes.ts";
-import { cpuMHzOf, stopAnnotation } from "./pods.ts";
+import { cpuMHzOf, stopAnnotation, usesHostNetwork } from "./pods.ts";
 
 export interface PlacementRequest {
   readonly job: Job;

@@ -68,7 +68,7 @@ function nextHolder(loss: Required<AddressLoss>): AddressFate {
 
 /** The node that would serve an address, or why none would. */
 export function forecastAddress(given: AddressLoss): AddressFate {
-  const loss = { paths: new PodPaths([], { nodes: new Map() }), backends: (_: string): Backends => [], ...given };
+  const loss: Required<AddressLoss> = { paths: new PodPaths([], { nodes: new Map() }), backends: () => [], ...given };
   const fate = nextHolder(loss);
   if (!("holder" in fate) || unreachedServices(loss.paths, fate.holder, loss.backends(fate.holder)) === 0) return fate;
   return {
