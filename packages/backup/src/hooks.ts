@@ -1,5 +1,5 @@
-import type { AgentAccess, FaceUser } from "@revoada/fabric";
-import { messageOf, ReleaseStack, waitAtMost } from "@revoada/fabric/util";
+import { type AgentAccess, type AgentStream, type FaceUser, isFabricError } from "@revoada/fabric";
+import { messageOf, ReleaseStack, sleep, waitAtMost } from "@revoada/fabric/util";
 import { containerStatusOf, type Pod } from "@revoada/workload/objects";
 import { hookAnnotations } from "./core/volumes.ts";
 import { BackupError } from "./errors.ts";
@@ -7,6 +7,9 @@ import type { BackupHost } from "./host.ts";
 
 const user: FaceUser = { name: "system:backup", groups: ["system:masters"] };
 const maxOutputLength = 300;
+/** Longer than any pause. */
+const maxPauseMs = 11 * 60_000;
+const pausePollMs = 500;
 
 interface HookContext extends Pick<BackupHost, "transport" | "clock"> {
   readonly agents: AgentAccess;
@@ -30,6 +33,17 @@ function commandOf(text: string): readonly string[] {
   return /^\s*\["/.test(text) ? (JSON.parse(text) as readonly unknown[]).map(String) : ["/bin/sh", "-c", text];
 }
 
+/** A pod that is paused would resume with the lock of its first hook. */
+async function openAfterPause(open: () => Promise<AgentStream>, { clock }: HookContext): Promise<AgentStream> {
+  for (const untilMs = clock.monotonicMs() + maxPauseMs; ; await sleep(pausePollMs, { clock })) {
+    try {
+      return await open();
+    } catch (error) {
+      if (!isFabricError(error, "AGENT_PAUSED") || clock.monotonicMs() >= untilMs) throw error;
+    }
+  }
+}
+
 /** Runs a hook of a pod on this node. Rejects unless it exits with 0 in time. */
 async function runHook(pod: Pod, which: "before" | "after", context: HookContext): Promise<void> {
   const { agents, transport, timeoutMs } = context;
@@ -37,7 +51,8 @@ async function runHook(pod: Pod, which: "before" | "after", context: HookContext
   try {
     const command = commandOf(annotations[hookAnnotations[which]] ?? "");
     const call = { pod: { namespace, name }, container: containerOf(pod), command, stdin: false, tty: false };
-    await using stream = await agents.open(transport.localId, { verb: "exec", ...call }, { user });
+    const open = (): Promise<AgentStream> => agents.open(transport.localId, { verb: "exec", ...call }, { user });
+    await using stream = await (which === "after" ? openAfterPause(open, context) : open());
     const succeed = async (): Promise<true> => {
       const decoder = new TextDecoder();
       let output = "";

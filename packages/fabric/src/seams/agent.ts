@@ -78,7 +78,7 @@ export interface AgentStream extends AsyncDisposable {
 /**
  * The agents of all nodes, including this one.
  *
- * The target node authorizes the user again. Rejects with `AGENT_POD_NOT_FOUND`, `AGENT_CONTAINER_NOT_FOUND`, `AGENT_NOT_RUNNING`, `AGENT_FORBIDDEN`,
+ * The target node authorizes the user again. Rejects with `AGENT_POD_NOT_FOUND`, `AGENT_CONTAINER_NOT_FOUND`, `AGENT_NOT_RUNNING`, `AGENT_PAUSED`, `AGENT_FORBIDDEN`,
  * or as the transport does.
  */
 export interface AgentAccess {

@@ -193,7 +193,7 @@ export class PodStreams {
     } catch (error) {
       if (isFabricError(error, "AGENT_POD_NOT_FOUND")) throw notFound(pods, name);
       if (isFabricError(error, "AGENT_FORBIDDEN")) throw forbiddenStatus(pods, name, error.message);
-      if (isFabricError(error, "AGENT_CONTAINER_NOT_FOUND") || isFabricError(error, "AGENT_NOT_RUNNING"))
+      if (isFabricError(error, "AGENT_CONTAINER_NOT_FOUND", "AGENT_NOT_RUNNING", "AGENT_PAUSED"))
         throw badRequest(error.message, error);
       throw error;
     }

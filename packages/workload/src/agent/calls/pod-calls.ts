@@ -88,7 +88,7 @@ export async function callPod(call: PodCall, worker: PodWorker): Promise<AgentSt
   if (runtime === undefined)
     throw new AgentError("AGENT_NOT_RUNNING", `this node has no runtime for pod ${call.pod.name}`);
   if (call.verb !== "logs" && worker.pause.isPaused)
-    throw new AgentError("AGENT_NOT_RUNNING", `pod ${call.pod.name} is paused until its node has a session`);
+    throw new AgentError("AGENT_PAUSED", `pod ${call.pod.name} is paused until its node has a session`);
   try {
     switch (call.verb) {
       case "logs":
