@@ -38,7 +38,7 @@ const maxMoveWaitMs = 600_000;
  * node could report on its standby volumes.
  *
  * The successor must also reach all that this leader does, so moves end by themselves while the cuts stay as they are. For cuts that come and go,
- * each node waits twice as long after each of its moves.
+ * and for workers of a large cluster that only some voters observe, each node waits twice as long after each of its moves.
  */
 export class LeaderMover {
   readonly #options: LeaderMoverOptions;
@@ -106,7 +106,14 @@ export class LeaderMover {
       to: shortId(found.successor),
       unreached: found.gained.map(shortId),
     });
+    // An attempt holds up writes. The first ones are repeated soon, to save the cut node's session; later ones count as moves.
+    const isRepeated = waitMs >= maxSearchWaitMs;
+    if (isRepeated) this.#noteMove(nowMs);
     await consensus.transferLeadership(found.successor, { signal: this.#abort.signal });
+    if (!isRepeated) this.#noteMove(nowMs);
+  }
+
+  #noteMove(nowMs: number): void {
     const last = this.#lastMove;
     const isCalm = last === undefined || nowMs - last.atMs > last.waitMs + maxMoveWaitMs;
     this.#lastMove = { atMs: nowMs, waitMs: isCalm ? firstMoveWaitMs : Math.min(maxMoveWaitMs, 2 * last.waitMs) };
