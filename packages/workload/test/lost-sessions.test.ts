@@ -53,17 +53,35 @@ test("a node without a session gets no pods, also from the next holder of the du
   expect(await cluster.reasonAfter(100)).toBe("NodeAlive");
 });
 
-test("a pod that cannot move is not ready, and says why", async () => {
+test("a pod that cannot move stays ready while it runs, and not if it needs the session", async () => {
   await using cluster = await setUp();
-  await cluster.apply(deployment("web", 1, { pod: { nodeSelector: { "kubernetes.io/hostname": "a" } } }));
+  const pod = { nodeSelector: { "kubernetes.io/hostname": "a" } };
+  await cluster.apply(deployment("db", 1, { pod, strategy: { type: "Recreate" } }));
+  await cluster.apply(deployment("web", 1, { pod }));
   await cluster.clock.advanceAsync(1_000);
   await cluster.endSession("a");
   await cluster.clock.advanceAsync(6_000);
-  const [pod] = await cluster.list<Pod>("Pod");
-  expect(conditionOf(pod?.status?.conditions, "Ready")).toMatchObject({
+  const pods = await cluster.list<Pod>("Pod");
+  const readyOf = (app: string) =>
+    conditionOf(pods.find(({ metadata }) => metadata.labels?.["app"] === app)?.status?.conditions, "Ready");
+  expect(readyOf("web")).toMatchObject({ status: "True" });
+  // These agents take no patience.
+  expect(readyOf("db")).toMatchObject({
     status: "False",
     message: "node a has lost its session; no other node can run the pod",
   });
+});
+
+test("a daemon that crashes after each start of its agent is lost after 80 s", async () => {
+  await using cluster = await setUp();
+  await cluster.endSession("a");
+  for (let crash = 0; crash < 19; crash += 1)
+    for (const facts of [{}, { [agentStartedKey]: "1" }]) {
+      cluster.nodes.set("a", { facts });
+      expect(await cluster.reasonAfter(2_000)).toBe("NodeAlive");
+    }
+  cluster.nodes.set("a", { facts: {} });
+  expect(await cluster.reasonAfter(5_000)).toBe("SessionEnded");
 });
 
 test("a daemon whose agent has not started gets more than a minute", async () => {

@@ -72,6 +72,13 @@ describe.skipIf(!hasFreezer)("a paused process", () => {
     expect(await run()).toEqual(started);
   });
 
+  test("is stopped instead once the permission was taken back", async () => {
+    const { runtime, run } = await start(60_000);
+    await runtime().allowPause?.(pod.id, 0);
+    await runtime().extendSession(0n);
+    await expect.poll(run).toMatchObject({ state: "exited" });
+  });
+
   test.each(["a stop", "its limit", "the death of its supervisor"])("never runs again after %s", async (end) => {
     const { runtime, run, pause, written, processes, started } = await start(end === "its limit" ? 1_000 : 3_600_000);
     const supervisor = Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${started.pid}/status`, "utf8"))?.[1]);

@@ -349,6 +349,7 @@ export interface RuntimeWatchdog extends Pick<RuntimeLifecycle, "manifest"> {
   /**
    * Has the pod's exclusive programs paused instead of stopped when the session and their patience run out, if the machine can. That too holds after
    * this process has ended. Only `resume` ends a pause, not a new session. After `limitMs`, and on `stop`, they are killed without running again.
+   * A `limitMs` of 0 takes the permission back.
    */
   allowPause?(pod: string, limitMs: number): Promise<void>;
   /** Lets the pod's paused programs run on, and reports that before it resolves. Rejects with `RUNTIME_SESSION_ENDED` without a session. */

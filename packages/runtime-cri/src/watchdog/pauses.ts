@@ -38,8 +38,8 @@ export class Pauses {
   update(containers: readonly RunningContainer[]): void {
     const next: Record<string, Pause> = {};
     for (const { id, status, pauseGroup: group } of containers) {
-      const limitMs = this.#limitsMs.get(status.pod) ?? this.#written[id]?.limitMs;
-      if (limitMs !== undefined && group !== undefined) next[id] = { group, limitMs };
+      const limitMs = this.#limitsMs.get(status.pod) ?? this.#written[id]?.limitMs ?? 0;
+      if (limitMs > 0 && group !== undefined) next[id] = { group, limitMs };
     }
     const text = JSON.stringify(next);
     if (text !== JSON.stringify(this.#written)) replaceFile(this.#file, text);

@@ -99,7 +99,7 @@ const bugs: readonly Omit<PlantedBug, "number">[] = [
     patches: [
       {
         file: "workload/src/core/controllers/nodes/lost-pods.ts",
-        text: "awaitsDaemon(view, pod)",
+        text: "awaitsDaemon(view, pod, plan)",
         replacement: "false",
       },
     ],

@@ -14,7 +14,7 @@ const limitSeconds = 600;
 /** For how long the pod may be paused. 0 if it is stopped instead. */
 export function pauseLimitMs({ metadata }: Pod): number {
   const text = metadata.annotations?.[pauseAnnotation] ?? "";
-  return /^\d{1,6}$/.test(text) ? Number(text) * 1000 : 0;
+  return /^\d{1,6}$/.test(text) ? Math.min(Number(text), limitSeconds) * 1000 : 0;
 }
 
 /** The pod with or without the offer of a pause; the same object if nothing changes. */

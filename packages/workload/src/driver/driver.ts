@@ -264,11 +264,11 @@ export class WorkloadDriver implements AsyncDisposable {
       if (batch.type === "objects" && batch.changes.some((change) => isNewRegistration(change, state)))
         inbox.nodesChanged();
     }
-    for (const name of state.patience.keys())
-      if (!state.sessions.has(name) && !state.sessionlessSinceMs.has(name))
-        state.sessionlessSinceMs.set(name, this.#context.clock.monotonicMs());
     if (inbox.takeNodesChanged()) this.#members.apply(state, engine, this.#context.clock);
     else this.#members.followSessions(state, engine, this.#context.clock);
+    for (const name of [...state.patience.keys(), ...state.members.keys()])
+      if (!state.sessions.has(name) && !state.sessionlessSinceMs.has(name))
+        state.sessionlessSinceMs.set(name, this.#context.clock.monotonicMs());
   }
 
   #reportFailures(engine: Engine): void {

@@ -21,7 +21,7 @@ export class LostSessions {
   /** An agent may run without sessions, so only a node that has had one, or says that it wants one, can lose it. */
   readonly #holders = new Set<NodeId>();
   /** Since when each member could have taken a session, and has not. */
-  #waits = new Map<string, { readonly sinceMs: number; readonly hasAgent: boolean }>();
+  #waits = new Map<string, { readonly firstMs: number; readonly sinceMs: number; readonly hasAgent: boolean }>();
   #leader: NodeId | undefined;
 
   constructor(nodes: Pick<ClusterNodes, "leader" | "membership">) {
@@ -52,8 +52,10 @@ export class LostSessions {
       if (this.lost.has(name) || lostSessionOf(node) !== undefined) lost.add(name);
       else if (isJudged && (hasAgent || this.#holders.has(id))) {
         const known = earlier?.get(name);
-        const wait = known?.hasAgent === hasAgent ? known : { sinceMs: nowMs, hasAgent };
-        const dueMs = wait.sinceMs + (hasAgent ? retakeMs : startMs);
+        const wait =
+          known?.hasAgent === hasAgent ? known : { firstMs: known?.firstMs ?? nowMs, sinceMs: nowMs, hasAgent };
+        // A daemon that crashes after each start of its agent does not get its time again.
+        const dueMs = Math.min(wait.sinceMs + (hasAgent ? retakeMs : startMs), wait.firstMs + startMs + retakeMs);
         this.#waits.set(name, wait);
         if (dueMs <= nowMs) lost.add(name);
         else this.dueMs = Math.min(this.dueMs, dueMs);

@@ -120,9 +120,10 @@ export class RunKeeper {
     this.#extendPatient(pod);
   }
 
-  /** Has the pod's exclusive programs paused instead of stopped, and killed after `limitMs`. */
+  /** Has the pod's exclusive programs paused instead of stopped, and killed after `limitMs`. 0 has them stopped again. */
   allowPause(pod: string, limitMs: number): void {
-    if (this.#pods.has(pod)) this.#pauseLimitsMs.set(pod, limitMs);
+    if (limitMs === 0) this.#pauseLimitsMs.delete(pod);
+    else if (this.#pods.has(pod)) this.#pauseLimitsMs.set(pod, limitMs);
   }
 
   /** Lets the pod's paused programs run on. */

@@ -6,6 +6,7 @@
  * @internal
  * @packageDocumentation
  */
+export { SessionLease } from "../agent/session-lease.ts";
 export type { RunRecord, StartRun } from "../supervisor/protocol.ts";
 export { RunKeeper, type SupervisedRun } from "../supervisor/run-keeper.ts";
 export type { SessionTime } from "@revoada/fabric/runtime";

@@ -24,8 +24,8 @@ interface PausedPod {
 /** Lets the runtimes pause a pod at the end of the session. Resumes it if nothing has taken its place, and kills it otherwise. */
 export class PodPause {
   readonly #worker: PausedPod;
-  /** By program, the run for which its runtime was told. A new supervisor knows nothing of the pod. */
-  readonly #allowed = new Map<string, number>();
+  /** By program, the run and the limit that its runtime was told. A new supervisor knows nothing of the pod. */
+  readonly #allowed = new Map<string, string>();
   #isSettling = false;
   #endedMs = Number.NEGATIVE_INFINITY;
 
@@ -68,12 +68,13 @@ export class PodPause {
   #allow(): void {
     const { uid, pod, runs } = this.#worker;
     const limitMs = pauseLimitMs(pod);
-    if (limitMs === 0) return;
+    // The controllers take back an annotation that a user has written.
+    if (limitMs === 0 && this.#allowed.size === 0) return;
     for (const { program, run } of runs.running()) {
-      if (this.#allowed.get(program) === run) continue;
-      this.#allowed.set(program, run);
+      if (this.#allowed.get(program) === `${run} ${limitMs}`) continue;
+      this.#allowed.set(program, `${run} ${limitMs}`);
       void retry("failed to let a pod be paused", this.#context, async () =>
-        runs.runtimeOf(program)?.allowPause?.(uid, limitMs),
+        runs.runtimeOf(program)?.allowPause?.(uid, pauseLimitMs(this.#worker.pod)),
       );
     }
   }

@@ -96,6 +96,12 @@ function whyStays(view: ClusterView, pod: Pod, node: string, plan: Plan): string
   return tolerated === Infinity ? endless(view, node, tolerates) : `${tolerates} for ${tolerated / 1000} s`;
 }
 
+/** True for a pod that needs no session, on a node that lacks only that. It must stay in its Services, because nothing replaces it. */
+function stillServes(view: ClusterView, pod: Pod, node: string): boolean {
+  if (view.members.get(node)?.hasLostSession !== true) return false;
+  return !isSingletonPod(pod) || view.patience.get(node)?.value.get(pod.metadata.uid ?? "") === Infinity;
+}
+
 function replaceIfSafe(view: ClusterView, pod: Pod, node: string, standing: NodeStanding, plan: Plan): void {
   const { uid = "" } = pod.metadata;
   if (!isSingletonPod(pod)) {
@@ -136,8 +142,8 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     const pod = object as Pod;
     const { creationTimestamp, deletionTimestamp } = pod.metadata;
     if (standing === "restarting" && (!isSingletonPod(pod) || view.sessions.has(node))) continue;
-    if (standing === "restarting" && !isPodFinished(pod) && awaitsDaemon(view, pod)) {
-      notReady(pod, "WaitingForSessionEnd", `paused while the daemon of node ${node} may return`, plan);
+    if (standing === "restarting" && !isPodFinished(pod) && awaitsDaemon(view, pod, plan)) {
+      notReady(pod, "WaitingForSessionEnd", `waiting for the daemon of node ${node} to return`, plan);
       continue;
     }
     const waitUntilMs =
@@ -150,7 +156,7 @@ export function reconcileLostPods(view: ClusterView, node: string, moment: Momen
     }
     const stays = standing === "removed" ? undefined : whyStays(view, pod, node, plan);
     if (stays !== undefined) {
-      if (standing === "lost") notReady(pod, "NodeLost", stays, plan);
+      if (standing === "lost" && !stillServes(view, pod, node)) notReady(pod, "NodeLost", stays, plan);
       continue;
     }
     const refusal = plan.attempt(() => replaceIfSafe(view, pod, node, standing, plan))?.refusal;

@@ -9,6 +9,7 @@ import type { PersistentVolumeClaim } from "../../../types/volume.ts";
 import type { ClusterView } from "../../engine/cluster-view.ts";
 import { claimRefsOf } from "../../engine/pod-claims.ts";
 import { externalUsesOf } from "../../storage/external-uses.ts";
+import type { Plan } from "../plan.ts";
 
 const pluginKinds = ["csi", "nfs", "flexVolume"];
 /** For the last copy, the detection of the crash and the decision on the failover. */
@@ -44,7 +45,13 @@ function toleratesWait(volume: PersistentVolume, waitMs: number): boolean {
 }
 
 /** True if the pod keeps its claim beyond the session while its daemon may return. It then resumes without a loss, which no failover does. */
-export function awaitsDaemon(view: ClusterView, pod: Pod): boolean {
+export function awaitsDaemon(view: ClusterView, pod: Pod, plan: Plan): boolean {
   if (pauseLimitMs(pod) === 0 || pod.metadata.deletionTimestamp !== undefined) return false;
+  // A daemon that crashes again and again is never away for long.
+  const { wallMs, monotonicMs = wallMs } = plan.moment;
+  const sinceMs = view.sessionlessSinceMs.get(pod.spec.nodeName ?? "") ?? monotonicMs;
+  const leftMs = sinceMs + view.sessionTimings.restartMs - monotonicMs;
+  if (leftMs <= 0) return false;
+  plan.again(wallMs + Math.ceil(leftMs));
   return standbyVolumesOf(view, pod).every((volume) => toleratesWait(volume, view.sessionTimings.restartMs));
 }
