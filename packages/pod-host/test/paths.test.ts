@@ -163,6 +163,14 @@ test("the report shows a node of an earlier release, and an address that nobody 
   ]);
 });
 
+test("an address without a holder fails only once it should have found one", () => {
+  const resultOf = (isOverdue: boolean) =>
+    networkReport(clusterOf("a", ""), new Set(), [
+      { address: "192.0.2.100", position: 0, holder: undefined, isOverdue },
+    ]).paths.at(-1)?.result;
+  expect([false, true].map(resultOf)).toEqual(["unknown", "fails"]);
+});
+
 describe("floating addresses", () => {
   /** The nodes that cost least as the holder of a Service with pods on `pods`. */
   const bestOf = (failing: string, pods: (holder: string) => string) => {

@@ -13,6 +13,8 @@ export interface AddressSample {
 /** Reports the addresses that nobody holds or can reach. Any node can tell, whether or not it could hold them. */
 export class AddressHealth {
   problems: readonly ServiceProblem[] = [];
+  /** The addresses that fail health. */
+  readonly unreachable: Set<string> = new Set();
   readonly #metrics: Pick<Metrics, "gauge">;
   /** For how many samples each address has had a finding. A pause of this process adds none. */
   #samples = new Map<string, number>();
@@ -40,6 +42,8 @@ export class AddressHealth {
   }
 
   #measure(address: string, isUnreachable: boolean): void {
+    if (isUnreachable) this.unreachable.add(address);
+    else this.unreachable.delete(address);
     this.#metrics.gauge("revoada_address_unreachable", Number(isUnreachable), { address });
   }
 }

@@ -81,6 +81,11 @@ export class NodeAddresses implements AsyncDisposable {
     return this.#health.problems;
   }
 
+  /** The addresses that have been out of service for longer than a move takes. */
+  get unreachable(): ReadonlySet<string> {
+    return this.#health.unreachable;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
     await this.#loading;

@@ -149,7 +149,7 @@ export class PodRunner implements AsyncDisposable {
   }
 
   async checkNetwork(signal: AbortSignal): Promise<NetworkReport> {
-    return (await import("../paths/check-network.ts")).checkNetwork(this.#options, this.#addresses.pool, signal);
+    return (await import("../paths/check-network.ts")).checkNetwork(this.#options, this.#addresses, signal);
   }
 
   networkPolicies(): NetworkPolicyReport {

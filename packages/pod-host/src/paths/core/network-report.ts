@@ -16,6 +16,8 @@ export interface UsedAddress {
   readonly address: string;
   readonly position: number;
   readonly holder: string | undefined;
+  /** It has been out of service for longer than its first use or a move takes. */
+  readonly isOverdue?: boolean;
 }
 
 export function pathFacts(nodes: Nodes): PathFacts {
@@ -56,8 +58,9 @@ function diagnoseAddress({ paths }: PathFacts, holder: ClusterNode, probe: "sile
 function addressLines(facts: PathFacts, used: UsedAddress, members: readonly ClusterNode[]): readonly PathLine[] {
   const path = { kind: "address", to: used.address, holder: used.holder } as const;
   const holder = members.find(({ name }) => name === used.holder);
-  if (holder === undefined)
+  if (holder === undefined && used.isOverdue === true)
     return [{ ...path, result: "fails", cause: "no node holds it", remedy: "see revoada address list" }];
+  if (holder === undefined) return [{ ...path, result: "unknown", cause: "it waits for a holder" }];
   const lines = members.flatMap((asker): PathLine[] => {
     const probe = asker.isAlive && asker !== holder ? probeOf(asker, used.position) : undefined;
     if (probe === undefined) return [];
