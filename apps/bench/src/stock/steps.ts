@@ -105,13 +105,15 @@ async function firewall(guest: Guest): Promise<void> {
     "apt install -y --no-install-recommends ufw; ufw allow proto tcp to any port 22,80; ufw --force enable",
   );
   await assert.rejects(expectAnswers(guest));
+  await eventually(async () => assert.match(await guest.ask("! revoada health"), /does not forward/));
   const report = await guest.ask("revoada doctor --json || true");
   const { checks } = JSON.parse(report) as { readonly checks: readonly Readonly<Record<string, string>>[] };
   for (const { detail, remedy = "" } of checks.filter(({ check }) => check === "firewall")) {
     console.log(`      ${detail}\n      $ ${remedy}`);
     await guest.ask(remedy);
   }
-  assert.match(await guest.ask("revoada doctor"), /^ok +firewall/m);
+  // Probes take a few seconds to see the repair.
+  assert.match(await eventually(() => guest.ask("revoada doctor")), /^ok +firewall/m);
   await expectAnswers(guest);
   await inDatabase(guest, "wget -qO- http://process.default.svc.cluster.local");
 }
