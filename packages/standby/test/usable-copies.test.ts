@@ -122,6 +122,20 @@ describe("the pod of a volume on node a", () => {
     });
     return [...found.keys()].join();
   }
+
+  test("waits less for a standby whose pod network fails than for one with another taint", () => {
+    const graceMsWith = (key: string) =>
+      obstaclesOf(recordWith(), {
+        nodes: [node("a"), { ...node("b"), spec: { taints: [{ key, effect: "NoSchedule" }] } }],
+        index: { get: () => undefined },
+        neighbours: [],
+        podsOn: () => [],
+        podsOf: () => [pod("a", "1Gi")],
+      }).get("b")?.graceMs;
+    expect(graceMsWith("node.kubernetes.io/network-unavailable")).toBe(30_000);
+    expect(graceMsWith("node.kubernetes.io/not-ready")).toBe(120_000);
+  });
+
   const apart = { requiredDuringSchedulingIgnoredDuringExecution: [{ labelSelector: {}, topologyKey: "host" }] };
 
   test.for([

@@ -1,9 +1,12 @@
 /** What keeps the pods of a volume off other nodes at present: their pods, cordons and taints. */
 import type { Node, Pod } from "@revoada/workload/objects";
+import { networkTaint } from "@revoada/workload/unstable/paths";
 import { FailoverFit } from "@revoada/workload/unstable/volumes";
 import { checkIntervalMs } from "./loss-bound.ts";
 import type { VolumeRecord } from "./record.ts";
 import { lostAfterMs } from "./situation.ts";
+
+const networkGraceMs = 30_000;
 
 /** The part of a cluster's state that decides where pods fit. */
 export interface Placements {
@@ -47,6 +50,8 @@ function fitAfterLoss(record: VolumeRecord, pods: readonly Pod[], placements: Pl
 
 /** A cordon or a taint usually ends with a reboot. Other pods must be in the way at two checks, which a rollout rarely is. */
 function graceMsOf(reason: string): number {
+  // By then the node's own pods leave.
+  if (reason.includes(networkTaint.key)) return networkGraceMs;
   return /unschedulable|taint/.test(reason) ? lostAfterMs : checkIntervalMs / 2;
 }
 
