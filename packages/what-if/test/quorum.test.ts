@@ -73,6 +73,13 @@ test("a quorum survives only if the remaining voters reach each other", async ()
   expect(await cluster.lose("b")).toMatchObject({ survives: true, unknowns: [] });
 });
 
+test("a singleton that stops for a cut between the remaining voters names that as its cause", async () => {
+  const cluster = await TestCluster.of();
+  await cluster.apply(app("db", { kind: "StatefulSet", on: "b" }));
+  probe(cluster, ["a", "b", "c"], "bc");
+  expect((await cluster.lose("a")).outages).toMatchObject([{ id: "quorum/paths" }, { causedBy: "quorum/paths" }]);
+});
+
 test("a path that was not probed is listed as not known", async () => {
   const cluster = await TestCluster.of();
   probe(cluster, ["a", "b"]);

@@ -16,9 +16,10 @@ export class Outages {
     if (!this.#byId.has(id)) this.#byId.set(id, { ...obstacle, id, kind, subject });
   }
 
-  /** The obstacle of whatever depends on these things, if one of them is down. */
+  /** The obstacle of whatever depends on these things, if one of them is down. A quorum that is lost to a cut has an id of its own. */
   inherited(...ids: readonly string[]): Obstacle | undefined {
-    const [outage] = ids.flatMap((id) => this.#byId.get(id) ?? []);
+    const all = ids.flatMap((id) => (id === "quorum" ? [id, "quorum/paths"] : id));
+    const [outage] = all.flatMap((id) => this.#byId.get(id) ?? []);
     return (
       outage && {
         reason: outage.reason,
