@@ -1,7 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { seededRandom } from "@revoada/fabric/memory";
+import { jsonObjectCodec, seededRandom } from "@revoada/fabric/memory";
+import { objectCatalog, updateObject } from "@revoada/fabric/objects";
+import { objectOf, type Pod, timestamp, valueOf } from "@revoada/workload/objects";
 import { SessionLease } from "@revoada/workload/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { VolumeOperator } from "../src/standby/operator.ts";
@@ -9,7 +11,8 @@ import { Storage, writerPod } from "../src/standby/storage.ts";
 import { noWorkloadTotals } from "../src/workloads/totals.ts";
 import { WorkloadWorld } from "../src/workloads/world.ts";
 
-test("a paused pod fails over if its daemon keeps crashing before it has a session", async () => {
+/** A writer on a standby volume whose `maxLoss` lets the controllers wait for its daemon. */
+async function start() {
   const directory = mkdtempSync(join(tmpdir(), "revoada-crash-loop-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const world = new WorkloadWorld({ random: seededRandom(1), totals: noWorkloadTotals(), directory });
@@ -21,10 +24,13 @@ test("a paused pod fails over if its daemon keeps crashing before it has a sessi
   await operator.apply();
   await world.pass(25_000);
   const writers = () => world.members.filter(({ name }) => world.runs(writerPod, name));
-  const [crashing] = writers();
+  return { world, writers, crashing: writers()[0] };
+}
 
-  const start = vi.spyOn(SessionLease.prototype, "start").mockReturnValue(undefined);
-  onTestFinished(() => start.mockRestore());
+test("a paused pod fails over if its daemon keeps crashing before it has a session", async () => {
+  const { world, writers, crashing } = await start();
+  const renewals = vi.spyOn(SessionLease.prototype, "start").mockReturnValue(undefined);
+  onTestFinished(() => renewals.mockRestore());
   for (let crash = 0; crash < 11; crash += 1) {
     crashing?.killDaemon();
     await world.pass(3_000);
@@ -33,4 +39,23 @@ test("a paused pod fails over if its daemon keeps crashing before it has a sessi
   }
   expect(writers()).toHaveLength(1);
   expect(writers()).not.toContain(crashing);
+});
+
+test("a paused pod that is deleted waits for its daemon, and is then resumed and stopped", async () => {
+  const { world, writers, crashing } = await start();
+  crashing?.killDaemon();
+  await world.pass(13_000);
+  const objects = objectCatalog(world.operator.catalog, jsonObjectCodec());
+  await world.do(() =>
+    updateObject(objects, { kind: "Pod", namespace: "default", name: writerPod }, (current) => {
+      const pod = objectOf<Pod>(current as never);
+      const deletion = { deletionTimestamp: timestamp(world.time.wallMs() + 30_000), deletionGracePeriodSeconds: 30 };
+      return valueOf({ ...pod, metadata: { ...pod.metadata, ...deletion } });
+    }),
+  );
+  await world.pass(7_000);
+  crashing?.startDaemon();
+  await world.pass(30_000);
+  expect(world.totals).toMatchObject({ killedPaused: 0, resumed: 1 });
+  expect(writers()).toHaveLength(1);
 });

@@ -70,7 +70,7 @@ export class AddressHost {
     if (this.problem !== undefined) return this.problem;
     if (this.#options.interface === "none") return "its address interface is none";
     if (this.links.isOwn(address)) return `${address} is an address of the machine itself`;
-    return `no link is in the subnet of ${address}`;
+    return `no link is in the subnet of ${address}, or that link is down`;
   }
 
   /** Why it can hold none of a pool. A node without a network does not know which of them are in use. */

@@ -46,7 +46,8 @@ function toleratesWait(volume: PersistentVolume, waitMs: number): boolean {
 
 /** True if the pod keeps its claim beyond the session while its daemon may return. It then resumes without a loss, which no failover does. */
 export function awaitsDaemon(view: ClusterView, pod: Pod, plan: Plan): boolean {
-  if (pauseLimitMs(pod) === 0 || pod.metadata.deletionTimestamp !== undefined) return false;
+  // Also a deleted pod, which then gets its stop signal and sends its last writes.
+  if (pauseLimitMs(pod) === 0) return false;
   // A daemon that crashes again and again is never away for long.
   const { wallMs, monotonicMs = wallMs } = plan.moment;
   const sinceMs = view.sessionlessSinceMs.get(pod.spec.nodeName ?? "") ?? monotonicMs;
