@@ -117,6 +117,7 @@ export class KernelNetwork implements AsyncDisposable {
   #applied = "";
   #layout: NetworkLayout | undefined;
   #directRoutes: DirectRoutes | undefined;
+  #firewallCheck: Promise<void> | undefined;
   #droppingTable: string | undefined;
   #rules: (RuleInput & NetworkState) | undefined;
   #ready: { readonly podRange: string; readonly nameServers: readonly string[] } | undefined;
@@ -238,6 +239,7 @@ export class KernelNetwork implements AsyncDisposable {
     if (this.#rules !== undefined && dnsStandby !== undefined)
       await this.#applyRules({ ...this.#rules, dnsStandby }).catch(ignore("pods use their second name server"));
     await this.#stopDns();
+    await this.#firewallCheck;
   }
 
   async #chooseMode(): Promise<RoutingMode> {
@@ -314,11 +316,16 @@ export class KernelNetwork implements AsyncDisposable {
     }
     await syncBridge(topology);
     await attachPods(resolve(directory, "leases"));
-    await this.#docker.sync();
-    this.#droppingTable = await droppingFirewall(formatCidr(this.#range), topology.device).catch(
-      ignore("the hint is optional"),
-    );
+    this.#firewallCheck ??= this.#checkHostFirewall(topology).finally(() => (this.#firewallCheck = undefined));
+    // Later checks must not hold up the removal of an endpoint, for which its pod waits only a second.
+    if (this.#ready === undefined) await this.#firewallCheck;
     if (cniDirectory !== undefined) await writeCniConfig(cniDirectory, topology, resolve(directory, "leases"));
+  }
+
+  /** Never rejects. */
+  async #checkHostFirewall({ range, device }: Topology): Promise<void> {
+    await this.#docker.sync();
+    this.#droppingTable = await droppingFirewall(formatCidr(range), device).catch(ignore("the hint is optional"));
   }
 
   async #serveDns(self: NetworkNode, { services, upstreams, dnsRules }: KernelNetworkState): Promise<void> {
