@@ -101,6 +101,11 @@ export type {
 } from "./seams/membership.ts";
 export { type HealthChecks, healthChecksKey, type IssuedCredential } from "./seams/health-checks.ts";
 export { defaultPodRange, overviewKey, type PodAccess, podAccessKey } from "./seams/node-keys.ts";
+// oxfmt-ignore
+export type {
+  App, AppBackup, AppChange, AppFault, AppProgram, AppsQuestion, AppsReport, AppState, AppSurvival, AppUrl, ClusterApps,
+} from "./seams/apps.ts";
+export { appsKey } from "./seams/apps.ts";
 export { type ClusterRisks, type Risk, type RiskReport, risksKey } from "./seams/risks.ts";
 export { FacePackageError, PackageMissingError, UnknownIdError } from "./node-errors.ts";
 export { type LimitedPeer, type NodePolicy, NodeRestrictedError } from "./seams/node-policy.ts";
