@@ -8,20 +8,12 @@ import type {
   ReplicaKind,
   RiskReport,
 } from "@revoada/fabric";
+import type { Condition, Instance, Labels, Program, ProgramName, Tone } from "@revoada/workload/unstable/programs";
 
-export type Tone = "good" | "warning" | "bad" | "idle";
-export type Labels = Readonly<Record<string, string>>;
+export type { Condition, Instance, Labels, Program, ProgramName, Tone };
 
 export interface Row {
   readonly id: string;
-}
-
-/** A state in the words of its own API. */
-export interface Condition {
-  readonly state: string;
-  readonly tone: Tone;
-  /** Why it waits or has failed. */
-  readonly why?: string | undefined;
 }
 
 export interface Summary extends Row {
@@ -58,37 +50,6 @@ export interface Load extends Row {
   readonly disk?: number | undefined;
   readonly cores: number;
   readonly memoryBytes: number;
-}
-
-export interface ProgramName extends Row {
-  readonly face: string;
-  readonly kind: string;
-  /** Empty for a face without namespaces. */
-  readonly namespace: string;
-  readonly name: string;
-}
-
-export interface Program extends ProgramName, Condition {
-  readonly wanted?: number | undefined;
-  readonly ready?: number | undefined;
-  /** Absent if it is the sum over its instances. */
-  readonly restarts?: number | undefined;
-  readonly labels: Labels;
-}
-
-/** A pod of a program. Its id is `namespace/name`. */
-export interface Instance extends Row, Condition {
-  readonly program: ProgramName;
-  readonly name: string;
-  readonly node: string;
-  readonly address: string;
-  readonly restarts: number;
-  readonly createdMs: number;
-  readonly labels: Labels;
-  /** True if the pod has succeeded or failed. */
-  readonly isFinished: boolean;
-  /** Those whose logs the user may read, the most telling first. */
-  readonly containers: readonly string[];
 }
 
 export interface ProgramEvent extends Row {

@@ -1,8 +1,7 @@
 import { type ClusterNode, type ClusterNodes, type MemberStatus, type NodeRecord, shortId } from "@revoada/fabric";
 import { ifGone, lostSessionOf, type Node, nodeProblemKeys, objectOf } from "@revoada/workload/objects";
+import { type Cache, labelsOf } from "@revoada/workload/unstable/programs";
 import type { Condition, Machine } from "../protocol.ts";
-import type { Cache } from "./faces/face-reader.ts";
-import { labelsOf } from "./fields.ts";
 
 function conditionOf(node: ClusterNode, record: NodeRecord | undefined, status: MemberStatus | undefined): Condition {
   if (node.silence === "restarting") return { state: "restarting", tone: "warning", why: "its programs keep running" };

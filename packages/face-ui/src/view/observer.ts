@@ -10,11 +10,11 @@ import type {
 } from "@revoada/fabric";
 import { sleep, waitAtMost } from "@revoada/fabric/util";
 import { changedRef, Informer, type InformerContext, MachineLoads, storedFault } from "@revoada/workload/controller";
+import { type Programs, programSelectors, readPrograms } from "@revoada/workload/unstable/programs";
 import type { App, Load, Machine } from "../protocol.ts";
 import { type AppRights, Apps, appSelectors } from "./apps/apps.ts";
 import { readCertificates, type StoredCertificate } from "./apps/certificates.ts";
 import { readMachines } from "./machines.ts";
-import { type Programs, programSelectors, readPrograms } from "./programs.ts";
 
 interface Polled {
   health?: OverviewHealth | undefined;

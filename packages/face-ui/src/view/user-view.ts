@@ -1,10 +1,8 @@
 import type { FaceUser, Incident } from "@revoada/fabric";
 import type { Authorizer } from "@revoada/workload/rbac";
+import { type StoredInstance, type StoredProgram, textAt } from "@revoada/workload/unstable/programs";
 import type { ClusterTables, EventTables, Instance, Program, Summary, Tone } from "../protocol.ts";
-import type { StoredProgram } from "./faces/face-reader.ts";
-import { textAt } from "./fields.ts";
 import type { Observer } from "./observer.ts";
-import type { StoredInstance } from "./programs.ts";
 
 const maxEvents = 50;
 const severity: readonly Tone[] = ["bad", "warning", "good", "idle"];

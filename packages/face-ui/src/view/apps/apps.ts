@@ -1,7 +1,7 @@
 import type { CatalogObject, ResourceSelector } from "@revoada/fabric";
 import type { Informer } from "@revoada/workload/controller";
+import { at, listAt, numberAt, textAt } from "@revoada/workload/unstable/programs";
 import type { App, Condition } from "../../protocol.ts";
-import { at, listAt, numberAt, textAt } from "../fields.ts";
 import { certificateOf, secretIdOf, type StoredCertificate } from "./certificates.ts";
 import { type Route, routesOf } from "./routes.ts";
 

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { type CatalogObject, isFabricError, type ServedFaceContext } from "@revoada/fabric";
+import { at, listAt, textAt } from "@revoada/workload/unstable/programs";
 import type { AppCertificate } from "../../protocol.ts";
-import { at, listAt, textAt } from "../fields.ts";
 import type { Route } from "./routes.ts";
 
 const warningMs = 14 * 24 * 3_600_000;

@@ -1,5 +1,5 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { at, listAt, maxListLength, textAt } from "../fields.ts";
+import { at, listAt, maxListLength, textAt } from "@revoada/workload/unstable/programs";
 
 /** One host and path of an Ingress. */
 export interface Route {

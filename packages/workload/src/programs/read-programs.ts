@@ -1,24 +1,26 @@
 import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
-import { faceOfPod } from "@revoada/workload/admission";
-import { usableObject } from "@revoada/workload/controller";
-import { splitRemedy } from "@revoada/workload/objects";
-import type { Condition, Instance } from "../protocol.ts";
-import { type Cache, programName, type StoredProgram } from "./faces/face-reader.ts";
-import { kubernetes } from "./faces/kubernetes.ts";
-import { nomad } from "./faces/nomad.ts";
-import { supervisor } from "./faces/supervisor.ts";
-import { systemd } from "./faces/systemd.ts";
+import { faceOfPod } from "../admission.ts";
+import { usableObject } from "../faces/invalid-objects.ts";
+import { splitRemedy } from "../objects.ts";
+import type { Condition, Instance } from "./rows.ts";
+import { type Cache, programName, type StoredProgram } from "./face-reader.ts";
+import { kubernetes } from "./kubernetes.ts";
+import { nomad } from "./nomad.ts";
+import { supervisor } from "./supervisor.ts";
+import { systemd } from "./systemd.ts";
 import { at, conditionIn, labelsOf, listAt, maxListLength, numberAt, ownerOf, sumOf, textAt } from "./fields.ts";
 
 const readers = new Map(Object.entries({ kubernetes, nomad, systemd, supervisor }));
 const pods = { group: "", kind: "Pod" };
 const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 
+/** The objects that a cache needs for {@link readPrograms}. */
 export const programSelectors: readonly ResourceSelector[] = [
   pods,
   ...readers.values().flatMap((one) => one.selectors),
 ];
 
+/** An instance, and its pod. */
 export interface StoredInstance {
   readonly row: Instance;
   readonly ref: ResourceRef;
@@ -27,6 +29,7 @@ export interface StoredInstance {
   readonly scope: string;
 }
 
+/** All programs and their pods. */
 export interface Programs {
   readonly programs: readonly StoredProgram[];
   readonly instances: readonly StoredInstance[];

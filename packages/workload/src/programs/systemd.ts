@@ -1,6 +1,6 @@
 import type { CatalogObject } from "@revoada/fabric";
-import type { Condition, ProgramName, Tone } from "../../protocol.ts";
-import { at, numberAt, ownerOf, textAt } from "../fields.ts";
+import type { Condition, ProgramName, Tone } from "./rows.ts";
+import { at, numberAt, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName } from "./face-reader.ts";
 
 const units = { group: "systemd.revoada.dev", kind: "Unit" };

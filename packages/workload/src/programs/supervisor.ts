@@ -1,6 +1,6 @@
 import type { CatalogObject } from "@revoada/fabric";
-import type { Condition, ProgramName, Tone } from "../../protocol.ts";
-import { at, ownerOf, textAt } from "../fields.ts";
+import type { Condition, ProgramName, Tone } from "./rows.ts";
+import { at, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName, type StoredProgram } from "./face-reader.ts";
 
 const processes = { group: "supervisor.revoada.dev", kind: "Process" };

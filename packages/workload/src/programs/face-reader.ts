@@ -1,9 +1,11 @@
 import type { CatalogObject, ResourceRef, ResourceSelector } from "@revoada/fabric";
-import type { Informer } from "@revoada/workload/controller";
-import type { Instance, Program, ProgramName } from "../../protocol.ts";
+import type { Informer } from "../faces/informer.ts";
+import type { Instance, Program, ProgramName } from "./rows.ts";
 
+/** The objects that programs are read from. */
 export type Cache = Pick<Informer, "get" | "list">;
 
+/** A program, and the object that declares it. */
 export interface StoredProgram {
   readonly row: Program;
   /** The object that a user must be allowed to list, and that events refer to. */

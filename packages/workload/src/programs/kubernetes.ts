@@ -1,5 +1,5 @@
-import type { Condition, Program } from "../../protocol.ts";
-import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, textAt } from "../fields.ts";
+import type { Condition, Program } from "./rows.ts";
+import { at, conditionIn, labelsOf, listAt, numberAt, ownerOf, textAt } from "./fields.ts";
 import { type FaceReader, programName } from "./face-reader.ts";
 
 const selectors = [

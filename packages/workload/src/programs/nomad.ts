@@ -1,5 +1,5 @@
-import type { Program, ProgramName, Tone } from "../../protocol.ts";
-import { at, entriesAt, listAt, ownerOf, sumOf, textAt } from "../fields.ts";
+import type { Program, ProgramName, Tone } from "./rows.ts";
+import { at, entriesAt, listAt, ownerOf, sumOf, textAt } from "./fields.ts";
 import { type Cache, type FaceReader, programName } from "./face-reader.ts";
 
 const group = "nomad.revoada.dev";

@@ -1,6 +1,6 @@
 /** Reads stored objects, in which any field may be missing or of another type. */
 import { isRecord } from "@revoada/fabric/util";
-import type { Labels } from "../protocol.ts";
+import type { Labels } from "./rows.ts";
 
 const maxTextLength = 2000;
 /** One user's objects must not make everybody's page too large to load. */
@@ -9,20 +9,24 @@ export const maxListLength = 100;
 const maxLabelKeyLength = 317;
 const maxLabelLength = 63;
 
+/** The value at a path of fields. */
 export function at(value: unknown, ...path: readonly string[]): unknown {
   return path.reduce((parent, name) => (isRecord(parent) ? parent[name] : undefined), value);
 }
 
+/** Empty unless it is a text. */
 export function textAt(value: unknown, ...path: readonly string[]): string {
   const found = at(value, ...path);
   return typeof found === "string" ? found.slice(0, maxTextLength) : "";
 }
 
+/** Undefined unless it is a number. */
 export function numberAt(value: unknown, ...path: readonly string[]): number | undefined {
   const found = at(value, ...path);
   return typeof found === "number" ? found : undefined;
 }
 
+/** Empty unless it is a list. */
 export function listAt(value: unknown, ...path: readonly string[]): readonly unknown[] {
   const found = at(value, ...path);
   return Array.isArray(found) ? found : [];
@@ -37,6 +41,7 @@ export function sumOf(values: readonly unknown[], field: string): number {
   return values.reduce<number>((sum, value) => sum + (numberAt(value, field) ?? 0), 0);
 }
 
+/** An object's labels, within the limits of Kubernetes. */
 export function labelsOf(object: unknown): Labels {
   const labels = entriesAt(object, "metadata", "labels").slice(0, maxListLength);
   return Object.fromEntries(

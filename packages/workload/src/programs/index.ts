@@ -1,0 +1,9 @@
+/**
+ * The programs of all faces and their states, read from the objects that the faces store. Not covered by semver.
+ *
+ * @packageDocumentation
+ */
+export type { Cache, StoredProgram } from "./face-reader.ts";
+export { at, conditionIn, labelsOf, listAt, maxListLength, numberAt, ownerOf, textAt } from "./fields.ts";
+export { type Programs, programSelectors, readPrograms, type StoredInstance } from "./read-programs.ts";
+export type { Condition, Instance, Labels, Program, ProgramName, Tone } from "./rows.ts";
