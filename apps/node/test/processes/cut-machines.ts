@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { toPlain, type VolumeLine } from "@revoada/host/client";
-import { Machine, testImage, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
+import { Machine, testImage, Visitor, whyNoContainers } from "@revoada/runtime-cri/unstable/testing";
 import { whyNoStandbyVolumes } from "@revoada/standby";
 import { lostWritesAnnotation } from "@revoada/workload/conventions";
 import type { KubernetesObject, Pod } from "@revoada/workload/objects";
@@ -14,7 +14,6 @@ import { program } from "../program.ts";
 import { logsOn, nodeOn } from "./container-cluster.ts";
 import type { Logs } from "./logs.ts";
 import { type TestNode, untilReady } from "./test-node.ts";
-import { Visitor } from "./visitor.ts";
 import { eventually, until } from "./waiting.ts";
 
 /** Packets from the first machine do not reach the second. */

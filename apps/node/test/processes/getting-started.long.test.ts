@@ -4,6 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Visitor } from "@revoada/runtime-cri/unstable/testing";
 import { whyNoStandbyVolumes } from "@revoada/standby";
 import { describe, expect, test } from "vitest";
 import { revoada } from "./cli.ts";
@@ -14,7 +15,6 @@ import { GuidePage } from "./guide-page.ts";
 import { Pebble, pebblePrograms } from "./pebble.ts";
 import { sharesCluster } from "./shared-cluster.ts";
 import { buildTraefikImage } from "./traefik-image.ts";
-import { Visitor } from "./visitor.ts";
 import { eventually, until } from "./waiting.ts";
 
 const obstacle =

@@ -42,7 +42,7 @@ const giteaStart = `
   httpd -f -p 3000 -h /www &
   wait $!`;
 
-/** The protocol of `visitor.ts`. A record is a row and a file, like an upload, and a row without its file is left out. */
+/** The protocol of a `Visitor`. A record is a row and a file, like an upload, and a row without its file is left out. */
 const giteaPage = `
   trap '[ $? = 0 ] || printf "Status: 500 Internal Server Error\\r\\n\\r\\n"' EXIT
   [ "https://$HTTP_HOST" = "\${GITEA__server__ROOT_URL%/}" ] || { printf 'Status: 302 Found\\r\\n\\r\\n'; exit; }

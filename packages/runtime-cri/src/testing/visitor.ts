@@ -7,6 +7,7 @@ const maxWrites = 2000;
 /** Runs a program on the visitor's machine. Resolves with its output, or rejects if it fails. */
 type Run = (...command: readonly string[]) => Promise<string>;
 
+/** A record that the app said it has stored. */
 export interface Acknowledged {
   readonly record: number;
   /** By `performance.now()`. */
