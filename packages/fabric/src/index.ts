@@ -106,7 +106,7 @@ export type {
   App, AppBackup, AppChange, AppFault, AppProgram, AppsQuestion, AppsReport, AppState, AppSurvival, AppUrl, ClusterApps,
 } from "./seams/apps.ts";
 export { appsKey } from "./seams/apps.ts";
-export { type ClusterRisks, type Risk, type RiskReport, risksKey } from "./seams/risks.ts";
+export { type ClusterRisks, type Risk, type RiskDoubt, type RiskReport, risksKey, type RiskWarning } from "./seams/risks.ts";
 export { FacePackageError, PackageMissingError, UnknownIdError } from "./node-errors.ts";
 export { type LimitedPeer, type NodePolicy, NodeRestrictedError } from "./seams/node-policy.ts";
 export {
@@ -114,7 +114,9 @@ export {
   type ObjectPage, type ObjectTransaction, type ObjectTransactionResult, type ObjectValue, type ObjectWatchBatch,
   type ObjectWrite,
 } from "./seams/objects.ts";
-export type { ClusterOverview, OverviewAddress, OverviewBackup, OverviewHealth, OverviewVolume } from "./seams/overview.ts";
+export type {
+  ClusterOverview, OverviewAddress, OverviewBackup, OverviewClaimBackup, OverviewHealth, OverviewVolume,
+} from "./seams/overview.ts";
 export {
   type HeldPod, type MemoryMountOptions, type PodNetwork, type PodRuntime, PodRuntimeError, type PodRuntimeErrorCode,
   type PodRuntimeManifest, type RequestedUser, type RunExecOptions, type RunImageMount, type RunLimits,

@@ -20,6 +20,18 @@ export interface OverviewBackup {
   readonly last?: { readonly id: string; readonly finishedMs: number; readonly bytes: number } | undefined;
   readonly schedule?: string | undefined;
   readonly problem?: string | undefined;
+  /** The claims that have a volume. */
+  readonly claims?: readonly OverviewClaimBackup[] | undefined;
+}
+
+/** Whether a backup holds the data of a PersistentVolumeClaim. */
+export interface OverviewClaimBackup {
+  readonly namespace: string;
+  readonly name: string;
+  /** When the newest backup that holds it began. Absent if none does. */
+  readonly savedMs?: number | undefined;
+  /** Why backups leave it out. */
+  readonly excluded?: string | undefined;
 }
 
 /** A floating address that is in use. */
