@@ -2,7 +2,7 @@ import type { Incident, IncidentBlock, IncidentProgram } from "../seams/incident
 
 /** An incident in words. */
 export interface IncidentText {
-  /** Such as `node-4 lost at 03:12:07, noticed after 0.3 s, web answering on node-2 after 1.1 s`. */
+  /** Such as `node-4 lost at 03:12:07, noticed after 0.3 s, photos/db waiting, web answering on node-2 after 1.1 s`. What is down comes first. */
   readonly summary: string;
   /** In order of time; those without a time last. A step with a `block` is signed, the others are observed. */
   readonly steps: readonly {
@@ -12,7 +12,15 @@ export interface IncidentText {
   }[];
 }
 
-const programsInSummary = 3;
+const downInSummary = 8;
+const recoveredInSummary = 3;
+const doubts = {
+  pending: " (being checked)",
+  failed: " but its app does not answer",
+  answered: "",
+  unchecked: " (not checked)",
+  "down-before": " but its app was down already",
+};
 const causes = {
   closed: "its connections were closed",
   silent: "it was silent",
@@ -36,21 +44,62 @@ function blockText({ verb, name, role, replica }: IncidentBlock): string {
   return verb === "seat" ? `${name} no longer votes` : `${name}: ${verb}`;
 }
 
-function programState({ state, node, lostWritesMs }: IncidentProgram): string {
-  const text = (state === "answering" || state === "kept") && node !== undefined ? `${state} on ${node}` : state;
-  return lostWritesMs === undefined ? text : `${text} (up to ${Math.ceil(lostWritesMs / 1000)} s of writes lost)`;
+function nameOf({ namespace, name, service }: IncidentProgram): string {
+  return service === undefined ? name : `${namespace}/${service}`;
 }
 
-/** One pod for each program: one that still waits, else the last to answer. Those that wait come first. */
-function slowestOfEach(programs: readonly IncidentProgram[]): readonly IncidentProgram[] {
-  const delay = ({ state, answeringMs = 0 }: IncidentProgram): number =>
-    state === "waiting" ? Number.MAX_SAFE_INTEGER : answeringMs;
+function onNode({ node }: IncidentProgram): string {
+  return node === undefined ? "" : ` on ${node}`;
+}
+
+function lostWrites({ lostWritesMs }: IncidentProgram): string {
+  return lostWritesMs === undefined ? "" : ` (up to ${Math.ceil(lostWritesMs / 1000)} s of writes lost)`;
+}
+
+/** A pod whose app has not answered is only called ready. */
+function programState(program: IncidentProgram): string {
+  const { state, check } = program;
+  if (check !== undefined && check !== "answered") return `ready${onNode(program)}`;
+  return state === "answering" || state === "kept" ? state + onNode(program) : state;
+}
+
+/** When the pod reached the state that {@link programState} names. */
+function timeOf({ answeredMs, readyMs, answeringMs }: IncidentProgram): number | undefined {
+  return answeredMs ?? readyMs ?? answeringMs;
+}
+
+/** The lower, the worse. */
+function rankOf({ state, check, needsPerson }: IncidentProgram): number {
+  if (needsPerson === true) return 0;
+  if (check === "failed") return 1;
+  if (state === "waiting") return 2;
+  return check === "down-before" ? 3 : 4;
+}
+
+function isRecovered({ state, check }: IncidentProgram): boolean {
+  return state === "answering" && check !== "down-before";
+}
+
+/** One pod for each program: the one that is worst off, else the last to answer. The programs are in that order too. */
+function worstOfEach(programs: readonly IncidentProgram[]): readonly IncidentProgram[] {
   return programs
     .filter(({ state }) => state === "waiting" || state === "answering")
-    .toSorted((one, other) => delay(other) - delay(one))
+    .toSorted((one, other) => rankOf(one) - rankOf(other) || (timeOf(other) ?? 0) - (timeOf(one) ?? 0))
     .filter(
       (one, _, all) => one === all.find(({ namespace, name }) => namespace === one.namespace && name === one.name),
     );
+}
+
+function stepsOfProgram(program: IncidentProgram): IncidentText["steps"] {
+  const { namespace, pod, replacement = pod, check, reason, readyMs, answeredMs } = program;
+  const subject = `${nameOf(program)} (${namespace}/${replacement})`;
+  if (check === "answered")
+    return [
+      { text: `${subject} ready${onNode(program)}${lostWrites(program)}`, atMs: readyMs },
+      { text: `${subject} answering at its app's URL`, atMs: answeredMs },
+    ];
+  const why = reason === undefined ? "" : `: ${reason}`;
+  return [{ text: `${subject} ${programState(program)}${lostWrites(program)}${why}`, atMs: timeOf(program) }];
 }
 
 function inOrder(steps: IncidentText["steps"]): IncidentText["steps"] {
@@ -70,11 +119,7 @@ function stepsOf(incident: Incident, names: string): IncidentText["steps"] {
     ...observed.filter(({ atMs }) => atMs !== undefined),
     ...blocks.map((block) => ({ text: blockText(block), atMs: block.timeMs, block })),
     ...(awaits === undefined ? [] : [{ text: `waiting: ${awaits}` }]),
-    ...programs.map((program) => {
-      const { namespace, name, pod, replacement = pod, reason, answeringMs } = program;
-      const why = reason === undefined ? "" : `: ${reason}`;
-      return { text: `${name} (${namespace}/${replacement}) ${programState(program)}${why}`, atMs: answeringMs };
-    }),
+    ...programs.flatMap(stepsOfProgram),
     ...(omittedPrograms === 0 ? [] : [{ text: `${omittedPrograms} more pods are not listed` }]),
   ];
   return inOrder(steps);
@@ -96,17 +141,19 @@ export function describeIncident(incident: Incident, formatTime: (timeMs: number
   else if (cause === "stopped") parts.push("not back in time");
   else if (lostMs !== undefined && noticedMs !== undefined) parts.push(`noticed${after(noticedMs)}`);
   if (restoredMs !== undefined) parts.push(`back${after(restoredMs)}`);
-  const programs = slowestOfEach(incident.programs);
+  const told = (one: IncidentProgram): string =>
+    `${nameOf(one)} ${programState(one)}${lostWrites(one)}${after(timeOf(one))}${one.check ? doubts[one.check] : ""}`;
+  const programs = worstOfEach(incident.programs);
+  const down = programs.filter((one) => !isRecovered(one)).slice(0, downInSummary);
+  const recovered = programs.filter(isRecovered).slice(0, recoveredInSummary);
   const repairs = inOrder([
-    ...programs
-      .slice(0, programsInSummary)
-      .map((one) => ({ text: `${one.name} ${programState(one)}`, atMs: one.answeringMs })),
+    ...recovered.map((one) => ({ text: told(one), atMs: timeOf(one) })),
     ...blocks
       .filter(({ verb, node }) => verb === "admit" || node !== blocks[0]?.node)
-      .map((block) => ({ text: blockText(block), atMs: block.timeMs })),
+      .map((block) => ({ text: blockText(block) + after(block.timeMs), atMs: block.timeMs })),
   ]);
-  parts.push(...repairs.map(({ text, atMs }) => text + after(atMs)));
-  const more = programs.length - programsInSummary;
+  parts.push(...down.map(told), ...repairs.map(({ text }) => text));
+  const more = programs.length - down.length - recovered.length;
   if (more > 0) parts.push(`${more} more ${more === 1 ? "program" : "programs"}`);
   if (incident.omittedPrograms) parts.push(`${incident.omittedPrograms} of its pods not followed`);
   return { summary: parts.join(", "), steps: stepsOf(incident, names) };

@@ -23,19 +23,37 @@ export interface IncidentProgram {
   /** Of the Deployment, job or unit that the pod belongs to, else of the pod. */
   readonly name: string;
   readonly pod: string;
+  /** Of a Compose project, whose name is the namespace: the name of the service. */
+  readonly service?: string | undefined;
   /**
-   * `answering`: it, or the pod that replaces it, is ready again. `kept`: it was never replaced or seen to stop. `ended`: it has finished or was
-   * deleted, and nothing replaces it.
+   * `answering`: it, or the pod that replaces it, is ready again, and the incident no longer waits for it. Only `check` says whether its app has
+   * answered. `kept`: it was never replaced or seen to stop. `ended`: it has finished or was deleted, and nothing replaces it.
    */
   readonly state: "waiting" | "answering" | "kept" | "ended";
-  /** Why it waits. */
+  /**
+   * What the app of a ready pod did when it was asked. Absent if the recording node runs without the service `apps`.
+   *
+   * - `pending`: there is no result yet. The pod is `waiting`.
+   * - `failed`: the app does not answer. The pod is `waiting`.
+   * - `answered`: it answered at its URLs.
+   * - `unchecked`: it was not asked, or no result came.
+   * - `down-before`: it does not answer, and did not before the loss.
+   */
+  readonly check?: "pending" | "failed" | "answered" | "unchecked" | "down-before" | undefined;
+  /** Why it waits, or why its app was not asked or does not answer. It quotes no output of a program. */
   readonly reason?: string | undefined;
+  /** True if it waits for what only a person can do, unless the machine returns. */
+  readonly needsPerson?: boolean | undefined;
   /** The pod that replaces it. */
   readonly replacement?: string | undefined;
   /** Where it runs, or is to run. */
   readonly node?: string | undefined;
-  /** When it was reported ready. */
+  /** When it was reported ready. Only in the state `answering`. */
   readonly answeringMs?: number | undefined;
+  /** The same time, also while the pod waits for its app. Only with `check`. */
+  readonly readyMs?: number | undefined;
+  /** When its app was first seen to answer after that. */
+  readonly answeredMs?: number | undefined;
   /** If it went on with a standby copy of its volume: the most time for which writes were lost. */
   readonly lostWritesMs?: number | undefined;
 }
@@ -45,7 +63,7 @@ export interface Incident {
   /** The same on every node. */
   readonly id: string;
   readonly kind: "node" | "quorum";
-  /** `repairing` while a vote, a program or the quorum is missing. */
+  /** `repairing` while a vote, a program, its app's answer or the quorum is missing. */
   readonly state: "repairing" | "over";
   /** What a person must do, each a sentence that ends in a command. Absent while the cluster repairs it alone. */
   readonly needs?: readonly string[] | undefined;
