@@ -309,6 +309,9 @@ importers:
       '@revoada/access':
         specifier: workspace:^
         version: link:../../packages/access
+      '@revoada/apps':
+        specifier: workspace:^
+        version: link:../../packages/apps
       '@revoada/attest-blake3':
         specifier: workspace:^
         version: link:../../packages/attest-blake3
@@ -668,6 +671,22 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
+
+  packages/apps:
+    dependencies:
+      '@revoada/workload':
+        specifier: workspace:^
+        version: link:../workload
+    devDependencies:
+      '@revoada/fabric':
+        specifier: workspace:^
+        version: link:../fabric
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(jiti@2.7.0)(yaml@2.9.1))
 
   packages/attest-blake3:
     dependencies:

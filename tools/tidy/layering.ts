@@ -43,6 +43,7 @@ const tagOf: Readonly<Record<string, Tag>> = {
   "packages/access": "service",
   "packages/backup": "service",
   "packages/pod-host": "feature",
+  "packages/apps": "extension",
   "packages/compose": "extension",
   "packages/https": "extension",
   "packages/notify": "extension",

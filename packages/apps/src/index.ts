@@ -1,0 +1,6 @@
+/**
+ * Asks each app of a cluster as a visitor would, and names the first broken link.
+ *
+ * @packageDocumentation
+ */
+export { protectionOf } from "./protection.ts";
