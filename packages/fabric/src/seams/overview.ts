@@ -1,4 +1,5 @@
 import type { ClusterId } from "../ids.ts";
+import type { AppsQuestion, AppsReport } from "./apps.ts";
 import type { Incident } from "./incident.ts";
 import type { RiskReport } from "./risks.ts";
 
@@ -80,4 +81,6 @@ export interface ClusterOverview {
   volumes(): Promise<readonly OverviewVolume[]>;
   /** Waits a moment at most. Undefined on a node without the service `risks`. */
   risks?(): Promise<RiskReport | undefined>;
+  /** Sends no request to an app. With `details` it waits a moment at most. Undefined on a node without the service `apps`. */
+  apps?(question?: Pick<AppsQuestion, "details">): Promise<AppsReport | undefined>;
 }

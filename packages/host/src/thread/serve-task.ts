@@ -4,6 +4,7 @@ import { FailureMonitor } from "@revoada/fabric/unstable/failures";
 import { onAbort } from "@revoada/fabric/util";
 import { ClusterClock } from "@revoada/fabric/unstable/time";
 import { Channel, type Handlers } from "./channel.ts";
+import { callOverview } from "./forwarded-overview.ts";
 import { fromPortableFields } from "./portable.ts";
 import { type NodeApi, type NodeState, type TaskApi, type TaskPort, watchWindowBytes } from "./protocol.ts";
 import type { TaskServices } from "./task.ts";
@@ -43,7 +44,7 @@ export function serveTask(services: TaskServices, onError: (error: unknown) => v
     ...watches(services, (...input) => channel.notify("deliver", input)),
     ...certificates(services, life.signal),
     ...agentStreams(services, life.signal),
-    overview: async ([method, argument = ""]) => services.overview?.[method]?.(argument),
+    overview: (call) => callOverview(services.overview, ...call),
   };
   const channel: TaskChannel = new Channel(port1, handlers, { beforeFlush, onError, briefMethods });
   const leaveAccess = access.onChange?.(() => channel.notify("accessChanged", []));

@@ -1,5 +1,6 @@
 import { backupsKey, backupStateKey } from "@revoada/backup/service";
 import {
+  appsKey,
   type ClusterOverview,
   FabricError,
   NodeRestrictedError,
@@ -97,6 +98,7 @@ export function openOverview(context: CoreContext, observer: Observer): ClusterO
     evidence: (id) => read("incidents", (options) => incidents.evidence(id, options)),
     backup: () => read("backups", (options) => backupOf(context, options)),
     risks: async () => context.service(risksKey)?.report({ waitMs: riskWaitMs }),
+    apps: async (question) => context.service(appsKey)?.report({ details: question?.details }),
     async addresses() {
       const { listAddresses } = await import("@revoada/pod-host/addresses");
       return (await read("addresses", (options) => listAddresses(over(options)))).addresses;

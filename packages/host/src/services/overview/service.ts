@@ -7,7 +7,7 @@ import {
 } from "@revoada/fabric";
 import { ServiceMissingError } from "../../errors.ts";
 import type { CoreContext } from "../../service.ts";
-import { forwardedOverview } from "../../thread/forwarded-overview.ts";
+import { callOverview, forwardedOverview } from "../../thread/forwarded-overview.ts";
 import { observerKey } from "../incidents/service.ts";
 
 async function open(context: CoreContext): Promise<ClusterOverview> {
@@ -19,9 +19,9 @@ async function open(context: CoreContext): Promise<ClusterOverview> {
 function create(): ServiceInstance<CoreContext> {
   const started = Promise.withResolvers<CoreContext>();
   let opened: ClusterOverview | undefined;
-  const overview = forwardedOverview(async (method, argument = "") => {
+  const overview = forwardedOverview(async (...call) => {
     opened ??= await open(await started.promise);
-    return opened[method]?.(argument);
+    return callOverview(opened, ...call);
   });
   return {
     start: started.resolve,
@@ -39,7 +39,7 @@ function create(): ServiceInstance<CoreContext> {
   };
 }
 
-/** Gathers incidents, health, backups, addresses and volumes for the page and the commands. Loads the code on first use. */
+/** Gathers incidents, health, apps, backups, addresses and volumes for the page and the commands. Loads the code on first use. */
 export function overviewService(): NodeService<CoreContext> {
   return { name: "overview", create };
 }
