@@ -14,7 +14,7 @@ import {
 import { useQuery } from "./hooks.ts";
 import { IncidentList } from "./incidents.tsx";
 import { type ClusterProps, Empty, Facts, Filter, Heading, LabelList, State, Table, Why } from "./parts.tsx";
-import { NextLoss } from "./risks.tsx";
+import { NextLoss, RiskSummary } from "./risks.tsx";
 import { Tiles } from "./tiles.tsx";
 
 /** With more machines, only voters and the troubled get a card. */
@@ -237,7 +237,7 @@ export function Machines({ cluster, summary }: ClusterProps) {
       <Heading title="Machines">
         <Filter label="Filter by name, role or program" value={query} onChange={setQuery} />
       </Heading>
-      {summary.risks && <p class="muted">Next loss: {summary.risks.summary}.</p>}
+      {summary.risks && <RiskSummary report={summary.risks} />}
       <Zones machines={joined(cluster).filter((machine) => matches(query, wordsOf(machine)))} />
     </>
   );

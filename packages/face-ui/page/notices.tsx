@@ -1,5 +1,6 @@
-import type { ClusterTables } from "../src/protocol.ts";
-import { sentence, when } from "./format.ts";
+import type { AppRow, ClusterTables } from "../src/protocol.ts";
+import { worstFirst } from "./app-states.ts";
+import { linkTo, sentence, when } from "./format.ts";
 import type { Outage } from "./hooks.ts";
 import { Advice, type ClusterProps, Notice } from "./parts.tsx";
 
@@ -45,10 +46,31 @@ function Problems({ of }: { readonly of: readonly string[] }) {
   );
 }
 
-export function ClusterNotices({ summary: { node, stale, health, unread } }: ClusterProps) {
+/** Muting silences messages only, so a muted app is named too. */
+function DownApps({ apps }: { readonly apps: readonly AppRow[] }) {
+  const down = apps.filter(({ state }) => state === "down").toSorted(worstFirst);
+  const lines = down.map(
+    ({ name, planned, why }) => `${name} is down${planned ? ` during ${planned}` : ""}${why ? `: ${why}` : ""}`,
+  );
+  const [first, ...others] = lines.slice(0, maxListed);
+  if (first === undefined) return null;
+  return (
+    <Notice tone="bad" title={first}>
+      {others.map((line) => (
+        <strong key={line}>
+          <Advice text={line} />
+        </strong>
+      ))}
+      {lines.length > maxListed && <a href={linkTo("apps")}>{lines.length - maxListed} more</a>}
+    </Notice>
+  );
+}
+
+export function ClusterNotices({ cluster: { apps }, summary: { node, stale, health, unread } }: ClusterProps) {
   const problems = health?.problems ?? [];
   return (
     <>
+      <DownApps apps={apps} />
       {stale && (
         <Notice tone="bad" title={`${node} reaches no quorum${stale.sinceMs ? ` since ${when(stale.sinceMs)}` : ""}.`}>
           <p>

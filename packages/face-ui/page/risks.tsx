@@ -1,4 +1,5 @@
 import type { RiskReport } from "@revoada/fabric";
+import type { Condition } from "../src/protocol.ts";
 import { counted, sentence } from "./format.ts";
 import { Why } from "./parts.tsx";
 
@@ -7,8 +8,15 @@ const maxOnCard = 2;
 interface Props {
   readonly machine: string;
   readonly report: RiskReport | undefined;
-  /** Only the first risks, without their remedies. */
+  /** Only the first risks and doubts, without their remedies. */
   readonly isBrief?: boolean;
+}
+
+function verdictOf(open: number, accepted: number, doubts: number): Condition {
+  if (open > 0) return { state: `${counted(open, "risk")} if it is lost`, tone: "warning" };
+  if (accepted > 0) return { state: `${counted(accepted, "accepted risk")} if it is lost`, tone: "idle" };
+  if (doubts > 0) return { state: `The cluster may survive its loss: ${counted(doubts, "doubt")}`, tone: "warning" };
+  return { state: "The cluster survives its loss", tone: "good" };
 }
 
 /** What the loss of one machine would do. */
@@ -17,20 +25,38 @@ export function NextLoss({ machine, report, isBrief = false }: Props) {
   if (!report.nodes.includes(machine)) return <small class="dot idle">The effect of its loss is not known yet</small>;
   const risks = report.risks.filter(({ nodes }) => nodes.includes(machine));
   const open = risks.filter(({ isAccepted }) => !isAccepted);
-  if (risks.length === 0) return <small class="dot good">The cluster survives its loss</small>;
+  const doubts = report.doubts?.filter(({ nodes }) => nodes.includes(machine)) ?? [];
+  const { state, tone } = verdictOf(open.length, risks.length - open.length, doubts.length);
   return (
     <div>
-      {open.length === 0 ? (
-        <small class="dot idle">{counted(risks.length, "accepted risk")} if it is lost</small>
-      ) : (
-        <small class="dot warning">{counted(open.length, "risk")} if it is lost</small>
-      )}
+      <small class={`dot ${tone}`}>{state}</small>
       {(isBrief ? open.slice(0, maxOnCard) : risks).map(({ id, message, remedy, isAccepted }) => (
         <div key={id}>
           <Why text={sentence(isAccepted ? `accepted: ${message}` : message)} />
           {!isBrief && <Why text={sentence(remedy)} />}
         </div>
       ))}
+      {(isBrief ? doubts.slice(0, maxOnCard) : doubts).map(({ message }) => (
+        <Why key={message} text={sentence(`not known: ${message}`)} />
+      ))}
+    </div>
+  );
+}
+
+/** The verdict for all machines, and the weaknesses that belong to no machine's card. */
+export function RiskSummary({ report: { summary, warnings = [] } }: { readonly report: RiskReport }) {
+  const open = warnings.filter(({ isAccepted }) => !isAccepted);
+  return (
+    <div class="muted">
+      <p>Next loss: {summary}.</p>
+      {open.length > 0 && (
+        <details>
+          <summary>{counted(open.length, "warning")}</summary>
+          {open.map(({ id, message, remedy }) => (
+            <Why key={id} text={`${sentence(message)} ${sentence(remedy)}`} />
+          ))}
+        </details>
+      )}
     </div>
   );
 }

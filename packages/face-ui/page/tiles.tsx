@@ -1,4 +1,5 @@
-import type { Tone } from "../src/protocol.ts";
+import type { AppRow, Tone } from "../src/protocol.ts";
+import { appTones, stateName, worstFirst } from "./app-states.ts";
 import { counted, day, isTroubled, size, timeOfDay } from "./format.ts";
 import type { ClusterProps } from "./parts.tsx";
 
@@ -12,10 +13,18 @@ function Tile(props: { readonly name: string; readonly value: string; readonly n
   );
 }
 
+function AppsTile({ apps, isUnknown }: { readonly apps: readonly AppRow[]; readonly isUnknown: boolean }) {
+  if (isUnknown) return <Tile name="Apps" value={String(apps.length || "–")} note="not known" tone="warning" />;
+  const states = [...Map.groupBy(apps.toSorted(worstFirst), ({ state }) => state)];
+  const note = states.slice(0, 2).map(([state, { length }]) => `${length} ${stateName(state)}`);
+  const tone = appTones[states[0]?.[0] ?? "stopped"];
+  return <Tile name="Apps" value={String(apps.length)} note={note.join(", ") || "none"} tone={tone} />;
+}
+
 /** The cluster at a glance. */
 export function Tiles({
-  cluster: { machines, programs },
-  summary: { stale, backup, maySeeBackup, unread },
+  cluster: { apps, machines, programs },
+  summary: { stale, backup, maySeeBackup, unread, appsUnknown },
 }: ClusterProps) {
   const down = machines.filter(({ isAlive }) => !isAlive).length;
   const voters = machines.filter(({ replica }) => replica === "voter");
@@ -25,6 +34,7 @@ export function Tiles({
   const troubled = programs.filter(isTroubled).length;
   return (
     <dl class="tiles panel">
+      <AppsTile apps={apps} isUnknown={appsUnknown !== undefined} />
       <Tile
         name="Machines up"
         value={`${machines.length - down} of ${machines.length}`}

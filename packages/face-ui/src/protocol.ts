@@ -1,5 +1,8 @@
 /** All that the server sends to a browser. Private: both ends come from one package. */
 import type {
+  App,
+  AppChange,
+  AppUrl,
   Incident,
   OverviewAddress,
   OverviewBackup,
@@ -20,6 +23,8 @@ export interface Summary extends Row {
   readonly user: string;
   /** The node that serves the page. */
   readonly node: string;
+  /** The cluster's time, rounded down. A browser's clock may be wrong. */
+  readonly nowMs: number;
   readonly maySeeMachines: boolean;
   readonly maySeeBackup: boolean;
   /** The parts that could not be read, such as `volumes`. */
@@ -27,7 +32,9 @@ export interface Summary extends Row {
   readonly stale?: OverviewHealth["stale"];
   readonly health?: OverviewHealth | undefined;
   readonly risks?: RiskReport | undefined;
-  readonly backup?: OverviewBackup | undefined;
+  readonly backup?: Omit<OverviewBackup, "claims"> | undefined;
+  /** Why the state of no app is known. */
+  readonly appsUnknown?: string | undefined;
 }
 
 export interface Machine extends Row, Condition {
@@ -65,18 +72,24 @@ export interface AppCertificate extends Condition {
   readonly expiresMs?: number | undefined;
 }
 
-/** One URL of the Ingress `name`. */
-export interface App extends Row, Condition {
-  readonly namespace: string;
-  readonly name: string;
-  readonly url: string;
-  /** False if its host is a pattern. */
-  readonly isLink: boolean;
-  /** Where its host must point. */
-  readonly address: string;
-  /** `service:port`. */
-  readonly backend: string;
-  readonly certificate: AppCertificate;
+export interface AppLink extends Pick<AppUrl, "url" | "address" | "status"> {
+  /** Absent without TLS. */
+  readonly certificate?: AppCertificate | undefined;
+}
+
+/** What a user may see of an app. `backup` and `survival` are absent without the rights for them. */
+export interface AppRow
+  extends
+    Row,
+    Pick<
+      App,
+      "name" | "state" | "sinceMs" | "planned" | "unchecked" | "isMuted" | "mutedUntilMs" | "backup" | "survival"
+    > {
+  /** The first broken link. */
+  readonly why?: string | undefined;
+  readonly urls: readonly AppLink[];
+  /** Ends with the present state. Absent until it is read. */
+  readonly history?: readonly AppChange[] | undefined;
 }
 
 /** The tables of `api/cluster`. */
@@ -86,7 +99,7 @@ export interface ClusterTables {
   readonly loads: readonly Load[];
   readonly programs: readonly Program[];
   readonly instances: readonly Instance[];
-  readonly apps: readonly App[];
+  readonly apps: readonly AppRow[];
   readonly incidents: readonly Incident[];
   readonly volumes: readonly (Row & OverviewVolume)[];
   readonly addresses: readonly (Row & OverviewAddress)[];

@@ -1,153 +1,112 @@
-import { X509Certificate } from "node:crypto";
-import { FabricError, type ObjectValue } from "@revoada/fabric";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { anna, TestPage } from "./support.ts";
+import type { App, AppsReport, ClusterOverview } from "@revoada/fabric";
+import { systemClock } from "@revoada/fabric/node";
+import { expect, test } from "vitest";
+import { appsOn, overviewOf, shop, tablesOn } from "./app-reports.ts";
+import { TestPage } from "./support.ts";
 
-/** For shop.example.org and *.shop.example.org, for 90 days. */
-const pem = `-----BEGIN CERTIFICATE-----
-MIIBwDCCAWagAwIBAgIUILm74Xtl7SKL0Zlvb7M5KfJ7JakwCgYIKoZIzj0EAwIw
-KTEaMBgGA1UECgwRRXhhbXBsZSBBdXRob3JpdHkxCzAJBgNVBAMMAkUxMB4XDTI3
-MDEwMjE4NDkwNVoXDTI3MDQwMjE4NDkwNVowDzENMAsGA1UEAwwEc2hvcDBZMBMG
-ByqGSM49AgEGCCqGSM49AwEHA0IABJGUxbA60jMrbABwhy/E9Bx9orw0ajY4LZWD
-CtraAiUb5lAF0m39Ak/ubjqjixWqLtO+A8WEhD7qqMpMvNB/aiqjgYUwgYIwHQYD
-VR0OBBYEFNIlhA2xNWikuBoa8iwmGF6GdJuUMB8GA1UdIwQYMBaAFABy+TYOCuC5
-/g3r4gdTFSH4J0FAMA8GA1UdEwEB/wQFMAMBAf8wLwYDVR0RBCgwJoIQc2hvcC5l
-eGFtcGxlLm9yZ4ISKi5zaG9wLmV4YW1wbGUub3JnMAoGCCqGSM49BAMCA0gAMEUC
-IQCppkGJUmbRf2u2CseDJLgtGUZISXZCXMh9/paYdyD04QIgR3Htuv/waPeBe7tJ
-7GP2yEaMKoIHl3IB6HZ9O9C+rss=
------END CERTIFICATE-----`;
-const expiresMs = new X509Certificate(pem).validToDate.getTime();
-const key = btoa("confidential");
-const groups: Readonly<Record<string, string>> = {
-  Ingress: "networking.k8s.io",
-  IngressClass: "networking.k8s.io",
-  EndpointSlice: "discovery.k8s.io",
-};
+const fault = { link: "pod", message: "db exits with 1" } as const;
+const unknown: AppsReport = { unknown: "no quorum", apps: [{ ...shop, state: "unknown", sinceMs: undefined }] };
 
-function ingress({
-  host = "shop.example.org",
-  path = "/",
-  port = 80,
-  secretName = "shop",
-  issuance = {},
-  spec = {},
-} = {}) {
-  const backend = { service: { name: "shop", port: { number: port } } };
-  return {
-    metadata: { annotations: { "revoada.dev/https": JSON.stringify([issuance]) } },
-    spec: { rules: [{ host, http: { paths: [{ path, backend }] } }], tls: [{ hosts: [host], secretName }], ...spec },
-    status: { loadBalancer: { ingress: [{ ip: "192.0.2.100" }] } },
+/** A page whose pauses end only by hand. `pass` ends those of one length. */
+function steppedPage(overview: ClusterOverview) {
+  const pauses = new Map<() => void, number>();
+  const schedule = (ms: number, callback: () => void) => {
+    pauses.set(callback, ms);
+    return () => void pauses.delete(callback);
   };
-}
-
-function slice(conditions: ObjectValue): ObjectValue {
-  return {
-    metadata: { labels: { "kubernetes.io/service-name": "shop" } },
-    addressType: "IPv4",
-    ports: [{ name: "", port: 8080 }],
-    endpoints: [{ addresses: ["10.42.0.2"], conditions }],
+  const page = new TestPage({ overview, clock: { ...systemClock(), wallMs: () => 50_000, schedule } });
+  const pass = (ms: number): void => {
+    for (const [callback] of Array.from(pauses).filter(([, length]) => length === ms)) {
+      pauses.delete(callback);
+      callback();
+    }
   };
+  return { page, pass };
 }
 
-type Objects = Readonly<Record<string, ObjectValue | undefined>>;
-
-async function pageWith(changes: Objects = {}, daysLeft = 60): Promise<TestPage> {
-  vi.setSystemTime(expiresMs - daysLeft * 86_400_000);
-  onTestFinished(() => void vi.useRealTimers());
-  const page = new TestPage();
-  const objects: Objects = {
-    Ingress: ingress(),
-    IngressClass: {},
-    Service: { spec: { ports: [{ port: 80, targetPort: 8080 }] } },
-    EndpointSlice: slice({ ready: true }),
-    Secret: { data: { "tls.crt": btoa(pem), "tls.key": key } },
-    ...changes,
-  };
-  for (const [kind, value] of Object.entries(objects)) {
-    const group = groups[kind];
-    const place = { ...(group && { group }), ...(kind !== "IngressClass" && { namespace: "team" }) };
-    if (value !== undefined) await page.put({ ...place, kind, name: "shop" }, value);
-  }
-  return page;
-}
-
-/** On a busy host, the first message can precede the first read. */
-async function appsOn(page: TestPage, user?: typeof anna) {
-  await page.start();
-  for (;;) {
-    const { apps, summary } = await page.tables(user);
-    if (summary[0]?.unread.length === 0) return apps;
-  }
-}
-
-test("an app has its URL, and the issuer and end of its certificate, but nothing else of the Secret", async () => {
-  expect(await appsOn(await pageWith())).toEqual([
+test("an app's row has what the service reports, with its details", async () => {
+  const more = { state: "down", fault, planned: "an update", unchecked: ["port 22"], isMuted: true } as const;
+  const history = [{ atMs: 1000, state: "down", why: fault.message }] as const;
+  const app: App = { ...shop, ...more, history, mutedUntilMs: 9000 };
+  expect(await appsOn(new TestPage({ overview: overviewOf(() => ({ apps: [app] })) }))).toEqual([
     {
-      id: "team/shop/0",
-      namespace: "team",
-      name: "shop",
-      url: "https://shop.example.org",
-      isLink: true,
-      address: "192.0.2.100",
-      backend: "shop:80",
-      state: "Ready",
-      tone: "good",
-      certificate: { state: "Valid", tone: "good", issuer: "Example Authority", expiresMs },
+      ...{ id: "team/shop", name: "team/shop", state: "down", sinceMs: 1000, why: "db exits with 1" },
+      ...{ planned: "an update", unchecked: ["port 22"], isMuted: true, mutedUntilMs: 9000, history },
+      urls: [{ url: "https://shop.example.org", address: "192.0.2.100", status: 302 }],
+      backup: { state: "saved", atMs: 2000 },
+      survival: { state: "survives" },
     },
   ]);
 });
 
-test.for<[string, Objects]>([
-  ["there is no Service shop", { Service: undefined }],
-  ["has no port 8080", { Ingress: ingress({ port: 8080 }) }],
-  ["has no running pod", { EndpointSlice: undefined }],
-  ["no pod of the Service shop is ready", { EndpointSlice: slice({ ready: true, serving: false }) }],
-  ["there is no IngressClass nginx", { Ingress: ingress({ spec: { ingressClassName: "nginx" } }) }],
-  ["revoada manifest traefik", { Ingress: { ...ingress(), status: {} }, IngressClass: undefined }],
-])("an Ingress that leads nowhere says: %s", async ([why, changes]) => {
-  expect(await appsOn(await pageWith(changes))).toMatchObject([
-    { state: "Leads nowhere", why: expect.stringContaining(why) },
+test("a node without the service says so", async () => {
+  const { summary } = await tablesOn(new TestPage({ overview: overviewOf(() => undefined) }));
+  expect(summary[0]?.appsUnknown).toBe("this node does not run the service apps");
+});
+
+test("an outage is in the history before the details are read again", async () => {
+  let app = shop;
+  const asked: boolean[] = [];
+  const { page, pass } = steppedPage(overviewOf((hasDetails) => (asked.push(hasDetails), { apps: [app] })));
+  await page.start();
+  expect(asked).toEqual([]);
+  await page.tables();
+  app = { ...shop, state: "down", sinceMs: 7000, fault };
+  pass(2000);
+  expect((await page.tables()).apps[0]?.history).toEqual([
+    { atMs: 1000, state: "up" },
+    { atMs: 7000, state: "down", why: fault.message },
+  ]);
+  expect(asked.filter(Boolean)).toHaveLength(1);
+});
+
+test.for<[string, () => AppsReport]>([
+  ["the service knows nothing", () => unknown],
+  [
+    "the read fails",
+    () => {
+      throw new Error("no answer");
+    },
+  ],
+])("when %s, an app that was up is not known from then on", async ([, later]) => {
+  let report = (): AppsReport => ({ apps: [shop] });
+  const { page, pass } = steppedPage(overviewOf(() => report()));
+  await tablesOn(page);
+  report = later;
+  pass(2000);
+  const { apps, summary } = await page.tables();
+  expect(summary[0]?.appsUnknown).toBeDefined();
+  expect(apps).toMatchObject([
+    {
+      state: "unknown",
+      survival: { state: "unknown" },
+      history: [{ state: "up" }, { atMs: 50_000, state: "unknown" }],
+    },
   ]);
 });
 
-const failing = ingress({ issuance: { secret: "shop", state: "failing", message: "no answer" } });
-test.for<[string, Objects, number?]>([
-  ["Expires soon", {}, 3],
-  ["Expired", {}, -1],
-  ["Wrong name", { Ingress: ingress({ host: "wiki.example.org" }) }],
-  ["Missing", { Ingress: ingress({ secretName: "no/name" }) }],
-  ["Unreadable", { Secret: { data: { "tls.crt": key, "tls.key": key } } }],
-  ["Not renewed", { Ingress: failing }],
-  ["Not issued", { Ingress: failing, Secret: undefined }],
-])("a certificate can be: %s", async ([state, changes, daysLeft]) => {
-  expect(await appsOn(await pageWith(changes, daysLeft))).toMatchObject([{ certificate: { state } }]);
+test.for<[number | undefined, number]>([
+  [8000, 8000],
+  [undefined, 1000],
+])("on a page that opens without a quorum, lost at %s, the history is not known from %s", async ([sinceMs, atMs]) => {
+  const overview = overviewOf(() => unknown);
+  const health = async () => ({ ...(await overview.health()), stale: { sinceMs, remedy: "wait" } });
+  const [app] = await appsOn(new TestPage({ overview: { ...overview, health } }));
+  expect(app?.history?.at(-1)).toEqual({ atMs, state: "unknown" });
 });
 
-test("a Secret that cannot be decrypted is named, and does not fail the read of all certificates", async () => {
-  const page = await pageWith();
-  const { objects } = page.context;
-  const get = objects.get.bind(objects);
-  vi.spyOn(objects, "get").mockImplementation((ref, options) =>
-    ref.kind === "Secret" ? Promise.reject(new FabricError("ACCESS_SECRET_UNREADABLE", "no key")) : get(ref, options),
-  );
-  expect(await appsOn(page)).toMatchObject([{ certificate: { why: "the Secret shop cannot be decrypted" } }]);
-});
-
-test.for<[Parameters<typeof ingress>[0], readonly object[]]>([
-  [{ host: "*.shop.example.org" }, [{ isLink: false, certificate: { state: "Valid" } }]],
-  [{ host: "", path: "@other.example", spec: { tls: [] } }, [{ url: "http://192.0.2.100/@other.example" }]],
-  [{ path: "/.well-known/acme-challenge/" }, []],
-])("the rule %j gives %j", async ([rule, rows]) => {
-  expect(await appsOn(await pageWith({ Ingress: ingress(rule) }))).toMatchObject(rows);
-});
-
-test.for<[string, readonly string[], readonly object[]]>([
-  ["other", ["*"], []],
-  ["team", ["ingresses"], [{ state: "Unknown", certificate: { state: "Unknown" } }]],
-  ["team", ["ingresses", "services", "secrets"], [{ state: "Unknown", certificate: { state: "Valid" } }]],
-  ["team", ["ingresses", "services", "endpointslices"], [{ state: "Ready", certificate: { state: "Unknown" } }]],
-])("a user with rights in %s on %j sees %j", async ([namespace, resources, rows]) => {
-  const page = await pageWith();
-  await page.allow(resources, namespace);
-  expect(await appsOn(page, anna)).toMatchObject(rows);
+test("apps are no longer read once nobody looks", async () => {
+  let reads = 0;
+  const { page, pass } = steppedPage(overviewOf(() => (reads++, { apps: [] })));
+  await page.start();
+  const session = await page.logIn();
+  // This request holds the observer, and ends by itself.
+  await (await page.ask("evidence?incident=1", session)).text();
+  pass(15_000);
+  await page.logIn();
+  const before = reads;
+  pass(2000);
+  pass(10_000);
+  await page.logIn();
+  expect([before, reads]).toEqual([2, 2]);
 });

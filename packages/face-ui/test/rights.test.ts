@@ -27,7 +27,7 @@ const overview: ClusterOverview = {
     risks: [{ id: "volume/hidden/data", nodes: ["node-1"], message: "hidden", remedy: "", isAccepted: false }],
   }),
   evidence: async () => Uint8Array.of(1),
-  backup: async () => ({ problem: "hidden" }),
+  backup: async () => ({ problem: "hidden", claims: [{ namespace: "hidden", name: "data" }] }),
   addresses: async () => [{ address: "192.0.2.1", users: ["team/web", "hidden/web"], problem: "hidden" }],
   volumes: async () =>
     ["team", "hidden"].map((namespace) => ({ namespace, name: "data", state: "bound", users: ["web", "hidden-task"] })),
@@ -98,7 +98,9 @@ test("the right to list nodes shows incidents with only the user's own programs"
 test("the right to list volumes shows that backups fail, and not why", async () => {
   const page = await populated();
   await page.allow(["persistentvolumes"]);
-  expect((await page.tables(anna)).summary[0]?.backup?.problem).toContain("attention");
+  const tables = await page.tables(anna);
+  expect(tables.summary[0]?.backup?.problem).toContain("attention");
+  expect(JSON.stringify(tables)).not.toContain("hidden");
   expect((await page.tables()).summary[0]?.backup?.problem).toBe("hidden");
 });
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type {
+  AppsReport,
   Incident,
   OverviewAddress,
   OverviewBackup,
@@ -11,9 +12,10 @@ import type {
 import { sleep, waitAtMost } from "@revoada/fabric/util";
 import { changedRef, Informer, type InformerContext, MachineLoads, storedFault } from "@revoada/workload/controller";
 import { type Programs, programSelectors, readPrograms } from "@revoada/workload/unstable/programs";
-import type { App, Load, Machine } from "../protocol.ts";
-import { type AppRights, Apps, appSelectors } from "./apps/apps.ts";
+import type { Load, Machine } from "../protocol.ts";
 import { readCertificates, type StoredCertificate } from "./apps/certificates.ts";
+import { joinReports } from "./apps/reports.ts";
+import { ingresses } from "./apps/routes.ts";
 import { readMachines } from "./machines.ts";
 
 interface Polled {
@@ -23,12 +25,16 @@ interface Polled {
   volumes?: readonly OverviewVolume[] | undefined;
   backup?: OverviewBackup | undefined;
   risks?: RiskReport | undefined;
+  apps?: AppsReport | undefined;
+  appDetails?: AppsReport | undefined;
   certificates?: ReadonlyMap<string, StoredCertificate> | undefined;
   loads?: readonly Load[] | undefined;
 }
 
 /** No program is read from these. */
-const otherKinds = new Set(["Node", "Event", "Ingress", "EndpointSlice"]);
+const otherKinds = new Set(["Node", "Event", "Ingress"]);
+/** Where these are missing, the page says so in their place. */
+const optionalParts = new Set(["loads", "risks", "appDetails"]);
 const firstReadMs = 1500;
 const percent = (used: number, all: number): number => Math.min(100, Math.round((100 * used) / all) || 0);
 
@@ -41,9 +47,10 @@ export class Observer {
   /** Rises with each change. */
   version = 0;
   readonly #context: ServedFaceContext;
-  readonly #apps: Apps;
   readonly #unread = new Set<string>();
   #programs: Programs | undefined;
+  /** When a report last had the states of the apps. */
+  #appsKnownMs: number | undefined;
 
   constructor(context: ServedFaceContext) {
     const { objects, overview, nodes, signal } = context;
@@ -52,14 +59,13 @@ export class Observer {
       list: (selector, options) => objects.list(selector, { ...options, consistency: "stale" }),
       watch: (selector, options) => objects.watch(selector, options),
     };
-    const selectors = [...programSelectors, ...appSelectors, { group: "", kind: "Node" }, { group: "", kind: "Event" }];
+    const selectors = [...programSelectors, ingresses, { group: "", kind: "Node" }, { group: "", kind: "Event" }];
     this.cache = new Informer(
       { ...context, objects: stale },
       selectors,
       undefined,
       (one) => storedFault(one) === undefined,
     );
-    this.#apps = new Apps(this.cache);
     this.cache.onChange((changes) => {
       if (changes.some((change) => !otherKinds.has(changedRef(change).kind))) this.#programs = undefined;
       this.version += 1;
@@ -72,16 +78,18 @@ export class Observer {
     const loads = new MachineLoads(context);
     void this.#poll("loads", 5000, () => this.#measure(loads));
     void this.#poll("risks", 1000, async () => overview?.risks?.());
+    void this.#poll("appDetails", 10_000, async () => overview?.apps?.({ details: true }));
     const first = [
       this.cache.synced(),
       this.#poll("health", 500, async () => overview?.health()),
       this.#poll("incidents", 500, async () => overview?.incidents()),
+      this.#poll("apps", 2000, () => this.#readApps()),
       this.#poll("addresses", 2000, async () => overview?.addresses()),
       this.#poll("volumes", 10_000, async () => overview?.volumes()),
       this.#poll("backup", 10_000, async () => overview?.backup()),
       this.#poll("certificates", 5000, async () => {
         await this.cache.synced();
-        return readCertificates(this.#apps.routes(), context);
+        return readCertificates(this.cache.list(ingresses), context);
       }),
     ];
     this.ready = waitAtMost(firstReadMs, Promise.allSettled(first), context);
@@ -97,15 +105,29 @@ export class Observer {
     return (this.#programs = readPrograms(this.cache, new Set(lost.map(({ name }) => name))));
   }
 
-  apps(rights: AppRights): readonly App[] {
-    return this.#apps.rows(rights, this.polled.certificates, this.#context.clock.wallMs());
+  apps(): AppsReport {
+    const { apps, appDetails, health } = this.polled;
+    return joinReports(apps, this.#unread.has("appDetails") ? undefined : appDetails, {
+      isOld: this.#unread.has("apps"),
+      knownUntilMs: health?.stale?.sinceMs ?? this.#appsKnownMs,
+    });
+  }
+
+  nowMs(): number {
+    return this.#context.clock.wallMs();
   }
 
   /** The parts whose last read has failed, or whose first one is still under way. */
   unread(): readonly string[] {
     return [...(this.cache.revision < 0 ? ["programs"] : []), ...this.#unread].filter(
-      (part) => part !== "loads" && part !== "risks",
+      (part) => !optionalParts.has(part),
     );
+  }
+
+  async #readApps(): Promise<AppsReport | undefined> {
+    const report = await this.#context.overview?.apps?.();
+    if (report !== undefined && report.unknown === undefined) this.#appsKnownMs = this.nowMs();
+    return report;
   }
 
   async #measure(loads: MachineLoads): Promise<readonly Load[]> {

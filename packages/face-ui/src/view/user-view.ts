@@ -1,10 +1,13 @@
-import type { FaceUser, Incident } from "@revoada/fabric";
+import type { AppsReport, FaceUser, Incident } from "@revoada/fabric";
 import type { Authorizer } from "@revoada/workload/rbac";
 import { type StoredInstance, type StoredProgram, textAt } from "@revoada/workload/unstable/programs";
 import type { ClusterTables, EventTables, Instance, Program, Summary, Tone } from "../protocol.ts";
+import { type AppRights, appRows, maySeeAnyFault } from "./apps/rows.ts";
 import type { Observer } from "./observer.ts";
 
 const maxEvents = 50;
+/** A finer time would have the summary sent with every message. */
+const clockStepMs = 10_000;
 const severity: readonly Tone[] = ["bad", "warning", "good", "idle"];
 
 /** Stands for an owner that does not exist, is of an unknown kind, or that the user may not list. */
@@ -20,6 +23,14 @@ function programsOfPods(instances: readonly Instance[], known: readonly Program[
     ({ program, state, tone }) => [program.id, { ...program, state, tone, labels: {} }] as const,
   );
   return [...new Map(rows).values()];
+}
+
+/** The reason of a pod whose app was asked may be the app's fault. */
+function withoutFaults(incident: Incident, rights: AppRights): Incident {
+  const programs = incident.programs.map((one) =>
+    one.check === undefined || maySeeAnyFault(one.namespace, rights) ? one : { ...one, reason: undefined },
+  );
+  return { ...incident, programs };
 }
 
 /** What RBAC lets one user see of the cluster. It caches verdicts, so it serves one moment only. */
@@ -41,26 +52,28 @@ export class UserView {
   }
 
   cluster(node: string): ClusterTables {
-    const { loads = [], incidents = [], volumes = [], addresses = [] } = this.#observer.polled;
+    const { loads = [], incidents = [], volumes = [], addresses = [], certificates } = this.#observer.polled;
     const programs = this.#programs().map(({ row }) => row);
     const instances = this.#instances().map((one) =>
       this.#mayReadLogs(one) ? one.row : { ...one.row, containers: [] },
     );
+    const allPrograms = [...programs, ...programsOfPods(instances, programs)];
+    const apps = this.#observer.apps();
+    const rights = this.#appRights(allPrograms);
     const pods = new Set(instances.map(({ id }) => id));
     const { maySeeMachines } = this;
     const maySeeUser = (user: string): boolean =>
       user.includes("/") ? this.#mayList("services", user.split("/")[0]) : maySeeMachines;
     return {
-      summary: [this.#summary(node)],
+      summary: [this.#summary(node, apps)],
       machines: maySeeMachines ? this.#observer.machines() : [],
       loads: maySeeMachines ? loads : [],
-      incidents: maySeeMachines ? incidents.map((incident) => this.#narrowed(incident, pods)) : [],
-      programs: [...programs, ...programsOfPods(instances, programs)],
+      incidents: maySeeMachines
+        ? incidents.map((incident) => this.#narrowed(withoutFaults(incident, rights), pods))
+        : [],
+      programs: allPrograms,
       instances,
-      apps: this.#observer.apps({
-        mayList: (resource, namespace, group) => this.#mayList(resource, namespace, group),
-        mayGetSecret: (namespace, name) => this.#may("get", "", "secrets", "", namespace, name),
-      }),
+      apps: appRows(apps.apps, rights, { cache: this.#observer.cache, certificates, nowMs: this.#observer.nowMs() }),
       volumes: volumes
         .filter(({ namespace }) => this.#mayList("persistentvolumeclaims", namespace))
         .map((volume) => ({
@@ -103,21 +116,38 @@ export class UserView {
     return this.#observer.programs().instances.find((one) => one.row.id === id && this.#mayReadLogs(one));
   }
 
-  #summary(node: string): Summary {
-    const { health, backup, risks } = this.#observer.polled;
+  /** The texts of problems and risks may name the objects of any namespace, and the repository of backups. */
+  get #maySeeProblems(): boolean {
+    return this.maySeeMachines && this.#mayList("persistentvolumes") && this.#mayList("pods");
+  }
+
+  #appRights(programs: readonly Program[]): AppRights {
+    return {
+      programs: new Set(programs.map(({ id }) => id)),
+      maySeeProblems: this.#maySeeProblems,
+      mayList: (resource, namespace, group) => this.#mayList(resource, namespace, group),
+      mayGetSecret: (namespace, name) => this.#may("get", "", "secrets", "", namespace, name),
+    };
+  }
+
+  #summary(node: string, apps: AppsReport): Summary {
+    const { polled } = this.#observer;
+    const { health, backup, risks } = polled;
     const { maySeeMachines } = this;
     const maySeeBackup = this.#mayList("persistentvolumes");
     const stale = health?.stale && { sinceMs: health.stale.sinceMs, remedy: "tell the cluster's administrator" };
-    // The texts of problems and risks may name the objects of any namespace, and the repository of backups.
-    const maySeeProblems = maySeeMachines && maySeeBackup && this.#mayList("pods");
+    const maySeeProblems = this.#maySeeProblems;
     const problems = maySeeProblems ? (health?.problems ?? []) : [];
     const problem = backup?.problem && (maySeeProblems ? backup.problem : "backups need an administrator's attention");
     return {
       ...{ id: "summary", user: this.user.name, node, maySeeMachines, maySeeBackup, stale },
+      nowMs: Math.floor(this.#observer.nowMs() / clockStepMs) * clockStepMs,
       unread: this.#observer.unread(),
+      appsUnknown:
+        apps.unknown && (maySeeMachines || polled.apps === undefined ? apps.unknown : "the cluster cannot tell"),
       ...(maySeeMachines && health && { health: { ...health, problems }, stale: health.stale }),
       ...(maySeeProblems && risks && { risks }),
-      ...(maySeeBackup && backup && { backup: { ...backup, problem } }),
+      ...(maySeeBackup && backup && { backup: { last: backup.last, schedule: backup.schedule, problem } }),
     };
   }
 

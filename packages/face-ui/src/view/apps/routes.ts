@@ -1,44 +1,37 @@
 import type { CatalogObject } from "@revoada/fabric";
-import { at, listAt, maxListLength, textAt } from "@revoada/workload/unstable/programs";
+import { listAt, maxListLength, textAt } from "@revoada/workload/unstable/programs";
 
-/** One host and path of an Ingress. */
+export const ingresses = { group: "networking.k8s.io", kind: "Ingress" } as const;
+
+/** One host of an Ingress that is served with TLS. */
 export interface Route {
   readonly ingress: CatalogObject;
-  readonly namespace: string;
   /** Empty for any host. */
   readonly host: string;
-  readonly path: string;
-  readonly backend: unknown;
-  /** The Secret with its certificate. Undefined without TLS, and empty for the controller's own certificate. */
-  readonly secret: string | undefined;
+  /** The Secret with its certificate. Empty for the controller's own certificate. */
+  readonly secret: string;
 }
 
-function secretOf(spec: unknown, host: string): string | undefined {
-  const entries = listAt(spec, "tls").slice(0, maxListLength);
-  const naming = (name: string): unknown => entries.find((one) => listAt(one, "hosts").includes(name));
+function tlsOf(ingress: CatalogObject): readonly unknown[] {
+  return listAt(ingress.value, "spec", "tls").slice(0, maxListLength);
+}
+
+/** The names of the Secrets with an Ingress's certificates. */
+export function secretsOf(ingress: CatalogObject): readonly string[] {
+  return tlsOf(ingress)
+    .map((entry) => textAt(entry, "secretName"))
+    .filter((name) => name !== "");
+}
+
+/** The route that serves a URL of an Ingress. Undefined without TLS. */
+export function routeOf(ingress: CatalogObject, url: string): Route | undefined {
+  const [, name] = /^https:\/\/([^/:]*)/.exec(url) ?? [];
+  if (name === undefined) return undefined;
+  // A rule without a host has the address in its URL.
+  const host = listAt(ingress.value, "spec", "rules").some((rule) => textAt(rule, "host") === name) ? name : "";
+  const entries = tlsOf(ingress);
+  const naming = (wanted: string): unknown => entries.find((one) => listAt(one, "hosts").includes(wanted));
   const entry =
     naming(host) ?? naming(host.replace(/^[^.]+/, "*")) ?? entries.find((one) => listAt(one, "hosts").length === 0);
-  return entry === undefined ? undefined : textAt(entry, "secretName");
-}
-
-/** The routes of an Ingress. One that only answers a challenge for a certificate has none. */
-export function routesOf(ingress: CatalogObject): readonly Route[] {
-  const spec = at(ingress.value, "spec");
-  const fallback = { backend: at(spec, "defaultBackend") };
-  const targets = listAt(spec, "rules").flatMap((rule) => {
-    const paths = listAt(rule, "http", "paths");
-    return (paths.length > 0 ? paths : [fallback]).map((target) => ({ host: textAt(rule, "host"), target }));
-  });
-  if (fallback.backend !== undefined) targets.push({ host: "", target: fallback });
-  return targets
-    .slice(0, maxListLength)
-    .map(({ host, target }) => ({
-      ingress,
-      namespace: ingress.ref.namespace ?? "default",
-      host,
-      path: textAt(target, "path").replace(/^\/?/, "/"),
-      backend: at(target, "backend"),
-      secret: secretOf(spec, host),
-    }))
-    .filter(({ path }) => !path.startsWith("/.well-known/acme-challenge"));
+  return { ingress, host, secret: textAt(entry, "secretName") };
 }

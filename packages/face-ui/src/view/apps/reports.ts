@@ -1,0 +1,44 @@
+/** Joins the frequent report of the apps' states with the rare one of their details. */
+import type { App, AppChange, AppsReport } from "@revoada/fabric";
+
+interface Freshness {
+  /** True if the last read of the states has failed, or the first is under way. */
+  readonly isOld: boolean;
+  /** When the states were last known, if that was seen. */
+  readonly knownUntilMs: number | undefined;
+}
+
+/** The details are older than the state, and the cluster can store no change while it knows nothing. */
+function untilNow(history: readonly AppChange[], app: App, knownUntilMs: number | undefined): readonly AppChange[] {
+  const last = history.at(-1);
+  if (last?.state === app.state) return history;
+  // Without any time, nothing shows how long the last stored state has lasted.
+  const atMs = (app.state === "unknown" ? (knownUntilMs ?? app.sinceMs) : app.sinceMs) ?? last?.atMs;
+  if (atMs === undefined) return history;
+  return [...history, { atMs: Math.max(atMs, last?.atMs ?? 0), state: app.state, why: app.fault?.message }];
+}
+
+/** The apps with their details. What is old is `unknown`. */
+export function joinReports(
+  states: AppsReport | undefined,
+  details: AppsReport | undefined,
+  { isOld, knownUntilMs }: Freshness,
+): AppsReport {
+  const unread = "they could not be read";
+  if (states === undefined) return { apps: [], unknown: isOld ? unread : "this node does not run the service apps" };
+  const unknown = isOld ? unread : states.unknown;
+  const detailed = new Map(details?.apps.map((app) => [app.id, app]));
+  const apps = states.apps.map((read): App => {
+    const app: App = isOld
+      ? { ...read, state: "unknown", sinceMs: undefined, fault: undefined, planned: undefined }
+      : read;
+    const { history, backup, survival } = detailed.get(app.id) ?? {};
+    return {
+      ...app,
+      history: history && untilNow(history, app, unknown === undefined ? undefined : knownUntilMs),
+      backup,
+      survival: unknown === undefined ? survival : undefined,
+    };
+  });
+  return { apps, unknown };
+}
