@@ -2,9 +2,9 @@
 import { isFabricError, NodeRestrictedError } from "@revoada/fabric";
 import { fieldOf } from "@revoada/fabric/util";
 import { queuedFor, withFailure } from "./core/journal.ts";
-import { testDraft } from "./courier.ts";
+import { testDraft } from "./delivery-queue.ts";
 import { NotifyError } from "./errors.ts";
-import { hasQuorum, hasReplica, isLimited, type NotifyHost, senderOf } from "./host.ts";
+import { hasQuorum, hasReplica, isLimited, type NotifyHost, outdatedReplicas, senderOf } from "./host.ts";
 import { send } from "./send/send.ts";
 import { findTarget, Store, type Stored, type TargetEntry } from "./store.ts";
 import { parseName, parseTarget, serverOf, type Target, type TargetKind } from "./target.ts";
@@ -34,6 +34,10 @@ export class Commands {
     const target = parseTarget(parameters);
     if (this.#host.nodes.leader() !== undefined && senderOf(this.#host) === undefined)
       throw new NotifyError("NOTIFY_NO_SENDER", "no voter can send notifications; upgrade one first");
+    // Such a node would take the target for ntfy, and could become the sender.
+    const [outdated] = target.kind === "gotify" || target.kind === "telegram" ? outdatedReplicas(this.#host) : [];
+    if (outdated !== undefined)
+      throw new NotifyError("NOTIFY_NO_SENDER", `${outdated.name} cannot send to ${target.kind}; upgrade it first`);
     await this.#store.add(target);
     return { name: target.name };
   }

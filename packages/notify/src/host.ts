@@ -1,5 +1,5 @@
 /** What the service needs of its node, and which node sends. */
-import type { NodeId, Protocol, ServiceHost } from "@revoada/fabric";
+import type { ClusterNode, NodeId, Protocol, ServiceHost } from "@revoada/fabric";
 import { replicasOf } from "@revoada/fabric/formation";
 
 export type NotifyHost = Pick<
@@ -20,6 +20,9 @@ export type NotifyHost = Pick<
 /** Also the owner of its catalog keys, its folder, and the gossip key of the nodes that run it. */
 export const serviceName = "notify";
 export const peerProtocol: Protocol = { name: "/revoada/notify/1", channel: "gossip" };
+export const relayProtocol: Protocol = { name: "/revoada/notify-relay/1", channel: "gossip" };
+/** The value of the gossip key. Nodes with `1` neither relay nor know Gotify and Telegram. */
+export const serviceVersion = "2";
 export const targetsKey: Uint8Array = Buffer.from("targets");
 
 /** True for a node with a worker or observer token, and for a stranger. */
@@ -52,4 +55,9 @@ export function hasQuorum({ cluster }: NotifyHost): boolean {
 
 export function isSender(host: NotifyHost): boolean {
   return senderOf(host) === host.node.id && hasQuorum(host);
+}
+
+/** The nodes with a replica that run the service of release 0.5. */
+export function outdatedReplicas(host: NotifyHost): readonly ClusterNode[] {
+  return host.nodes.list().filter(({ id, facts }) => hasReplica(host, id) && facts.get(serviceName) === "1");
 }

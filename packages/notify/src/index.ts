@@ -1,5 +1,5 @@
 /**
- * Tells a cluster's owner about incidents, lasting problems, new risks and expiring credentials, by ntfy, webhook or mail.
+ * Tells a cluster's owner about apps that are down, lost machines, lasting problems, new risks and expiring credentials.
  *
  * @packageDocumentation
  */

@@ -1,4 +1,4 @@
-/** The one request between nodes: what is wrong with you? */
+/** Asks other nodes for their problems, and for what they know of a lost quorum. */
 import { type ClusterNode, healthChecksKey, InvalidValueError, type ServiceProblem } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { FieldReader } from "@revoada/fabric/util";
@@ -29,14 +29,14 @@ export interface NodeReport {
   readonly outage?: Outage | undefined;
 }
 
-function listOf<Item>(parse: (value: unknown, path: string) => Item): (value: unknown, path: string) => Item[] {
+export function listOf<Item>(parse: (value: unknown, path: string) => Item): (value: unknown, path: string) => Item[] {
   return (value, path) => {
     if (!Array.isArray(value) || value.length > maxItems) throw new InvalidValueError(path, value, "a short list");
     return value.map((item) => parse(item, path));
   };
 }
 
-function parseId(value: unknown, path: string): string {
+export function parseId(value: unknown, path: string): string {
   if (typeof value === "string" && /^[\da-f]{16}$/.test(value)) return value;
   throw new InvalidValueError(path, value, "16 hex digits");
 }

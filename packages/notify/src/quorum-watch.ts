@@ -8,7 +8,7 @@ import { unlessFromFuture } from "@revoada/fabric/unstable/time";
 import { rebootMs, startOf } from "./core/incidents.ts";
 import type { Draft } from "./core/message.ts";
 import { formatTime } from "./core/text.ts";
-import type { Courier } from "./courier.ts";
+import type { DeliveryQueue } from "./delivery-queue.ts";
 import { hasQuorum, hasReplica, type NotifyHost } from "./host.ts";
 import type { OutageFile } from "./outage-file.ts";
 import { askNodes, type Outage } from "./peers.ts";
@@ -23,7 +23,7 @@ const flapping = { returns: 2, withinMs: 3_600_000, upMs: 15 * 60_000 };
 export class QuorumWatch {
   readonly #host: NotifyHost;
   readonly #store: Store;
-  readonly #courier: Courier;
+  readonly #queue: DeliveryQueue;
   readonly #file: OutageFile;
   #outage: Outage | undefined;
   #saved: string | undefined;
@@ -31,15 +31,22 @@ export class QuorumWatch {
   #state: { readonly hasQuorum: boolean; readonly sinceMs: number } | undefined;
   #returnsMs: readonly number[] = [];
 
-  constructor(host: NotifyHost, store: Store, courier: Courier, file: OutageFile) {
+  constructor(host: NotifyHost, store: Store, queue: DeliveryQueue, file: OutageFile) {
     this.#host = host;
     this.#store = store;
-    this.#courier = courier;
+    this.#queue = queue;
     this.#file = file;
   }
 
   get outage(): Outage | undefined {
     return this.#outage;
+  }
+
+  /** When the quorum came back, until the journal has that. */
+  get backMs(): number | undefined {
+    if (this.#outage === undefined) return undefined;
+    const { clock } = this.#host;
+    return clock.wallMs() - (this.#state?.hasQuorum === true ? clock.monotonicMs() - this.#state.sinceMs : 0);
   }
 
   async load(): Promise<void> {
@@ -106,7 +113,7 @@ export class QuorumWatch {
     if (!wasAnnounced || sender !== node.id) return;
     const message = this.#store.stamp(this.#lossDraft(outage, stale.remedy), outage.id);
     for (const target of targets.filter(({ id }) => !outage.delivered.includes(id)))
-      this.#courier.deliverDirectly(target, message, () => {
+      this.#queue.deliverDirectly(target, message, () => {
         this.#outage &&= combine(this.#outage, { ...outage, delivered: [target.id] });
       });
   }

@@ -1,15 +1,12 @@
 /** Looks for events and queues their messages. A node has a new one each time that it becomes the sender. */
-import { healthChecksKey, overviewKey, risksKey } from "@revoada/fabric";
+import { appsKey, healthChecksKey, overviewKey, risksKey } from "@revoada/fabric";
+import { unlessFromFuture } from "@revoada/fabric/unstable/time";
+import { AppTracker } from "./core/apps.ts";
 import { asReported, ConditionTracker } from "./core/conditions.ts";
-import {
-  expiryConditions,
-  expiryRules,
-  problemConditions,
-  problemRules,
-  riskConditions,
-  riskRules,
-} from "./core/findings.ts";
+import { expiryConditions, expiryRules, riskConditions, riskRules } from "./core/findings.ts";
 import { IncidentTracker } from "./core/incidents.ts";
+import { identityOf, ProblemTracker, withoutOutput } from "./core/problems.ts";
+import { withheldProblems } from "./core/same-cause.ts";
 import { isLimited, type NotifyHost, serviceName } from "./host.ts";
 import { askNodes } from "./peers.ts";
 import type { Store } from "./store.ts";
@@ -20,11 +17,17 @@ const riskWaitMs = 60_000;
 /** A node that never stops restarting must not hide new risks for ever. */
 const maxRiskDelayMs = 6 * 3_600_000;
 
+/** An absent list leaves the journal of an earlier release as it is. */
+function unlessEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
+  return items.length === 0 ? undefined : items;
+}
+
 export class Reporter {
   readonly #host: NotifyHost;
   readonly #store: Store;
   readonly #incidents = new IncidentTracker();
-  readonly #problems = new ConditionTracker(problemRules);
+  readonly #apps = new AppTracker();
+  readonly #problems = new ProblemTracker();
   readonly #expiries = new ConditionTracker(expiryRules);
   #risks = new ConditionTracker(riskRules);
   #restarts = { members: "", firstMs: -Infinity, lastMs: -Infinity };
@@ -35,17 +38,28 @@ export class Reporter {
     this.#store = store;
   }
 
-  async checkIncidents(): Promise<void> {
+  /** Lost nodes and apps are judged together, since one message may be about both. */
+  async checkOutages(quorumBackMs: number | undefined): Promise<void> {
     const { nodes, clock, service } = this.#host;
+    const report = await service(appsKey)?.report();
     const incidents = (await service(overviewKey)?.incidents()) ?? [];
     const records = nodes.formation().nodes;
     const isUp = new Map(
       nodes.list().map(({ id, name, isAlive }) => [name, isAlive && records.get(id)?.state !== "failed"]),
     );
     this.#incidents.observe({ incidents, isUp }, clock.monotonicMs());
+    const nowMs = clock.wallMs();
+    if (report !== undefined) this.#apps.observe(report, nowMs);
     await this.#store.update((journal) => {
-      const { reported, drafts } = this.#incidents.due(journal.losses, journal.sinceMs);
-      return { ...journal, losses: reported, drafts };
+      const before = journal.apps ?? [];
+      const notBeforeMs = quorumBackMs ?? unlessFromFuture(journal.quorumBackMs, nowMs) ?? 0;
+      const statuses = this.#apps.statuses(before, notBeforeMs);
+      const view = report && { apps: report.apps, statuses, nowMs };
+      const losses = this.#incidents.due(journal.losses, journal.sinceMs, view);
+      if (report === undefined) return { ...journal, losses: losses.reported, drafts: losses.drafts };
+      const apps = this.#apps.due(before, statuses, losses);
+      const drafts = [...losses.drafts, ...apps.drafts];
+      return { ...journal, losses: losses.reported, apps: unlessEmpty(apps.reported), drafts };
     });
   }
 
@@ -55,20 +69,23 @@ export class Reporter {
       this.#host,
       members.filter(({ isAlive, facts }) => isAlive && facts.has(serviceName)),
     );
-    const conditions = problemConditions(
-      reports.flatMap(({ node, problems }) =>
-        problems.map((problem) => ({ ...problem, node: node.name, isRestricted: isLimited(this.#host, node.id) })),
-      ),
+    const found = reports.flatMap(({ node, problems }) =>
+      problems.map(({ subject, message }) => ({
+        subject,
+        message: withoutOutput(message),
+        node: node.name,
+        isRestricted: isLimited(this.#host, node.id),
+      })),
     );
     const silent = new Set(members.map(({ name }) => name));
     for (const { node } of reports) silent.delete(node.name);
+    const { clock, service } = this.#host;
+    const apps = (await service(appsKey)?.report())?.apps ?? [];
     await this.#store.update((journal) => {
-      const { reported, drafts } = this.#problems.due(
-        journal.problems,
-        { conditions, silent },
-        this.#host.clock.monotonicMs(),
-      );
-      return { ...journal, problems: reported, drafts };
+      const withheld = withheldProblems(found, journal, apps, clock.wallMs());
+      const problems = found.filter((problem) => !withheld.includes(identityOf(problem)));
+      const { reported, drafts } = this.#problems.due(journal.problems, problems, silent, clock.monotonicMs());
+      return { ...journal, problems: reported, withheld: unlessEmpty(withheld), drafts };
     });
   }
 

@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { isFabricError, type ServiceProblem } from "@revoada/fabric";
 import { TaskFailures } from "@revoada/fabric/unstable/failures";
 import { sleepAligned } from "@revoada/fabric/util";
-import { Courier } from "./courier.ts";
+import { DeliveryQueue } from "./delivery-queue.ts";
 import { hasReplica, isSender, type NotifyHost, serviceName } from "./host.ts";
 import { outageFile, type OutageFile } from "./outage-file.ts";
 import type { Outage } from "./peers.ts";
 import { QuorumWatch } from "./quorum-watch.ts";
+import { Relay } from "./relay.ts";
 import { Reporter } from "./reporter.ts";
 import { send, type Send } from "./send/send.ts";
 import { Store, type TargetEntry } from "./store.ts";
@@ -24,10 +25,11 @@ export interface Effects {
 }
 
 export class RunningNotifications {
+  readonly relay: Relay;
   readonly #end = new AbortController();
   readonly #host: NotifyHost;
   readonly #store: Store;
-  readonly #courier: Courier;
+  readonly #queue: DeliveryQueue;
   readonly #quorum: QuorumWatch;
   #reporter: Reporter | undefined;
   #receivers: readonly TargetEntry[] = [];
@@ -36,8 +38,9 @@ export class RunningNotifications {
   constructor(host: NotifyHost, effects: Effects = { send, file: outageFile(join(host.directory, serviceName)) }) {
     this.#host = { ...host, signal: AbortSignal.any([host.signal, this.#end.signal]) };
     this.#store = new Store(this.#host);
-    this.#courier = new Courier(this.#host, this.#store, effects.send);
-    this.#quorum = new QuorumWatch(this.#host, this.#store, this.#courier, effects.file);
+    this.relay = new Relay(this.#host, this.#store, effects.send);
+    this.#queue = new DeliveryQueue(this.#host, this.#store, this.relay);
+    this.#quorum = new QuorumWatch(this.#host, this.#store, this.#queue, effects.file);
   }
 
   /** Undefined on a node that can decrypt no target, so that the others do not leave the message to it. */
@@ -55,7 +58,9 @@ export class RunningNotifications {
     await Promise.all([
       this.#every(tickMs, "cannot send notifications", () => this.#deliver()),
       this.#every(tickMs, "cannot report a lost quorum", () => this.#quorum.check(this.#receivers)),
-      this.#every(tickMs, "cannot report incidents", () => this.#asSender()?.checkIncidents()),
+      this.#every(tickMs, "cannot report incidents and apps", () =>
+        this.#asSender()?.checkOutages(this.#quorum.backMs),
+      ),
       this.#every(surveyMs, "cannot report health problems", () => this.#asSender()?.checkProblems()),
       this.#every(riskSurveyMs, "cannot report risks", () => this.#asSender()?.checkRisks()),
       this.#every(surveyMs, "cannot report expiring credentials", () => this.#asSender()?.checkExpiries()),
@@ -74,7 +79,7 @@ export class RunningNotifications {
       await this.#quorum.finish();
       return this.#end.abort();
     }
-    if (isSender(this.#host)) this.#courier.deliverQueue(stored);
+    if (isSender(this.#host)) this.#queue.deliverQueue(stored);
     const receivers: TargetEntry[] = [];
     const problems: string[] = [];
     for (const target of targets) {

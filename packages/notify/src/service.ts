@@ -8,7 +8,17 @@ import {
 } from "@revoada/fabric";
 import { privateKey } from "@revoada/fabric/objects";
 import { fieldOf, joinWords, keepWatching, Notifier, waitAtMost, whenAborted } from "@revoada/fabric/util";
-import { hasReplica, isLimited, type NotifyHost, peerProtocol, serviceName, targetsKey } from "./host.ts";
+import { NotifyError } from "./errors.ts";
+import {
+  hasReplica,
+  isLimited,
+  type NotifyHost,
+  peerProtocol,
+  relayProtocol,
+  serviceName,
+  serviceVersion,
+  targetsKey,
+} from "./host.ts";
 import type { RunningNotifications } from "./running.ts";
 
 const progressMs = 3_600_000;
@@ -48,9 +58,16 @@ function create(): ServiceInstance<NotifyHost> {
         return Buffer.from(JSON.stringify((await import("./peers.ts")).ownReport(host, running?.outage)));
       },
     });
+    const withdrawRelay = transport.handle(relayProtocol, {
+      async onRequest(payload, { peer }) {
+        if (isLimited(host, peer)) throw new NodeRestrictedError("send notifications");
+        if (running === undefined) throw new NotifyError("NOTIFY_NOT_FOUND", "this node knows no target");
+        return running.relay.answer(payload);
+      },
+    });
     const changed = new Notifier();
-    for (const stop of [withdraw, nodes.onChange(() => changed.notify())]) whenAborted(signal, stop);
-    cluster.gossip().set(serviceName, "1");
+    for (const stop of [withdraw, withdrawRelay, nodes.onChange(() => changed.notify())]) whenAborted(signal, stop);
+    cluster.gossip().set(serviceName, serviceVersion);
     return keepWatching("cannot watch the targets of notifications", host, async () => {
       await changed.until(() => hasReplica(host, node.id), signal);
       if (!(await awaitTargets(host))) return;

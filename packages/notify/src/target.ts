@@ -7,7 +7,7 @@ const maxUrlLength = 2_048;
 const mailAddress = /^[\w.!#$%&'*+/=?^{|}~-]{1,64}@[a-z\d.-]{1,253}$/i;
 
 /** How a target is reached. A `heartbeat` gets no messages, but a request every minute. */
-export type TargetKind = "ntfy" | "webhook" | "smtp" | "heartbeat";
+export type TargetKind = "ntfy" | "gotify" | "telegram" | "webhook" | "smtp" | "heartbeat";
 
 /** A target with its secrets. */
 export interface Target {
@@ -44,6 +44,18 @@ function checkMailUrl(url: URL): void {
   if (url.protocol === "smtp+plain:") refuse("smtp+plain:// would send the password unencrypted; use smtp://");
 }
 
+function checkGotifyUrl({ pathname, searchParams }: URL): void {
+  // The token goes into a header.
+  if (!pathname.endsWith("/message") || !/^[!-~]+$/.test(searchParams.get("token") ?? ""))
+    refuse("the URL of Gotify is https://SERVER/message?token=TOKEN, with the token of an application");
+}
+
+function checkTelegramUrl({ pathname, searchParams }: URL): void {
+  const hasChat = /^(?:-?\d+|@\w+)$/.test(searchParams.get("chat_id") ?? "");
+  if (!/\/bot\d+:[\w-]+\/sendMessage$/.test(pathname) || !hasChat)
+    refuse("the URL of Telegram is https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT");
+}
+
 function parseUrl(text: unknown, kind: TargetKind): string {
   const url = typeof text === "string" && text.length <= maxUrlLength && !/[\s#]/.test(text) ? URL.parse(text) : null;
   const schemes = kind === "smtp" ? ["smtp://", "smtps://", "smtp+plain://"] : ["https://", "http://"];
@@ -53,6 +65,8 @@ function parseUrl(text: unknown, kind: TargetKind): string {
     );
   loginOf(url);
   if (kind === "smtp") checkMailUrl(url);
+  if (kind === "gotify") checkGotifyUrl(url);
+  if (kind === "telegram") checkTelegramUrl(url);
   if (kind === "ntfy" && !/\/[\w-]{1,64}$/.test(url.pathname))
     refuse("the URL of ntfy ends in a topic of 1 to 64 letters, digits, dashes and underscores");
   return url.href;
@@ -65,7 +79,7 @@ function parseMailAddress(value: unknown, flag: string): string {
 
 export function parseTarget(parameters: unknown): Target {
   const fields = new FieldReader(parameters, "target");
-  const kind = fields.oneOf("kind", ["ntfy", "webhook", "smtp", "heartbeat"]);
+  const kind = fields.oneOf("kind", ["ntfy", "gotify", "telegram", "webhook", "smtp", "heartbeat"]);
   const target = { name: parseName(fields.take("name") ?? kind), kind, url: parseUrl(fields.take("url"), kind) };
   const from = fields.take("from") ?? undefined;
   const recipients = [fields.take("to") ?? []].flat();

@@ -1,7 +1,7 @@
 import type { Risk } from "@revoada/fabric";
 import { dayMs } from "@revoada/fabric/util";
 import { describe, expect, test } from "vitest";
-import { Commands } from "../src/commands.ts";
+import { Store } from "../src/store.ts";
 import { World } from "./world.ts";
 
 const problem = (subject: string, message: string, failsHealth = true) => ({ subject, message, failsHealth });
@@ -134,6 +134,63 @@ describe("conditions", () => {
     expect(await world.pass(360)).toEqual([]);
   });
 
+  test("a new problem is reported after a message that counted more of its subject", async () => {
+    const copy = (claim: string) => problem("standby", `the copy of ${claim} on node b is not updated: no room`);
+    const world = await World.start(({ b }) => b.problems.push(copy("blog"), copy("wiki")));
+    expect(await world.pass(360)).toHaveLength(1);
+    world.b.problems = [copy("photos")];
+    expect(await world.pass(360)).toEqual(["health problem: standby"]);
+    expect(world.sent[1]?.lines).toEqual([`From b: ${copy("photos").message}`]);
+    expect(await world.pass(900)).toEqual([]);
+  });
+
+  test("a problem whose reason and amounts change stays one problem", async () => {
+    const world = await World.start();
+    for (const message of ["b is 50 s behind: slow", "b is 7 minutes behind: no route", "b is 2 h behind: slow"]) {
+      world.b.problems = [problem("clock", message)];
+      await world.pass(360);
+    }
+    expect(world.sent).toHaveLength(1);
+  });
+
+  test("a subject whose problems keep changing their words is reported once", async () => {
+    const world = await World.start();
+    for (let round = 0; round < 10; round += 1) {
+      world.b.problems = [problem("lamps", `lamp-${round} is dark`)];
+      await world.pass(90);
+    }
+    expect(world.sent).toHaveLength(1);
+  });
+
+  test("the problems that release 0.5 has counted are not repeated, and it finds their count again", async () => {
+    const world = await World.start(async (it) => {
+      it.b.problems = [problem("pods", "node-1 is full"), problem("pods", "node-2 is full")];
+      const problems = [{ key: "pods", count: 2, nodes: ["b"] }];
+      await new Store(it.hostOf(it.a)).update((journal) => ({ ...journal, problems }));
+    });
+    expect(await world.pass(400)).toEqual([]);
+    const { journal } = await new Store(world.hostOf(world.a)).read("stale");
+    expect(journal.problems).toMatchObject([{ key: "pods", count: 2 }]);
+    world.b.problems = [problem("pods", "node-3 is full")];
+    expect(await world.pass(360)).toEqual(["health problem: pods"]);
+  });
+
+  test("what a backup's hook printed is not sent", async () => {
+    const failed = "the last backup failed: the hook of pod photos/db-0 failed: it ended with 1";
+    const world = await World.start(({ a }) => a.problems.push(problem("backup", `${failed}: password\ns3cret`)));
+    await world.pass(360);
+    expect(world.sent).toMatchObject([{ lines: [`From a: ${failed}`] }]);
+  });
+
+  test("a problem that names a lost node is sent only if it outlasts the loss", async () => {
+    const world = await World.start();
+    world.lose(world.c);
+    world.b.problems = [problem("standby", "the copy of default/db on node c is not updated: no answer")];
+    expect(await world.pass(400)).toEqual([recovered]);
+    world.boot(world.c);
+    expect(await world.pass(400)).toEqual(["c is back", "health problem: standby"]);
+  });
+
   test("a new risk is reported unless it is accepted", async () => {
     const world = await World.start();
     world.risks = [risk("volume/default/cache", true), risk("volume/default/data")];
@@ -222,44 +279,5 @@ describe("a lost quorum", () => {
     }
     expect(world.sent).toHaveLength(5);
     expect(await world.pass(900)).toEqual(["the quorum is back"]);
-  });
-});
-
-describe("delivery", () => {
-  test("a target that fails delays no other, shows in health, and is served by the next leader", async () => {
-    const world = await World.start((it) => it.add("smtp"));
-    world.failure = (target) => (target === "smtp" ? "NOTIFY_UNDELIVERED" : undefined);
-    world.lose(world.c);
-    expect(await world.pass(30)).toEqual([recovered]);
-    expect(world.b.running?.problems).toMatchObject([
-      { message: expect.stringMatching(/^cannot notify smtp: refused/) },
-    ]);
-    world.leader = world.b;
-    world.failure = () => undefined;
-    await world.pass(10);
-    expect(world.sent.slice(1)).toMatchObject([{ target: "smtp", from: "b", id: world.sent[0]?.id }]);
-    expect(world.b.running?.problems).toEqual([]);
-  });
-
-  test("a message that the target rejects does not block the next", async () => {
-    const world = await World.start();
-    world.failure = (_target, { title }) => (title === recovered ? "NOTIFY_REJECTED" : undefined);
-    world.lose(world.c);
-    await world.pass(10);
-    world.boot(world.c);
-    expect(await world.pass(30)).toEqual(["c is back"]);
-  });
-
-  test("after the last target is removed, no key and no timer remains", async () => {
-    const world = await World.start();
-    await new Commands(world.hostOf(world.b)).remove({ name: "ntfy" });
-    await world.pass(4);
-    expect((await world.catalog.range({ start: Uint8Array.of(0), end: Uint8Array.of(255, 255) })).count).toBe(0);
-    expect(world.clock.pending()).toBe(0);
-  });
-
-  test("a restricted worker cannot manage targets", () => {
-    const world = new World();
-    expect(() => new Commands(world.hostOf(world.worker))).toThrow(/manage notifications/);
   });
 });

@@ -1,5 +1,7 @@
 /** Three voters and a restricted worker on a virtual clock. The loops are real; the test sets what the nodes observe. */
 import {
+  type App,
+  appsKey,
   FabricError,
   healthChecksKey,
   type Incident,
@@ -7,6 +9,7 @@ import {
   type NodeId,
   overviewKey,
   type PrivateCatalog,
+  type Protocol,
   type Risk,
   risksKey,
   type ServiceProblem,
@@ -16,7 +19,7 @@ import { memoryCatalog, seededRandom, virtualClock } from "@revoada/fabric/memor
 import type { Message } from "@revoada/notify";
 import { expect, onTestFinished } from "vitest";
 import { NotifyError } from "../src/errors.ts";
-import type { NotifyHost } from "../src/host.ts";
+import { type NotifyHost, relayProtocol, serviceVersion } from "../src/host.ts";
 import { type Outage, ownReport } from "../src/peers.ts";
 import { RunningNotifications } from "../src/running.ts";
 import { Store } from "../src/store.ts";
@@ -24,10 +27,11 @@ import type { TargetKind } from "../src/target.ts";
 
 class Machine {
   readonly name: string;
-  readonly keys = new Map([["notify", "1"]]);
+  readonly keys = new Map([["notify", serviceVersion]]);
   end = new AbortController();
   generation = 0;
   hasQuorum = true;
+  hasUplink = true;
   problems: ServiceProblem[] = [];
   file: Outage | undefined;
   running: RunningNotifications | undefined;
@@ -58,6 +62,12 @@ export class World {
   risks: Risk[] = [];
   assessmentMs = 0;
   credentials: IssuedCredential[] = [];
+  /** Absent in a cluster without the service. */
+  apps: Map<string, App> | undefined;
+  /** The requests that have reached a target. */
+  requests = 0;
+  retryAfterMs: number | undefined;
+  losesRelayAnswers = false;
   failure: (target: string, message: Message) => "NOTIFY_UNDELIVERED" | "NOTIFY_REJECTED" | undefined = () => undefined;
 
   static async start(prepare?: (world: World) => unknown): Promise<World> {
@@ -93,8 +103,10 @@ export class World {
     machine.running = new RunningNotifications(this.hostOf(machine), {
       file: { read: async () => machine.file, write: async (outage) => void (machine.file = outage) },
       send: async ({ name }, message) => {
+        if (!machine.hasUplink) throw new NotifyError("NOTIFY_UNDELIVERED", "connect ENETUNREACH");
+        this.requests += 1;
         const code = this.failure(name, message);
-        if (code !== undefined) throw new NotifyError(code, "refused");
+        if (code !== undefined) throw new NotifyError(code, "refused", this.retryAfterMs);
         this.sent.push({ ...message, target: name, from: machine.name });
       },
     });
@@ -117,6 +129,29 @@ export class World {
     });
   }
 
+  /** Puts an app into a state from now on. It has one Deployment of its name. */
+  setApp(name: string, state: App["state"], facts: Partial<App> = {}): void {
+    const programs = [{ face: "kubernetes", kind: "Deployment", namespace: "default", name, pods: [] }];
+    const isFaulty = state === "down" || state === "failing";
+    this.apps ??= new Map();
+    this.apps.set(name, {
+      id: `default/${name}`,
+      name,
+      namespace: "default",
+      isProject: false,
+      state,
+      sinceMs: this.clock.wallMs(),
+      fault: isFaulty ? { link: "pod", message: "db exits with 1" } : undefined,
+      unchecked: [],
+      isMuted: false,
+      urls: [],
+      programs,
+      claims: [],
+      nodes: [],
+      ...facts,
+    });
+  }
+
   setQuorum(hasQuorum: boolean): void {
     if (hasQuorum) this.term += 1;
     for (const machine of this.machines) machine.hasQuorum = hasQuorum;
@@ -127,7 +162,8 @@ export class World {
     const formation = {
       nodes: byName((one) => (one === this.worker ? { replica: "none", limitedTo: "worker" } : { replica: "voter" })),
     };
-    const services: Record<string, object> = {
+    const services: Record<string, object | undefined> = {
+      [appsKey.name]: this.apps && { report: async () => ({ apps: [...this.apps!.values()] }) },
       [overviewKey.name]: {
         incidents: async () => this.incidents,
         health: async () => ({ stale: { remedy: "Start the voters." } }),
@@ -140,10 +176,6 @@ export class World {
         report: async ({ waitMs = 10_000 } = {}) =>
           waitMs < this.assessmentMs ? { state: "unknown", risks: [] } : { state: "at-risk", risks: this.risks },
       },
-    };
-    const request = async (name: string): Promise<Uint8Array> => {
-      const peer = this.machines.find((one) => one.name === name)!;
-      return Buffer.from(JSON.stringify(ownReport(this.hostOf(peer), peer.running?.outage)));
     };
     return {
       node: { id: machine.name, name: machine.name },
@@ -164,7 +196,7 @@ export class World {
         origin: () => ({ genesis: { clusterId: "0".repeat(64) } }),
         replica: () => ({ consensus: { status: () => ({ quorum: machine.hasQuorum, term: this.term }) } }),
       },
-      transport: { request },
+      transport: { request: this.#request.bind(this) },
       catalog: this.#catalogOf(machine),
       service: ({ name }: { name: string }) => services[name],
       clock: this.clock,
@@ -172,6 +204,15 @@ export class World {
       logger: { ...silentLogger, error: (...line: unknown[]) => this.#errors.push(line) },
       signal: machine.end.signal,
     } as unknown as NotifyHost;
+  }
+
+  async #request(name: string, protocol: Protocol, payload: Uint8Array): Promise<Uint8Array> {
+    const peer = this.machines.find((one) => one.name === name)!;
+    if (protocol !== relayProtocol)
+      return Buffer.from(JSON.stringify(ownReport(this.hostOf(peer), peer.running?.outage)));
+    const answer = await peer.running!.relay.answer(payload);
+    if (this.losesRelayAnswers) throw new FabricError("TRANSPORT_CLOSED", "closed", { retryable: true });
+    return answer;
   }
 
   #catalogOf(machine: Machine): Pick<PrivateCatalog, "get" | "txn"> {

@@ -147,3 +147,23 @@ test.skipIf(!hasMailServer || !existsSync(previousMain))(
     });
   },
 );
+
+test("a leader without an uplink has one other voter send its heartbeat", async () => {
+  // Each daemon has a proxy of its own as its uplink.
+  const uplinks = await Promise.all([httpReceiver(), httpReceiver(), httpReceiver()]);
+  const unused = [...uplinks];
+  const fleet = await formedFleet({
+    directory: workspace(),
+    size: 3,
+    hostOf: () => {
+      const { url } = unused.shift()!;
+      return { environment: { http_proxy: url, HTTP_PROXY: url, no_proxy: "", NO_PROXY: "" } };
+    },
+  });
+  const { daemon: leader } = await fleet.leader();
+  uplinks.find(({ url }) => url === leader.host.environment?.["http_proxy"])!.close();
+  await add(leader, "heartbeat", `http://monitor.invalid/${secret}`);
+  await expect.poll(() => uplinks.flatMap(({ bodies }) => bodies)).toHaveLength(1);
+  expect(await run(leader, "notify", "test")).toMatchObject({ code: 1, out: expect.stringContaining("ECONNREFUSED") });
+  expect((await run(leader, "health")).out).not.toContain("cannot notify");
+});

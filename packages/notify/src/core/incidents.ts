@@ -1,7 +1,9 @@
 /** Decides which losses of nodes, and which of their ends, are due to be reported. */
 import type { Incident } from "@revoada/fabric";
 import { describeIncident } from "@revoada/fabric/formation";
+import type { AppsOfLosses } from "./apps.ts";
 import { Durations } from "./durations.ts";
+import { type AppsView, impactOf, type LossImpact } from "./loss-impact.ts";
 import type { Draft } from "./message.ts";
 import { formatTime } from "./text.ts";
 
@@ -10,6 +12,10 @@ export const rebootMs: number = 3 * 60_000;
 /** Most repairs end sooner, and one message then tells the whole story. */
 const repairMs = 30_000;
 const settleMs = 1_500;
+/** For how long the first message waits for the apps: those that are down may still recover, and the others may not have been asked yet. */
+const appsMs = { recovered: 0, down: 45_000, open: 65_000 };
+/** For how long the message about a repair or a return waits for the apps to start. */
+const restartMs = 90_000;
 const flapping = { losses: 3, withinMs: 3_600_000, downMs: 5 * 60_000, upMs: 30 * 60_000 };
 
 /** An incident is reported again only for a later phase. */
@@ -28,6 +34,14 @@ interface Loss extends ReportedLoss {
   /** The incident that the messages describe: this one, or an earlier one of the node that is still under repair. */
   readonly told: Incident;
   readonly isFlapping: boolean;
+}
+
+/** The next report about a node, which may have to wait. */
+interface NextPhase {
+  readonly phase: Phase;
+  readonly hasLasted: boolean;
+  /** True if it waits for a flapping to end, which its apps must not wait for. */
+  readonly isDamped: boolean;
 }
 
 export interface IncidentView {
@@ -80,11 +94,40 @@ function headOf(node: string, phase: Phase, isFirst: boolean): Pick<Draft, "seve
     : { severity: "ok", title: `${node} ${end}` };
 }
 
-function draftOf({ node, told: incident }: Loss, phase: Phase, isFirst: boolean): Draft {
-  const lines = [describeIncident(incident, formatTime).summary, ...(incident.needs ?? [])];
+/** The apps come first. The cluster has not recovered while one of them is down. */
+function headWithApps(
+  node: string,
+  phase: Phase,
+  isFirst: boolean,
+  impact: LossImpact,
+): Pick<Draft, "severity" | "title"> {
+  const { severity, title } = headOf(node, phase, isFirst);
+  const isDown = impact.statuses.some(({ fault }) => fault?.state === "down");
+  const ofNode = phase === "repaired" && (impact.hasFault || impact.isUnknown) ? `${node} is lost` : title;
+  const least = impact.hasFault && severity === "ok" ? "warning" : severity;
+  return {
+    severity: isDown ? "critical" : least,
+    title: impact.headline === undefined ? ofNode : `${impact.headline}; ${ofNode}`,
+  };
+}
+
+/** The summary has none of the reasons why pods wait, which may quote their output. */
+function draftOf({ node, told }: Loss, phase: Phase, isFirst: boolean, impact: LossImpact | undefined): Draft {
+  const { summary } = describeIncident({ ...told, programs: impact?.strays ?? told.programs }, formatTime);
+  const lines = [...(impact?.lines ?? []), summary, ...(told.needs ?? [])];
   if (phase === "flapping") lines.push("The next message about it comes when it stays up or down.");
-  const action = `For the steps, run: revoada incidents ${incident.id}`;
-  return { event: "incident", ...headOf(node, phase, isFirst), lines, action };
+  const head = impact === undefined ? headOf(node, phase, isFirst) : headWithApps(node, phase, isFirst, impact);
+  return { event: "incident", ...head, lines, action: `For the steps, run: revoada incidents ${told.id}` };
+}
+
+function impactOfLoss({ node, phase, incident, told }: Loss, isFirst: boolean, view: AppsView): LossImpact {
+  const programs = told === incident ? told.programs : [...told.programs, ...incident.programs];
+  return impactOf({ node, lostMs: startOf(incident), programs, isClosing: !isFirst && isEnd(phase) }, view);
+}
+
+export interface DueLosses extends AppsOfLosses {
+  readonly reported: readonly ReportedLoss[];
+  readonly drafts: readonly Draft[];
 }
 
 export class IncidentTracker {
@@ -99,12 +142,11 @@ export class IncidentTracker {
     );
   }
 
-  /** Incidents that began before `sinceMs` are reported only if they are not over. */
-  due(
-    before: readonly ReportedLoss[],
-    sinceMs: number,
-  ): { readonly reported: readonly ReportedLoss[]; readonly drafts: readonly Draft[] } {
+  /** Incidents that began before `sinceMs` are reported only if they are not over. `apps` is absent on a node without their service. */
+  due(before: readonly ReportedLoss[], sinceMs: number, apps: AppsView | undefined): DueLosses {
     const drafts: Draft[] = [];
+    const named = new Map<string, string>();
+    const held = new Set<string>();
     const reported = this.#losses.flatMap((loss) => {
       const last = before.find(({ node }) => node === loss.node);
       const isFirst = last === undefined || isEnd(last.phase);
@@ -112,24 +154,55 @@ export class IncidentTracker {
       const mayBeOver = loss.incident.state === "over" || this.#durations.of(`${loss.id} ${loss.phase}`) < repairMs;
       const isOld = mayBeOver && startOf(loss.incident) < sinceMs;
       const wasRestart = isPlanned(loss.incident) && isEnd(loss.phase);
-      const phase = isFirst && (isOld || wasRestart) ? undefined : this.#duePhase(loss, last);
-      if (phase === undefined) return last ?? [];
-      drafts.push(draftOf(loss, phase, isFirst));
-      return { node: loss.node, id: loss.id, phase };
+      const next = isFirst && (isOld || wasRestart) ? undefined : this.#nextPhase(loss, last);
+      if (next === undefined) return last ?? [];
+      const impact = apps && impactOfLoss(loss, isFirst, apps);
+      const isDue = impact ? this.#isDueWithApps(loss, next, last?.id === loss.id, impact, apps.nowMs) : next.hasLasted;
+      for (const { app } of impact?.statuses ?? []) {
+        if (isDue) named.set(app.id, loss.node);
+        else if (!next.isDamped) held.add(app.id);
+      }
+      if (!isDue) return last ?? [];
+      drafts.push(draftOf(loss, next.phase, isFirst, impact));
+      return { node: loss.node, id: loss.id, phase: next.phase };
     });
-    return { reported: reported.toSorted((one, other) => (one.node < other.node ? -1 : 1)), drafts };
+    return { reported: reported.toSorted((one, other) => (one.node < other.node ? -1 : 1)), drafts, named, held };
   }
 
-  #duePhase({ id, phase, incident, isFlapping }: Loss, last: ReportedLoss | undefined): Phase | undefined {
-    const after = (waitMs: number): Phase | undefined =>
-      this.#durations.of(`${id} ${phase}`) >= waitMs ? phase : undefined;
-    if (last?.phase === "flapping") return after(phase === "back" ? flapping.upMs : flapping.downMs);
+  #nextPhase({ id, phase, incident, isFlapping }: Loss, last: ReportedLoss | undefined): NextPhase | undefined {
+    const after = (waitMs: number, isDamped = false): NextPhase => ({
+      phase,
+      hasLasted: this.#durations.of(`${id} ${phase}`) >= waitMs,
+      isDamped,
+    });
+    if (last?.phase === "flapping") return after(phase === "back" ? flapping.upMs : flapping.downMs, true);
     if (last?.id === id) {
       if (isEnd(last.phase) || phases.indexOf(phase) <= phases.indexOf(last.phase)) return undefined;
-      return after(isFlapping && phase === "back" ? flapping.upMs : settleMs);
+      return isFlapping && phase === "back" ? after(flapping.upMs, true) : after(settleMs);
     }
-    if (isFlapping) return "flapping";
-    if (isPlanned(incident) && this.#durations.of(id) < rebootMs) return undefined;
+    if (isFlapping) return { phase: "flapping", hasLasted: true, isDamped: false };
+    if (isPlanned(incident) && this.#durations.of(id) < rebootMs) return after(Infinity);
     return after(phase === "repairing" ? repairMs : settleMs);
+  }
+
+  /** Waits a while for the apps, so that one message tells what became of them. */
+  #isDueWithApps(
+    { id, incident }: Loss,
+    next: NextPhase,
+    isFollowUp: boolean,
+    impact: LossImpact,
+    nowMs: number,
+  ): boolean {
+    const { phase, hasLasted, isDamped } = next;
+    if (isDamped) return hasLasted;
+    const hasDueApp = impact.statuses.some(({ due }) => due !== undefined);
+    if (isFollowUp) {
+      const hasWaited = phase === "needs-you" || this.#durations.of(`${id} ${phase}`) >= restartMs;
+      return hasDueApp || (hasLasted && (impact.verdict === "recovered" || hasWaited));
+    }
+    // By the incident's own time too, so that a new leader does not wait again.
+    const ageMs = Math.max(this.#durations.of(id), nowMs - startOf(incident));
+    const overdueMs = ageMs - (isPlanned(incident) ? rebootMs : 0);
+    return (hasDueApp && overdueMs >= 0) || (hasLasted && overdueMs >= appsMs[impact.verdict]);
   }
 }

@@ -1,7 +1,9 @@
 import { dayMs } from "@revoada/fabric/util";
+import type { ReportedApp } from "./apps.ts";
 import type { ReportedCondition } from "./conditions.ts";
 import type { ReportedLoss } from "./incidents.ts";
 import type { Message } from "./message.ts";
+import type { ReportedSubject } from "./problems.ts";
 
 const maxQueued = 40;
 const maxAgeMs = 3 * dayMs;
@@ -11,7 +13,11 @@ export interface Journal {
   /** When the first target was added, or the cluster was restored. */
   readonly sinceMs: number;
   readonly losses: readonly ReportedLoss[];
-  readonly problems: readonly ReportedCondition[];
+  /** Release 0.5 does not write this field, `withheld` or `pausedUntilMs`, but keeps them. */
+  readonly apps?: readonly ReportedApp[] | undefined;
+  readonly problems: readonly ReportedSubject[];
+  /** The identities of the problems that another message has covered. */
+  readonly withheld?: readonly string[] | undefined;
   readonly expiries: readonly ReportedCondition[];
   /** Absent until the first report. The risks in that one are not new. */
   readonly risks?: readonly ReportedCondition[];
@@ -20,6 +26,8 @@ export interface Journal {
   /** The oldest first. */
   readonly queue: readonly { readonly message: Message; readonly targets: readonly string[] }[];
   readonly failures: Readonly<Record<string, string>>;
+  /** The times that targets have named in `Retry-After`. */
+  readonly pausedUntilMs?: Readonly<Record<string, number>> | undefined;
 }
 
 export function emptyJournal(sinceMs: number): Journal {
@@ -45,12 +53,18 @@ export function withFailure(journal: Journal, target: string, failure: string | 
   return { ...journal, failures };
 }
 
+export function withPause(journal: Journal, target: string, untilMs: number): Journal {
+  return { ...journal, pausedUntilMs: { ...journal.pausedUntilMs, [target]: untilMs } };
+}
+
 /** Drops what belongs to removed targets, and messages that are delivered, too old or too many. */
 export function pruned(journal: Journal, targets: readonly string[], nowMs: number): Journal {
   const queue = journal.queue
     .map((one) => ({ ...one, targets: one.targets.filter((id) => targets.includes(id)) }))
     .filter((one) => one.targets.length > 0 && nowMs - one.message.timeMs < maxAgeMs)
     .slice(-maxQueued);
-  const failures = Object.fromEntries(Object.entries(journal.failures).filter(([id]) => targets.includes(id)));
-  return { ...journal, queue, failures };
+  const ofTargets = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
+    Object.fromEntries(Object.entries(all).filter(([id]) => targets.includes(id)));
+  const pausedUntilMs = journal.pausedUntilMs && ofTargets(journal.pausedUntilMs);
+  return { ...journal, queue, failures: ofTargets(journal.failures), pausedUntilMs };
 }

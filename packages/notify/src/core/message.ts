@@ -1,6 +1,6 @@
 import { oneLine } from "./text.ts";
 
-const maxTitleLength = 120;
+export const maxTitleLength = 120;
 const maxLines = 10;
 export const maxLineLength = 500;
 
@@ -10,7 +10,7 @@ export interface Message {
   readonly id: string;
   /** The first digits of the cluster's id. */
   readonly cluster: string;
-  readonly event: "incident" | "quorum" | "problem" | "risk" | "expiry" | "test";
+  readonly event: "app" | "incident" | "quorum" | "problem" | "risk" | "expiry" | "test";
   readonly severity: "critical" | "warning" | "ok";
   readonly title: string;
   /** What happened. */
@@ -36,7 +36,7 @@ export function merge(drafts: readonly Draft[]): readonly Draft[] {
   const groups = Map.groupBy(drafts, ({ event, severity }) => `${event} ${severity}`);
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (first === undefined || others.length === 0) return first ?? [];
-    const lines = [first, ...others].flatMap((draft) => draft.lines);
+    const lines = [...new Set([first, ...others].flatMap((draft) => draft.lines))];
     return { ...first, title: `${first.title} (and ${others.length} more)`, lines };
   });
 }

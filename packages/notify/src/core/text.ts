@@ -14,3 +14,16 @@ export function formatTime(timeMs: number): string {
   const parts = toUtcParts(timeMs).map((part) => String(part).padStart(2, "0"));
   return `${parts.slice(0, 3).join("-")} ${parts.slice(3).join(":")} UTC`;
 }
+
+export function formatDuration(durationMs: number): string {
+  const minutes = Math.round(durationMs / 60_000);
+  if (durationMs < 59_500) return `${Math.max(1, Math.round(durationMs / 1000))} s`;
+  if (minutes < 120) return `${minutes} min`;
+  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / (24 * 60))} days`;
+}
+
+/** Such as `a, b and c`, or `a, b and 5 more`. */
+export function formatNames(names: readonly string[], maxNames: number): string {
+  const words = names.length > maxNames ? [...names.slice(0, maxNames), `${names.length - maxNames} more`] : names;
+  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+}

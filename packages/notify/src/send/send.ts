@@ -1,6 +1,6 @@
-import { isFabricError } from "@revoada/fabric";
+import { type Clock, isFabricError } from "@revoada/fabric";
 import { isDefect } from "@revoada/fabric/unstable/failures";
-import { fieldOf, messageOf, waitAtMost, type WaitContext } from "@revoada/fabric/util";
+import { fieldOf, messageOf, waitAtMost } from "@revoada/fabric/util";
 import type { Message } from "../core/message.ts";
 import { oneLine } from "../core/text.ts";
 import { NotifyError } from "../errors.ts";
@@ -8,14 +8,18 @@ import { serverOf, type Target } from "../target.ts";
 import { requestOf } from "./formats.ts";
 import { sendHttp } from "./http.ts";
 
-const timeoutMs = 30_000;
+export const sendTimeoutMs = 30_000;
 const maxReasonLength = 200;
 
 /** Makes one attempt. Rejects with `NOTIFY_UNDELIVERED` or `NOTIFY_REJECTED`, whose messages hold no secret. */
-export type Send = (target: Target, message: Message, context: WaitContext) => Promise<void>;
+export type Send = (
+  target: Target,
+  message: Message,
+  context: { readonly clock: Clock; readonly signal?: AbortSignal },
+) => Promise<void>;
 
-async function attempt(target: Target, message: Message, signal: AbortSignal): Promise<true> {
-  if (target.mail === undefined) await sendHttp(requestOf(target, message), signal);
+async function attempt(target: Target, message: Message, clock: Clock, signal: AbortSignal): Promise<true> {
+  if (target.mail === undefined) await sendHttp(requestOf(target, message), clock, signal);
   else await (await import("./mail.ts")).sendMail(new URL(target.url), target.mail, message, signal);
   return true;
 }
@@ -23,8 +27,8 @@ async function attempt(target: Target, message: Message, signal: AbortSignal): P
 export const send: Send = async (target, message, context) => {
   const done = new AbortController();
   try {
-    if (await waitAtMost(timeoutMs, attempt(target, message, done.signal), context)) return;
-    throw new NotifyError("NOTIFY_UNDELIVERED", `the server did not answer within ${timeoutMs / 1000} s`);
+    if (await waitAtMost(sendTimeoutMs, attempt(target, message, context.clock, done.signal), context)) return;
+    throw new NotifyError("NOTIFY_UNDELIVERED", `the server did not answer within ${sendTimeoutMs / 1000} s`);
   } catch (error) {
     if (isFabricError(error) || isDefect(error)) throw error;
     if (messageOf(error).includes("wrong version number"))

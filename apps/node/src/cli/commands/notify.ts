@@ -42,13 +42,17 @@ function showTargets(invocation: Invocation, targets: readonly TargetLine[], suc
 export const notifyCommands: readonly CommandSpec[] = [
   {
     path: ["notify", "add"],
-    summary: "send incidents, lasting problems and new risks to ntfy, a webhook or a mailbox",
+    summary: "tell a phone, a chat or a mailbox when an app is down, a machine is lost or a problem lasts",
     details: [
       "The URL is a secret, so it comes from standard input or a file.",
-      "ntfy: https://SERVER/TOPIC. webhook: that of Slack, Mattermost, Discord or your own.",
+      "ntfy: https://SERVER/TOPIC. gotify: https://SERVER/message?token=TOKEN.",
+      "telegram: https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT.",
+      "webhook: that of Slack, Mattermost, Discord or your own.",
       "smtp: smtp://USER:PASSWORD@SERVER, smtps://… or smtp+plain://SERVER. heartbeat: one to request every minute.",
     ],
-    arguments: [{ name: "KIND", required: true, choices: ["ntfy", "webhook", "smtp", "heartbeat"] }],
+    arguments: [
+      { name: "KIND", required: true, choices: ["ntfy", "gotify", "telegram", "webhook", "smtp", "heartbeat"] },
+    ],
     flags: [
       { name: "name", value: "NAME", summary: "of the target (default: its kind)" },
       { name: "url-file", value: "FILE", summary: "holds the URL (default: standard input)", completes: "file" },
