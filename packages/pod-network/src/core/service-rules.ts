@@ -1,3 +1,4 @@
+import { visitorPorts } from "@revoada/fabric/unstable/paths";
 import { positiveInteger } from "./fields.ts";
 import { formatCidr, isAddress } from "./ipv4.ts";
 import { bridgeName, type Chain, type Table } from "./nft-table.ts";
@@ -9,6 +10,11 @@ import { wireGuardChains } from "./wireguard.ts";
 
 /** Queries to port 53 of the gateway are redirected here, so that a resolver on the host can keep port 53. */
 export const dnsPort = 10_053;
+
+const visitorRules = [80, 443].map(
+  (port) =>
+    `tcp sport ${visitorPorts.first}-${visitorPorts.first + visitorPorts.count - 1} tcp dport ${port} fib daddr type != local accept`,
+);
 
 /** The first claim wins. Users choose external IPs freely, so those must not displace what the cluster assigned. */
 const precedence = ["cluster-ip", "node-port", "load-balancer", "host-port", "external-ip"] as const;
@@ -115,11 +121,11 @@ function baseChains(input: RuleInput): Map<string, Chain> {
   // The first translation wins. Docker's has the priority -100 and takes a port on all local addresses, also on floating ones and on the gateway.
   // So the cluster's addresses come before it, and the ports of the machine's own address after it.
   chains.set("nat-prerouting", { hook: "type nat hook prerouting priority -110", rules: ["goto services"] });
-  chains.set("nat-output", { hook: "type nat hook output priority -110", rules: ["goto services"] });
+  chains.set("nat-output", { hook: "type nat hook output priority -110", rules: [...visitorRules, "goto services"] });
   chains.set("own-prerouting", { hook: "type nat hook prerouting priority -90", rules: ["goto own-ports"] });
   chains.set("own-output", {
     hook: "type nat hook output priority -90",
-    rules: ["ip daddr . meta l4proto . th dport vmap @loopback", "goto own-ports"],
+    rules: [...visitorRules, "ip daddr . meta l4proto . th dport vmap @loopback", "goto own-ports"],
   });
   // Runs before address translation, when replies to loopback still have the gateway's address.
   chains.set("guard-loopback", {
