@@ -6,6 +6,7 @@
 export { agentStartedKey, lostSessionOf, sessionEndedReason } from "./contract/lost-session.ts";
 export {
   diskPressureTaint, memoryPressureTaint, nodeProblemKeys, notReadyRuntimeKey, notReadyTaint, unreachableTaint,
+  shuttingDown,
 } from "./contract/node-problems.ts";
 export {
   fencingTokenAnnotation, fencingTokenVariable, formatPorts, isBuiltInRuntime, isSingletonPod, mirrorAnnotation,

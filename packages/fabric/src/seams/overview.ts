@@ -42,6 +42,8 @@ export interface OverviewAddress {
   readonly users: readonly string[];
   /** The name of the node that has it. */
   readonly holder?: string | undefined;
+  /** True if it has a holder, and answers none of the nodes that probe it. */
+  readonly isUnreachable?: boolean | undefined;
   readonly problem?: string | undefined;
 }
 

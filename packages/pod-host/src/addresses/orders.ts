@@ -7,10 +7,12 @@ import { faultOf } from "@revoada/workload/admission";
 import { isDecodable } from "@revoada/workload/controller";
 import { type AddressPool, addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
 import { type Node, objectOf, type Service } from "@revoada/workload/objects";
+import { PodPaths } from "@revoada/workload/unstable/paths";
 import { programsKey } from "../keys.ts";
 import { claimKind, readClaim } from "./core/claim.ts";
 import { holderAt, problemAt } from "./core/offers.ts";
 import { checkAddressPool, isAddress, type PoolSurroundings, refuse } from "./core/pool.ts";
+import { failedAskers } from "./core/probes.ts";
 import type { AddressOrder, AddressReport } from "./report.ts";
 
 /** What the pool of floating addresses needs of a node. */
@@ -106,6 +108,7 @@ export async function listAddresses(context: AddressNode, known?: AddressPool): 
       reason: status?.conditions?.map(({ message }) => message).join("; ") || "not assigned yet",
     }));
   const alive = context.nodes.list().filter(({ isAlive }) => isAlive);
+  const paths = new PodPaths(alive, context.nodes.formation());
   const addresses = pool.addresses.flatMap((address, position) => {
     const services = balancers.filter(({ ip }) => ip === address).map(({ service }) => service);
     const users = address === pool.apiAddress ? ["api", ...services] : services;
@@ -118,6 +121,14 @@ export async function listAddresses(context: AddressNode, known?: AddressPool): 
       holder: holder?.name,
       witnesses: claim?.witnesses ?? [],
       problem: problemAt(position, holder, alive),
+      isUnreachable:
+        (holder &&
+          failedAskers(
+            position,
+            alive.filter((one) => one !== holder),
+            paths,
+          ).length > 0) ||
+        undefined,
     };
   });
   return {

@@ -26,6 +26,8 @@ export interface AddressReport {
     readonly holder?: string | undefined;
     readonly witnesses: readonly string[];
     readonly problem?: string | undefined;
+    /** True if it has a holder, and answers none of the nodes that probe it. */
+    readonly isUnreachable?: boolean | undefined;
   }[];
   /** The load balancers without an address. */
   readonly pending: readonly { readonly service: string; readonly reason: string }[];

@@ -30,6 +30,7 @@ import {
   objectOf,
   timestamp,
   valueOf,
+  shuttingDown,
 } from "@revoada/workload/objects";
 import { NodeAddresses } from "../addresses/node-addresses.ts";
 import { registryKey } from "../keys.ts";
@@ -45,7 +46,7 @@ import { networkDirectory } from "./container-runtime.ts";
 import { FileSystems } from "./file-systems.ts";
 import { delayShutdown, isMachineShuttingDown, orderShutdown } from "./machine-shutdown.ts";
 import type { NodeNetwork } from "./node-network.ts";
-import { announcedProblems, gossipText, podsProblem, shuttingDown } from "./node-problems.ts";
+import { announcedProblems, gossipText, podsProblem } from "./node-problems.ts";
 import { directoryProblem, type NotReady, watchReadiness } from "./node-readiness.ts";
 import { removePrograms } from "./remove-programs.ts";
 import type { RuntimeContext } from "./runtime-plugin.ts";

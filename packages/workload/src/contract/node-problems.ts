@@ -28,3 +28,6 @@ export const notReadyTaint: string = "node.kubernetes.io/not-ready";
 
 /** The taint of a lost node. Tolerations count from its `timeAdded`. */
 export const unreachableTaint: string = "node.kubernetes.io/unreachable";
+
+/** What a node gossips as `notReady` while it stops its pods for a reboot. */
+export const shuttingDown = "the machine is shutting down";

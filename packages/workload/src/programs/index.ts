@@ -5,5 +5,7 @@
  */
 export type { Cache, StoredProgram } from "./face-reader.ts";
 export { at, conditionIn, labelsOf, listAt, maxListLength, numberAt, ownerOf, textAt } from "./fields.ts";
+export { readDeclared, readInstance } from "./read-programs.ts";
 export { type Programs, programSelectors, readPrograms, type StoredInstance } from "./read-programs.ts";
+export { type Route, routesOf } from "./routes.ts";
 export type { Condition, Instance, Labels, Program, ProgramName, Tone } from "./rows.ts";

@@ -103,6 +103,18 @@ function describePod(pod: CatalogObject): StoredInstance {
 
 const described = new WeakMap<CatalogObject, StoredInstance>();
 
+/** A pod as an instance of its program, by its stored status. */
+export function readInstance(pod: CatalogObject, cache: Cache): StoredInstance {
+  const plain = described.get(pod) ?? describePod(pod);
+  described.set(pod, plain);
+  return { ...plain, row: { ...plain.row, ...readers.get(plain.row.program.face)?.instance(pod, cache) } };
+}
+
+/** The programs that the faces have objects for. */
+export function readDeclared(cache: Cache): readonly StoredProgram[] {
+  return [...readers.values()].flatMap((reader) => reader.programs(cache));
+}
+
 /**
  * The programs of all faces. A pod of an unknown face belongs to its owner.
  *
@@ -111,23 +123,20 @@ const described = new WeakMap<CatalogObject, StoredInstance>();
 export function readPrograms(cache: Cache, lost: ReadonlySet<string>): Programs {
   const doubted = new Set<string>();
   const instances = cache.list(pods).map((pod): StoredInstance => {
-    const plain = described.get(pod) ?? describePod(pod);
-    described.set(pod, plain);
-    const row = { ...plain.row, ...readers.get(plain.row.program.face)?.instance(pod, cache) };
-    if (row.isFinished) return { ...plain, row };
+    const plain = readInstance(pod, cache);
+    const { row } = plain;
+    if (row.isFinished) return plain;
     // The status of a CronJob says nothing of a run that is stuck.
     if (row.program.kind === "CronJob" && (row.tone === "bad" || row.node === "")) doubted.add(row.program.id);
-    if (!lost.has(row.node)) return { ...plain, row };
+    if (!lost.has(row.node)) return plain;
     const { remedy } = splitRemedy(textAt(conditionIn(pod.value, "Ready", "False"), "message"));
     const why = `${row.node} does not answer${remedy === undefined ? "" : `. ${remedy}`}`;
     if (row.tone !== "good") return { ...plain, row: { ...row, why } };
     doubted.add(row.program.id);
     return { ...plain, row: { ...row, state: "Unknown", tone: "warning", why } };
   });
-  const programs = [...readers.values()]
-    .flatMap((reader) => reader.programs(cache))
-    .map((one): StoredProgram =>
-      one.row.tone === "good" && doubted.has(one.row.id) ? { ...one, row: { ...one.row, tone: "warning" } } : one,
-    );
+  const programs = readDeclared(cache).map((one): StoredProgram =>
+    one.row.tone === "good" && doubted.has(one.row.id) ? { ...one, row: { ...one.row, tone: "warning" } } : one,
+  );
   return { programs, instances };
 }
