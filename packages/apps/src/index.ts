@@ -3,4 +3,4 @@
  *
  * @packageDocumentation
  */
-export { protectionOf } from "./protection.ts";
+export { appChecks } from "./service.ts";

@@ -2,6 +2,7 @@ import { renderCompletion, shells, type Shell } from "./completion.ts";
 import type { CommandSpec } from "./command.ts";
 import { addressCommands } from "./commands/addresses.ts";
 import { applyCommand } from "./commands/apply.ts";
+import { appCommands } from "./commands/apps.ts";
 import { auditCommands } from "./commands/audit.ts";
 import { backupCommands } from "./commands/backup.ts";
 import { callCommand } from "./commands/call.ts";
@@ -95,6 +96,7 @@ export const commands: readonly CommandSpec[] = [
   healthCommand,
   waitCommand,
   whatIfCommand,
+  ...appCommands,
   ...riskCommands,
   incidentsCommand,
   formationCommand,

@@ -24,6 +24,7 @@ const byCode: Readonly<Record<string, number>> = {
   ATTEST_KEY_PERMISSIONS: exitCodes.usage,
   ADDRESS_INVALID: exitCodes.usage,
   BACKUP_BUSY: exitCodes.conflict,
+  APPS_NOT_FOUND: exitCodes.notFound,
   BACKUP_NOT_FOUND: exitCodes.notFound,
   BACKUP_WRONG_PASSWORD: exitCodes.usage,
   COMPOSE_INVALID: exitCodes.usage,

@@ -15,6 +15,7 @@ export const helpGroups: ReadonlyMap<string, readonly string[]> = new Map([
   [
     "The cluster",
     [
+      "apps",
       "health",
       "wait",
       "network",
@@ -38,6 +39,7 @@ export const helpGroups: ReadonlyMap<string, readonly string[]> = new Map([
 /** The one line of a word that has subcommands. Without an entry, the help lists their names. */
 export const familySummaries: ReadonlyMap<string, string> = new Map([
   ["address", "set and list floating addresses"],
+  ["apps", "list the apps, and whether each answers; show or mute one"],
   ["audit", "show who called what, and verify the log"],
   ["backup", "configure, create, verify and restore backups"],
   ["chain", "show, export and verify the signed history of role changes"],

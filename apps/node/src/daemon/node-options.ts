@@ -1,4 +1,5 @@
 /** Translates settings into options of `createNode`. */
+import { appChecks } from "@revoada/apps";
 import type { HistoryLimits } from "@revoada/formation";
 import { parseExpectedNodes, parseJoinToken, type AskedExpectation, type NodeOptions } from "@revoada/host";
 import { readBounded } from "@revoada/host/client";
@@ -111,6 +112,7 @@ export function servicesOf(config: NodeConfig): readonly NodeService[] {
     whatIf(),
     risks(),
     automaticHttps(),
+    appChecks(),
     notifications(),
   ];
 }

@@ -8,6 +8,7 @@ import {
   version,
 } from "@revoada/host/client";
 import type { NodeClient } from "../../client.ts";
+import { appFacts, type AppsSummary, summarizeApps } from "../app-report.ts";
 import type { CommandSpec, Invocation } from "../command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import {
@@ -25,21 +26,25 @@ import { archivedText } from "./chain.ts";
 import { clientFlags, onNode, outputOf, pause, show } from "./common.ts";
 
 const watchEveryMs = 1000;
-/** How long to wait for a new prediction right after a change. Scripts and `--watch` ask again soon. */
-const riskWaitMs = { once: 1500, polling: 200 };
+/** How long to wait for a new prediction or check right after a change. Scripts and `--watch` ask again soon. */
+const outlookWaitMs = { once: 1500, polling: 200 };
 
-type WithRisks<Report> = Report & { readonly nextLoss?: RiskReport | undefined };
+type WithOutlook<Report> = Report & {
+  readonly nextLoss?: RiskReport | undefined;
+  readonly apps?: AppsSummary | undefined;
+};
 
-/** Reads the report after the risks, so that it is not older by the wait. */
-async function withRisks<Report>(
+/** Reads the report after the risks and the apps, so that it is not older by the wait. */
+async function withOutlook<Report>(
   invocation: Invocation,
   node: NodeClient,
   read: () => Promise<Report>,
-): Promise<WithRisks<Report>> {
+): Promise<WithOutlook<Report>> {
   const isPolling = outputOf(invocation) !== undefined || invocation.has("watch");
-  const waitMs = isPolling ? riskWaitMs.polling : riskWaitMs.once;
-  const nextLoss = await askRisks(node, { waitMs }, invocation.io.signal);
-  return { ...(await read()), nextLoss };
+  const waitMs = isPolling ? outlookWaitMs.polling : outlookWaitMs.once;
+  const { signal } = invocation.io;
+  const [nextLoss, apps] = await Promise.all([askRisks(node, { waitMs }, signal), summarizeApps(node, waitMs, signal)]);
+  return { ...(await read()), nextLoss, apps };
 }
 
 const conditionStyles: Readonly<Record<HealthReport["condition"], "green" | "yellow" | "red">> = {
@@ -212,7 +217,7 @@ function releaseFacts({ version: running, upgrade }: NodeStatus): readonly (read
 }
 
 /** Renders `revoada status`. */
-export function renderStatus(status: WithRisks<NodeStatus>, paint: Paint): string {
+export function renderStatus(status: WithOutlook<NodeStatus>, paint: Paint): string {
   const { consensus, chain } = status;
   const leader = leaderOf(consensus);
   const seat =
@@ -226,6 +231,7 @@ export function renderStatus(status: WithRisks<NodeStatus>, paint: Paint): strin
       ["condition", conditionCell(status)],
       ...problemFacts(status.problems?.filter(({ message }) => message !== status.backup?.problem)),
       ...(status.awaits === undefined ? [] : [["waiting", { text: status.awaits, style: "yellow" }] as const]),
+      ...appFacts(status.apps),
       ...riskFacts(status.nextLoss),
       ...releaseFacts(status),
       ...declarationFacts(status),
@@ -303,7 +309,7 @@ function renderFormation(report: FormationReport, paint: Paint): string {
 }
 
 /** Renders `revoada health`. */
-function renderHealth(report: WithRisks<HealthReport>, paint: Paint): string {
+function renderHealth(report: WithOutlook<HealthReport>, paint: Paint): string {
   const count = (counts: Readonly<Record<string, number>>): string =>
     Object.entries(counts)
       .filter(([, number]) => number > 0)
@@ -314,6 +320,7 @@ function renderHealth(report: WithRisks<HealthReport>, paint: Paint): string {
       ["condition", conditionCell(report)],
       ...problemFacts(report.problems),
       ...(report.awaits === undefined ? [] : [["waiting", { text: report.awaits, style: "yellow" }] as const]),
+      ...appFacts(report.apps),
       ...riskFacts(report.nextLoss),
       [
         "invariants",
@@ -359,7 +366,7 @@ async function watchStatus(invocation: Invocation, node: NodeClient): Promise<nu
   const isLive = io.stdout.isTerminal && outputOf(invocation) === undefined;
   while (!io.signal.aborted) {
     try {
-      const status = await withRisks(invocation, node, () => node.status());
+      const status = await withOutlook(invocation, node, () => node.status());
       if (isLive)
         io.stdout.write(renderFrame(renderStatus(status, painter(io.stdout, io.environment)), io.stdout.rows));
       else if (outputOf(invocation) === "json") io.stdout.write(`${JSON.stringify(status)}\n`);
@@ -391,7 +398,7 @@ export const statusCommand: CommandSpec = {
   ],
   run: onNode(async (invocation, node) => {
     if (invocation.has("watch")) return watchStatus(invocation, node);
-    const status = await withRisks(invocation, node, () => node.status());
+    const status = await withOutlook(invocation, node, () => node.status());
     show(invocation, status, (paint) => renderStatus(status, paint));
     return exitCodes.ok;
   }),
@@ -416,7 +423,7 @@ export const healthCommand: CommandSpec = {
   flags: clientFlags,
   examples: [{ command: "revoada health && deploy", meaning: "continue only if healthy" }],
   run: onNode(async (invocation, node) => {
-    const report = await withRisks(invocation, node, () => node.health());
+    const report = await withOutlook(invocation, node, () => node.health());
     show(invocation, report, (paint) => renderHealth(report, paint));
     if (report.ok) return exitCodes.ok;
     return report.condition === "no-quorum" ? exitCodes.noQuorum : exitCodes.failed;

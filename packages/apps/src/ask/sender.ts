@@ -1,0 +1,97 @@
+/** Sends the requests that the leader asks this node for. */
+import { BlockList, isIPv4 } from "node:net";
+import { networkInterfaces } from "node:os";
+import { InvalidValueError, type Protocol } from "@revoada/fabric";
+import { ownInterfaces } from "@revoada/fabric/node";
+import { unlessCode } from "@revoada/fabric/unstable/failures";
+import { visitorPorts } from "@revoada/fabric/unstable/paths";
+import { FieldReader } from "@revoada/fabric/util";
+import { isPlainPath } from "../visit/annotation.ts";
+import { type Reply, type Request, send } from "../visit/request.ts";
+
+/** An {@link Errand} gets a {@link Result}, both in JSON. */
+export const errandProtocol: Protocol = { name: "/revoada/apps/visit/1", channel: "bulk" };
+const maxTimeoutMs = 30_000;
+const maxPortAttempts = 8;
+
+export interface Errand extends Request {
+  /** `proxy`: at an address of the cluster. `pod`: one on the node that sends. */
+  readonly to: "proxy" | "pod";
+}
+
+export interface Result {
+  /** Absent if the address is not this node's to ask. */
+  readonly reply?: Reply | undefined;
+  /** True if the request has left the machine as it was addressed. Otherwise the node's own rules may have taken it straight to a pod. */
+  readonly isFromOutside?: boolean | undefined;
+}
+
+export function parseErrand(value: unknown): Errand {
+  const fields = new FieldReader(value, "errand");
+  const name = (field: string): string | undefined =>
+    fields.optional(field, (text, path) => {
+      if (typeof text === "string" && /^[\w.-]{0,253}$/.test(text)) return text;
+      throw new InvalidValueError(path, text, "a host name");
+    });
+  const errand = {
+    to: fields.oneOf("to", ["proxy", "pod"]),
+    address: fields.string("address", { maxLength: 45 }),
+    port: fields.number("port"),
+    isTls: fields.boolean("isTls"),
+    host: name("host") ?? "",
+    hostHeader: name("hostHeader"),
+    path: fields.string("path", { maxLength: 1024 }),
+    timeoutMs: Math.min(fields.number("timeoutMs"), maxTimeoutMs),
+  };
+  if (!isPlainPath(errand.path)) throw new InvalidValueError("errand.path", errand.path, "a path");
+  return errand;
+}
+
+function isWithin(address: string, cidrs: readonly (string | null)[]): boolean {
+  const subnets = new BlockList();
+  for (const [base = "", bits] of cidrs.map((cidr) => cidr?.split("/") ?? []))
+    if (isIPv4(base)) subnets.addSubnet(base, Number(bits));
+  return isIPv4(address) && subnets.check(address);
+}
+
+export class Sender {
+  #portsUsed = 0;
+
+  async send(errand: Errand, signal: AbortSignal): Promise<Result> {
+    const { address, to } = errand;
+    const interfaces = Object.entries(networkInterfaces());
+    const isLocal = interfaces.some(([, all]) => all?.some((one) => one.address === address));
+    if (to === "pod") {
+      // A pod's status can name any address.
+      const bridges = interfaces.flatMap(([label, all = []]) => (label.startsWith("revoada") ? all : []));
+      const isOwn =
+        isLocal ||
+        isWithin(
+          address,
+          bridges.map(({ cidr }) => cidr),
+        );
+      return isOwn ? { reply: await send(errand, { signal }) } : {};
+    }
+    const isOnLink =
+      !isLocal &&
+      isWithin(
+        address,
+        ownInterfaces().map(({ cidr }) => cidr),
+      );
+    const reply = isOnLink ? await this.#sendFromOutside(errand, signal) : undefined;
+    return reply === undefined ? { reply: await send(errand, { signal }) } : { reply, isFromOutside: true };
+  }
+
+  /** Undefined if this daemon may not use the ports, or finds none free. */
+  async #sendFromOutside(request: Request, signal: AbortSignal): Promise<Reply | undefined> {
+    for (let attempt = 0; attempt < maxPortAttempts; attempt += 1) {
+      const localPort = visitorPorts.first + (this.#portsUsed % visitorPorts.count);
+      this.#portsUsed += 1;
+      const reply = await send(request, { signal, localPort }).catch(
+        unlessCode("EADDRINUSE", "EADDRNOTAVAIL", "EACCES"),
+      );
+      if (reply !== undefined) return reply;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,152 @@
+/** Visits a URL from the machines of the cluster. */
+import { isIP } from "node:net";
+import type { ClusterNode, OverviewAddress } from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { hostOf, isRecord } from "@revoada/fabric/util";
+import { type AppsHost, isLimited, serviceName } from "../host.ts";
+import type { Url } from "../survey/urls.ts";
+import type { Reply, Request } from "../visit/request.ts";
+import { explainMs, type Outcome, visit } from "../visit/visit.ts";
+import type { Errand, Result } from "./sender.ts";
+import type { Sample } from "./url-log.ts";
+
+const maxAddresses = 3;
+/** A cloud has its metadata there. */
+const linkLocal = /^(169\.254\.|fe[89ab].:)/i;
+
+/** The addresses of the cluster, beside those of its nodes. */
+export interface Addresses {
+  readonly pool: readonly string[];
+  readonly used: ReadonlyMap<string, OverviewAddress>;
+  /** Those of Services that admit only some clients. */
+  readonly filtered: ReadonlySet<string>;
+}
+
+/** Has a node send a request. Rejects if the node does not answer. */
+export type Dispatch = (node: ClusterNode, errand: Errand) => Promise<Result>;
+
+const hasAddress = ({ addresses }: ClusterNode, address: string): boolean =>
+  addresses.some((one) => hostOf(one) === address);
+const isUnconnected = (outcome: Outcome): boolean =>
+  outcome.type === "fails" && (outcome.failure === "unreachable" || outcome.failure === "refused");
+
+/** A worker's reply goes into messages, so only its numbers and known words pass. */
+function podReplyOf(reply: unknown): Reply | undefined {
+  if (!isRecord(reply)) return undefined;
+  const { status, digest, failure } = reply;
+  if (typeof status === "number") return { status, digest: typeof digest === "string" ? digest : undefined };
+  const known = (["refused", "unreachable", "closed", "timeout"] as const).find((one) => one === failure);
+  return known && { failure: known };
+}
+
+export class Visitor {
+  readonly #host: Pick<AppsHost, "node" | "nodes" | "clock">;
+  readonly #dispatch: Dispatch;
+  #turn = 0;
+
+  constructor(host: Pick<AppsHost, "node" | "nodes" | "clock">, dispatch: Dispatch) {
+    this.#host = host;
+    this.#dispatch = dispatch;
+  }
+
+  /** Never rejects. */
+  async visit(url: Url, known: Addresses): Promise<Sample> {
+    const members = this.#host.nodes.list();
+    const isOwn = (address: string): boolean =>
+      isIP(address) !== 0 &&
+      !linkLocal.test(address) &&
+      (known.pool.includes(address) || members.some((one) => hasAddress(one, address)));
+    const isLive = (address: string): number =>
+      Number(!members.some((one) => !one.isAlive && hasAddress(one, address)));
+    const addresses = url.addresses.filter(isOwn).toSorted((one, other) => isLive(other) - isLive(one));
+    const [first, ...others] = addresses.slice(0, maxAddresses);
+    if (first === undefined) {
+      const [address = ""] = url.addresses;
+      return { address, notes: [], outcome: { type: "unknown", why: `${address} is not an address of the cluster` } };
+    }
+    const sample = await this.#visitAt(first, url, known);
+    if (!isUnconnected(sample.outcome)) return sample;
+    // Without a floating address each master has its own, and one may be starting.
+    const rest = await Promise.all(others.map((address) => this.#visitAt(address, url, known)));
+    const answered = rest.find(({ outcome }) => !isUnconnected(outcome));
+    return answered === undefined
+      ? sample
+      : { ...answered, notes: [...answered.notes, `${first} accepts no connection`] };
+  }
+
+  async #visitAt(address: string, url: Url, { pool, used, filtered }: Addresses): Promise<Sample> {
+    if (pool.includes(address) && !used.has(address)) {
+      const fault = {
+        link: "address",
+        message: `no Service has the address ${address} any more`,
+        cause: `address/${address}`,
+      } as const;
+      return { address, notes: [], outcome: { type: "fails", fault } };
+    }
+    const askers = this.#askersOf(address, used.get(address)?.holder);
+    let isFromOutside = false;
+    const askProxy = async (request: Request): Promise<Reply | undefined> => {
+      const result = await this.#askProxy(askers, request);
+      isFromOutside ||= result?.isFromOutside === true;
+      return result?.reply;
+    };
+    const askProgram = (): Promise<Reply | undefined> => this.#askProgram(url);
+    const outcome = await visit({ ...url.target, address }, { askProxy, askProgram, nowMs: this.#host.clock.wallMs() });
+    if (isUnconnected(outcome) && filtered.has(address))
+      return {
+        address,
+        notes: [],
+        outcome: { type: "unknown", why: "loadBalancerSourceRanges may keep the nodes out" },
+      };
+    return { address, outcome, notes: isFromOutside ? [] : [`the way to ${address} from other machines`] };
+  }
+
+  /** This node first, unless it has the address. A worker's word would decide nothing. */
+  #askersOf(address: string, holder: string | undefined): readonly ClusterNode[] {
+    const { node, nodes } = this.#host;
+    const able = nodes
+      .list()
+      .filter(
+        ({ id, isAlive, facts }) => id === node.id || (isAlive && facts.has(serviceName) && !isLimited(this.#host, id)),
+      );
+    const others = able.filter((one) => one.name !== holder && !hasAddress(one, address));
+    return (others.length > 0 ? others : able)
+      .toSorted((one, other) => Number(other.id === node.id) - Number(one.id === node.id))
+      .slice(0, 2);
+  }
+
+  /** The fault may be the asking machine's, so a second one tries if there is no connection. */
+  async #askProxy(askers: readonly ClusterNode[], request: Request): Promise<Result | undefined> {
+    let first: Result | undefined;
+    for (const node of askers) {
+      const errand = { ...request, to: "proxy", ...(first !== undefined && { timeoutMs: explainMs }) } as const;
+      const result = await this.#dispatch(node, errand).catch(ignore("the node is down, and another one asks"));
+      if (result?.reply === undefined) continue;
+      const isConnected = "status" in result.reply || !["unreachable", "refused"].includes(result.reply.failure);
+      // A node that translates the address itself does not test it.
+      if (isConnected && (first?.isFromOutside !== true || result.isFromOutside === true)) return result;
+      first ??= result;
+    }
+    return first;
+  }
+
+  /** From the pod's own node, which no NetworkPolicy keeps out. */
+  async #askProgram({ backend: { endpoints }, target: { host, path } }: Url): Promise<Reply | undefined> {
+    this.#turn += 1;
+    const endpoint = endpoints[this.#turn % endpoints.length];
+    const node = this.#host.nodes.list().find(({ name }) => name === endpoint?.node);
+    if (endpoint === undefined || node === undefined) return undefined;
+    const errand = {
+      to: "pod",
+      address: endpoint.address,
+      port: endpoint.port,
+      isTls: false,
+      host,
+      path,
+      timeoutMs: explainMs,
+    } as const;
+    return podReplyOf(
+      (await this.#dispatch(node, errand).catch(ignore("the node is down, or runs an earlier release")))?.reply,
+    );
+  }
+}

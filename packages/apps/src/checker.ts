@@ -1,0 +1,244 @@
+/** Checks all apps for as long as this node leads. */
+import { type App, type AppChange, overviewKey } from "@revoada/fabric";
+import { TaskFailures } from "@revoada/fabric/unstable/failures";
+import { Notifier, sleep, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import { Informer, isDecodable } from "@revoada/workload/controller";
+import { addressPoolRef, readAddressPool } from "@revoada/workload/conventions";
+import { PodPaths } from "@revoada/workload/unstable/paths";
+import { listAt } from "@revoada/workload/unstable/programs";
+import { UrlChecks } from "./ask/url-checks.ts";
+import { periodMs } from "./ask/url-log.ts";
+import { type Addresses, type Dispatch, Visitor } from "./ask/visitor.ts";
+import { byName, describeApp } from "./describe.ts";
+import type { AppsHost } from "./host.ts";
+import { isFaulty, withChange } from "./judge/history.ts";
+import { isLost, Machines } from "./judge/machines.ts";
+import { AppTracker, type Moment } from "./judge/tracker.ts";
+import { Recorder } from "./recorder.ts";
+import type { Store } from "./store.ts";
+import { addressesOf, serviceKind } from "./survey/services.ts";
+import { type Survey, survey, type Surveyed, surveySelectors } from "./survey/survey.ts";
+
+/** Between two rounds. In a large cluster that keeps changing, rounds take a tenth of the time at most. */
+const pause = { minMs: 500, factor: 10 };
+/** It runs beside Raft. */
+const sliceMs = 5;
+/** What gossip says of paths and addresses comes without an event. */
+const gossipMs = periodMs / 3;
+
+export interface CheckerOptions {
+  readonly store: Store;
+  readonly dispatch: Dispatch;
+  /** When this node was restarted. */
+  readonly startedMs: number;
+  /** The start of a time without checks that has just ended. */
+  readonly blindSinceMs: number | undefined;
+}
+
+export class Checker {
+  readonly #host: AppsHost;
+  readonly #options: CheckerOptions;
+  readonly #cache: Informer;
+  readonly #machines: Machines;
+  readonly #urls: UrlChecks;
+  readonly #trackers = new Map<string, AppTracker>();
+  readonly #woken = new Notifier();
+  readonly #judged = new Notifier();
+  #survey: Survey | undefined;
+  #addresses: Addresses = { pool: [], used: new Map(), filtered: new Set() };
+  #apps: readonly App[] | undefined;
+  #isStale = true;
+  #isWoken = true;
+  /** The monotonic start of the last round that has ended. */
+  #roundMs = -Infinity;
+  #sliceEndMs = 0;
+
+  constructor(host: AppsHost, options: CheckerOptions) {
+    const visitor = new Visitor(host, options.dispatch);
+    this.#host = host;
+    this.#options = options;
+    this.#cache = new Informer(host, surveySelectors, undefined, isDecodable);
+    this.#machines = new Machines(host.nodes, { node: host.node.name, atMs: options.startedMs });
+    this.#urls = new UrlChecks({
+      clock: host.clock,
+      visit: (url) => visitor.visit(url, this.#addresses),
+      onResult: () => this.#wake(),
+    });
+    const outdate = (): void => {
+      this.#isStale = true;
+      this.#wake();
+    };
+    this.#cache.onChange(outdate);
+    whenAborted(host.signal, host.nodes.onChange(outdate));
+  }
+
+  /** Undefined until the first round has ended. */
+  get apps(): readonly App[] | undefined {
+    return this.#apps;
+  }
+
+  historyOf(id: string): readonly AppChange[] {
+    return this.#trackers.get(id)?.history ?? [];
+  }
+
+  /** Waits until each app has a state, also one that was created a moment ago. */
+  async settle(waitMs: number): Promise<void> {
+    const isKnown = (): boolean => !this.#isStale && this.#apps?.every(({ state }) => state !== "unknown") === true;
+    await this.#until(isKnown, waitMs);
+  }
+
+  /** Asks these apps now. Resolves with the ids of those whose results are late. */
+  async ask(ids: readonly string[] | "all", waitMs: number): Promise<ReadonlySet<string>> {
+    const { clock } = this.#host;
+    const startMs = clock.monotonicMs();
+    const chosen = (): readonly Surveyed[] =>
+      [...(this.#survey?.apps.values() ?? [])].filter(({ id }) => ids === "all" || ids.includes(id));
+    const isLate = ({ id, urls }: Surveyed): boolean =>
+      this.#roundMs < startMs ||
+      this.#trackers.get(id)?.isSettled !== true ||
+      !urls.every((url) => this.#urls.wasAskedSince(url, startMs));
+    this.#urls.askSoon(chosen().flatMap(({ urls }) => urls));
+    this.#wake();
+    await this.#until(() => this.#roundMs >= startMs && !this.#isStale && !chosen().some(isLate), waitMs);
+    return new Set(
+      chosen()
+        .filter(isLate)
+        .map(({ id }) => id),
+    );
+  }
+
+  /** Rejects when the signal aborts. */
+  async run(): Promise<void> {
+    const { signal } = this.#host;
+    const recorder = new Recorder(this.#host, this.#options.store, await this.#options.store.records({ signal }));
+    await this.#cache.synced();
+    await Promise.all([recorder.run(), this.#keepJudging(recorder)]);
+  }
+
+  async #until(condition: () => boolean, waitMs: number): Promise<void> {
+    const end = new AbortController();
+    const signal = AbortSignal.any([end.signal, this.#host.signal]);
+    await waitAtMost(waitMs, Promise.allSettled([this.#judged.until(condition, signal)]), this.#host);
+    end.abort();
+  }
+
+  #wake(): void {
+    this.#isWoken = true;
+    this.#woken.notify();
+  }
+
+  async #keepJudging(recorder: Recorder): Promise<void> {
+    const { clock, signal } = this.#host;
+    const failures = new TaskFailures("cannot check the apps", this.#host);
+    let listedAt = this.#cache.listedAt;
+    for (;;) {
+      await this.#woken.until(() => this.#isWoken, signal);
+      this.#isWoken = false;
+      const startMs = clock.monotonicMs();
+      // A restore has replaced the stored histories.
+      if (listedAt !== this.#cache.listedAt) recorder.refresh();
+      listedAt = this.#cache.listedAt;
+      let delayMs = gossipMs;
+      try {
+        delayMs = await this.#round(recorder);
+        this.#roundMs = startMs;
+        failures.clear();
+      } catch (error) {
+        this.#isStale = true;
+        failures.record(error);
+      }
+      this.#judged.notify();
+      const cancel = Number.isFinite(delayMs) ? clock.schedule(delayMs, () => this.#wake()) : undefined;
+      try {
+        await sleep(Math.max(pause.minMs, pause.factor * Math.min(clock.monotonicMs() - startMs, 1_000)), this.#host);
+        await this.#woken.until(() => this.#isWoken, signal);
+      } finally {
+        cancel?.();
+      }
+    }
+  }
+
+  /** Resolves with the time until the next one is due, if nothing happens. */
+  async #round(recorder: Recorder): Promise<number> {
+    const { clock, nodes } = this.#host;
+    if (this.#isStale || this.#survey === undefined) {
+      this.#isStale = false;
+      const lost = new Set(
+        nodes
+          .list()
+          .filter(isLost)
+          .map(({ name }) => name),
+      );
+      this.#survey = await survey({ cache: this.#cache, lost, pause: () => this.#pause() }, this.#survey);
+      this.#urls.update(this.#survey);
+    }
+    const { apps, changedMs } = this.#survey;
+    const isServed = apps.values().some(({ urls, published }) => urls.length + published.length > 0);
+    if (isServed) this.#addresses = await this.#readAddresses();
+    const nowMs = clock.wallMs();
+    this.#machines.observe(nowMs);
+    const moment: Moment = {
+      nowMs,
+      changedMs,
+      machines: this.#machines,
+      addresses: this.#addresses.used,
+      paths: new PodPaths(nodes.list(), nodes.formation()),
+      resultOf: (url) => this.#urls.resultOf(url),
+    };
+    const dueMs = Math.min(await this.#judgeAll(apps, moment, recorder), recorder.keepOnly(apps, nowMs));
+    this.#urls.askDue();
+    const gossipDelayMs = isServed ? gossipMs - (clock.monotonicMs() % gossipMs) : Infinity;
+    return Math.max(0, Math.min(dueMs - nowMs, this.#urls.dueMs - clock.monotonicMs(), gossipDelayMs));
+  }
+
+  async #judgeAll(apps: Survey["apps"], moment: Moment, recorder: Recorder): Promise<number> {
+    const rows: App[] = [];
+    let dueMs = Infinity;
+    for (const app of apps.values()) {
+      const { id, namespace, isProject } = app;
+      const tracker = this.#trackers.get(id) ?? this.#track(app, recorder, moment.nowMs);
+      const wasFaulty = isFaulty(tracker.standing.state);
+      tracker.observe(app, moment);
+      // Others may be down for the same reason, and belong in the same message.
+      if (!wasFaulty && isFaulty(tracker.standing.state)) this.#urls.askSoon();
+      recorder.set({ id, namespace, isProject, changes: tracker.history });
+      rows.push(describeApp(app, tracker.standing, { ids: apps, resultOf: (url) => moment.resultOf(url) }));
+      dueMs = Math.min(dueMs, tracker.dueMs);
+      await this.#pause();
+    }
+    for (const id of this.#trackers.keys()) if (!apps.has(id)) this.#trackers.delete(id);
+    this.#apps = rows.toSorted(byName);
+    return dueMs;
+  }
+
+  #track({ id, parts }: Surveyed, recorder: Recorder, nowMs: number): AppTracker {
+    const { blindSinceMs } = this.#options;
+    const stored = recorder.historyOf(id);
+    const wasBlind = this.#apps === undefined && blindSinceMs !== undefined && stored.length > 0;
+    const history = wasBlind ? withChange(stored, { atMs: blindSinceMs, state: "unknown" }) : stored;
+    const createdMs = Math.min(nowMs, ...parts.map((part) => part.createdMs));
+    const tracker = new AppTracker(history, stored.length === 0 ? createdMs : nowMs);
+    this.#trackers.set(id, tracker);
+    return tracker;
+  }
+
+  async #readAddresses(): Promise<Addresses> {
+    const { addresses: pool } = readAddressPool(this.#cache.get(addressPoolRef)?.value);
+    const used = pool.length === 0 ? [] : ((await this.#host.service(overviewKey)?.addresses()) ?? []);
+    const filtered = this.#cache
+      .list(serviceKind)
+      .flatMap(({ value }) => (listAt(value, "spec", "loadBalancerSourceRanges").length > 0 ? addressesOf(value) : []));
+    return { pool, used: new Map(used.map((one) => [one.address, one])), filtered: new Set(filtered) };
+  }
+
+  #pause(): Promise<void> | undefined {
+    const { clock } = this.#host;
+    if (clock.monotonicMs() < this.#sliceEndMs) return undefined;
+    return new Promise((resolve) =>
+      clock.nextTurn(() => {
+        this.#sliceEndMs = clock.monotonicMs() + sliceMs;
+        resolve();
+      }),
+    );
+  }
+}

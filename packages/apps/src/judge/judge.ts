@@ -1,0 +1,166 @@
+/** What an app's state is at one moment, by its objects and the last requests. */
+import type { AppFault, OverviewAddress } from "@revoada/fabric";
+import type { PodPaths } from "@revoada/workload/unstable/paths";
+import type { UrlResult } from "../ask/url-log.ts";
+import type { Part, Trouble } from "../survey/part.ts";
+import { worstOf } from "../survey/pod-trouble.ts";
+import type { Published } from "../survey/services.ts";
+import type { Surveyed } from "../survey/survey.ts";
+import type { Url } from "../survey/urls.ts";
+
+export interface Verdict {
+  readonly state: "up" | "running" | "failing" | "down" | "stopped" | "unknown";
+  readonly trouble?: Trouble | undefined;
+  /** True if the fault rests on one failed request. */
+  readonly isTentative?: boolean | undefined;
+  /** The last time at which a URL that fails now had answered. */
+  readonly answeredMs?: number | undefined;
+  readonly unchecked: readonly string[];
+}
+
+export interface Evidence {
+  /** Undefined until the URL was asked. */
+  resultOf(url: Url): UrlResult | undefined;
+  /** The floating addresses that are in use. */
+  readonly addresses: ReadonlyMap<string, OverviewAddress>;
+  readonly paths: Pick<PodPaths, "blameOf" | "delivers" | "dropsLocally" | "isPodAddress">;
+}
+
+type Finding = Pick<Verdict, "isTentative" | "answeredMs"> & { readonly trouble: Trouble };
+
+/** An outer link may still follow a change, so only a program's own failure is an `error`. */
+const waiting = (fault: AppFault): Trouble => ({ ...fault, type: "wait" });
+const isStopped = ({ state }: Part): boolean => state === "stopped";
+const areStopped = (parts: readonly Part[]): boolean => parts.length > 0 && parts.every(isStopped);
+
+/** A program that waits for another says less than that other. */
+function unreadyOf(parts: readonly Part[]): Trouble | undefined {
+  return worstOf(parts.map(({ state, trouble }) => (state === "unready" ? trouble : undefined)));
+}
+
+function stoppedOf(parts: readonly Part[]): Trouble | undefined {
+  const stopped = parts.find((part) => isStopped(part) && !part.isJob);
+  return stopped && waiting({ link: "pod", message: `${stopped.label} is stopped` });
+}
+
+/** Why the program behind a URL fails: another of the app's programs, or a step that had to succeed before it. */
+function innermostOf({ parts }: Surveyed): Trouble | undefined {
+  const failedStep = parts.find(({ program, state }) => program.kind === "Job" && state === "impaired")?.trouble;
+  const unready = unreadyOf(parts);
+  return unready?.type === "slow" ? (failedStep ?? unready) : unready;
+}
+
+function addressFault(address: string, { addresses }: Evidence): AppFault | undefined {
+  const found = addresses.get(address);
+  if (found === undefined || (found.holder !== undefined && found.isUnreachable !== true)) return undefined;
+  const message =
+    found.holder === undefined
+      ? `no machine holds ${address}${found.problem ? `: ${found.problem}` : ""}`
+      : `${address} does not answer on ${found.holder}`;
+  return { link: "address", message, cause: `address/${address}` };
+}
+
+function pathFault({ backend }: Published | Url, from: string | undefined, { paths }: Evidence): AppFault | undefined {
+  const pods = backend.parts.flatMap(({ readyPods }) => readyPods);
+  const isCut = ({ node, address }: (typeof pods)[number]): boolean =>
+    paths.isPodAddress(node, address) &&
+    (paths.dropsLocally(node) ||
+      (from === undefined ? paths.blameOf(node) !== undefined : !paths.delivers(from, node)));
+  if (pods.length === 0 || !pods.every(isCut)) return undefined;
+  const message = `the network does not reach ${backend.parts[0]?.label} on ${pods[0]?.node}. To see why, run: revoada network check`;
+  return { link: "service", message, cause: "network" };
+}
+
+function urlFinding(url: Url, app: Surveyed, evidence: Evidence): Finding | undefined {
+  const { backend } = url;
+  if (url.fault !== undefined) return { trouble: waiting(url.fault) };
+  const result = evidence.resultOf(url);
+  const outcome = result?.outcome;
+  const hasNoPod =
+    backend.parts.length > 0 && backend.parts.every(({ state }) => state === "unready" || state === "stopped");
+  const behind = backend.fault === undefined ? (hasNoPod ? innermostOf(app) : undefined) : waiting(backend.fault);
+  if (result === undefined || outcome?.type !== "fails") {
+    // A proxy can answer for a dead app: with a login, a redirect or a page of its own.
+    const isProof = outcome?.type === "answers" && outcome.answer.status < 300 && result?.isCurrent === true;
+    return behind === undefined || isProof ? undefined : { trouble: behind };
+  }
+  const { fault, failure } = outcome;
+  const asked = { isTentative: !result.isRepeated, answeredMs: result.answeredMs };
+  const address = failure === undefined ? undefined : addressFault(result.address, evidence);
+  if (address !== undefined) return { ...asked, trouble: waiting(address) };
+  // A proxy drops the route of a Service that is missing, so that 404 is only the symptom.
+  if (fault.link === "certificate" || fault.cause !== undefined) return { ...asked, trouble: waiting(fault) };
+  if (behind !== undefined) return { trouble: behind };
+  if (fault.link === "proxy") return { ...asked, trouble: waiting(fault) };
+  const path = pathFault(url, evidence.addresses.get(result.address)?.holder, evidence);
+  return { ...asked, trouble: innermostOf(app) ?? stoppedOf(app.parts) ?? waiting(path ?? fault) };
+}
+
+/** No connection is opened to a port that is not known to speak HTTP: servers ban clients for that. */
+function publishedFault(published: Published, evidence: Evidence): AppFault | undefined {
+  const { service, backend, addresses, refusal } = published;
+  if (areStopped(backend.parts)) return undefined;
+  if (refusal !== undefined)
+    return { link: "address", message: `the Service ${service.ref.name} has no address: ${refusal}` };
+  const [address = ""] = addresses;
+  // An address without a ready pod may have no holder, and the pod says more.
+  if (backend.fault === undefined && backend.endpoints.length === 0) return undefined;
+  return (
+    addressFault(address, evidence) ??
+    backend.fault ??
+    pathFault(published, evidence.addresses.get(address)?.holder, evidence)
+  );
+}
+
+function uncheckedOf(app: Surveyed, evidence: Evidence): readonly string[] {
+  const notes = app.urls.flatMap((url) => {
+    const result = evidence.resultOf(url);
+    const why = url.skip ?? (result?.outcome.type === "unknown" ? result.outcome.why : undefined);
+    if (why !== undefined) return `${url.url}: ${why}`;
+    if (result?.outcome.type !== "answers") return [];
+    const { certificate } = result.outcome.answer;
+    const hasOwn = certificate === undefined || certificate.fitsHost || url.target.host === "";
+    return [
+      ...(hasOwn ? [] : [`${url.url}: browsers warn, because it has no certificate of its own`]),
+      ...result.notes,
+    ];
+  });
+  if (app.published.length > 0) notes.push("its published ports: only the path to them and its readiness are known");
+  else if (app.urls.length === 0 && app.parts.some(({ isJob }) => !isJob))
+    notes.push("it has no Ingress, so only its readiness is known");
+  return [...new Set(notes)];
+}
+
+/** Faults that visitors do not notice, or only some of them. */
+function lesserTrouble(app: Surveyed, urls: readonly Url[], evidence: Evidence): Trouble | undefined {
+  const erratic = urls.map((url) => evidence.resultOf(url)?.erratic).find(Boolean);
+  const contested = urls.find(({ isContested }) => isContested);
+  return (
+    unreadyOf(app.parts) ??
+    worstOf(app.parts.map(({ trouble }) => trouble)) ??
+    (erratic && waiting({ ...erratic, message: `some requests fail: ${erratic.message}` })) ??
+    (contested && waiting({ link: "proxy", message: `another Ingress also takes the requests for ${contested.url}` }))
+  );
+}
+
+export function judge(app: Surveyed, evidence: Evidence): Verdict {
+  const urls = app.urls.filter(({ backend, isOff }) => !areStopped(backend.parts) && !isOff);
+  const services = app.parts.filter(({ isJob }) => !isJob);
+  const lesser = lesserTrouble(app, urls, evidence);
+  const isUnserved = app.urls.length > 0 && app.urls.every(({ backend }) => areStopped(backend.parts));
+  if (areStopped(app.parts) || ((isUnserved || areStopped(services)) && lesser === undefined))
+    return { state: "stopped", unchecked: [] };
+  const unchecked = uncheckedOf(app, evidence);
+  const findings = urls.flatMap((url) => urlFinding(url, app, evidence) ?? []);
+  const finding = findings.find(({ isTentative }) => isTentative !== true) ?? findings[0];
+  if (finding !== undefined) return { state: "down", ...finding, unchecked };
+  const outcomes = urls.filter(({ skip }) => skip === undefined).map((url) => evidence.resultOf(url)?.outcome);
+  if (outcomes.includes(undefined)) return { state: "unknown", unchecked };
+  const answers = outcomes.some((outcome) => outcome?.type === "answers");
+  const ofPorts = app.published.map((one) => publishedFault(one, evidence)).find(Boolean);
+  // Without an answer, nothing shows that the app works without one of its programs.
+  const trouble = (answers || isUnserved ? undefined : innermostOf(app)) ?? (ofPorts && waiting(ofPorts));
+  if (trouble !== undefined) return { state: answers ? "failing" : "down", trouble, unchecked };
+  if (lesser !== undefined) return { state: "failing", trouble: lesser, unchecked };
+  return { state: answers ? "up" : "running", unchecked };
+}

@@ -1,0 +1,161 @@
+/** Follows one app over time: a fault counts once it has lasted, a new app has time to start, and a planned change excuses a short outage. */
+import type { App, AppChange, AppFault, AppState } from "@revoada/fabric";
+import type { Trouble } from "../survey/part.ts";
+import type { Surveyed } from "../survey/survey.ts";
+import { FailureLog } from "./failures.ts";
+import { isFaulty, withChange } from "./history.ts";
+import { type Evidence, judge, type Verdict } from "./judge.ts";
+import type { Machines } from "./machines.ts";
+
+/** How long a state must last before it is shown. An answer counts at once, but a program that crashes is ready for a moment too. */
+const lastingMs: Partial<Record<AppState, number>> = { down: 5_000, failing: 10_000, running: 5_000 };
+const startMs = { slow: 10 * 60_000, wait: 60_000 };
+/** From the last time that the app worked. A message then still arrives within three minutes. */
+const plannedMs = 160_000;
+/** A change or a loss this long before a fault can have caused it. */
+const causeMs = 60_000;
+const maxMessageLength = 240;
+
+export interface Moment extends Evidence {
+  readonly nowMs: number;
+  readonly machines: Pick<Machines, "away" | "restart">;
+  /** When a pod was last created or asked to stop. */
+  readonly changedMs: number;
+}
+
+export type Standing = Pick<App, "state" | "sinceMs" | "fault" | "planned" | "unchecked" | "nodes">;
+
+export class AppTracker {
+  history: readonly AppChange[];
+  standing: Standing = { state: "unknown", unchecked: [], nodes: [] };
+  /** False while a verdict waits for its confirmation. */
+  isSettled = false;
+  /** When time alone will change the standing. */
+  dueMs: number = Infinity;
+  readonly #failures = new Map<string, FailureLog>();
+  /** The first of the latest verdicts that were all faulty, or all not. */
+  #streak: { readonly isFaulty: boolean; readonly sinceMs: number } | undefined;
+  /** The last time that it worked, or was on its way. */
+  #workedMs = 0;
+  /** When it was created or started. Undefined once it has worked or failed. */
+  #beganMs: number | undefined;
+  #nodes: readonly string[] = [];
+
+  constructor(history: readonly AppChange[], beganMs: number) {
+    const last = history.findLast(({ state }) => state !== "unknown")?.state ?? "stopped";
+    this.history = history;
+    this.#beganMs = last === "stopped" || last === "starting" ? beganMs : undefined;
+  }
+
+  observe(app: Surveyed, moment: Moment): void {
+    const { nowMs } = moment;
+    this.dueMs = Infinity;
+    const verdict = judge(this.#withFailures(app, nowMs), moment);
+    const { unchecked, trouble } = verdict;
+    const own = app.parts.flatMap(({ nodes }) => nodes);
+    const state = this.#isStarting(verdict, nowMs) ? "starting" : verdict.state;
+    if (!isFaulty(state)) this.#nodes = [];
+    this.#nodes = [...new Set([...this.#nodes, ...own])].toSorted();
+    this.isSettled = state !== "unknown" && this.#hasLasted(state, verdict, nowMs);
+    this.standing = { ...this.standing, unchecked, nodes: this.#nodes };
+    if (this.isSettled) this.#enter(state, trouble && this.#faultOf(trouble, moment), nowMs);
+    this.standing = { ...this.standing, planned: this.#excuse(moment) };
+  }
+
+  #withFailures(app: Surveyed, nowMs: number): Surveyed {
+    const wasFailing = this.standing.state === "unknown" && this.history.at(-1)?.state === "failing";
+    const isFailing = wasFailing || this.standing.fault?.link === "job";
+    for (const id of this.#failures.keys()) if (!app.parts.some((part) => part.id === id)) this.#failures.delete(id);
+    const parts = app.parts.map((part) => {
+      const log = this.#failures.get(part.id) ?? new FailureLog();
+      this.#failures.set(part.id, log);
+      const judged = log.apply(part, isFailing, nowMs);
+      this.#wakeAt(log.dueMs);
+      return judged;
+    });
+    return { ...app, parts };
+  }
+
+  #isStarting({ state, trouble }: Verdict, nowMs: number): boolean {
+    if (state === "stopped") this.#beganMs = Infinity;
+    if (state === "stopped" || state === "unknown" || this.#beganMs === undefined) return false;
+    if (isFaulty(this.standing.state)) {
+      this.#beganMs = undefined;
+      return false;
+    }
+    this.#beganMs = Math.min(this.#beganMs, nowMs);
+    if (trouble?.type === "slow") this.#workedMs = nowMs;
+    const limitMs = Math.min(this.#beganMs + startMs.slow, Math.max(this.#beganMs, this.#workedMs) + startMs.wait);
+    if (trouble !== undefined && trouble.type !== "error" && nowMs < limitMs) {
+      this.#wakeAt(limitMs);
+      // A step that is still under way keeps `limitMs` ahead.
+      if (trouble.type === "slow") this.#wakeAt(nowMs + startMs.wait / 4);
+      return true;
+    }
+    this.#workedMs = Math.max(this.#beganMs, this.#workedMs);
+    // One crash while it waits for its database does not end the start.
+    if (trouble === undefined) this.#beganMs = undefined;
+    return false;
+  }
+
+  #hasLasted(state: AppState, { isTentative, answeredMs }: Verdict, nowMs: number): boolean {
+    const faulty = isFaulty(state);
+    const shown = this.standing.state;
+    if (this.#streak?.isFaulty !== faulty) {
+      this.#streak = { isFaulty: faulty, sinceMs: nowMs };
+      if (faulty && !isFaulty(shown) && this.#beganMs === undefined)
+        this.#workedMs = answeredMs ?? this.#storedFaultMs() ?? nowMs;
+    }
+    if (isTentative === true && faulty && shown !== state) return false;
+    const needsTime = faulty ? !isFaulty(shown) : isFaulty(shown);
+    const dueMs = this.#streak.sinceMs + (needsTime ? (lastingMs[state] ?? 0) : 0);
+    if (nowMs < dueMs) this.#wakeAt(dueMs);
+    return nowMs >= dueMs;
+  }
+
+  /** When the outage began that the history ends with. */
+  #storedFaultMs(): number | undefined {
+    return this.history[this.history.findLastIndex(({ state }) => !isFaulty(state)) + 1]?.atMs;
+  }
+
+  #enter(state: AppState, fault: AppFault | undefined, nowMs: number): void {
+    const staysInStreak = this.history.length > 0 && isFaulty(this.history.at(-1)?.state) === isFaulty(state);
+    const { sinceMs = 0 } = this.#streak ?? {};
+    this.history = withChange(this.history, {
+      atMs: staysInStreak ? nowMs : sinceMs,
+      state,
+      why: isFaulty(state) ? fault?.message : undefined,
+    });
+    this.standing = { ...this.standing, state, fault, sinceMs: this.#storedFaultMs() ?? this.history.at(-1)?.atMs };
+  }
+
+  #faultOf({ link, message, cause, type, needsMachine }: Trouble, { machines }: Moment): AppFault {
+    const sinceMs = this.#streak?.sinceMs ?? 0;
+    const away = [...machines.away];
+    const [node] =
+      away.find(([name]) => this.#nodes.includes(name) && link !== "certificate") ??
+      away.find(([, absence]) => needsMachine ?? (type !== "error" && Math.abs(sinceMs - absence.sinceMs) < causeMs)) ??
+      [];
+    const isOfNode = node !== undefined && cause?.startsWith("node/") !== true;
+    return {
+      link,
+      message: message.slice(0, maxMessageLength).toWellFormed(),
+      cause: isOfNode ? `node/${node}` : cause,
+    };
+  }
+
+  #excuse({ nowMs, machines: { away, restart }, changedMs }: Moment): string | undefined {
+    const { state, fault } = this.standing;
+    const endMs = this.#workedMs + plannedMs;
+    if (!isFaulty(state) || nowMs >= endMs) return undefined;
+    const node = fault?.cause?.replace(/^node\//, "") ?? "";
+    if (away.get(node)?.isPlanned === false) return undefined;
+    this.#wakeAt(endMs);
+    if (restart.atMs >= this.#workedMs - causeMs) return `a restart of ${restart.node}`;
+    return changedMs >= this.#workedMs - causeMs ? "an update" : undefined;
+  }
+
+  #wakeAt(dueMs: number): void {
+    this.dueMs = Math.min(this.dueMs, dueMs);
+  }
+}

@@ -1,0 +1,204 @@
+/** One node's access to the apps. The leader checks them, and the others ask it. */
+import {
+  type App,
+  type AppsReport,
+  FabricError,
+  isFabricError,
+  type NodeId,
+  NodeRestrictedError,
+} from "@revoada/fabric";
+import { ignore } from "@revoada/fabric/unstable/failures";
+import { hint, keepWatching, messageOf, Notifier, sleep, waitAtMost, whenAborted } from "@revoada/fabric/util";
+import type { Errand, Result } from "./ask/sender.ts";
+import type { BlindSpells } from "./blind-spell.ts";
+import type { Checker } from "./checker.ts";
+import { byName, unknownApp } from "./describe.ts";
+import { type AppsHost, isLimited } from "./host.ts";
+import { withChange } from "./judge/history.ts";
+import { type Question, reportProtocol, withWait } from "./protocol.ts";
+import { type Mute, Store } from "./store.ts";
+
+/** What the way to the leader and back may add to a wait. */
+const marginMs = 2_000;
+/** A new leader has the repair of the cluster to do first. A question does not wait for it. */
+const leadMs = 2_000;
+
+export interface NodeAppsOptions {
+  readonly spells: Pick<BlindSpells, "beganMs">;
+  readonly dispatch: (node: NodeId, errand: Errand) => Promise<Result>;
+}
+
+function unavailable(message: string): FabricError {
+  return new FabricError("RAFT_LAGGING", message, { retryable: true });
+}
+
+function withMute(app: App, mute: Mute | undefined, nowMs: number): App {
+  const isMuted = mute !== undefined && nowMs < (mute.untilMs ?? Infinity);
+  return isMuted ? { ...app, isMuted, mutedUntilMs: mute.untilMs } : app;
+}
+
+export class NodeApps {
+  readonly #host: AppsHost;
+  readonly #options: NodeAppsOptions;
+  readonly #store: Store;
+  readonly #startedMs: number;
+  readonly #changed = new Notifier();
+  #checker: Checker | undefined;
+  #isAsked = false;
+
+  constructor(host: AppsHost, options: NodeAppsOptions) {
+    const { cluster, nodes, clock, signal } = host;
+    this.#host = host;
+    this.#options = options;
+    this.#store = new Store(cluster.catalog());
+    this.#startedMs = cluster.origin().founding ? 0 : clock.wallMs();
+    for (const source of [nodes, cluster.replica().consensus])
+      whenAborted(
+        signal,
+        source.onChange(() => this.#changed.notify()),
+      );
+    void keepWatching("cannot check the apps", host, () => this.#lead());
+  }
+
+  /** Undefined unless this node checks them. */
+  get checked(): readonly App[] | undefined {
+    return this.#leads() ? this.#checker?.apps : undefined;
+  }
+
+  /** Never rejects. */
+  async report(question: Question): Promise<AppsReport> {
+    const { logger, signal } = this.#host;
+    const startMs = this.#host.clock.monotonicMs();
+    try {
+      const apps = await this.#askLeader(question);
+      if (question.details !== true) return { apps };
+      const { protectionOf } = await import("./protection.ts");
+      const leftMs = Math.max(question.waitMs / 4, startMs + question.waitMs - this.#host.clock.monotonicMs());
+      const protection = await protectionOf(this.#host, apps, leftMs);
+      return { apps: apps.map((app) => ({ ...app, ...protection.get(app.id) })) };
+    } catch (error) {
+      if (!isFabricError(error) && !signal.aborted) logger.warn("cannot report the apps", { error });
+      return { unknown: messageOf(error), apps: await this.#stored(question) };
+    }
+  }
+
+  /** Answers this node or a peer. */
+  async answer({ ask, details, waitMs }: Question, asker: NodeId): Promise<readonly App[]> {
+    const { clock, signal } = this.#host;
+    if (isLimited(this.#host, asker)) throw new NodeRestrictedError("read the state of apps");
+    const endMs = clock.monotonicMs() + waitMs;
+    const checker = await this.#checkerWithin(waitMs);
+    const leftMs = Math.max(0, endMs - clock.monotonicMs());
+    const late = await (ask === undefined ? checker?.settle(leftMs) : checker?.ask(ask, leftMs));
+    const apps = this.checked;
+    if (apps === undefined) throw unavailable("the leader has just begun to check them");
+    const mutes = await this.#store.mutes({ consistency: "stale", signal });
+    return apps.map((app) => ({
+      ...withMute(app, mutes.get(app.id), clock.wallMs()),
+      ...(late?.has(app.id) === true && { state: "unknown", sinceMs: undefined, fault: undefined, planned: undefined }),
+      ...(details === true && { history: checker?.historyOf(app.id) }),
+    }));
+  }
+
+  /** Undefined ends the mute. */
+  async setMute(
+    name: string,
+    mute: Mute | undefined,
+    signal: AbortSignal,
+  ): Promise<Pick<App, "id" | "name" | "isMuted" | "mutedUntilMs">> {
+    const apps = await this.#askLeader(withWait({ waitMs: 10_000 }));
+    const found = apps.find((app) => app.id === name) ?? apps.find((app) => app.name === name);
+    // The mute of an app that is gone must not wait for the next one of its name.
+    const muted = mute === undefined ? [...(await this.#store.mutes({ signal })).keys()] : [];
+    const id = found?.id ?? muted.find((one) => one === name || one === `default/${name}`);
+    if (id === undefined) {
+      const names = apps.map((app) => app.name);
+      throw new FabricError("APPS_NOT_FOUND", `there is no app ${JSON.stringify(name)}${hint(name, names)}`);
+    }
+    await this.#store.setMute(id, mute, signal);
+    return { id, name: found?.name ?? name, isMuted: mute !== undefined, mutedUntilMs: mute?.untilMs };
+  }
+
+  #leads(): boolean {
+    const { role, quorum } = this.#host.cluster.replica().consensus.status();
+    return role === "leader" && quorum;
+  }
+
+  async #lead(): Promise<void> {
+    const host = this.#host;
+    await this.#changed.until(() => this.#leads(), host.signal);
+    const end = new AbortController();
+    const signal = AbortSignal.any([end.signal, host.signal]);
+    const blindSinceMs = await this.#options.spells.beganMs();
+    const check = async (): Promise<void> => {
+      await Promise.race([sleep(leadMs, { ...host, signal }), this.#changed.until(() => this.#isAsked, signal)]);
+      const { Checker } = await import("./checker.ts");
+      signal.throwIfAborted();
+      this.#checker = new Checker(
+        { ...host, signal },
+        {
+          store: this.#store,
+          startedMs: this.#startedMs,
+          blindSinceMs,
+          dispatch: ({ id }, errand) => this.#options.dispatch(id, errand),
+        },
+      );
+      this.#changed.notify();
+      await this.#checker.run();
+    };
+    try {
+      await Promise.race([check(), this.#changed.until(() => !this.#leads(), signal)]);
+    } finally {
+      end.abort();
+      this.#checker = undefined;
+      this.#isAsked = false;
+    }
+  }
+
+  async #checkerWithin(waitMs: number): Promise<Checker | undefined> {
+    if (this.#checker !== undefined || !this.#leads()) return this.#checker;
+    this.#isAsked = true;
+    this.#changed.notify();
+    const isThere = (): boolean => this.#checker !== undefined || !this.#leads();
+    await waitAtMost(waitMs, Promise.allSettled([this.#changed.until(isThere, this.#host.signal)]), this.#host);
+    return this.#checker;
+  }
+
+  async #askLeader(question: Question): Promise<readonly App[]> {
+    const { node, nodes, transport, signal } = this.#host;
+    if (isLimited(this.#host, node.id)) throw new NodeRestrictedError("read the state of apps");
+    const leader = nodes.leader();
+    if (leader === undefined || (leader === node.id && !this.#leads()))
+      throw new FabricError("RAFT_NO_QUORUM", "there is no quorum", { retryable: true });
+    if (leader === node.id) return this.answer(question, node.id);
+    const options = { timeoutMs: question.waitMs + marginMs, signal };
+    try {
+      const answer = await transport.request(leader, reportProtocol, Buffer.from(JSON.stringify(question)), options);
+      return (JSON.parse(Buffer.from(answer).toString()) as AppsReport).apps;
+    } catch (error) {
+      if (!isFabricError(error, "TRANSPORT_UNSUPPORTED")) throw error;
+      throw unavailable("the leader is starting, or runs an earlier release");
+    }
+  }
+
+  /** The apps of this node's replica. Their histories end with a time that is not known. */
+  async #stored({ details }: Question): Promise<readonly App[]> {
+    const { node, cluster, clock, signal } = this.#host;
+    if (signal.aborted || !cluster.replica().holdsReplica() || isLimited(this.#host, node.id)) return [];
+    const options = { consistency: "stale", signal } as const;
+    const read = Promise.all([this.#store.records(options), this.#store.mutes(options)]);
+    const [records, mutes] = (await read.catch(ignore("the report says that nothing is known"))) ?? [];
+    const { quorum, quorumSinceMs } = cluster.replica().consensus.status();
+    const sinceMs = quorum ? undefined : Math.round(clock.wallMs() - quorumSinceMs);
+    const apps = [...(records?.values() ?? [])]
+      .filter(({ goneMs }) => goneMs === undefined)
+      .map((record) => ({
+        ...withMute(unknownApp(record, records ?? new Set()), mutes?.get(record.id), clock.wallMs()),
+        sinceMs,
+        ...(details === true && {
+          history: withChange(record.changes, { atMs: sinceMs ?? clock.wallMs(), state: "unknown" }),
+        }),
+      }));
+    return apps.toSorted(byName);
+  }
+}
