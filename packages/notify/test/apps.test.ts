@@ -35,6 +35,7 @@ describe("an app", () => {
     expect(world.catalog.revision()).toBe(told);
     world.setApp("photos", "up");
     expect(await world.pass(200)).toEqual(["photos answers again, after 4 min"]);
+    expect(world.sent[1]?.lines).toEqual(["Working since 2027-01-01 00:04:06 UTC."]);
   });
 
   test("that was not asked is not said to answer", async () => {

@@ -31,12 +31,18 @@ export interface NamedFault {
 export interface Recovery {
   readonly app: App;
   readonly was: Fault["state"];
-  readonly afterMs: number;
+  readonly sinceMs: number;
+  readonly untilMs: number;
 }
 
 function sentence(subjects: readonly { readonly app: App }[], [one, several]: Verb, maxNames: number): string {
   const names = subjects.map(({ app }) => app.name);
   return `${formatNames(names, maxNames)} ${names.length === 1 ? one : several}`;
+}
+
+/** Leaves out a line that the title has in full. */
+function linesBeside(title: string, lines: readonly string[]): string[] {
+  return lines.filter((line) => line !== title || title.length > maxTitleLength);
 }
 
 function byState(faults: readonly NamedFault[]): readonly (readonly [readonly NamedFault[], Verb])[] {
@@ -68,7 +74,7 @@ export function faultDraft(faults: readonly NamedFault[]): Draft | undefined {
   if (headline === undefined) return undefined;
   const reasons = new Set(faults.map(({ fault }) => fault.why));
   const title = reasons.size === 1 ? `${headline}: ${[...reasons].join("")}` : headline;
-  const lines = faultLines(faults).filter((line) => line !== title || title.length > maxTitleLength);
+  const lines = linesBeside(title, faultLines(faults));
   lines.push(`First seen at ${formatTime(Math.min(...faults.map(({ fault }) => fault.sinceMs)))}.`);
   if (faults.some(({ fault }) => fault.state === "flapping"))
     lines.push("The next message comes when it has worked for five minutes.");
@@ -84,7 +90,7 @@ function recoveryVerb({ app, was }: Recovery): Verb {
 
 function recoverySentence(recoveries: readonly Recovery[], maxNames: number): string {
   const [verb = hasRecovered, other] = new Set(recoveries.map(recoveryVerb));
-  const after = formatDuration(Math.max(...recoveries.map(({ afterMs }) => afterMs)));
+  const after = formatDuration(Math.max(...recoveries.map(({ sinceMs, untilMs }) => untilMs - sinceMs)));
   return `${sentence(recoveries, other === undefined ? verb : hasRecovered, maxNames)}, after ${after}`;
 }
 
@@ -99,7 +105,8 @@ export function recoveryLines(recoveries: readonly Recovery[]): readonly string[
 
 export function recoveryDraft(recoveries: readonly Recovery[]): Draft | undefined {
   const title = recoveryHeadline(recoveries);
-  return title === undefined
-    ? undefined
-    : { event: "app", severity: "ok", title, lines: recoveryLines(recoveries), action };
+  if (title === undefined) return undefined;
+  const lines = linesBeside(title, recoveryLines(recoveries));
+  lines.push(`Working since ${formatTime(Math.max(...recoveries.map(({ untilMs }) => untilMs)))}.`);
+  return { event: "app", severity: "ok", title, lines, action };
 }

@@ -46,7 +46,7 @@ export interface AppsOfLosses {
 
 export function recoveryOf({ app, reported, wellSinceMs }: AppStatus): Recovery | undefined {
   if (reported === undefined || wellSinceMs === undefined) return undefined;
-  return { app, was: reported.state, afterMs: wellSinceMs - reported.sinceMs };
+  return { app, was: reported.state, sinceMs: reported.sinceMs, untilMs: wellSinceMs };
 }
 
 export class AppTracker {
