@@ -1,6 +1,6 @@
 import { encodeChainFile, readChainFile } from "@revoada/attest-blake3";
 import type { ChainRecord, Incident, ReadOptions } from "@revoada/fabric";
-import { type Entry, incidentOf } from "./core/entry.ts";
+import { type Entry, incidentOf, withoutNeeds } from "./core/entry.ts";
 import type { IncidentContext, Observer } from "./observer.ts";
 import { IncidentStore, sealHeightsOf } from "./store.ts";
 
@@ -21,7 +21,7 @@ export class IncidentReader {
 
   async list(options: ReadOptions): Promise<readonly Incident[]> {
     const stored = (await this.#store.read(options)).entries
-      .map((entry) => incidentOf(this.#mayBeRebooting(entry) ? { ...entry, needs: undefined } : entry))
+      .map((entry) => incidentOf(this.#mayBeRebooting(entry) ? withoutNeeds(entry) : entry))
       .toReversed();
     const ended = this.#observer.outages.at(-1);
     const outage = this.#observer.outage ?? ended;

@@ -1,9 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import { encodeChainFile, readExcerpt } from "@revoada/attest-blake3";
-import { FabricError, isFabricError, type NodeId, risksKey } from "@revoada/fabric";
+import { appsKey, FabricError, isFabricError, type NodeId, risksKey } from "@revoada/fabric";
 import { ignore } from "@revoada/fabric/unstable/failures";
 import { onAbort, sleep, waitAtMost } from "@revoada/fabric/util";
+import { AppChecks } from "./app-checks.ts";
 import { withAbsence } from "./core/absence.ts";
+import { awaitsApp, withAnswers } from "./core/answers.ts";
 import { withBlocks, withSeal, withVote } from "./core/blocks.ts";
 import { appended, awaitsReport, bounded, type Entry, isWaiting, justEnded } from "./core/entry.ts";
 import { awaitsSession } from "./core/lost-session.ts";
@@ -33,6 +35,7 @@ export class Recorder {
   readonly #wake: () => void;
   readonly #maxIncidents: number;
   readonly #store: IncidentStore;
+  readonly #checks: AppChecks;
   /** Summaries of risks that wait to be stored, by the id of their incident. */
   readonly #nextLosses = new Map<string, string>();
   #watch = new AbortController();
@@ -44,6 +47,7 @@ export class Recorder {
     this.#observer = observer;
     this.#wake = wake;
     this.#store = new IncidentStore(context.cluster.catalog(), context.cluster.origin().genesis.clusterId);
+    this.#checks = new AppChecks(context, wake);
     onAbort(context.signal, () => this.#watch.abort());
   }
 
@@ -62,7 +66,7 @@ export class Recorder {
       if (!isRecorder()) return;
       await this.#recordAbsences();
       await this.#recordSessionLosses();
-      await this.#recordLosses();
+      await this.#recordLosses(isRecorder);
     } catch (error) {
       const isPassing = isFabricError(error) && (error.retryable || error.code === "RAFT_OUTCOME_UNKNOWN");
       if (!isPassing && !signal.aborted) logger.warn("failed to record incidents; retrying", { error });
@@ -134,7 +138,7 @@ export class Recorder {
     if (!(await this.#write(before, after, new Map()))) this.#wake();
   }
 
-  async #recordLosses(): Promise<void> {
+  async #recordLosses(isRecorder: () => boolean): Promise<void> {
     const { cluster, nodes, clock, signal } = this.#context;
     const catalog = cluster.catalog();
     const before = await this.#store.read({ signal });
@@ -154,9 +158,15 @@ export class Recorder {
     const isLost = (id: NodeId): boolean => formation.nodes.get(id)?.state === "failed" || sessionless.has(id);
     const members = nodes.list().map((one) => ({ ...one, isAlive: one.isAlive && !isLost(one.id) }));
     const now = { formation, pods, nodes: members, wallMs: clock.wallMs() };
-    const entries = withPods(listed, now).map((entry) => withNeeds(entry, now));
+    const apps = this.#context.service(appsKey);
+    const { findings } = this.#checks;
+    const followed = withPods(listed, now);
+    const checked = apps === undefined ? followed : withAnswers(listed, followed, { ...now, findings });
+    const entries = checked.map((entry) => withNeeds(entry, now));
     const restMs = Math.min(maxRestMs, restFactor * (clock.monotonicMs() - startedMs));
     if (!(await this.#write(before, { ...after, entries }, runs))) return this.#wake();
+    const asked = entries.flatMap((entry) => entry.pods.filter(awaitsApp).map(({ program }) => program));
+    if (apps !== undefined) this.#checks.follow(apps, asked, isRecorder);
     if (entries.some((entry) => entry.pods.some(isWaiting)) && !signal.aborted)
       void this.#wakeAtPodChange(entries, revision, restMs);
   }

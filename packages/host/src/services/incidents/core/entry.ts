@@ -1,5 +1,7 @@
 import type { Incident, IncidentProgram } from "@revoada/fabric";
 
+export const maxReasonLength = 240;
+
 /** A pod of a lost node, with what identifies its replacement. */
 export interface TrackedPod {
   readonly program: IncidentProgram;
@@ -10,6 +12,10 @@ export interface TrackedPod {
   readonly missingSinceMs?: number | undefined;
   /** Since when its node is back, while its status is still that from before the loss. */
   readonly backSinceMs?: number | undefined;
+  /** Since when it is ready, and waits for its app to answer. */
+  readonly askedSinceMs?: number | undefined;
+  /** Since when the check of its app has had no result. */
+  readonly unknownSinceMs?: number | undefined;
 }
 
 /** An incident as it is stored: any node can continue it. */
@@ -52,6 +58,11 @@ export function incidentOf(entry: Entry): Incident {
     ...facts,
     programs: pods.map(({ program }) => program),
   };
+}
+
+export function withoutNeeds(entry: Entry): Entry {
+  const pods = entry.pods.map((tracked) => ({ ...tracked, program: { ...tracked.program, needsPerson: undefined } }));
+  return { ...entry, pods, needs: undefined };
 }
 
 export function appended(entries: readonly Entry[], entry: Omit<Entry, "sequence">): readonly Entry[] {

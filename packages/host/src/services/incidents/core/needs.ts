@@ -2,11 +2,12 @@
 import type { ClusterNode, Formation } from "@revoada/fabric";
 import { conditionOf, ifGone, type Pod, splitRemedy, timeOf } from "@revoada/workload/objects";
 import { strandedVoters, toFillSeat } from "../../removal/stranded-voters.ts";
-import { awaitsReport, type Entry, isWaiting } from "./entry.ts";
+import { awaitsApp } from "./answers.ts";
+import { awaitsReport, type Entry, isWaiting, type TrackedPod } from "./entry.ts";
 import type { SeenPod } from "./programs.ts";
 
 const maxNeeds = 5;
-/** A pod that is neither ready by then, nor waits for a dead node, is taken to be stuck. */
+/** A pod that is neither ready by then, nor waits for a dead node, is taken to be stuck. So is an app that does not answer. */
 const startMs = 5 * 60_000;
 
 interface Situation {
@@ -40,14 +41,28 @@ function needOfVote({ awaits, nodes: [lost] }: Entry, { formation, nodes }: Situ
   return member === undefined ? toFillSeat : ifGone(member.name);
 }
 
+function needOfApp({ program, askedSinceMs }: TrackedPod, { pods }: Entry, { wallMs }: Situation): string | undefined {
+  if (program.check !== "failed" || Math.abs(wallMs - (askedSinceMs ?? wallMs)) < startMs) return undefined;
+  // The app may lack that pod, as its database, and then it is that pod which may need a person.
+  const lacksPod = pods.some((one) => isWaiting(one) && !awaitsApp(one) && one.program.namespace === program.namespace);
+  return lacksPod ? undefined : "An app does not answer, although its pods are ready. For the cause, run: revoada apps";
+}
+
+function needOf(tracked: TrackedPod, entry: Entry, now: Situation): string | undefined {
+  if (!isWaiting(tracked) || awaitsReport(tracked)) return undefined;
+  if (awaitsApp(tracked)) return needOfApp(tracked, entry, now);
+  const { namespace, pod, replacement = pod } = tracked.program;
+  const seen = now.pods.find(
+    ({ pod: { metadata } }) => metadata.namespace === namespace && metadata.name === replacement,
+  );
+  return seen && needOfPod(seen.pod, now);
+}
+
 export function withNeeds(entry: Entry, now: Situation): Entry {
-  const waiting = entry.pods.filter((one) => isWaiting(one) && !awaitsReport(one));
-  const ofPods = waiting.map(({ program: { namespace, pod, replacement = pod } }) => {
-    const seen = now.pods.find(
-      ({ pod: { metadata } }) => metadata.namespace === namespace && metadata.name === replacement,
-    );
-    return seen && needOfPod(seen.pod, now);
-  });
+  const ofPods = entry.pods.map((tracked) => needOf(tracked, entry, now));
+  const pods = entry.pods.map((tracked, index) =>
+    ofPods[index] === undefined ? tracked : { ...tracked, program: { ...tracked.program, needsPerson: true } },
+  );
   const needs = [...new Set([...ofPods, needOfVote(entry, now)])].filter((need) => need !== undefined);
-  return { ...entry, needs: needs.length === 0 ? undefined : needs.slice(0, maxNeeds) };
+  return { ...entry, pods, needs: needs.length === 0 ? undefined : needs.slice(0, maxNeeds) };
 }

@@ -11,11 +11,10 @@ import {
   splitRemedy,
   timeOf,
 } from "@revoada/workload/objects";
-import { type Entry, isWaiting, type TrackedPod } from "./entry.ts";
+import { type Entry, isWaiting, maxReasonLength, type TrackedPod } from "./entry.ts";
 
 /** With these, all incidents fit into one transaction. */
 const maxListedBytes = 12_000;
-const maxReasonLength = 240;
 const replacementWaitMinutes = 5;
 const startMs = 60_000;
 const shutdownMs = 5 * 60_000;
@@ -65,13 +64,15 @@ export function withLostPods(entry: Entry, all: readonly Pod[], earlier: readonl
     .map((pod): TrackedPod => {
       const { namespace = "default", uid = "" } = pod.metadata;
       const { name, family } = programOf(pod);
-      return { uid, family, program: { namespace, name, pod: pod.metadata.name, state: "waiting" } };
+      const service = pod.metadata.labels?.["compose.revoada.dev/service"];
+      return { uid, family, program: { namespace, name, pod: pod.metadata.name, service, state: "waiting" } };
     });
   let bytes = 0;
   const pods = lost.filter((pod) => (bytes += JSON.stringify(pod).length) <= maxListedBytes);
   return { ...entry, pods, omittedPrograms: lost.length - pods.length || undefined };
 }
 
+/** Reasons are sent to others, so this reads no termination message and no Event: those quote the program. */
 function whyNotReady({ spec, status }: Pod): string {
   const { conditions, initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   const waiting = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting)?.state?.waiting;
@@ -122,11 +123,11 @@ export function withPods(
   );
   const follow = (tracked: TrackedPod, revision: number): TrackedPod => {
     const { uid, family, program, missingSinceMs = now.wallMs, backSinceMs = now.wallMs } = tracked;
-    const { namespace, name, pod: podName } = program;
+    const { namespace, name, pod: podName, service } = program;
     const next = (outcome: Outcome): TrackedPod => ({
       uid,
       family,
-      program: { namespace, name, pod: podName, lostWritesMs: program.lostWritesMs, ...outcome },
+      program: { namespace, name, pod: podName, service, lostWritesMs: program.lostWritesMs, ...outcome },
     });
     const members = families.get(family) ?? [];
     const own = members.find(({ pod }) => pod.metadata.uid === uid);

@@ -1,0 +1,87 @@
+import type { AppsReport, ClusterApps, IncidentProgram } from "@revoada/fabric";
+import { onAbort, sleep } from "@revoada/fabric/util";
+import { appOf, type Finding, findingOf, readyPodOf } from "./core/answers.ts";
+import type { IncidentContext } from "./observer.ts";
+
+/** The pause before an app is asked again is a tenth of the wait so far, within these bounds. */
+const minPauseMs = 1_000;
+const maxPauseMs = 60_000;
+
+/** Asks the apps of ready pods until they answer, beside the recorder, which must not wait for them. */
+export class AppChecks {
+  readonly #context: Pick<IncidentContext, "clock" | "signal">;
+  readonly #wake: () => void;
+  readonly #findings = new Map<string, Finding>();
+  readonly #followed = new Map<string, AbortController>();
+  /** The reports under way, by the id of the app that they ask. Pods share them. */
+  readonly #reports = new Map<string | undefined, Promise<AppsReport>>();
+
+  /** `wake` is called when a finding has changed. */
+  constructor(context: Pick<IncidentContext, "clock" | "signal">, wake: () => void) {
+    this.#context = context;
+    this.#wake = wake;
+    onAbort(context.signal, () => this.#forgetAllBut(new Set()));
+  }
+
+  get findings(): ReadonlyMap<string, Finding> {
+    return this.#findings;
+  }
+
+  /** Asks for these pods, and no longer for others, for as long as this node records. */
+  follow(apps: ClusterApps, programs: readonly IncidentProgram[], isRecorder: () => boolean): void {
+    this.#forgetAllBut(new Set(programs.map(readyPodOf)));
+    for (const program of programs) {
+      if (this.#followed.has(readyPodOf(program)) || this.#context.signal.aborted) continue;
+      const asking = new AbortController();
+      this.#followed.set(readyPodOf(program), asking);
+      void this.#askUntilSettled(apps, program, asking.signal, isRecorder);
+    }
+  }
+
+  #forgetAllBut(pods: ReadonlySet<string>): void {
+    for (const [pod, asking] of this.#followed) {
+      if (pods.has(pod)) continue;
+      asking.abort();
+      this.#followed.delete(pod);
+      this.#findings.delete(pod);
+    }
+  }
+
+  async #askUntilSettled(
+    apps: ClusterApps,
+    program: IncidentProgram,
+    signal: AbortSignal,
+    isRecorder: () => boolean,
+  ): Promise<void> {
+    const { clock } = this.#context;
+    const pod = readyPodOf(program);
+    const startedMs = clock.monotonicMs();
+    while (!signal.aborted) {
+      if (!isRecorder()) return this.#forgetAllBut(new Set());
+      const finding = await this.#ask(apps, program);
+      if (signal.aborted) return;
+      const isNew = JSON.stringify(finding) !== JSON.stringify(this.#findings.get(pod));
+      this.#findings.set(pod, finding);
+      if (isNew) this.#wake();
+      if (finding.check === "answered" || finding.check === "unchecked") return;
+      const pauseMs = Math.min(maxPauseMs, Math.max(minPauseMs, (clock.monotonicMs() - startedMs) / 10));
+      await sleep(pauseMs, { clock, signal });
+    }
+  }
+
+  /** Only an app's id can be asked for, and a report without a question may be a minute old. */
+  async #ask(apps: ClusterApps, program: IncidentProgram): Promise<Finding> {
+    const listed = await this.#report(apps, undefined);
+    const app = appOf(listed, program);
+    const report = app === undefined || app.urls.length === 0 ? listed : await this.#report(apps, app.id);
+    return findingOf(report, program, Math.round(this.#context.clock.wallMs()));
+  }
+
+  #report(apps: ClusterApps, id: string | undefined): Promise<AppsReport> {
+    const report =
+      this.#reports.get(id) ??
+      apps.report(id === undefined ? {} : { ask: [id] }).finally(() => this.#reports.delete(id));
+    this.#reports.set(id, report);
+    return report;
+  }
+}
